@@ -46,7 +46,6 @@ const nothing: CommandContext = {
   wall: Date.now(),
   status: () => ({ fencing: [] }) as unknown as StatusReport,
   clusterState: () => readClusterState(emptyCib, 0),
-  changes: () => [],
   untilIdle: () => Promise.resolve(true),
   request: () => Promise.resolve({ ok: false, code: 'refused', message: 'a file' }),
 };

@@ -79,7 +79,6 @@ const nothing: CommandContext = {
   wall: 0,
   status: () => ({}) as StatusReport,
   clusterState: () => readClusterState(emptyCib, 0),
-  changes: () => [],
   untilIdle: () => Promise.resolve(true),
   request: () => Promise.resolve({ ok: false, code: 'refused', message: 'x' }),
 };

@@ -74,10 +74,8 @@ export interface Loss {
   readonly problems: readonly LossProblem[];
 }
 
-export interface LossProblem {
+export interface LossProblem extends WeakPoint {
   readonly kind: 'quorum' | 'fencing' | 'placement';
-  readonly text: string;
-  readonly fix: string;
   /** For `placement`: the resources that would not be recovered. */
   readonly resources?: readonly string[];
 }

@@ -50,11 +50,11 @@ export { nodelistIndexOf, withNodelistIndexes } from './configuration/nodelist-i
 export { namedResources } from './configuration/named-resources.ts';
 export * from './configuration/pending-operations.ts';
 export { isTemporary, temporaryConstraint } from './configuration/temporary-constraints.ts';
-export { allPrimitives, membersOf } from './configuration/primitives.ts';
+export * from './configuration/primitives.ts';
 export * from './acl/secrets.ts';
 export { withoutLoggedSecrets, withoutSecrets } from './acl/redaction.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
-export { valueLengthMax } from './model/attributes.ts';
+export { dateUnits, valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';
 export { type Cib, withQuorum } from './model/cib.ts';
 export { failCountName, healingNotes, lastFailureName, quickFailuresMax } from './model/failure-attributes.ts';

@@ -3,16 +3,17 @@
  * does not need.
  */
 import {
-  resourceIdOf,
   allPrimitives,
   type AttributeSet,
   type Cib,
   type Configuration,
+  fenceDevicesIn,
   hidden,
   maskSecrets,
   type NodeState,
   references,
   type Resource,
+  resourceIdOf,
 } from '@systole/cib';
 import { nodeState } from '@systole/crm';
 
@@ -58,9 +59,7 @@ function withoutCredentials(configuration: Configuration, resources: readonly Re
   const templates = configuration.resources.filter(
     (resource) => resource.kind === 'template' && resource.agent.class === 'stonith',
   );
-  const devices = allPrimitives(configuration.resources).filter(
-    ({ agent, template }) => agent?.class === 'stonith' || templates.some(({ id }) => id === template),
-  );
+  const devices = fenceDevicesIn(configuration.resources);
   const known = references(configuration);
   const resolved = (set: AttributeSet): AttributeSet => (set.idRef === undefined ? set : (known.set(set.idRef) ?? set));
   const pairs = [...templates, ...devices].flatMap(({ parameters }) =>

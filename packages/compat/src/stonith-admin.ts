@@ -1,5 +1,5 @@
 /** `stonith_admin`: fences nodes, and queries fence devices and the fencing history. */
-import { allPrimitives, type XmlOutput } from '@systole/cib';
+import { fenceDevicesIn, type XmlOutput } from '@systole/cib';
 import { type Arguments, durationArgument } from './call/arguments.ts';
 import {
   type CommandContext,
@@ -131,12 +131,8 @@ function countedList(
   };
 }
 
-function configuredDevices({ cib: { configuration } }: CommandContext): readonly string[] {
-  const templates = configuration.resources.filter((one) => one.kind === 'template' && one.agent.class === 'stonith');
-  return allPrimitives(configuration.resources)
-    .filter(({ agent, template }) => agent?.class === 'stonith' || templates.some(({ id }) => id === template))
-    .map(({ id }) => id);
-}
+const configuredDevices = ({ cib }: CommandContext): readonly string[] =>
+  fenceDevicesIn(cib.configuration.resources).map(({ id }) => id);
 
 const deviceList = (ids: readonly string[], title = 'registered fence devices'): CommandOutput =>
   countedList(

@@ -10,6 +10,45 @@ export interface AgentResult {
   readonly exitReason?: string | undefined;
 }
 
+/** OCF exit codes. */
+export const exitCode = {
+  ok: 0,
+  generic: 1,
+  /** Invalid parameters on this node. */
+  arguments: 2,
+  unimplemented: 3,
+  permission: 4,
+  installed: 5,
+  /** Invalid parameters on all nodes. */
+  configured: 6,
+  notRunning: 7,
+  promoted: 8,
+  failedPromoted: 9,
+  degraded: 190,
+  degradedPromoted: 191,
+  /** The action never ran, or has not finished. */
+  unknown: 193,
+} as const;
+
+/** The outcome of running an agent, independent of its exit code. The numbers are those of the status section. */
+export const executionStatus = {
+  pending: -1,
+  done: 0,
+  cancelled: 1,
+  timedOut: 2,
+  unsupported: 3,
+  error: 4,
+  /** The action cannot succeed on this node. */
+  errorHard: 5,
+  /** The action cannot succeed on any node. */
+  errorFatal: 6,
+  notInstalled: 7,
+  notConnected: 8,
+  invalid: 9,
+  noFenceDevice: 10,
+  noSecrets: 11,
+} as const;
+
 const words: Readonly<Record<number, string>> = {
   0: 'ok',
   1: 'error',

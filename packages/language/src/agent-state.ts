@@ -16,7 +16,7 @@ import {
   withoutOperations,
 } from '@systole/cib';
 import { drbdResourceOf, isDrbdFence } from './drbd-fence.ts';
-import { fromConfiguration, isResource, type Item, type ItemOf, keyOf, toConfiguration } from './items.ts';
+import { byKey, fromConfiguration, isResource, type Item, type ItemOf, keyOf, toConfiguration } from './items.ts';
 import { followRename } from './rename.ts';
 import { readValue, readValues, withValue } from './values.ts';
 
@@ -63,9 +63,6 @@ const agentNamesOf = (item: Item): readonly string[] => [
 
 const isAgentConstraint = (item: Item): item is ItemOf<'constraint'> =>
   item.kind === 'constraint' && (isDrbdFence(item) || marksOf(item).length > 0);
-
-const byKey = (items: readonly Item[]): ReadonlyMap<string, Item> =>
-  new Map(items.map((item) => [keyOf(item.kind, item.id), item]));
 
 const relevant = (whole: Configuration): Item[] => fromConfiguration({ ...whole, resources: [] });
 

@@ -1,5 +1,5 @@
 /** The syntax of rules: conditions on node attributes and dates. */
-import { type DateExpression, type Expression, INFINITY, parseScore, type Rule } from '@systole/cib';
+import { type DateExpression, dateUnits, type Expression, INFINITY, parseScore, type Rule } from '@systole/cib';
 import { compact } from './compact.ts';
 import { after, choice, located, map, optional, repeated, sequence, type Syntax, terminal } from './syntax.ts';
 import {
@@ -59,20 +59,6 @@ const presence = map(
   ([operation, attribute]): Comparison => ({ type: 'attribute', attribute, operation }),
 );
 
-const units = [
-  'years',
-  'months',
-  'weeks',
-  'days',
-  'hours',
-  'minutes',
-  'seconds',
-  'monthdays',
-  'weekdays',
-  'yeardays',
-  'weekyears',
-];
-
 /** Any other name ends the rule, and begins the pairs that it applies to. crmsh's manual has the spelling `yearsdays`. */
 function dateFields(label: string, names: readonly string[]): Syntax<Record<string, string>> {
   const pattern = new RegExp(`^(${names.join('|')}|yearsdays)=(.+)$`, 's');
@@ -82,7 +68,7 @@ function dateFields(label: string, names: readonly string[]): Syntax<Record<stri
   );
 }
 
-const dateRange = map(dateFields('start=DATE', ['start', 'end', ...units]), ({ start, end, ...amounts }, input) => {
+const dateRange = map(dateFields('start=DATE', ['start', 'end', ...dateUnits]), ({ start, end, ...amounts }, input) => {
   const duration = Object.keys(amounts).length === 0 ? undefined : amounts;
   if ((end ?? start) === undefined) input.mismatch([{ label: 'start=DATE' }]);
   if ((end ?? duration) === undefined) input.mismatch([{ label: 'end=DATE, or a duration such as months=2' }]);
@@ -90,7 +76,7 @@ const dateRange = map(dateFields('start=DATE', ['start', 'end', ...units]), ({ s
 });
 
 const date = anyWord({ label: 'a date, such as 2026-07-01' });
-const dateSpecification = dateFields('a date specification such as hours=9-17 or weekdays=1-5', units);
+const dateSpecification = dateFields('a date specification such as hours=9-17 or weekdays=1-5', dateUnits);
 
 const dateCondition = choice<DateExpression>(
   map(after(keyword('lt'), date), (end) => ({ type: 'date', operation: 'lt', end })),

@@ -248,3 +248,7 @@ export function wordOf(item: Item): string {
 /** Indexes the templates among the items by ID. */
 export const templatesOf = (items: readonly Item[]): ReadonlyMap<string, Template> =>
   new Map(items.flatMap((item) => (item.kind === 'template' ? [[item.id, item.value] as const] : [])));
+
+/** Indexes items by `keyOf`. */
+export const byKey = (items: readonly Item[]): ReadonlyMap<string, Item> =>
+  new Map(items.map((item) => [keyOf(item.kind, item.id), item]));

@@ -17,17 +17,13 @@ export function optionLines(word: string, set: AttributeSet, referenced: Referen
 
 /** The syntax cannot express levels that are not numbered 1, 2, … per target; such text fails the round-trip check. */
 export function fencingLines(levels: readonly FencingLevel[]): readonly string[] {
-  const byTarget = new Map<string, FencingLevel[]>();
-  for (const level of levels) {
-    const { target } = level;
-    const text =
-      target.type === 'node'
-        ? `${target.name}:`
-        : target.type === 'pattern'
-          ? quote(`pattern:${target.pattern}`)
-          : quote(`attr:${target.name}=${target.value}`);
-    byTarget.set(text, [...(byTarget.get(text) ?? []), level]);
-  }
+  const byTarget = Map.groupBy(levels, ({ target }) =>
+    target.type === 'node'
+      ? `${target.name}:`
+      : target.type === 'pattern'
+        ? quote(`pattern:${target.pattern}`)
+        : quote(`attr:${target.name}=${target.value}`),
+  );
   const lines = [...byTarget].map(([text, list]) =>
     words(text, ...list.toSorted((a, b) => a.index - b.index).map((level) => quote(level.devices.join(',')))),
   );

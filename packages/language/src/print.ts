@@ -31,8 +31,6 @@ const order: readonly ItemKind[] = [
 ];
 
 export interface PrintOptions {
-  /** Print each statement on one line, without continuation lines. */
-  readonly isFlat?: boolean;
   /**
    * Also print user-chosen IDs of nested elements, for a file that will be loaded again. By default, only referenced
    * IDs are printed.
@@ -48,7 +46,7 @@ export function printItems(items: readonly Item[], all: readonly Item[] = items,
   const inXml = new Set<string>();
   const statements: string[] = [];
   const sorted = items.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
-  const printed = sorted.map((item) => ({ item, text: printItem(item, referenced, options) }));
+  const printed = sorted.map((item) => ({ item, text: printItem(item, referenced) }));
   for (const { item, text } of printed) {
     if (text === undefined) for (const id of withInner(item, byId)) inXml.add(id);
   }
@@ -100,10 +98,10 @@ const derived =
   /-(?:(?:instance|meta)_attributes|utilization|options|rule|(?:port|storage)-map(?:ping)?.*|[a-z_]+-(?:interval-)?\d+[a-z]*)(?:-\d+)?$/;
 
 /** Returns the statement, or undefined if the language cannot express the item. */
-function printItem(item: Item, referenced: ReadonlySet<string>, options: PrintOptions): string | undefined {
+function printItem(item: Item, referenced: ReadonlySet<string>): string | undefined {
   const lines = statementLines(item, referenced);
   if (lines === undefined) return undefined;
-  const text = options.isFlat === true ? lines.join(' ') : lines.join(' \\\n\t');
+  const text = lines.join(' \\\n\t');
   return readsBack(text, item) ? commentLines(commentsOf(item)) + text : undefined;
 }
 

@@ -4,7 +4,7 @@
  */
 import { compilePosixRegex } from '@systole/kernel/posix-regex';
 import type { Draft } from './draft.ts';
-import { type Item, keyOf, membersOf, wordOf } from './items.ts';
+import { byKey, type Item, keyOf, membersOf, wordOf } from './items.ts';
 import { LanguageProblem } from './problem.ts';
 import { namedResources } from '@systole/cib';
 import { didYouMean } from './suggest.ts';
@@ -70,7 +70,7 @@ function matchesId(glob: string, items: readonly Item[]): Predicate {
 }
 
 function differsFrom(before: readonly Item[]): Predicate {
-  const previous = new Map(before.map((item) => [keyOf(item.kind, item.id), item]));
+  const previous = byKey(before);
   return ({ kind, id, value }) => {
     const old = previous.get(keyOf(kind, id));
     return old?.kind !== kind || (old.value !== value && JSON.stringify(old.value) !== JSON.stringify(value));

@@ -53,11 +53,6 @@ export class Session {
     return this.#draft;
   }
 
-  /** The configuration that the draft started from, or that was last committed. */
-  get base(): Configuration {
-    return this.#base;
-  }
-
   get baseItems(): readonly Item[] {
     return fromConfiguration(this.#base);
   }

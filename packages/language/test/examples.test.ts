@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { emptyConfiguration } from '@systole/cib';
-import { checkConfiguration } from '@systole/cib/schema';
+import { emptyCib, emptyConfiguration } from '@systole/cib';
+import { checkCib } from '@systole/cib/schema';
 import { describe, expect, test } from 'vitest';
 import { printConfiguration, Session } from '../src/session.ts';
 
@@ -20,7 +20,7 @@ const statements = (text: string): readonly string[] => text.split(/\n(?=\S)/u).
 describe('the examples', () => {
   test.for(files)('%s is valid, and survives a print and load round trip', (name) => {
     const configuration = load(readFileSync(join(examples, name), 'utf8'), name);
-    expect(checkConfiguration(configuration)).toMatchObject({ ok: true });
+    expect(checkCib({ ...emptyCib, configuration })).toMatchObject({ ok: true });
     const shown = printConfiguration(configuration);
     expect(statements(printConfiguration(load(shown, 'shown')))).toEqual(statements(shown));
   });

@@ -29,7 +29,7 @@ test.each([
   ['role x read own: cib deny tag:op attribute:name reference:a', 'role x read cib deny ref:a deny attr:name type:op'],
   ['alert x p select nodes attributes a=1 to { r } meta b=2', 'alert x p attributes a=1 select nodes meta b=2 to r'],
 ])('%s means %s', (text, canonical) => {
-  expect(printItems(parsed(text), undefined, { isFlat: true })).toBe(`${canonical}\n`);
+  expect(printItems(parsed(text)).replaceAll(' \\\n\t', ' ')).toBe(`${canonical}\n`);
 });
 
 describe('a syntax error', () => {

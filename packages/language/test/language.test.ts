@@ -14,7 +14,7 @@ test('a copy of a session is edited independently', () => {
   copy.run('delete a\nprimitive c Dummy', '');
   expect(session.draft.items.map(({ id }) => id)).toEqual(['a', 'b']);
   expect(copy.draft.items.map(({ id }) => id)).toEqual(['b', 'c']);
-  expect(copy.base).toBe(session.base);
+  expect(copy.baseItems).toEqual(session.baseItems);
 });
 
 describe('an error', () => {

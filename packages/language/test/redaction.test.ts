@@ -1,5 +1,5 @@
+import { secretsIn, withoutSecrets } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { secretsIn, withoutSecrets } from '../src/redaction.ts';
 import { configured } from '../../diagnostics/test/support.ts';
 
 describe('a report', () => {

@@ -8,6 +8,7 @@ export {
   type CloneInstance,
   type ClusterState,
   currentNode,
+  type FailedOperation,
   type GroupInstance,
   type Instance,
   isActiveRole,
@@ -15,6 +16,8 @@ export {
   isToBeStopped,
   type Node,
   type PrimitiveInstance,
+  primitivesOf,
+  type Ticket,
   topOf,
 } from './observe/cluster-state.ts';
 export { operationTimeoutMs } from './configuration/operations.ts';
@@ -31,7 +34,7 @@ export { isActive, pendingRole, reportStatus, type StatusReport } from './report
 export { observedRows, servicesIn } from './report/observed-rows.ts';
 export { resourceRows } from './report/status-rows.ts';
 export { applyTransition } from './simulate/apply-transition.ts';
-export { type Injections, inject, parseResultSpec } from './simulate/inject.ts';
+export { type Injections, inject, parseFailures, parseResultSpec } from './simulate/inject.ts';
 export { simulateResult } from './simulate/result.ts';
 export { type Simulation, simulate, timeFor } from './simulate/simulate.ts';
 export { contributionText } from './explain/contribution-text.ts';

@@ -10,14 +10,8 @@ import { needs, skipIf } from '../../../test/support/needs.ts';
 import { root } from '../../../test/support/repository.ts';
 import { runCommand } from '../../../test/support/run-command.ts';
 import { installFor, shells } from '../../../test/support/shells.ts';
-import {
-  type AgentCommand,
-  type AgentName,
-  checkAgent,
-  type Finding,
-  locateAgent,
-  parseAgentName,
-} from '../src/index.ts';
+import { type AgentCommand, type AgentName, checkAgent, type Finding, locateAgent } from '../src/index.ts';
+import { parseAgentName } from '../test/parse-agent-name.ts';
 
 const places = ownPlaces();
 let work = '';

@@ -23,24 +23,6 @@ export const ourProvider = 'systole';
 const safeType = /^(?:\/[^\0\n]+|[A-Za-z0-9_][A-Za-z0-9_.@:+\\-]*(?:\/[A-Za-z0-9_][A-Za-z0-9_.+-]*)?)$/;
 const safeProvider = /^[A-Za-z0-9_][A-Za-z0-9_.+-]*$/;
 
-/**
- * Parses `class:provider:type` or `class:type`. Only OCF agents have a provider; as in Pacemaker, a fence agent's is
- * ignored. The name of a systemd unit may contain colons.
- */
-export function parseAgentName(text: string): Result<AgentName, string> {
-  const [agentClass = '', ...rest] = text.trim().split(':');
-  if (!isAgentClass(agentClass)) {
-    return fail(`"${text}": the agent class must be one of ${agentClasses.join(', ')}`);
-  }
-  const provider = rest.length > 1 && agentClass !== 'systemd' ? rest[0] : undefined;
-  const type = provider === undefined ? rest.join(':') : rest.slice(1).join(':');
-  return checkAgentName({
-    class: agentClass,
-    ...(provider === undefined || agentClass !== 'ocf' ? {} : { provider }),
-    type,
-  });
-}
-
 /** Validates an agent name. The error is a message for the user. */
 export function checkAgentName(name: AgentName): Result<AgentName, string> {
   const text = formatAgentName(name);

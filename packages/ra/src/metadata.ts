@@ -6,7 +6,7 @@
  * absent. Most agents declare a wrong version, so decisions are based on the actions that they offer wherever possible.
  */
 import { parseXml, type XmlElement, XmlText } from '@rgrove/parse-xml';
-import { fail, ok, readDuration, type Result } from '@systole/kernel';
+import { defined, fail, ok, readDuration, type Result } from '@systole/kernel';
 
 export interface AgentDescription {
   readonly name: string;
@@ -77,8 +77,10 @@ export function parseDescription(text: string): Result<AgentDescription, string>
   if (root === null || root.name !== 'resource-agent') return fail('the metadata has no resource-agent element');
   return ok({
     name: root.attributes['name'] ?? '',
-    ...present('version', childText(root, 'version') || root.attributes['version']),
-    ...present('standard', childText(root, 'version') || undefined),
+    ...defined({
+      version: childText(root, 'version') || root.attributes['version'],
+      standard: childText(root, 'version') || undefined,
+    }),
     shortDescription: root.attributes['shortdesc'] ?? childText(root, 'shortdesc'),
     longDescription: childText(root, 'longdesc'),
     parameters: elements(child(root, 'parameters'), 'parameter').map(parameter),
@@ -131,14 +133,14 @@ function parameter(element: XmlElement): ParameterDescription {
     shortDescription: childText(element, 'shortdesc'),
     longDescription: childText(element, 'longdesc'),
     type: content?.attributes['type'] ?? 'string',
-    ...present('default', content?.attributes['default'] ?? attributes['default']),
+    ...defined({ default: content?.attributes['default'] ?? attributes['default'] }),
     options: elements(content, 'option').map((option) => option.attributes['value'] ?? ''),
     isRequired: isTrue(attributes['required']),
-    ...present('uniqueGroup', uniqueGroup),
+    ...defined({ uniqueGroup }),
     isReloadable: isTrue(attributes['reloadable']),
     isPrivate: isTrue(attributes['private']),
     isDeprecated: isTrue(attributes['deprecated']) || child(element, 'deprecated') !== undefined,
-    ...present('replacedBy', child(child(element, 'deprecated'), 'replaced-with')?.attributes['name']),
+    ...defined({ replacedBy: child(child(element, 'deprecated'), 'replaced-with')?.attributes['name'] }),
   };
 }
 
@@ -147,19 +149,16 @@ function action(element: XmlElement): ActionDescription {
   const millis = (name: string): number | undefined => readDuration(attributes[name] ?? '')?.ms;
   return {
     name: attributes['name'] ?? '',
-    ...present('timeoutMs', millis('timeout')),
-    ...present('intervalMs', millis('interval')),
-    ...present('startDelayMs', millis('start-delay')),
-    ...present('depth', attributes['depth']),
-    ...present('role', attributes['role']),
+    ...defined({
+      timeoutMs: millis('timeout'),
+      intervalMs: millis('interval'),
+      startDelayMs: millis('start-delay'),
+      depth: attributes['depth'],
+      role: attributes['role'],
+    }),
     attributes: { ...attributes },
   };
 }
-
-type Present<Name extends string, Value> = { readonly [key in Name]?: Value };
-
-const present = <Name extends string, Value>(name: Name, value: Value | undefined): Present<Name, Value> =>
-  value === undefined ? {} : ({ [name]: value } as Present<Name, Value>);
 
 const isTrue = (text: string | undefined): boolean => text === '1' || text?.toLowerCase() === 'true';
 

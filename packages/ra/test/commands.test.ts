@@ -7,10 +7,10 @@ import {
   locateAgent,
   searchedFirst,
   type OperationContext,
-  parseAgentName,
   standardPlaces,
   unitName,
 } from '../src/index.ts';
+import { parseAgentName } from './parse-agent-name.ts';
 
 const places = standardPlaces({ ra: '/opt/ra', stonith: '/opt/stonith' });
 

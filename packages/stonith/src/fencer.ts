@@ -168,11 +168,6 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     return this.#context.isTarget;
   }
 
-  /** Whether a device is known to work from this node. */
-  isVerified(device: string): boolean {
-    return this.#provider.catalog.get(device)?.isVerified === true;
-  }
-
   #peerMessage(from: string, input: unknown): void {
     const checked = checkMessage(input);
     if (!checked.ok) {

@@ -6,9 +6,10 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { ocfExitCode, parseAgentName } from '@systole/ra';
+import { ocfExitCode } from '@systole/ra';
 import { readCall, runAgentCommand, encodeOutput } from '../../../packages/compat/src/run.ts';
 import { VirtualContext } from '../../../packages/compat/test/virtual-context.ts';
+import { parseAgentName } from '../../../packages/ra/test/parse-agent-name.ts';
 import { Executor, ownPlaces } from '../../support/executor.ts';
 
 interface Step {

@@ -6,7 +6,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileS
 import { dirname, join } from 'node:path';
 import type { MetricsAccess } from '@systole/api';
 import { failureOutputOf, type OperationEnded } from '@systole/lrm';
-import { parseAgentName } from '@systole/ra';
+import { parseAgentName } from '../../../packages/ra/test/parse-agent-name.ts';
 import { run, tryRun, until } from '../../lab/command.ts';
 import { Executor, ownPlaces } from '../../support/executor.ts';
 

@@ -8,7 +8,7 @@ import { resourceIdOf } from '../model/instance-name.ts';
 import type { Resource } from '../model/resources.ts';
 import { metaAttribute, unconditionalValues } from '../options/read.ts';
 import { references } from '../rules/references.ts';
-import { allPrimitives, membersOf } from './primitives.ts';
+import { allPrimitives, membersOf, templatesIn } from './primitives.ts';
 
 const name = 'allow-duplicates';
 
@@ -25,7 +25,7 @@ function idsAllowingDuplicates(configuration: Configuration): ReadonlySet<string
     const values = unconditionalValues(sets, referenced);
     return values.has(name) ? metaAttribute(values, name) : undefined;
   };
-  const templates = new Map(configuration.resources.flatMap((one) => (one.kind === 'template' ? [[one.id, one]] : [])));
+  const templates = templatesIn(configuration.resources);
   const visit = (resource: Resource, inherited: boolean): boolean => {
     // A bundle's containers and connections are not covered by its primitive's promise.
     if (resource.kind === 'template' || resource.kind === 'bundle') return false;

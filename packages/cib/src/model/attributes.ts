@@ -93,3 +93,18 @@ export type Role = 'Stopped' | 'Started' | 'Promoted' | 'Unpromoted';
 
 /** Maximum number of characters in a value or description. Generous, because some parameters contain whole scripts. */
 export const valueLengthMax = 65_536;
+
+/** The fields of a duration or a date specification. */
+export const dateUnits = [
+  'years',
+  'months',
+  'weeks',
+  'days',
+  'hours',
+  'minutes',
+  'seconds',
+  'monthdays',
+  'weekdays',
+  'yeardays',
+  'weekyears',
+];

@@ -11,7 +11,6 @@ import { newProblemsOutside } from './outside.ts';
 import { checkReferences, type Problem } from './references.ts';
 import { named } from './values.ts';
 import { cib as cibSchema } from './cib.ts';
-import { configuration as configurationSchema } from './configuration.ts';
 
 export type { Problem };
 
@@ -20,8 +19,11 @@ const problemsMax = 20;
 
 /** Validates `value` as a CIB. Returns it, or the problems found. */
 export const checkCib = (value: unknown): Result<Cib, readonly Problem[]> => {
-  const form = checkForm<Cib>('cib', value);
-  return form.ok ? withReferences(form.value, form.value.configuration, 'configuration.') : form;
+  const validate = validatorOf();
+  const problems = validate(value)
+    ? referenceProblems((value as Cib).configuration)
+    : (validate.errors ?? []).slice(0, problemsMax).map((error) => toProblem(error, value));
+  return problems.length === 0 ? ok(value as Cib) : fail(problems.slice(0, problemsMax));
 };
 
 /**
@@ -44,7 +46,7 @@ export function newFormProblems(before: Cib, after: Cib): readonly Problem[] {
     status: from.status === to.status ? emptyCib.status : to.status,
   });
   const changed = part(before, after);
-  if (validatorOf('cib')(changed)) return [];
+  if (validatorOf()(changed)) return [];
   const problems = added(formProblems(part(after, before)), formProblems(changed));
   // A union reports a mismatch for each alternative. The deepest path is in the one that was meant.
   return problems.filter(
@@ -69,11 +71,8 @@ function newProblems(before: Cib, after: Cib): readonly Problem[] {
     const message = `a cluster has at most ${clusterMembersMax} nodes; this change would make ${members.length}`;
     return [{ path, message, advice: 'add further machines as remote nodes' }];
   }
-  const broken = touchesIds(before.configuration, after.configuration)
-    ? referenceProblems(after.configuration, 'configuration.')
-    : [];
-  const newlyBroken =
-    broken.length === 0 ? [] : added(referenceProblems(before.configuration, 'configuration.'), broken);
+  const broken = touchesIds(before.configuration, after.configuration) ? referenceProblems(after.configuration) : [];
+  const newlyBroken = broken.length === 0 ? [] : added(referenceProblems(before.configuration), broken);
   return newlyBroken.length > 0 ? newlyBroken : newProblemsOutside(before.configuration, after.configuration);
 }
 
@@ -107,33 +106,21 @@ const membersOf = ({ configuration }: Cib): Configuration['nodes'] =>
   configuration.nodes.filter(({ type }) => (type ?? 'member') === 'member');
 
 function formProblems(cib: Cib): readonly Problem[] {
-  const validate = validatorOf('cib', true);
+  const validate = validatorOf({ allErrors: true });
   return validate(cib) ? [] : (validate.errors ?? []).map((error) => toProblem(error, cib));
 }
 
-/** Validates a configuration without a status section. */
-export const checkConfiguration = (value: unknown): Result<Configuration, readonly Problem[]> => {
-  const form = checkForm<Configuration>('configuration', value);
-  return form.ok ? withReferences(form.value, form.value, '') : form;
-};
-
-function withReferences<T>(value: T, configuration: Configuration, prefix: string): Result<T, readonly Problem[]> {
-  const problems = referenceProblems(configuration, prefix);
-  return problems.length === 0 ? ok(value) : fail(problems.slice(0, problemsMax));
-}
-
-const referenceProblems = (configuration: Configuration, prefix: string): readonly Problem[] =>
-  checkReferences(configuration).map((problem) => ({ ...problem, path: prefix + problem.path }));
+const referenceProblems = (configuration: Configuration): readonly Problem[] =>
+  checkReferences(configuration).map((problem) => ({ ...problem, path: `configuration.${problem.path}` }));
 
 // Compiling a schema takes tens of milliseconds, so it is deferred until the first document is validated.
-const validators = new Map<string, ValidateFunction>();
+const validators = new Map<boolean, ValidateFunction>();
 
-function validatorOf(name: 'cib' | 'configuration', isThorough = false): ValidateFunction {
-  const key = isThorough ? `${name}, every problem` : name;
-  const known = validators.get(key);
+function validatorOf({ allErrors = false } = {}): ValidateFunction {
+  const known = validators.get(allErrors);
   if (known !== undefined) return known;
   const ajv = new Ajv({
-    allErrors: isThorough,
+    allErrors,
     discriminator: true,
     strict: true,
     strictRequired: false,
@@ -147,15 +134,9 @@ function validatorOf(name: 'cib' | 'configuration', isThorough = false): Validat
     code: { optimize: false },
   });
   ajv.addSchema(named);
-  const compiled = ajv.compile(name === 'cib' ? cibSchema : configurationSchema);
-  validators.set(key, compiled);
+  const compiled = ajv.compile(cibSchema);
+  validators.set(allErrors, compiled);
   return compiled;
-}
-
-function checkForm<T>(name: 'cib' | 'configuration', value: unknown): Result<T, readonly Problem[]> {
-  const validate = validatorOf(name);
-  if (validate(value)) return ok(value as T);
-  return fail((validate.errors ?? []).slice(0, problemsMax).map((error) => toProblem(error, value)));
 }
 
 function toProblem(error: ErrorObject, value: unknown): Problem {

@@ -1,5 +1,5 @@
 /** Reads attribute sets and rules. */
-import type { AttributeSet, Expression, Pair, Rule } from '../model/attributes.ts';
+import { type AttributeSet, dateUnits, type Expression, type Pair, type Rule } from '../model/attributes.ts';
 import { commentsOf, maybe, readEach, type Reading } from './reading.ts';
 import type { Element } from './element.ts';
 
@@ -154,21 +154,7 @@ function readDateExpression(reading: Reading, element: Element): Expression {
   };
 }
 
-const units = new Set([
-  'id',
-  'years',
-  'months',
-  'weeks',
-  'days',
-  'hours',
-  'minutes',
-  'seconds',
-  'monthdays',
-  'weekdays',
-  'yeardays',
-  'weekyears',
-  'yearsdays',
-]);
+const units = new Set(['id', ...dateUnits, 'yearsdays']);
 
 function amounts(reading: Reading, element: Element): Readonly<Record<string, string>> {
   reading.known(element, units);

@@ -9,7 +9,7 @@ import { defined, SystoleError } from '@systole/kernel';
 import {
   inject,
   type Injections,
-  parseResultSpec,
+  parseFailures,
   simulate as simulateCluster,
   simulateResult,
   type Simulation,
@@ -167,14 +167,9 @@ function injectionsOf(values: Values): Injections {
 }
 
 function failuresOf(specs: readonly string[]): ReadonlyMap<string, number> {
-  return new Map(
-    specs.map((text) => {
-      const spec = parseResultSpec(text);
-      if (!spec.ok) throw new Wrong(spec.error, 2);
-      const { resource, operation, intervalMs, node, exitCode } = spec.value;
-      return [`${resource}_${operation}_${intervalMs}@${node}`, exitCode];
-    }),
-  );
+  const failures = parseFailures(specs);
+  if (!failures.ok) throw new Wrong(failures.error, 2);
+  return failures.value;
 }
 
 function saveFiles(values: Values, input: Cib, simulation: Simulation): void {

@@ -1,12 +1,11 @@
 /** Changes to the live configuration: edits a draft, previews or confirms the effect, and commits it atomically. */
 import type { Override } from '@systole/api';
-import { type Cib, diff, withQuorum } from '@systole/cib';
+import { type Cib, diff, secretsIn, withoutSecrets, withQuorum } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft';
 import { namesWithin, untagged } from '@systole/language/edits/find';
 import type { Context } from './context.ts';
 import { present, setTimeZone } from './time-zone.ts';
-import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { admitLocally, overrideOf, printWarnings } from './admission.ts';
 import { warnOfRiskyChange } from './resilience.ts';
 import { findOut } from './unknown-outcome.ts';

@@ -3,7 +3,7 @@ import type { Override, StatusReport } from '@systole/api';
 import type { AttributeSet, Cib, Pair, XmlOutput } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { ErrorCode, Result } from '@systole/kernel';
-import type { Change, ClusterState } from '@systole/pe';
+import type { ClusterState } from '@systole/pe';
 import type { NodeRequest } from '@systole/node';
 import type { Membership } from '@systole/status/membership';
 import type { LocalAgents } from './local-agents.ts';
@@ -44,8 +44,6 @@ export interface CommandContext {
   readonly membership?: () => Membership;
   /** The last configuration change. Returns undefined if none is recorded, or if the caller may not read it. */
   readonly lastChange?: () => LastChange | undefined;
-  /** The actions that the policy engine would schedule now. This runs the scheduler. */
-  readonly changes: () => readonly Change[];
   /** The unmasked CIB, for simulations on behalf of a remote node. It must not be shown to the caller. */
   readonly planningCib?: () => Cib;
   readonly request: (request: NodeRequest) => Promise<Answer>;

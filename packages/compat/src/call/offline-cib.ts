@@ -58,7 +58,6 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
         fencing: [],
       };
     },
-    changes: () => [],
     untilIdle: () => Promise.resolve(true),
     request: () => Promise.resolve({ ok: false, code: 'invalid', message: 'this command cannot be applied to a file' }),
   });
@@ -88,7 +87,6 @@ export function offlineContext(
       failures: [],
       messages: [],
     }),
-    changes: () => [],
     untilIdle: () => Promise.resolve(true),
     request: () => Promise.resolve({ ok: false, code: 'invalid', message: 'this command requires a running cluster' }),
   };

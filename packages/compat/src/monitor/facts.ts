@@ -10,6 +10,7 @@ import {
   pendingRole,
   type PrimitiveInstance,
   readConstraints,
+  type Ticket,
   topOf,
 } from '@systole/pe';
 import { type CommandContext, likeVersion } from '../call/command-context.ts';
@@ -213,16 +214,8 @@ function expectedOf(state: ClusterState, node: Node, attribute: string): number 
   return hosts.length * (Number.isInteger(multiplier) ? multiplier : 1);
 }
 
-interface ShownTicket {
-  readonly id: string;
-  readonly isGranted: boolean;
-  readonly isStandby: boolean;
-  /** Seconds since the Unix epoch. */
-  readonly lastGranted?: number;
-}
-
 /** Tickets that have a state or appear in a constraint, sorted by id. */
-export const ticketsIn = (state: ClusterState): readonly ShownTicket[] => {
+export const ticketsIn = (state: ClusterState): readonly Ticket[] => {
   const mentioned = readConstraints(state).tickets.map(({ ticket }) => ticket);
   return [...new Set([...state.tickets.keys(), ...mentioned])]
     .toSorted()

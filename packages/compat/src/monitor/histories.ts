@@ -1,6 +1,14 @@
 /** The operation history and the failed actions, as `crm_mon` lists them in every format. */
 import type { OperationRecord } from '@systole/cib';
-import { type ClusterState, failCount, type Instance, type Node, type PrimitiveInstance, topOf } from '@systole/pe';
+import {
+  type ClusterState,
+  failCount,
+  type FailedOperation,
+  type Instance,
+  type Node,
+  type PrimitiveInstance,
+  topOf,
+} from '@systole/pe';
 import type { Scope } from './facts.ts';
 
 /** A pending operation has no call id yet, and sorts last. */
@@ -77,15 +85,9 @@ export const failedProbe = (
     return isSame && (node === undefined || failed.node === node) && isExpectedOfProbe(failed.record);
   })?.record;
 
-export interface FailedRecord {
-  readonly instance: Instance;
-  readonly node: Node;
-  readonly record: OperationRecord;
-}
-
 /** At most one record for each operation and node, in the order of the status section. */
-export function failedRecords(state: ClusterState, scope: Scope): readonly FailedRecord[] {
-  const found = new Map<string, FailedRecord>();
+export function failedRecords(state: ClusterState, scope: Scope): readonly FailedOperation[] {
+  const found = new Map<string, FailedOperation>();
   for (const { instance, node, record } of state.failedOperations) {
     const key = `${record.key ?? record.id} ${node.name}`;
     if (found.has(key) || !scope.isNode(node) || !scope.isResource(instance) || isExpectedOfProbe(record)) continue;

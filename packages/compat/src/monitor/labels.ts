@@ -1,4 +1,5 @@
 /** Pacemaker's wording for operation statuses and agent exit codes. Readers of `crm_mon` compare with it, so it must not change. */
+import { exitCodeWord } from '@systole/kernel';
 
 const statuses: Readonly<Record<number, string>> = {
   [-1]: 'pending',
@@ -18,19 +19,10 @@ const statuses: Readonly<Record<number, string>> = {
 
 export const statusLabel = (status: number): string => statuses[status] ?? 'UNKNOWN!';
 
+/** The codes that Pacemaker describes differently from Systole. */
 const exitCodes: Readonly<Record<number, string>> = {
-  0: 'ok',
-  1: 'error',
-  2: 'invalid parameter',
-  3: 'unimplemented feature',
-  4: 'insufficient privileges',
-  5: 'not installed',
-  6: 'not configured',
-  7: 'not running',
-  8: 'promoted',
-  9: 'promoted (failed)',
   190: 'OCF_DEGRADED',
   191: 'promoted (degraded)',
 };
 
-export const exitLabel = (code: number): string => exitCodes[code] ?? 'unknown';
+export const exitLabel = (code: number): string => exitCodes[code] ?? exitCodeWord(code, 'unknown');

@@ -1,7 +1,7 @@
 /** `crm_mon`'s text format. Scripts search it, so the wording, order and nesting are those of Pacemaker 2.1. */
 import { counted } from '@systole/kernel';
 import type { OperationRecord } from '@systole/cib';
-import { type ClusterState, type Instance, isActive, type Node } from '@systole/pe';
+import { type ClusterState, type FailedOperation, type Instance, isActive, type Node } from '@systole/pe';
 import { type CommandOutput, exitCodes, success } from '../call/command-context.ts';
 import { calendarDate } from '../call/dates.ts';
 import {
@@ -20,7 +20,7 @@ import {
   versionOf,
 } from './facts.ts';
 import { eventStatus, eventText, latestEvents } from './fence-events.ts';
-import { type FailedRecord, failedRecords, histories, type HistoryOfResource, isProbe } from './histories.ts';
+import { failedRecords, histories, type HistoryOfResource, isProbe } from './histories.ts';
 import { exitLabel, statusLabel } from './labels.ts';
 import { heading, type Item, item, optional, section } from './list.ts';
 import type { Section, Selection } from './sections.ts';
@@ -325,7 +325,7 @@ function durationText(ms: number): string {
   return ms > 0 ? `${ms}ms` : '';
 }
 
-function failureSentence({ instance, node, record }: FailedRecord, timeZone: string): string {
+function failureSentence({ instance, node, record }: FailedOperation, timeZone: string): string {
   const { key = record.id, status, exitReason, lastChange } = record;
   const resource = /^(.+?)_(?:migrate_to|migrate_from|[^_]+)_\d+$/.exec(key)?.[1] ?? instance.id;
   const operation =

@@ -1,6 +1,6 @@
 /** The options of `crm_resource`, and the resource and node that a command is about. */
 import { resourceIdOf } from '@systole/cib';
-import type { ClusterState, Instance, Node } from '@systole/pe';
+import { type ClusterState, type Instance, type Node, primitivesOf } from '@systole/pe';
 import { durationArgument } from '../call/arguments.ts';
 import type { ChangeOptions } from '../call/change.ts';
 import { type CommandContext, type CommandOutput, exitCodes, failure } from '../call/command-context.ts';
@@ -101,18 +101,15 @@ export function findInstance({ instanceById, instancesByConfigId }: ClusterState
 export const findForAgent = (state: ClusterState, name: string): Instance | undefined =>
   findInstance(state, name) ?? findInstance(state, resourceIdOf(name));
 
-export const primitivesIn = (instance: Instance): readonly Instance[] =>
-  instance.kind === 'primitive' ? [instance] : (instance.children as readonly Instance[]).flatMap(primitivesIn);
-
 /** The nodes on which a resource or any part of it is active. For a bundle these are the hosts of its containers. */
 export function activeNodesOf(instance: Instance): readonly Node[] {
   const parts =
-    instance.kind === 'bundle' ? instance.replicas.map(({ container }) => container) : primitivesIn(instance);
+    instance.kind === 'bundle' ? instance.replicas.map(({ container }) => container) : primitivesOf(instance);
   return [...new Set(parts.flatMap(({ activeNodes }) => activeNodes))];
 }
 
 export const isPromoted = (instance: Instance): boolean =>
-  primitivesIn(instance).some(({ role }) => role === 'Promoted');
+  primitivesOf(instance).some(({ role }) => role === 'Promoted');
 
 export const changeOptions = ({ args }: ResourceCall, command: string): ChangeOptions => ({
   command,

@@ -1,9 +1,9 @@
 /** `crm_resource --wait` and `--restart`. */
 import { notRestarted, restartInstance, restartResources } from '@systole/language/edits/restart';
-import { type ClusterState, topOf } from '@systole/pe';
+import { type ClusterState, primitivesOf, topOf } from '@systole/pe';
 import { changeDraft } from '../call/change.ts';
 import { type CommandOutput, exitCodes, failure, needsCluster, success } from '../call/command-context.ts';
-import { activeNodesOf, type CallAbout, changeOptions, primitivesIn, type ResourceCall, timeoutOf } from './call.ts';
+import { activeNodesOf, type CallAbout, changeOptions, type ResourceCall, timeoutOf } from './call.ts';
 import { placementOf } from './placement.ts';
 
 /** Pacemaker's default for `--wait`. */
@@ -48,7 +48,7 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
   });
   if (begun.code !== exitCodes.ok) return begun;
   if (!(await context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
-  const names = (call.state.instancesByConfigId.get(id) ?? []).flatMap(primitivesIn).map(({ configId }) => configId);
+  const names = (call.state.instancesByConfigId.get(id) ?? []).flatMap(primitivesOf).map(({ configId }) => configId);
   const remaining = notRestarted(status, context.cib.status, names).filter(
     (one) => one.node === (node?.name ?? one.node),
   );

@@ -1,13 +1,13 @@
 /** `crm_resource --list`, `--list-raw`, `--locate` and `--why`. */
 import { parseBoolean, parseRole, type XmlOutput } from '@systole/cib';
-import { explain, type Instance, isActive, type Node, schedule, topOf } from '@systole/pe';
+import { explain, type Instance, isActive, type Node, primitivesOf, schedule, topOf } from '@systole/pe';
 import { type CommandOutput, exitCodes, failure, success } from '../call/command-context.ts';
 import { element, textElement } from '../call/result-xml.ts';
 import { monitorFacts, scopeOf } from '../monitor/facts.ts';
 import { section } from '../monitor/list.ts';
 import { resourceItems } from '../monitor/text-resources.ts';
 import { resourceElement } from '../monitor/xml-resources.ts';
-import { activeNodesOf, type CallAbout, isPromoted, primitivesIn, type ResourceCall } from './call.ts';
+import { activeNodesOf, type CallAbout, isPromoted, type ResourceCall } from './call.ts';
 
 export function listResources({ context, format }: ResourceCall): CommandOutput {
   const facts = monitorFacts(context);
@@ -30,7 +30,7 @@ export function listResources({ context, format }: ResourceCall): CommandOutput 
 }
 
 export function listIds({ state }: ResourceCall): CommandOutput {
-  const ids = state.roots.flatMap(primitivesIn).map(({ id }) => id);
+  const ids = state.roots.flatMap(primitivesOf).map(({ id }) => id);
   if (ids.length === 0) return failure(exitCodes.noSuch, 'no resources are configured');
   const items = ids.map((id) => textElement('item', id, { name: 'resource' }));
   return { ...success(...ids), xml: [element('list', { name: 'resource names', count: String(ids.length) }, items)] };

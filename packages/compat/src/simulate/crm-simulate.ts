@@ -1,7 +1,6 @@
 /** `crm_simulate`: shows what the policy engine would do with the cluster or a CIB file, optionally after synthetic events. */
 import { type Cib, exportCib, parseDateTime, withQuorum } from '@systole/cib';
-import { fail, ok, type Result } from '@systole/kernel';
-import { parseResultSpec, readClusterState, type Simulation, simulate, timeFor } from '@systole/pe';
+import { parseFailures, readClusterState, simulate, type Simulation, timeFor } from '@systole/pe';
 import type { Arguments } from '../call/arguments.ts';
 import { changeCib } from '../call/change.ts';
 import { type CommandContext, type CommandOutput, exitCodes, failure } from '../call/command-context.ts';
@@ -76,7 +75,7 @@ async function run({ args }: Call<keyof typeof options>, context: CommandContext
   if (datetime !== undefined && at === undefined)
     return failure(exitCodes.usage, `"${datetime}" is not an ISO 8601 date`);
   const now = timeFor(input.cib, at === undefined ? undefined : at * 1000, context.wall);
-  const failures = failuresOf(args.values('opFail'));
+  const failures = parseFailures(args.values('opFail'));
   if (!failures.ok) return failure(exitCodes.usage, failures.error);
   const changed = withEvents(input.cib, args, now);
   if (!changed.ok) return failure(exitCodes.error, ...changed.error);
@@ -110,17 +109,6 @@ function readInput(args: Options, context: CommandContext): Input | CommandOutpu
   const savesCib = args.has('saveInput') || args.has('saveOutput');
   const planned = savesCib ? cib : (context.planningCib?.() ?? cib);
   return { cib: withNumericNodeIds(withQuorum(planned, context.isQuorate)), isLive: true };
-}
-
-function failuresOf(specs: readonly string[]): Result<ReadonlyMap<string, number>, string> {
-  const failures = new Map<string, number>();
-  for (const spec of specs) {
-    const parsed = parseResultSpec(spec);
-    if (!parsed.ok) return fail(parsed.error);
-    const { resource, operation, intervalMs, node, exitCode } = parsed.value;
-    failures.set(`${resource}_${operation}_${intervalMs}@${node}`, exitCode);
-  }
-  return ok(failures);
 }
 
 function report(args: Options, outcome: Outcome): CommandOutput {

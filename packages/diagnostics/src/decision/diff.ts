@@ -1,6 +1,6 @@
 /** Compares two configurations statement by statement. */
 import { hidden, isEqual, type Json, maskSecrets } from '@systole/cib';
-import { type Item, keyOf, wordOf } from '@systole/language/items';
+import { byKey, type Item, wordOf } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
 
 /**
@@ -8,8 +8,8 @@ import { printItems } from '@systole/language/print';
  * differences. Secrets are masked, but a line in which only a secret changed is still marked.
  */
 export function diffItems(before: readonly Item[], after: readonly Item[]): string {
-  const old = new Map(before.map((item) => [keyOf(item.kind, item.id), item]));
-  const now = new Map(after.map((item) => [keyOf(item.kind, item.id), item]));
+  const old = byKey(before);
+  const now = byKey(after);
   const lines: string[] = [];
   const numbers = new Map<string, number>();
   const placeholder = (secret: string): string => {
@@ -35,8 +35,8 @@ export interface StatementChange {
 }
 
 export function changedStatements(before: readonly Item[], after: readonly Item[]): readonly StatementChange[] {
-  const old = new Map(before.map((item) => [keyOf(item.kind, item.id), item]));
-  const now = new Map(after.map((item) => [keyOf(item.kind, item.id), item]));
+  const old = byKey(before);
+  const now = byKey(after);
   return [...new Map([...old, ...now])].flatMap(([key, item]): readonly StatementChange[] => {
     const about = { kind: wordOf(item), id: item.id };
     if (!now.has(key)) return [{ change: 'removed', ...about }];

@@ -8,15 +8,13 @@ import {
   contributionText,
   type Decision,
   explain,
-  isPrimitive,
   isToBeStopped,
   type PrimitiveInstance,
+  primitivesOf,
   topOf,
 } from '@systole/pe';
 import { checkReasons } from './explain-checks.ts';
 import { explainPromotion } from './explain-promotion.ts';
-
-type Instance = Decision['clusterState']['instances'][number];
 
 /**
  * Explains every primitive that an ID refers to: the primitive itself, the instances of a clone or the members of a
@@ -25,11 +23,8 @@ type Instance = Decision['clusterState']['instances'][number];
 export function explainResource(decision: Decision, id: string): readonly InstanceAnswer[] {
   const { clusterState } = decision;
   const found = clusterState.instances.filter((instance) => instance.id === id || instance.configId === id);
-  return found.flatMap((instance) => leaves(instance)).map((instance) => explainInstance(decision, instance));
+  return found.flatMap(primitivesOf).map((instance) => explainInstance(decision, instance));
 }
-
-const leaves = (instance: Instance): readonly PrimitiveInstance[] =>
-  isPrimitive(instance) ? [instance] : instance.children.flatMap((child) => leaves(child));
 
 function explainInstance(decision: Decision, instance: PrimitiveInstance): InstanceAnswer {
   const { clusterState, placement } = decision;

@@ -6,6 +6,7 @@ import { isWebhookFormat, webhookFormats } from '@systole/api/webhook-formats';
 import type { Alert, Configuration } from '@systole/cib';
 import { didYouMean } from '@systole/language/suggest';
 import { type Finding, values } from './finding.ts';
+import { warning } from './violation.ts';
 
 /** @param problemOf Returns why a program cannot be run on this machine, or undefined if it can. */
 export const lintAlerts = (
@@ -24,12 +25,11 @@ export const lintAlerts = (
     return problem === undefined
       ? []
       : [
-          {
-            level: 'warning',
+          warning(
             id,
-            text: `alert ${id}: ${path} ${problem} on this machine, so this node cannot send the alert`,
-            advice: 'install it on every node with mode 755',
-          },
+            `alert ${id}: ${path} ${problem} on this machine, so this node cannot send the alert`,
+            'install it on every node with mode 755',
+          ),
         ];
   });
 

@@ -2,6 +2,7 @@
 import { allPrimitives, type Configuration, connectedNodes, replicaNames, resourcesPreferring } from '@systole/cib';
 import type { Finding } from './finding.ts';
 import { runsOnMembers } from './guests.ts';
+import { error, warning } from './violation.ts';
 
 export function bundleFindings(configuration: Configuration, id: string): readonly Finding[] {
   const { resources, nodes } = configuration;
@@ -18,25 +19,28 @@ export function bundleFindings(configuration: Configuration, id: string): readon
     .flatMap(({ node, container }) => [node, container])
     .find((name) => taken.has(name));
   if (clash !== undefined)
-    findings.push({
-      level: 'error',
-      id,
-      text: `${id} needs the name ${clash} for a replica, but a node or resource already has that name`,
-      advice: `rename the bundle: systole configure rename ${id} NAME`,
-    });
+    findings.push(
+      error(
+        id,
+        `${id} needs the name ${clash} for a replica, but a node or resource already has that name`,
+        `rename the bundle: systole configure rename ${id} NAME`,
+      ),
+    );
   if (runsOnMembers(bundle.primitive.agent))
-    findings.push({
-      level: 'error',
-      id,
-      text: `${bundle.primitive.id} is in the bundle ${id}, but it can only run on cluster members`,
-      advice: 'remove it from the bundle',
-    });
+    findings.push(
+      error(
+        id,
+        `${bundle.primitive.id} is in the bundle ${id}, but it can only run on cluster members`,
+        'remove it from the bundle',
+      ),
+    );
   for (const node of machines.filter((name) => resourcesPreferring(configuration, name).includes(id)))
-    findings.push({
-      level: 'warning',
-      id,
-      text: `${id} prefers ${node}, but a bundle that contains a primitive can only run on cluster members`,
-      advice: 'prefer a cluster member, or remove the primitive and let the image start the service',
-    });
+    findings.push(
+      warning(
+        id,
+        `${id} prefers ${node}, but a bundle that contains a primitive can only run on cluster members`,
+        'prefer a cluster member, or remove the primitive and let the image start the service',
+      ),
+    );
   return findings;
 }

@@ -1,11 +1,11 @@
 /** Reads the fence devices and their targets for the configuration checks. Values that depend on a rule are left out. */
-import { allPrimitives, type Configuration, nodesOutside, unconditionalValues } from '@systole/cib';
+import { allPrimitives, type Configuration, nodesOutside, templatesIn, unconditionalValues } from '@systole/cib';
 import type { FencerNode } from '@systole/stonith';
 import { type DeviceDefinition, withImpliedHost } from '@systole/stonith/devices';
 
 export function configuredDevices(configuration: Configuration): readonly DeviceDefinition[] {
   const { resources } = configuration;
-  const templates = new Map(resources.flatMap((one) => (one.kind === 'template' ? [[one.id, one] as const] : [])));
+  const templates = templatesIn(resources);
   return allPrimitives(resources).flatMap(({ id, agent: own, template: base = '', parameters }) => {
     const template = templates.get(base);
     const agent = own ?? template?.agent;

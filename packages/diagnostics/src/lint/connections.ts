@@ -16,6 +16,7 @@ import {
 import { bundleFindings } from './bundles.ts';
 import type { Finding } from './finding.ts';
 import { guestFindings } from './guests.ts';
+import { error, warning } from './violation.ts';
 
 export const connections = (configuration: Configuration): readonly Finding[] => {
   const reaches = connectsRemoteNodes(configuration);
@@ -43,32 +44,29 @@ function addresses(configuration: Configuration, name: string): readonly Finding
   return [
     ...(port === foreignPort
       ? [
-          {
-            level: 'warning' as const,
-            id: name,
-            text: `${name}: port ${foreignPort} belongs to pacemaker-remoted, which is not compatible with Systole`,
-            advice: `run systole-remote on ${name} and remove the port: systole resource param ${name} delete port`,
-          },
+          warning(
+            name,
+            `${name}: port ${foreignPort} belongs to pacemaker-remoted, which is not compatible with Systole`,
+            `run systole-remote on ${name} and remove the port: systole resource param ${name} delete port`,
+          ),
         ]
       : []),
     ...(twin === undefined
       ? []
       : [
-          {
-            level: 'error' as const,
-            id: name,
-            text: `${name} and ${twin.id} have the same address, so one machine would act as two nodes`,
-            advice: 'set a different server parameter for each',
-          },
+          error(
+            name,
+            `${name} and ${twin.id} have the same address, so one machine would act as two nodes`,
+            'set a different server parameter for each',
+          ),
         ]),
     ...(nodes.some((node) => node.name === name && (node.type ?? 'member') === 'member')
       ? [
-          {
-            level: 'error' as const,
-            id: name,
-            text: `${name} is a cluster member and cannot also be a remote node`,
-            advice: 'name the connection resource after the remote machine',
-          },
+          error(
+            name,
+            `${name} is a cluster member and cannot also be a remote node`,
+            'name the connection resource after the remote machine',
+          ),
         ]
       : []),
   ];

@@ -2,18 +2,16 @@
 import { type Configuration, type Constraint, INFINITY, namedResources, parseDateTime } from '@systole/cib';
 import type { Finding } from './finding.ts';
 import { nodeNames } from './references.ts';
+import { error, warning } from './violation.ts';
 
 export function constraints(configuration: Configuration, now: number, timeZone: string): readonly Finding[] {
   const found: Finding[] = [];
   for (const constraint of configuration.constraints) {
     if (constraint.kind !== 'location') continue;
     if (isExpired(constraint, now, timeZone))
-      found.push({
-        level: 'warning',
-        id: constraint.id,
-        text: `${constraint.id} has expired and no longer has any effect`,
-        advice: `delete ${constraint.id}`,
-      });
+      found.push(
+        warning(constraint.id, `${constraint.id} has expired and no longer has any effect`, `delete ${constraint.id}`),
+      );
   }
   return [...found, ...unsatisfiable(configuration)];
 }
@@ -58,24 +56,26 @@ function contradictions(list: readonly Constraint[]): readonly Finding[] {
   for (const [pair, constraint] of together) {
     const other = apart.get(pair);
     if (other !== undefined)
-      found.push({
-        level: 'error',
-        id: constraint.id,
-        text: `${constraint.id} keeps ${pair.replace(' ', ' and ')} together, but ${other.id} keeps them apart, so one of them can never run`,
-        advice: 'delete one of the two constraints',
-      });
+      found.push(
+        error(
+          constraint.id,
+          `${constraint.id} keeps ${pair.replace(' ', ' and ')} together, but ${other.id} keeps them apart, so one of them can never run`,
+          'delete one of the two constraints',
+        ),
+      );
   }
   for (const constraint of list) {
     if (constraint.kind !== 'order' || constraint.sets !== undefined || constraint.orderKind === 'Optional') continue;
     const { first = '', then = '', firstAction = 'start' } = constraint;
     const against = dependsOn.get(`${first} ${then}`);
     if (against !== undefined && firstAction === 'start' && (constraint.thenAction ?? 'start') === 'start') {
-      found.push({
-        level: 'warning',
-        id: constraint.id,
-        text: `${constraint.id} starts ${first} before ${then}, but ${against.id} makes the placement of ${first} depend on ${then}: ${first} cannot run anywhere that ${then} cannot`,
-        advice: `reverse the colocation: ${then} with ${first}`,
-      });
+      found.push(
+        warning(
+          constraint.id,
+          `${constraint.id} starts ${first} before ${then}, but ${against.id} makes the placement of ${first} depend on ${then}: ${first} cannot run anywhere that ${then} cannot`,
+          `reverse the colocation: ${then} with ${first}`,
+        ),
+      );
     }
   }
   return found;
@@ -100,12 +100,13 @@ function nowhere(configuration: Configuration): readonly Finding[] {
   }
   return [...banned]
     .filter(([, set]) => nodes.every((node) => set.has(node)))
-    .map(([id]): Finding => ({
-      level: 'error',
-      id,
-      text: `${id} is banned from every node and can never run`,
-      advice: `systole resource clear ${id}, or delete the constraints`,
-    }));
+    .map(([id]) =>
+      error(
+        id,
+        `${id} is banned from every node and can never run`,
+        `systole resource clear ${id}, or delete the constraints`,
+      ),
+    );
 }
 
 /** Finds cycles of mandatory order constraints. */
@@ -128,12 +129,13 @@ function cycles(list: readonly Constraint[]): readonly Finding[] {
     const start = path.indexOf(name);
     if (start !== -1) {
       const cycle = [...path.slice(start), name].join(' → ');
-      found.push({
-        level: 'error',
-        id: ids.at(-1) ?? name,
-        text: `order constraints form a cycle: ${cycle}`,
-        advice: `delete one of ${ids.slice(start).join(', ')}`,
-      });
+      found.push(
+        error(
+          ids.at(-1) ?? name,
+          `order constraints form a cycle: ${cycle}`,
+          `delete one of ${ids.slice(start).join(', ')}`,
+        ),
+      );
       return;
     }
     if (done.has(name)) return;

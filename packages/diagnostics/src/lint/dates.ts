@@ -2,13 +2,15 @@
 import type { Item } from '@systole/language/items';
 import { dateProblems } from '@systole/language/rule-dates';
 import type { Finding } from './finding.ts';
+import { warning } from './violation.ts';
 
 export const dates = (items: readonly Item[]): readonly Finding[] =>
   items.flatMap((item) =>
-    dateProblems(item).map(({ text, isNever }) => ({
-      level: 'warning',
-      id: item.id,
-      text: `${item.id}: ${text}: ${isNever ? 'this can never match' : 'part of it can never match'}`,
-      advice: 'correct the date in the rule',
-    })),
+    dateProblems(item).map(({ text, isNever }) =>
+      warning(
+        item.id,
+        `${item.id}: ${text}: ${isNever ? 'this can never match' : 'part of it can never match'}`,
+        'correct the date in the rule',
+      ),
+    ),
   );

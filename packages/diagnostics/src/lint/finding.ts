@@ -1,7 +1,6 @@
 /** The result type of lint checks, and helpers that several checks share. */
 import type { Finding } from '@systole/api';
-import { type AttributeSet, parseBoolean, type Primitive, unconditionalValues } from '@systole/cib';
-import type { Item } from '@systole/language/items';
+import { type AttributeSet, parseBoolean, unconditionalValues } from '@systole/cib';
 
 export type { Finding };
 
@@ -23,11 +22,6 @@ export function addedFindings<T extends Finding>(before: readonly Finding[], aft
 
 export const isNo = (text: string | undefined): boolean => parseBoolean(text ?? '') === false;
 export const isYes = (text: string | undefined): boolean => parseBoolean(text ?? '') === true;
-
-export const isDevice = (primitive: Primitive, items: readonly Item[]): boolean => {
-  const template = items.find((item) => item.kind === 'template' && item.id === primitive.template);
-  return (primitive.agent ?? (template?.kind === 'template' ? template.value.agent : undefined))?.class === 'stonith';
-};
 
 /** Returns the unconditional value of a name, or else the first value that depends on a rule. */
 export const values = (sets: readonly AttributeSet[], name: string): string | undefined =>

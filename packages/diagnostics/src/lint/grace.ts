@@ -3,6 +3,7 @@ import {
   allAllowDuplicates,
   clusterOption,
   type Configuration,
+  fenceDevicesIn,
   type GraceObstacle,
   graceObstacle,
   hasGraceSetting,
@@ -10,8 +11,7 @@ import {
   watchdogTimeoutMs,
 } from '@systole/cib';
 import { formatDuration } from '@systole/kernel';
-import type { Item } from '@systole/language/items';
-import { type Finding, isDevice, values } from './finding.ts';
+import { type Finding, values } from './finding.ts';
 
 const disable = 'systole configure property fencing-grace=0';
 
@@ -35,18 +35,14 @@ const withoutPowerState: ReadonlySet<string> = new Set([
   'fence_manual',
 ]);
 
-export function grace(
-  configuration: Configuration,
-  items: readonly Item[],
-  primitives: readonly Primitive[],
-): readonly Finding[] {
+export function grace(configuration: Configuration): readonly Finding[] {
   const graceMs = clusterOption(configuration, 'fencing-grace');
   if (graceMs === 0) return [];
   const obstacle = graceObstacle(configuration);
   // `cluster init` sets a grace period on virtual machines. A cluster that needs no fencing loses nothing by ignoring it.
   if (obstacle === 'fencingDisabled' && allAllowDuplicates(configuration)) return [];
   if (obstacle !== undefined) return [{ level: 'warning', ...obstacles[obstacle] }];
-  const devices = primitives.filter((primitive) => isDevice(primitive, items));
+  const devices = fenceDevicesIn(configuration.resources);
   const resetMs = watchdogTimeoutMs(configuration);
   const found: Finding[] = [];
   if (clusterOption(configuration, 'fencing-watchdog-timeout') !== 0 || devices.some((one) => isOneOf(byDisk, one))) {

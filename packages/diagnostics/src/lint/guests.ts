@@ -9,6 +9,7 @@ import {
   resourcesPreferring,
 } from '@systole/cib';
 import type { Finding } from './finding.ts';
+import { warning } from './violation.ts';
 
 export function guestFindings(
   configuration: Configuration,
@@ -38,12 +39,13 @@ export function guestFindings(
       ),
     );
   if (machine !== undefined && guestAddress(name, machine).port === foreignPort)
-    findings.push({
-      level: 'warning',
-      id: resource,
-      text: `${name}: port ${foreignPort} belongs to pacemaker-remoted, which is not compatible with Systole`,
-      advice: `run systole-remote in ${resource} and remove the port: systole resource meta ${resource} delete remote-port`,
-    });
+    findings.push(
+      warning(
+        resource,
+        `${name}: port ${foreignPort} belongs to pacemaker-remoted, which is not compatible with Systole`,
+        `run systole-remote in ${resource} and remove the port: systole resource meta ${resource} delete remote-port`,
+      ),
+    );
   for (const id of resourcesPreferring(configuration, name)) {
     const wanted = primitives.find((one) => one.id === id);
     if (wanted === undefined) continue;

@@ -1,6 +1,7 @@
 /** Warns about IPVS script checks that treat most failures as success. */
 import type { Primitive } from '@systole/cib';
 import { type Finding, values } from './finding.ts';
+import { warning } from './violation.ts';
 
 export function scriptChecks(
   { id, agent, parameters }: Primitive,
@@ -15,12 +16,10 @@ export function scriptChecks(
     .split(/[;\n]/u);
   if (!statements.some((line) => /^\s*check\s+script\s/u.test(line) && !/\sweighted=/u.test(line))) return [];
   return [
-    {
-      level: 'warning',
+    warning(
       id,
-      text: `${id}: a script check${file === undefined ? '' : ` in ${file}`} treats exit codes 2 to 255 as healthy, and uses them as weights`,
-      advice:
-        'add weighted=no to the check to treat every non-zero exit code as down, or weighted=yes to keep the weights',
-    },
+      `${id}: a script check${file === undefined ? '' : ` in ${file}`} treats exit codes 2 to 255 as healthy, and uses them as weights`,
+      'add weighted=no to the check to treat every non-zero exit code as down, or weighted=yes to keep the weights',
+    ),
   ];
 }

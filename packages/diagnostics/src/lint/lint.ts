@@ -8,6 +8,7 @@ import {
   checkXPath,
   clusterOption,
   type Configuration,
+  fenceDevicesIn,
   metaAttribute,
   temporaryConstraint,
   unconditionalValues,
@@ -29,6 +30,7 @@ import { type QuorumFacts, split } from './split.ts';
 import { sharedLocks } from './storage.ts';
 import { tickets } from './tickets.ts';
 import { unfencedWait } from './unfenced-wait.ts';
+import { warning } from './violation.ts';
 
 /** Facts about the cluster that are not in the configuration. */
 export interface LintFacts extends QuorumFacts {
@@ -64,9 +66,9 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     })),
     ...(allAllowDuplicates(configuration) && !clusterOption(configuration, 'fencing-enabled')
       ? []
-      : fencing(items, primitives)),
+      : fencing(items, fenceDevicesIn(configuration.resources))),
     ...unfencedWait(configuration, facts),
-    ...grace(configuration, items, primitives),
+    ...grace(configuration),
     ...unconfirmedCycles(configuration),
     ...conflictingPlugs(configuration),
     ...quorum(items),
@@ -112,12 +114,7 @@ function leftovers(configuration: Configuration, items: readonly Item[]): readon
   for (const { id } of configuration.constraints) {
     const resource = temporaryConstraint(id)?.resource;
     if (resource !== undefined)
-      found.push({
-        level: 'warning',
-        id,
-        text: `${id} is left over from resource move or ban`,
-        advice: `systole resource clear ${resource}`,
-      });
+      found.push(warning(id, `${id} is left over from resource move or ban`, `systole resource clear ${resource}`));
   }
   if (clusterOption(configuration, 'maintenance-mode'))
     found.push({
@@ -129,19 +126,11 @@ function leftovers(configuration: Configuration, items: readonly Item[]): readon
     if (isOptions(item) || item.kind === 'constraint' || !('meta' in item.value)) continue;
     const meta = unconditionalValues(item.value.meta);
     if (metaAttribute(meta, 'target-role') === 'Stopped')
-      found.push({
-        level: 'warning',
-        id: item.id,
-        text: `${item.id} is disabled (target-role=Stopped)`,
-        advice: `systole resource start ${item.id}`,
-      });
+      found.push(warning(item.id, `${item.id} is disabled (target-role=Stopped)`, `systole resource start ${item.id}`));
     if (!metaAttribute(meta, 'is-managed'))
-      found.push({
-        level: 'warning',
-        id: item.id,
-        text: `${item.id} is unmanaged, so it is not recovered`,
-        advice: `systole resource manage ${item.id}`,
-      });
+      found.push(
+        warning(item.id, `${item.id} is unmanaged, so it is not recovered`, `systole resource manage ${item.id}`),
+      );
   }
   return found;
 }

@@ -14,6 +14,7 @@ import {
   type Operation,
   operationAttributes,
   type Resource,
+  templatesIn,
 } from '@systole/cib';
 import { type AgentDescription, checkAgentName, formatAgentName, type ParameterDescription } from '@systole/ra';
 import { didYouMean } from '@systole/language/suggest';
@@ -44,7 +45,7 @@ interface Resolved {
 }
 
 function resolve({ resources }: Configuration): readonly Resolved[] {
-  const templates = new Map(resources.flatMap((one) => (one.kind === 'template' ? [[one.id, one] as const] : [])));
+  const templates = templatesIn(resources);
   const walk = (resource: Resource, inherited: readonly AttributeSet[], isInBundle: boolean): readonly Resolved[] => {
     if (resource.kind !== 'primitive') {
       const sets = [...resource.parameters, ...inherited];

@@ -2,10 +2,10 @@
 import type { Primitive, Resource } from '@systole/cib';
 import { clusterOptionsOf } from '@systole/language/cluster-options';
 import type { Item } from '@systole/language/items';
-import { type Finding, isDevice, isYes, values } from './finding.ts';
+import { type Finding, isYes, values } from './finding.ts';
+import { error, warning } from './violation.ts';
 
-export function fencing(items: readonly Item[], primitives: readonly Primitive[]): readonly Finding[] {
-  const devices = primitives.filter((primitive) => isDevice(primitive, items));
+export function fencing(items: readonly Item[], devices: readonly Primitive[]): readonly Finding[] {
   if (!clusterOptionsOf(items).get('fencing-enabled')) {
     return [
       {
@@ -17,12 +17,13 @@ export function fencing(items: readonly Item[], primitives: readonly Primitive[]
     ];
   }
   const glued = devices.filter(({ agent }) => /^(?:external\/sbd$|ibmhmc$|meatware$)/.test(agent?.type ?? ''));
-  const old = glued.map(({ id, agent }): Finding => ({
-    level: 'error',
-    id,
-    text: `${id}: ${agent?.type ?? ''} is a cluster-glue plugin that is not supported; the device cannot work`,
-    advice: `use a fence agent, such as fence_disk, fence_aws or fence_ipmilan: systole ra list stonith`,
-  }));
+  const old = glued.map(({ id, agent }) =>
+    error(
+      id,
+      `${id}: ${agent?.type ?? ''} is a cluster-glue plugin that is not supported; the device cannot work`,
+      `use a fence agent, such as fence_disk, fence_aws or fence_ipmilan: systole ra list stonith`,
+    ),
+  );
   if (devices.length > 0 || hasWatchdogs(items)) return old;
   return [
     {
@@ -73,21 +74,19 @@ export function monitors(primitive: Primitive, hasHealthCheck: boolean): readonl
   const own = operations.list.filter((operation) => operation.name === 'monitor' && operation.enabled !== false);
   const isRecurring = own.some((operation) => !/^0+\s*[a-z]*$/i.test(operation.interval ?? '0'));
   if (!isRecurring && !hasHealthCheck && template === undefined && operations.idRef === undefined) {
-    found.push({
-      level: 'warning',
-      id,
-      text: `${id} has no monitor, so the cluster will not detect its failure`,
-      advice: `monitor ${id} 10s:20s`,
-    });
+    found.push(
+      warning(id, `${id} has no monitor, so the cluster will not detect its failure`, `monitor ${id} 10s:20s`),
+    );
   }
   const stop = operations.list.find((operation) => operation.name === 'stop');
   if (stop?.onFail === 'ignore') {
-    found.push({
-      level: 'error',
-      id,
-      text: `${id} ignores stop failures, so it may end up running on two nodes`,
-      advice: 'remove on-fail=ignore from its stop operation',
-    });
+    found.push(
+      error(
+        id,
+        `${id} ignores stop failures, so it may end up running on two nodes`,
+        'remove on-fail=ignore from its stop operation',
+      ),
+    );
   }
   return found;
 }
@@ -108,12 +107,11 @@ export function promotable(
         const other = intervals.get(interval);
         if (other !== undefined && other !== role) {
           return [
-            {
-              level: 'error',
-              id: primitive.id,
-              text: `${primitive.id}: monitors of different roles need different intervals; both have ${interval}`,
-              advice: 'increase one of the intervals by a second',
-            },
+            error(
+              primitive.id,
+              `${primitive.id}: monitors of different roles need different intervals; both have ${interval}`,
+              'increase one of the intervals by a second',
+            ),
           ];
         }
         intervals.set(interval, role);
@@ -124,12 +122,11 @@ export function promotable(
       return isWatched || healthChecks.has(primitive.id) || primitive.template !== undefined
         ? []
         : [
-            {
-              level: 'warning',
-              id: primitive.id,
-              text: `${primitive.id} is promotable but has no monitor for the Promoted role`,
-              advice: `monitor ${primitive.id}:Promoted 9s`,
-            },
+            warning(
+              primitive.id,
+              `${primitive.id} is promotable but has no monitor for the Promoted role`,
+              `monitor ${primitive.id}:Promoted 9s`,
+            ),
           ];
     });
   });

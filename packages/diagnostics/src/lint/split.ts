@@ -3,14 +3,14 @@
  * the one with the important resources. The first to fence survives, so fencing of the preferred node must be delayed
  * by longer than a device takes.
  */
-import { type Configuration, optionValue, resourceMeta } from '@systole/cib';
+import { type Configuration, fenceDevicesIn, optionValue, type Resource, resourceMeta } from '@systole/cib';
 import type { StatusReport } from '@systole/api';
 import { defined } from '@systole/kernel';
 import { clusterOptionsOf } from '@systole/language/cluster-options';
 import { fromConfiguration, type Item } from '@systole/language/items';
 import { agentDelayMs, type DeviceDefinition, firstAttempts, levelsFor, totalDelays } from '@systole/stonith/devices';
 import { configuredDevices, fenceTargets } from './configured-fencing.ts';
-import { type Finding, isDevice, values } from './finding.ts';
+import { type Finding, values } from './finding.ts';
 
 /** The quorum settings from the nodes' configuration files. They are unknown when checking a file. */
 export interface QuorumFacts {
@@ -47,7 +47,7 @@ export function split(configuration: Configuration, items: readonly Item[], fact
   if (devices.length === 0) return [];
 
   const priorityMs = clusterOptionsOf(items).get('priority-fencing-delay');
-  const candidate = mostImportant(configuration, items);
+  const candidate = mostImportant(configuration);
   const [top, next] = priorities(configuration);
   const hasPriorities = top !== undefined;
   const [first, second] = [sideOf(one, devices, configuration), sideOf(two, devices, configuration)];
@@ -149,7 +149,7 @@ function priorities({ resources, resourceDefaults }: Configuration): readonly nu
 }
 
 /** Guesses the most important resource: the first one in the configuration that is not a fence device. */
-const mostImportant = ({ resources }: Configuration, items: readonly Item[]): string | undefined =>
-  resources.find(
-    (resource) => resource.kind !== 'template' && !(resource.kind === 'primitive' && isDevice(resource, items)),
-  )?.id;
+function mostImportant({ resources }: Configuration): string | undefined {
+  const devices = new Set<Resource>(fenceDevicesIn(resources));
+  return resources.find((resource) => resource.kind !== 'template' && !devices.has(resource))?.id;
+}

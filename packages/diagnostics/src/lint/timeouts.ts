@@ -16,6 +16,7 @@ import { formatDuration } from '@systole/kernel';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { fromConfiguration, templatesOf } from '@systole/language/items';
 import type { Finding } from './finding.ts';
+import { warning } from './violation.ts';
 
 /** Operations that run even if they are not configured. */
 const always = ['start', 'stop'];
@@ -61,12 +62,11 @@ function findings(
     if (advised === undefined || timeout >= advised) return [];
     const now = written === undefined ? `${fallback} (the default)` : written;
     return [
-      {
-        level: 'warning',
-        id: primitive.id,
-        text: `${primitive.id}: the ${name}${role === undefined ? '' : ` (${role})`} timeout is ${now}, but ${formatAgentName(agent)} recommends ${formatDuration(advised)}`,
-        advice: `set timeout=${formatDuration(advised)} or more for its ${name} operation`,
-      },
+      warning(
+        primitive.id,
+        `${primitive.id}: the ${name}${role === undefined ? '' : ` (${role})`} timeout is ${now}, but ${formatAgentName(agent)} recommends ${formatDuration(advised)}`,
+        `set timeout=${formatDuration(advised)} or more for its ${name} operation`,
+      ),
     ];
   });
 }

@@ -9,21 +9,18 @@ export interface Violation extends Finding {
 
 /** A value that cannot work. An imported configuration may contain it; any other change is refused. */
 export const invalid = (id: string, text: string, advice: string): Violation => ({
-  level: 'error',
-  id,
-  text,
-  advice,
+  ...error(id, text, advice),
   override: 'import',
 });
 
 /** Almost certainly a mistake, but the check can be wrong, so `--force` overrides it. */
 export const suspicious = (id: string, text: string, advice: string): Violation => ({
-  level: 'error',
-  id,
-  text,
-  advice,
+  ...error(id, text, advice),
   override: 'force',
 });
+
+/** An error that no override turns into a warning. */
+export const error = (id: string, text: string, advice: string): Violation => ({ level: 'error', id, text, advice });
 
 export const warning = (id: string, text: string, advice: string): Violation => ({
   level: 'warning',

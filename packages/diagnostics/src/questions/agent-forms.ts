@@ -1,9 +1,9 @@
 /** Data for the console's resource forms: an agent's parameters and a resource's current values. */
 import type { AgentForm, PrimitiveValues } from '@systole/api';
+import { hidden, isSecretName, withoutSecrets } from '@systole/cib';
 import { formatDuration, type Result, SystoleError } from '@systole/kernel';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import type { Item } from '@systole/language/items';
-import { hidden, isSecretName, withoutSecrets } from '@systole/language/redaction';
 import { readValues } from '@systole/language/values';
 import type { Validate } from '../lint/own-agents.ts';
 

@@ -3,7 +3,7 @@
  * slow down the daemon.
  */
 import type { AgentForm, AgentNames, ConfigurationText, Draft, Why } from '@systole/api';
-import type { AclUser, Cib, Configuration } from '@systole/cib';
+import { type AclUser, type Cib, type Configuration, secretsIn, withoutSecrets } from '@systole/cib';
 import { defined, type ErrorCode, SystoleError } from '@systole/kernel';
 import type { Present } from '../decision/plan.ts';
 import { diffItems } from '../decision/diff.ts';
@@ -12,7 +12,6 @@ import { why, type WhyQuestion } from '../decision/why.ts';
 import { FENCING, fromConfiguration, kindWords } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
 import { formatProblem, LanguageProblem, LanguageProblems } from '@systole/language/problem';
-import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import type { LintFacts } from '../lint/lint.ts';
 import { type AgentCatalog, agentForm, primitiveValues } from './agent-forms.ts';
 import { type DraftPlan, planDraft } from './plan-draft.ts';

@@ -8,10 +8,13 @@ import {
   type Cib,
   type Configuration,
   diff,
+  hidden,
   pendingOperations,
   readableCib,
   resourceIdOf,
+  secretsIn,
   withClusterFacts,
+  withoutSecrets,
 } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { type Change as PlannedChange, explain, inject, readClusterState, schedule, summarize } from '@systole/pe';
@@ -33,7 +36,6 @@ import {
 import { beyondOperating } from '@systole/language/edits/operating';
 import { fromConfiguration, type Item, keyOf, toConfiguration } from '@systole/language/items';
 import { mapSets } from '@systole/language/walk';
-import { hidden, secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { addedFindings } from '../lint/finding.ts';
 import { type LintFacts, newFindings } from '../lint/lint.ts';
 import type { AgentLookup } from '../lint/parameters.ts';

@@ -19,7 +19,7 @@ import {
 } from '@systole/cib';
 import { Draft } from '../draft.ts';
 import { inheritIds } from '../ids.ts';
-import { fromConfiguration, isOptions, type Item, type ItemOf, keyOf, type OptionsKind } from '../items.ts';
+import { byKey, fromConfiguration, isOptions, type Item, type ItemOf, type OptionsKind } from '../items.ts';
 import { LanguageProblem } from '../problem.ts';
 import { didYouMean } from '../suggest.ts';
 import { readValue, readValues, setsOf, type ValueField, valuesByRule, withSets, withValue } from '../values.ts';
@@ -58,8 +58,8 @@ export function declaredState(live: Configuration, given: readonly Item[]): Decl
   );
   const items = fromConfiguration(current);
   const { items: loaded, kept, ignored } = withAgentState(items, given);
-  const existing = new Map(items.map((item) => [keyOf(item.kind, item.id), item]));
-  const wanted = new Map(loaded.map((item) => [keyOf(item.kind, item.id), item]));
+  const existing = byKey(items);
+  const wanted = byKey(loaded);
   const preserved = [...kept];
   const merge = (before: Item, item: Item | undefined): Item | undefined => {
     if (item !== undefined && item.kind !== before.kind) return item;

@@ -9,6 +9,7 @@ import {
   references,
   resourceMeta,
   type RuleContext,
+  templatesIn,
   valuesOf,
   watchdogTimeoutMs,
 } from '@systole/cib';
@@ -39,9 +40,7 @@ export function fenceDevices(cib: Cib, self: string, { at, timeZone }: RuleTime)
     references: references(configuration),
     noteChange: (seconds) => (change = Math.min(change, seconds * 1000)),
   };
-  const templates = new Map(
-    configuration.resources.flatMap((one) => (one.kind === 'template' ? [[one.id, one] as const] : [])),
-  );
+  const templates = templatesIn(configuration.resources);
   const values = (sets: readonly AttributeSet[], inherited: readonly AttributeSet[], more: Partial<RuleContext>) =>
     Object.fromEntries(valuesOf([...inherited, ...sets], { ...context, ...more }));
 

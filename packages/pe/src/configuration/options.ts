@@ -2,6 +2,7 @@
  * The cluster options in the form that the policy engine uses. Types and defaults come from the option table in `cib`.
  */
 import {
+  allPrimitives,
   type AttributeSet,
   type Cib,
   type ClusterOptions,
@@ -156,27 +157,10 @@ function healthScores(options: ClusterOptions): Options['healthScores'] {
   }
 }
 
-const primitivesOf = (resource: Resource): readonly (Primitive | Template)[] => {
-  switch (resource.kind) {
-    case 'primitive':
-    case 'template':
-      return [resource];
-    case 'group':
-      return resource.members;
-    case 'clone':
-      return primitivesOf(resource.member);
-    case 'bundle':
-      return resource.primitive === undefined ? [] : [resource.primitive];
-  }
-};
-
 function hasFenceDevice(resources: readonly Resource[]): boolean {
   const isDevice = (primitive: Primitive | Template): boolean => primitive.agent?.class.toLowerCase() === 'stonith';
   const templates = new Set(resources.filter((one) => one.kind === 'template' && isDevice(one)).map((one) => one.id));
-  return resources
-    .filter((resource) => resource.kind !== 'template')
-    .flatMap(primitivesOf)
-    .some((one) => isDevice(one) || (one.kind === 'primitive' && templates.has(one.template ?? '')));
+  return allPrimitives(resources).some((one) => isDevice(one) || templates.has(one.template ?? ''));
 }
 
 /** Like Pacemaker, searches for `provides=unfencing` or `requires=unfencing` without evaluating rules. */
@@ -187,10 +171,7 @@ function usesUnfencing(cib: Cib): boolean {
         (name === 'provides' || name === 'requires') && optionValue(resourceMeta.requires, value) === 'unfencing',
     );
   const { resources, resourceDefaults } = cib.configuration;
-  return (
-    resourceDefaults.some(asks) ||
-    resources.some((one) => one.meta.some(asks) || primitivesOf(one).some((inner) => inner.meta.some(asks)))
-  );
+  return resourceDefaults.some(asks) || [...resources, ...allPrimitives(resources)].some(({ meta }) => meta.some(asks));
 }
 
 /** A device that has just been removed still counts, or nothing could stop it. */

@@ -11,6 +11,7 @@ import {
   type Primitive,
   type Resource,
   type Template,
+  templatesIn,
   valuesOf,
 } from '@systole/cib';
 import { expandReplicas, innerClone, replicaCount, replicasPerHost } from './bundles.ts';
@@ -48,7 +49,7 @@ export function readDefinitions(context: ReadContext): readonly Definition[] {
   const { resources, nodes } = context.cib.configuration;
   const scope: Scope = {
     ...context,
-    templates: new Map(resources.filter((one) => one.kind === 'template').map((one) => [one.id, one])),
+    templates: templatesIn(resources),
     nodeNames: new Set(nodes.filter(({ type }) => type !== 'ping').map(({ name }) => name)),
   };
   const all = [...resources, ...guestConnections(scope)];

@@ -51,6 +51,7 @@ export interface Ticket {
   readonly id: string;
   readonly isGranted: boolean;
   readonly isStandby: boolean;
+  /** Seconds since the Unix epoch. */
   readonly lastGranted?: number;
 }
 

@@ -1,5 +1,6 @@
 /** Decides which failures no longer count, because `failure-timeout` has passed or the parameters have changed. */
 import type { OperationRecord } from '@systole/cib';
+import { executionStatus, exitCode as exit } from '@systole/kernel';
 import { containerHost } from '../configuration/bundles.ts';
 import { secondsOf } from '../configuration/values.ts';
 import { findOperation } from '../configuration/operations.ts';
@@ -9,7 +10,7 @@ import type { Node } from './cluster-state.ts';
 import { failCountsOf, totalOf } from './fail-counts.ts';
 import { wasFenced } from './node-conditions.ts';
 import type { Observer } from './observer.ts';
-import { execution, exit, hasSucceeded, isFailureRecord, isPending } from './records.ts';
+import { hasSucceeded, isFailureRecord, isPending } from './records.ts';
 import type { Subject } from './subjects.ts';
 
 export interface Expiry {
@@ -46,7 +47,7 @@ function expiryByTime(observer: Observer, subject: Subject, node: Node, records:
   }
   // After a clock correction, only the attribute is moved back.
   const isOld = ({ lastChange, status }: OperationRecord): boolean =>
-    status !== execution.notInstalled &&
+    status !== executionStatus.notInstalled &&
     lastChange !== undefined &&
     observer.now >= Math.min(lastChange, lastFailure || Infinity) + timeout;
   const hasExpired = (record: OperationRecord): boolean =>

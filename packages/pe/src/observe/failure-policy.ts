@@ -1,9 +1,10 @@
 /** What a failure leads to: the response, how long it lasts, and where the resource may no longer run. */
 import { type OperationRecord, whyNotFenced } from '@systole/cib';
+import { executionStatus, exitCode as exit } from '@systole/kernel';
 import { resolveOperation } from '../configuration/operations.ts';
 import type { Ban, Failure, Node, RecordedFailure, Response } from './cluster-state.ts';
 import type { Observer } from './observer.ts';
-import { execution, exit, isProbe, isSameOperation, verdictOf } from './records.ts';
+import { isProbe, isSameOperation, verdictOf } from './records.ts';
 import type { Subject } from './subjects.ts';
 
 /** From mildest to most severe. A lasting response stays in effect after recovery, until cleanup or expiry. */
@@ -52,7 +53,7 @@ function responseTo(observer: Observer, { definition }: Subject, node: Node, rec
   // Repeating such a stop would only fail again.
   if (name === 'stop' && onFail !== 'ignore' && isHopelessHere(record) && !node.isFenceable) return 'block';
   // Without its agent, nobody would notice any further failure of the resource.
-  if (onFail === 'ignore' && record.status === execution.notInstalled) return 'restart';
+  if (onFail === 'ignore' && record.status === executionStatus.notInstalled) return 'restart';
   if (onFail === 'fence' && !isFencingEnabled) return 'stop';
   if (onFail !== undefined && onFail !== 'restart-container') return onFail;
   if (definition.launcherId !== undefined) return 'restart-container';
@@ -72,16 +73,12 @@ export function isResolvedBy({ definition }: Subject, failure: RecordedFailure, 
   return success.operation !== 'demote' || response === 'demote';
 }
 
-const localExitCodes: ReadonlySet<number | undefined> = new Set([
-  exit.invalidParameter,
-  exit.noPermission,
-  exit.notInstalled,
-]);
+const localExitCodes: ReadonlySet<number | undefined> = new Set([exit.arguments, exit.permission, exit.installed]);
 const localStatuses: ReadonlySet<number> = new Set([
-  execution.notOnThisNode,
-  execution.notInstalled,
-  execution.noFenceDevice,
-  execution.noSecrets,
+  executionStatus.errorHard,
+  executionStatus.notInstalled,
+  executionStatus.noFenceDevice,
+  executionStatus.noSecrets,
 ]);
 
 /** The error is caused by the node's setup, which a restart does not change. */
@@ -95,9 +92,9 @@ export function banAfter(failure: RecordedFailure, node: Node): Ban | undefined 
   const { response, record } = failure;
   if (isExcused(failure)) return undefined;
   if (response === 'stop') return { node: undefined, reason: 'it failed, and on-fail keeps it stopped' };
-  if (verdictOf(record) === exit.notConfigured || record.status === execution.notAnywhere)
+  if (verdictOf(record) === exit.configured || record.status === executionStatus.errorFatal)
     return { node: undefined, reason: 'it failed with a fatal error that a restart on any node cannot fix' };
-  if (record.status === execution.notInstalled) return { node, reason: 'its agent is not installed here' };
+  if (record.status === executionStatus.notInstalled) return { node, reason: 'its agent is not installed here' };
   if (isHopelessHere(record))
     return { node, reason: 'it failed here with an error that a restart on this node cannot fix' };
   if (response === 'migrate') return { node, reason: 'it failed here, and on-fail bans it from this node' };

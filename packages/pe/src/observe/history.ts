@@ -1,5 +1,6 @@
 /** Reduces one node's history of one resource to an observation. No other history is consulted. */
 import type { OperationRecord, ResourceHistory } from '@systole/cib';
+import { exitCode as exit } from '@systole/kernel';
 import {
   type InstanceRole,
   isActiveRole,
@@ -14,7 +15,6 @@ import type { Observer } from './observer.ts';
 import {
   chronological,
   describesState,
-  exit,
   expectedExitCode,
   findsNothingInstalled,
   hasSucceeded,

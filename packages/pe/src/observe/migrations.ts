@@ -3,10 +3,11 @@
  * This module corrects the observations of both nodes. Whatever a node has reported since takes precedence.
  */
 import type { OperationRecord } from '@systole/cib';
+import { exitCode as exit } from '@systole/kernel';
 import { type History, isActiveRole, type Node, none, type Observation } from './cluster-state.ts';
 import { unknown } from './history.ts';
 import type { Observer } from './observer.ts';
-import { chronological, exit, hasSucceeded, isPending, isProbe, isSimulated, transitionsBetween } from './records.ts';
+import { chronological, hasSucceeded, isPending, isProbe, isSimulated, transitionsBetween } from './records.ts';
 import type { Subject } from './subjects.ts';
 
 type Correction = 'unchanged' | 'active' | 'failed' | 'leftover' | 'departing';

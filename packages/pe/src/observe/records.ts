@@ -1,37 +1,9 @@
 /** Interprets single operation records, and puts the records of one node in order. */
 import type { OperationRecord } from '@systole/cib';
+import { executionStatus, exitCode as exit } from '@systole/kernel';
 import type { InstanceRole } from './cluster-state.ts';
 
-/** OCF exit codes. */
-export const exit = {
-  ok: 0,
-  invalidParameter: 2,
-  unimplemented: 3,
-  noPermission: 4,
-  notInstalled: 5,
-  notConfigured: 6,
-  notRunning: 7,
-  promoted: 8,
-  failedPromoted: 9,
-  degraded: 190,
-  degradedPromoted: 191,
-} as const;
-
-/** Whether the agent ran at all. */
-export const execution = {
-  pending: -1,
-  done: 0,
-  cancelled: 1,
-  error: 4,
-  notOnThisNode: 5,
-  notAnywhere: 6,
-  notInstalled: 7,
-  notConnected: 8,
-  noFenceDevice: 10,
-  noSecrets: 11,
-} as const;
-
-export const isPending = ({ status }: OperationRecord): boolean => status === execution.pending;
+export const isPending = ({ status }: OperationRecord): boolean => status === executionStatus.pending;
 
 export const isProbe = ({ operation, intervalMs }: OperationRecord): boolean =>
   operation === 'monitor' && intervalMs === 0;
@@ -43,7 +15,7 @@ export const isSameOperation = (a: OperationRecord, b: OperationRecord): boolean
 
 /** The agent's exit code, with a degraded service counted as a working one; undefined if the agent did not exit. */
 export function verdictOf({ status, exitCode }: OperationRecord): number | undefined {
-  if (status !== execution.done && status !== execution.error) return undefined;
+  if (status !== executionStatus.done && status !== executionStatus.error) return undefined;
   if (exitCode === exit.degraded) return exit.ok;
   return exitCode === exit.degradedPromoted ? exit.promoted : exitCode;
 }
@@ -59,7 +31,7 @@ export function findsNothingInstalled(record: OperationRecord): boolean {
   const verdict = verdictOf(record);
   return (
     isProbe(record) &&
-    (record.status === execution.notInstalled || verdict === exit.notInstalled || verdict === exit.invalidParameter)
+    (record.status === executionStatus.notInstalled || verdict === exit.installed || verdict === exit.arguments)
   );
 }
 
@@ -84,7 +56,8 @@ export const roleAfter: ReadonlyMap<string, InstanceRole> = new Map([
 
 /** Cancelled operations, notifications, reloads and custom operations say nothing about a resource's state. */
 export const describesState = ({ operation, status }: OperationRecord): boolean =>
-  status !== execution.cancelled && (operation === 'monitor' || operation === 'asyncmon' || roleAfter.has(operation));
+  status !== executionStatus.cancelled &&
+  (operation === 'monitor' || operation === 'asyncmon' || roleAfter.has(operation));
 
 /** A simulated result belongs to no transition. */
 export const isSimulated = ({ transitionKey }: OperationRecord): boolean => transitionKey?.split(':')[1] === '-1';

@@ -11,13 +11,14 @@ import {
   resourceIdOf,
   stopTimeoutName,
 } from '@systole/cib';
+import { exitCode as exit } from '@systole/kernel';
 import type { Context } from '../configuration/context.ts';
 import type { CloneDefinition, Definition, PrimitiveDefinition } from '../configuration/definition.ts';
 import { connectionAgent, implicitPrimitive } from '../configuration/implicit.ts';
 import { definePrimitive, topLevel } from '../configuration/primitives.ts';
 import { wholeNumber } from '../configuration/values.ts';
 import type { History } from './cluster-state.ts';
-import { chronological, describesState, exit, hasSucceeded } from './records.ts';
+import { chronological, describesState, hasSucceeded } from './records.ts';
 
 export interface Subject {
   readonly name: string;

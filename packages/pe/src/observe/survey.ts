@@ -3,6 +3,7 @@
  * guests, because each kind is reached through resources that run on the kinds before it.
  */
 import { isRemoteAgent } from '@systole/cib';
+import { executionStatus } from '@systole/kernel';
 import { type Draft, type Failure, type History, isActiveRole, type Node, none } from './cluster-state.ts';
 import { type Link, linkOf } from './connected-nodes.ts';
 import { moreSevere } from './failure-policy.ts';
@@ -10,7 +11,6 @@ import { observeHistory, unknown } from './history.ts';
 import { wasFenced } from './node-conditions.ts';
 import { inStatusOrder } from './nodes.ts';
 import type { Observer } from './observer.ts';
-import { execution } from './records.ts';
 import type { Subject } from './subjects.ts';
 
 /** A history that shows more than a stopped resource. */
@@ -63,7 +63,7 @@ const isManagedCopy = ({ subject, observation }: Finding): boolean =>
   isActiveRole(observation.role) && subject.definition.settings.isManaged;
 
 const wasNotDelivered = ({ observation }: Finding): boolean =>
-  observation.failure?.record?.status === execution.notConnected;
+  observation.failure?.record?.status === executionStatus.notConnected;
 
 interface Evidence {
   /** A failure that requires fencing. */

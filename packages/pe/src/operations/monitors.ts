@@ -1,8 +1,9 @@
 /** Compares the recurring operations that are running with those that should be. */
 import type { OperationRecord } from '@systole/cib';
+import { executionStatus, exitCode as exit } from '@systole/kernel';
 import type { ConfiguredOperation } from '../configuration/definition.ts';
 import type { History, InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { execution, exit, expectedExitCode, isFailureRecord, isSameOperation } from '../observe/records.ts';
+import { expectedExitCode, isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { findOperation, type OperationName } from '../configuration/operations.ts';
 import { type ChangeContext, changeOf, historyOn, isInService } from './changes.ts';
 
@@ -49,7 +50,7 @@ function covers({ source }: ConfiguredOperation, role: InstanceRole): boolean {
 }
 
 const isRunning = ({ intervalMs, status }: OperationRecord): boolean =>
-  intervalMs > 0 && status !== execution.cancelled;
+  intervalMs > 0 && status !== executionStatus.cancelled;
 
 /** A failure record outlives its operation, so a cancellation based on it would be repeated in every transition. */
 const isCancellable = (record: OperationRecord): boolean => isRunning(record) && !isFailureRecord(record);

@@ -10,7 +10,7 @@ import {
   withoutTicketExpiry,
   withQuorum,
 } from '@systole/cib';
-import type { Result } from '@systole/kernel';
+import { fail, ok, type Result } from '@systole/kernel';
 import type { ClusterState, Node } from '../observe/cluster-state.ts';
 import { readClusterState } from '../observe/read-cluster-state.ts';
 import { StatusDraft } from './status-draft.ts';
@@ -139,4 +139,16 @@ function withUtilization(cib: Cib, text: string, problems: string[]): Cib {
   const resources = matches > 0 ? cib.configuration.resources : cib.configuration.resources.map(within);
   if (matches === 0) problems.push(`there is no node or primitive "${owner}"`);
   return { ...cib, configuration: { ...cib.configuration, nodes, resources } };
+}
+
+/** The exit code of each action that is to fail, keyed by `RESOURCE_OPERATION_INTERVAL@NODE`. */
+export function parseFailures(specs: readonly string[]): Result<ReadonlyMap<string, number>, string> {
+  const failures = new Map<string, number>();
+  for (const spec of specs) {
+    const parsed = parseResultSpec(spec);
+    if (!parsed.ok) return fail(parsed.error);
+    const { resource, operation, intervalMs, node, exitCode } = parsed.value;
+    failures.set(`${resource}_${operation}_${intervalMs}@${node}`, exitCode);
+  }
+  return ok(failures);
 }

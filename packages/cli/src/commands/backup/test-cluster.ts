@@ -1,6 +1,6 @@
 /** `systole restore --test`: derives from a backup a separate cluster, which shares nothing that controls the original. */
 import { createHmac } from 'node:crypto';
-import { allPrimitives, type Configuration, withClusterOptions } from '@systole/cib';
+import { type Configuration, fenceDevicesIn, withClusterOptions } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft';
 import { parseDocument } from 'yaml';
@@ -41,12 +41,7 @@ export function testSettings(settings: string, cluster: string): string {
 /** Maintenance mode also prevents stops: a probe may find a resource that the original runs, such as a cloud address. */
 export function testConfiguration(configuration: Configuration): Configuration {
   const { resources, constraints } = configuration;
-  const templates = new Set(
-    resources.filter((one) => one.kind === 'template' && one.agent.class === 'stonith').map(({ id }) => id),
-  );
-  const devices = allPrimitives(resources).filter(
-    ({ agent, template = '' }) => agent?.class === 'stonith' || templates.has(template),
-  );
+  const devices = fenceDevicesIn(resources);
   const tickets = constraints.filter(({ kind }) => kind === 'ticket');
   const draft = new Draft(configuration);
   draft.remove([...tickets, ...configuration.alerts, ...devices].map(({ id }) => id));

@@ -6,10 +6,8 @@
  * set during a probe are newer and must not be overwritten. Tickets are set in the same change as the constraints that
  * depend on them.
  */
-import { type Cib, type Configuration, withNodelistIndexes } from '@systole/cib';
+import { type Cib, type Configuration, fenceDevicesIn, withNodelistIndexes } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { fromConfiguration } from '@systole/language/items';
-import { isDevice } from '@systole/diagnostics/lint/finding';
 import {
   type DescribedChange,
   describeChange,
@@ -158,8 +156,7 @@ export function changesAfterMaintenance(live: Cib): readonly DescribedChange[] {
 
 /** Returns the IDs of all fence devices. */
 export function devicesIn(configuration: Configuration): readonly string[] {
-  const items = fromConfiguration(configuration);
-  return items.flatMap((item) => (item.kind === 'primitive' && isDevice(item.value, items) ? [item.id] : []));
+  return fenceDevicesIn(configuration.resources).map(({ id }) => id);
 }
 
 /** @param end The command that ends maintenance mode. */

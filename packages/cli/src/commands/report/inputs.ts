@@ -1,10 +1,9 @@
 /** Collects the most recent policy engine inputs for `systole report`. Each file can be inspected and replayed. */
 import { basename, join } from 'node:path';
 import type { StoredInput } from '@systole/api';
-import { maskSecrets } from '@systole/cib';
+import { maskSecrets, secretsIn, withoutSecrets } from '@systole/cib';
 import type { Context } from '../../shell/context.ts';
 import { describeFailure } from '../../shell/failure.ts';
-import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { savedInputsIn, type SavedInput } from '../history/policy-inputs.ts';
 
 /** Limits on the number and stored size of inputs: enough to find a cause, while keeping the archive small. */

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
-import { allPrimitives, type Cib, exportCib, maskSecrets } from '@systole/cib';
+import { allPrimitives, type Cib, exportCib, maskSecrets, secretsIn, withoutSecrets } from '@systole/cib';
 import { printableJson, printableLines, SystoleError } from '@systole/kernel';
 import { writePrivateFile } from '../../shell/private-file.ts';
 import { verifyFindings } from '../../editing/verify-findings.ts';
@@ -18,7 +18,6 @@ import type { Context } from '../../shell/context.ts';
 import { describeFailure } from '../../shell/failure.ts';
 import { formatTime } from '@systole/diagnostics/text/time';
 import { liveQuorumFacts } from '../../shell/quorum-facts.ts';
-import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { collectInputs } from './inputs.ts';
 import { timeline } from '../history/timeline.ts';
 

@@ -1,7 +1,7 @@
 /** `systole stonith`: lists and tests fence devices, and shows fencing levels and history. */
 import type { WeakPoint } from '@systole/api';
+import { fenceDevicesIn } from '@systole/cib';
 import { confirmedManually, sh, SystoleError } from '@systole/kernel';
-import { isDevice } from '@systole/diagnostics/lint/finding';
 import { fromConfiguration } from '@systole/language/items';
 import { printItems } from '@systole/language/print';
 import { table } from '../../render/table.ts';
@@ -93,15 +93,12 @@ export async function listDevices(context: Context): Promise<void> {
     context.client.status(),
     fencingOfAll(context),
   ]);
-  const items = fromConfiguration(configuration);
-  const devices = items
-    .flatMap((item) => (item.kind === 'primitive' && isDevice(item.value, items) ? [item.value] : []))
-    .map(({ id, agent }) => ({
-      device: id,
-      agent: agent === undefined ? '' : `${agent.class}:${agent.type}`,
-      nodes: [...new Set(report.resources.filter((row) => row.id === id).flatMap((row) => row.nodes))],
-      fences: byNode.filter((row) => row.devices.includes(id)).map(({ node }) => node),
-    }));
+  const devices = fenceDevicesIn(configuration.resources).map(({ id, agent }) => ({
+    device: id,
+    agent: agent === undefined ? '' : `${agent.class}:${agent.type}`,
+    nodes: [...new Set(report.resources.filter((row) => row.id === id).flatMap((row) => row.nodes))],
+    fences: byNode.filter((row) => row.devices.includes(id)).map(({ node }) => node),
+  }));
   const guarded = byNode.filter(({ hasWatchdog }) => hasWatchdog).map(({ node }) => node);
   if (devices.length === 0 && guarded.length > 0)
     return context.answer(devices, `no fence devices are configured; fenced by watchdog: ${guarded.join(', ')}`);
@@ -160,10 +157,7 @@ export async function verifyDevices(context: Context): Promise<number> {
     fencingOfAll(context),
   ]);
   const online = byNode.filter(({ node }) => nodes.some(({ name, state }) => name === node && state === 'online'));
-  const items = fromConfiguration(configuration);
-  const devices = items.flatMap((item) =>
-    item.kind === 'primitive' && isDevice(item.value, items) ? [item.value.id] : [],
-  );
+  const devices = fenceDevicesIn(configuration.resources).map(({ id }) => id);
   const answers: (DeviceAnswer & { readonly device: string })[] = [];
   for (const device of devices) {
     context.terminal.progress(`checking ${device}`);

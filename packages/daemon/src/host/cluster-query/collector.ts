@@ -3,7 +3,6 @@
  * report, policy engine inputs, or its profile. Replies are compressed, and truncated to fit into a message.
  */
 import { hostname, release, uptime } from 'node:os';
-import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { zstdCompress } from 'node:zlib';
 import type {
@@ -18,6 +17,7 @@ import type {
 import { eventFilter } from '@systole/diagnostics/history/topics';
 import { defined, type Instant } from '@systole/kernel';
 import { type ClusterNode, partCharactersMax, type ClusterQuery } from '@systole/node';
+import { runFile } from '../runtime/run-file.ts';
 import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
 import { directorReports } from './director-reports.ts';
@@ -25,7 +25,6 @@ import { nodeProfile, type NodeProfileParts } from './node-profile.ts';
 import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 
 const compress = promisify(zstdCompress);
-const runFile = promisify(execFile);
 
 /** Maximum number of events in a reply; a few hundred kilobytes when compressed. */
 const eventsMax = 20_000;

@@ -1,13 +1,10 @@
 /** Asks the `ocf:systole:ipvs` agent for the real servers of each load balancer that runs on this node. */
-import { execFile } from 'node:child_process';
 import process from 'node:process';
-import { promisify } from 'node:util';
 import type { DirectorReport } from '@systole/api';
 import type { Configuration } from '@systole/cib';
 import { type AgentPlaces, exitCode, exitReason } from '@systole/ra';
 import { loadBalancersIn } from '@systole/status/load-balancers';
-
-const runFile = promisify(execFile);
+import { runFile } from '../runtime/run-file.ts';
 
 /** Shorter than the timeout of a cluster query, so that the caller learns the reason. */
 const timeoutMs = 4000;

@@ -2,7 +2,6 @@
  * The TLS certificate of this node, unless the configuration file names one. It is signed by a certificate authority
  * that all nodes share. The `openssl` program does the X.509 work.
  */
-import { execFile } from 'node:child_process';
 import {
   createPrivateKey,
   createPublicKey,
@@ -16,12 +15,10 @@ import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { existsBounded } from '@systole/linux/system/bounded-files';
-import { promisify } from 'node:util';
 import { SystoleError } from '@systole/kernel';
 import { replaceFile } from '@systole/linux/system/replace-file';
+import { runFile } from '../runtime/run-file.ts';
 import { tokenDigest } from './derived-secrets.ts';
-
-const run = promisify(execFile);
 
 const authorityDays = 3650;
 /** Browsers reject certificates with a much longer validity. */
@@ -169,7 +166,7 @@ async function withKeyFiles(
 
 async function openssl(...args: readonly (readonly string[])[]): Promise<string> {
   try {
-    return (await run('openssl', args.flat(), { timeout: opensslTimeoutMs })).stdout;
+    return (await runFile('openssl', args.flat(), { timeout: opensslTimeoutMs })).stdout;
   } catch (error) {
     const { code, stderr } = error as NodeJS.ErrnoException & { readonly stderr?: string };
     const message =

@@ -2,17 +2,14 @@
  * Starts `systole-console` and checks that it is listening. It is never a child of the daemon, whose privileges it
  * would inherit.
  */
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import type { ListenAddress } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
+import { runFile } from '../runtime/run-file.ts';
 import { consoleUser } from './console-directory.ts';
-
-const run = promisify(execFile);
 
 const unit = 'systole-console.service';
 const startTimeoutMs = 10_000;
@@ -25,7 +22,7 @@ const pollMs = 100;
 export async function startConsole(directory: string): Promise<string | undefined> {
   if (process.env['NOTIFY_SOCKET'] !== undefined) {
     // Does not wait, because during boot systemd may still be waiting for this daemon.
-    await run('systemctl', ['start', '--no-block', unit], { timeout: startTimeoutMs });
+    await runFile('systemctl', ['start', '--no-block', unit], { timeout: startTimeoutMs });
     return undefined;
   }
   const program = `systole-console --folder ${directory}`;

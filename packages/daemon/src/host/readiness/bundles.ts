@@ -9,7 +9,8 @@ import type { Configuration, ResourceHistory } from '@systole/cib';
 import { mayRun } from '@systole/crm';
 import { ignoreCodes } from '@systole/kernel';
 import type { UnreadyBundle } from '@systole/status/resilience/unready-bundles';
-import { programMs, runFile } from '../takeover/systemctl.ts';
+import { runFile } from '../runtime/run-file.ts';
+import { programMs } from '../takeover/systemctl.ts';
 
 /** A call of the container engine takes about 50 ms of CPU time. */
 const recheckMs = 15_000;

@@ -4,6 +4,7 @@ import {
   type Configuration,
   isRemoteAgent,
   type ResourceHistory,
+  templatesIn,
   unconditionalValues,
 } from '@systole/cib';
 import { type AgentName, formatAgentName } from '@systole/ra';
@@ -22,7 +23,7 @@ export interface ConfiguredService {
  * whose agent is built into the daemon.
  */
 export function configuredServices({ resources }: Configuration): readonly ConfiguredService[] {
-  const templates = new Map(resources.flatMap((one) => (one.kind === 'template' ? [[one.id, one] as const] : [])));
+  const templates = templatesIn(resources);
   return resources
     .filter(({ kind }) => kind !== 'bundle')
     .flatMap((top) =>

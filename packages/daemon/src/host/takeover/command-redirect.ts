@@ -5,13 +5,11 @@
  * A small script is bind-mounted over each command. No file of Pacemaker's packages is modified, a read-only /usr is no obstacle,
  * and a reboot leaves nothing behind. The packages cannot be upgraded or removed while the mounts exist.
  */
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { lstat, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { runFile } from '../runtime/run-file.ts';
 
-const runFile = promisify(execFile);
 const mountTimeoutMs = 5000;
 
 /** The helper programs that replace a command of Pacemaker or Corosync. Their daemons are not redirected. */

@@ -9,9 +9,9 @@ import type { RehearsedResource } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { parametersOn, readClusterState } from '@systole/pe';
 import { type AgentPlaces, baseEnvironment, exitReason } from '@systole/ra';
+import { runFile } from '../runtime/run-file.ts';
 import { processesAboutKeepalived } from './keepalived-process.ts';
 import { describeRoute, describeRule, families, type Interface, listOf, parseList } from './network-state.ts';
-import { runFile } from './systemctl.ts';
 
 /** Long enough for thousands of real servers that do not respond. */
 const timeoutMs = 150_000;

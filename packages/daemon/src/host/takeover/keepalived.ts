@@ -6,6 +6,7 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import type { KeepalivedAct, KeepalivedFacts, RehearsedResource } from '@systole/api';
+import { runFile } from '../runtime/run-file.ts';
 import {
   findKeepalived,
   type Invocation,
@@ -18,7 +19,7 @@ import {
 } from './keepalived-process.ts';
 import { rehearse, type Site } from './keepalived-rehearsal.ts';
 import { networkState } from './network-state.ts';
-import { addDropIn, enabledOf, programMs, runFile, systemctl, systemctlOutput } from './systemctl.ts';
+import { addDropIn, enabledOf, programMs, systemctl, systemctlOutput } from './systemctl.ts';
 
 const unit = 'keepalived.service';
 

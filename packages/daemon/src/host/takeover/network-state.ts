@@ -1,7 +1,8 @@
 /** Reads addresses, routes, rules and the IPVS table in a form that can be compared line by line. */
 import { existsSync } from 'node:fs';
 import type { NetworkState } from '@systole/api';
-import { programMs, runFile } from './systemctl.ts';
+import { runFile } from '../runtime/run-file.ts';
+import { programMs } from './systemctl.ts';
 
 const outputBytesMax = 64 * 1024 * 1024;
 

@@ -1,10 +1,7 @@
 /** The systemctl calls of a takeover. */
-import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { promisify } from 'node:util';
-
-export const runFile = promisify(execFile);
+import { runFile } from '../runtime/run-file.ts';
 
 /** Timeout for each command. The caller waits 8 s for the whole reply. */
 export const programMs = 6000;

@@ -4,7 +4,6 @@
  * access. Root and the cluster user are never restricted. Actions and refusals are logged with the caller's name.
  */
 import { defined } from '@systole/kernel';
-import { secretsIn, withoutSecrets } from '@systole/language/redaction';
 import { type NetworkChange, type StatusReport } from '@systole/api';
 import {
   type AccessRequest,
@@ -17,6 +16,8 @@ import {
   readableCib,
   refusalText,
   resourceIdOf,
+  secretsIn,
+  withoutSecrets,
   withoutValues,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';

@@ -3,11 +3,10 @@
  * to names, which covers every user database configured on the machine. See
  * `docs/design/decisions/0006-caller-identity.md`.
  */
-import { execFile } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { promisify } from 'node:util';
 import { clusterUser } from '@systole/linux/system/cluster-user';
 import { peerUid, type ReadUid } from '@systole/linux/native/socket-peer';
+import { runFile } from '../../host/runtime/run-file.ts';
 import type { Caller } from './backend.ts';
 
 /** How long names and groups are cached, and so the longest delay before a new group membership takes effect. */
@@ -15,8 +14,6 @@ const namesCacheMs = 30_000;
 /** A much shorter cache for console sessions, which unlike shell commands can outlive a change of groups. */
 const groupsCacheMs = 1000;
 const idTimeoutMs = 5000;
-
-const run = promisify(execFile);
 
 export interface IdentityOptions {
   /** Whether only root, the cluster user and the daemon's user can open the socket. */
@@ -116,7 +113,7 @@ export class Identity {
 /** Returns undefined if the user does not exist. */
 async function lookUpGroups(user: string): Promise<Groups | undefined> {
   try {
-    const { stdout } = await run('id', ['-Gnz', '--', user], { timeout: idTimeoutMs });
+    const { stdout } = await runFile('id', ['-Gnz', '--', user], { timeout: idTimeoutMs });
     return stdout.split('\0').filter((name) => name !== '');
   } catch (error) {
     if (typeof (error as { readonly code?: unknown }).code === 'number') return undefined;
@@ -128,7 +125,7 @@ async function lookUpGroups(user: string): Promise<Groups | undefined> {
 async function lookUpNames(uid: number): Promise<Names> {
   try {
     const ask = async (...flags: readonly string[]): Promise<string> =>
-      (await run('id', [...flags, `+${uid}`], { timeout: idTimeoutMs })).stdout;
+      (await runFile('id', [...flags, `+${uid}`], { timeout: idTimeoutMs })).stdout;
     const [user, groups] = await Promise.all([ask('-un'), ask('-Gnz')]);
     return { user: user.trim(), groups: groups.split('\0').filter((name) => name !== '') };
   } catch {

@@ -4,7 +4,7 @@
 import { routes, type StatusReport } from '@systole/api';
 import { type Cib, type Configuration, nodesOutside, type Replica, withClusterFacts, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import { type ClusterState, readClusterState, schedule, summarize, resourceRows } from '@systole/pe';
+import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
 import { withAdmissionWarnings } from '@systole/compat/admission';
 import { configurationAsStarted, withDefinition } from '@systole/compat/as-started';
 import type { CommandContext } from '@systole/compat/call/command-context';
@@ -88,7 +88,6 @@ async function answered(
     wall: options.now,
     membership: () => membershipOf(backend),
     untilIdle: (timeoutMs) => untilIdle(backend, timeoutMs, signal),
-    changes: () => summarize(schedule(withClusterFacts(withQuorum(planningCib(), isQuorate)), options)),
     planningCib,
     request,
   });

@@ -1,11 +1,10 @@
 /** The route that runs takeover steps on all machines. Requires root. */
 import { routes, type TakeoverRequest } from '@systole/api';
-import type { Backend } from '../request/backend.ts';
 import { clusterUser } from '@systole/linux/system/cluster-user';
 import { type App, postRoute } from '../request/respond.ts';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 
-export function takeoverRoutes(app: App, _backend: Backend): void {
+export function takeoverRoutes(app: App): void {
   postRoute<TakeoverRequest>(app, routes.takeover, 'takeover', async ({ orders }, access) => {
     const { user, isPrivileged } = access.caller;
     // Exclude the cluster user: it bypasses ACLs, and the old cluster's programs run as that user.

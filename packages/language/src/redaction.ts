@@ -1,2 +1,0 @@
-/** Secret handling, for the packages that print configurations and commands. */
-export { hidden, isSecretName, secretsIn, withoutSecrets } from '@systole/cib';
