@@ -69,7 +69,7 @@ export async function run(args: readonly string[]): Promise<void> {
   const node = {
     self: 'n1',
     cib,
-    controller: { state: { isSettled: true } },
+    controller: { state: { isSettled: true, members: [] } },
     network: { links: [{ id: 0 }] },
     quorumSettings: {},
     messagingStatus: () => ({ peers: [] }),

@@ -123,6 +123,7 @@ function factsOf(node: ClusterNode, now: Instant, at: Epoch, isQuorum: LossFacts
     links: [0],
     readiness: new Map(),
     votes: {},
+    membersByAge: node.controller.state.members.map(({ name }) => name),
     isQuorum,
     at,
     timeZone: 'UTC',

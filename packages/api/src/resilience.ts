@@ -78,6 +78,8 @@ export interface LossProblem extends WeakPoint {
   readonly kind: 'quorum' | 'fencing' | 'placement';
   /** For `placement`: the resources that would not be recovered. */
   readonly resources?: readonly string[];
+  /** Set if a graceful shutdown of the node does not have this problem. */
+  readonly isFailureOnly?: true;
 }
 
 /** `POST /v1/resilience/preview`: a planned operation. Nothing is changed. */

@@ -62,7 +62,9 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
   return [
     ...when(!isIdle || loss === undefined, 'busy', 'the cluster is busy, has no quorum, or has an unclean node'),
     ...immovable(node, state, offline.length < others.length),
-    ...(loss ?? []).map(({ kind, text, fix }) => ({ code: kind, text: `without ${node}, ${text}; ${fix}` })),
+    ...(loss ?? []).flatMap(({ kind, text, fix, isFailureOnly }) =>
+      when(isFailureOnly !== true, kind, `without ${node}, ${text}; ${fix}`),
+    ),
     ...when(isNeededForQuorum === true, 'quorum', `without ${node}, the cluster would lose quorum${cause}`),
     ...when((isNeededForQuorum ?? loss) === undefined, 'quorum', `without ${node}, the cluster may lose quorum`),
     ...when(lost.length > 0, 'outage', describeOutage(lost)),

@@ -30,6 +30,8 @@ function supervised(cib: Cib, afterMs: number, daemonStartedAt = 0): Cib {
 
 test.for([
   [{ loss: [] }, []],
+  [{ loss: [{ kind: 'quorum', text: '', fix: '' }] }, ['quorum']],
+  [{ loss: [{ kind: 'quorum', text: '', fix: '', isFailureOnly: true }] }, []],
   [{ isNeededForQuorum: false }, ['busy']],
   [{ isNeededForQuorum: true }, ['busy', 'quorum']],
   [{}, ['busy', 'quorum']],

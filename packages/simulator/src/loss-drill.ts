@@ -53,9 +53,20 @@ export function runLossDrill(parts: DrillParts): string | undefined {
   const before = activeRoles(world);
   world.inject({ kind: 'power', node: lost.id, forMs: FOREVER_MS });
   const missing = (): readonly string[] => [...before.difference(activeRoles(world))];
-  if (waitUntil(parts, RECOVERY_MAX_MS, () => isIdle(parts) && missing().length === 0)) return undefined;
+  const withoutQuorum = (): string | undefined =>
+    plan.settings.noQuorumPolicy === 'ignore'
+      ? undefined
+      : members(parts).find(({ node }) => node.controller.state.quorum === 'lost')?.machine.name;
+  const isOver = waitUntil(
+    parts,
+    RECOVERY_MAX_MS,
+    () => withoutQuorum() !== undefined || (isIdle(parts) && missing().length === 0),
+  );
+  const prediction = `the loss of ${lost.name} was predicted to be survived`;
+  if (withoutQuorum() !== undefined) return `${prediction}, but ${withoutQuorum()} has lost quorum`;
+  if (isOver) return undefined;
   const what = missing().length === 0 ? 'the cluster has not recovered' : `these are missing: ${missing().join(', ')}`;
-  return `the loss of ${lost.name} was predicted to be survived, but after ${RECOVERY_MAX_MS / 1000} s ${what}`;
+  return `${prediction}, but after ${RECOVERY_MAX_MS / 1000} s ${what}`;
 }
 
 function waitUntil({ world, advance }: DrillParts, maxMs: number, isDone: () => boolean): boolean {

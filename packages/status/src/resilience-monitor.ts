@@ -130,6 +130,7 @@ export class ResilienceMonitor {
       facts.unusableDevices,
       facts.links,
       facts.votes,
+      facts.membersByAge,
       [...facts.readiness],
       publishedProblems(node.cib),
     ]);
@@ -270,6 +271,7 @@ export class ResilienceMonitor {
       links: node.network.links.map(({ id }) => id),
       readiness: new Map(readiness),
       votes: node.quorumSettings.votes ?? {},
+      membersByAge: node.controller.state.members.map(({ name }) => name),
       isQuorum,
       at: epoch(wall()),
       timeZone,

@@ -19,7 +19,7 @@ function monitorOf(cib: Cib, { questionMs = 0, fails = false, state = 'idle', qu
   const node = {
     self: 'n1',
     cib,
-    controller: { state: { isSettled: true } },
+    controller: { state: { isSettled: true, members: [] } },
     network: { links: [{ id: 0 }, { id: 1 }] },
     quorumSettings: {},
     fencingAssessment: { proofs: [], unusable: [], powerOns: [] },

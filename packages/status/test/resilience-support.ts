@@ -38,6 +38,7 @@ export function factsOf(
     links: [0],
     readiness: new Map(),
     votes: {},
+    membersByAge: names,
     isQuorum: (members) => members.length >= 2,
     at: epoch(present.now),
     timeZone: 'UTC',

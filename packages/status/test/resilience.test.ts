@@ -255,6 +255,25 @@ describe('in a pair', () => {
     ]);
   });
 
+  test.for([
+    ['http', [], []],
+    ['arbiter', ['n3'], []],
+    ['http', ['n3'], [expect.stringMatching(/loss of n2: n1 would have no quorum until n2's lease.*bring n3 back/)]],
+  ] as const)(
+    'the oldest member holds the lease of a witness: %s, offline: %j',
+    async ([kind, nodesDown, expected]) => {
+      const stopped = inject(cluster([fence]), { nodesDown }, present.now);
+      if (!stopped.ok) throw new Error(stopped.error.join());
+      const isQuorum = (members: readonly string[], hasVote: boolean): boolean =>
+        members.length + 2 * Number(hasVote) >= 3;
+      const more = { isQuorum, membersByAge: ['n3', 'n2', 'n1'] };
+      const facts = factsOf(settled(stopped.value, present), more, {
+        device: { kind, hasVoted: nodesDown.length > 0 },
+      });
+      expect(await weakPoints(facts)).toEqual(expected);
+    },
+  );
+
   test('the survivor must reach the witness', async () => {
     const more = { isQuorum: (members: readonly string[], hasVote: boolean) => members.length + Number(hasVote) >= 2 };
     const reports = reporting({ n2: { deviceProblem: 'timeout' } });

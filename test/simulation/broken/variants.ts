@@ -231,7 +231,7 @@ export const variants: readonly Variant[] = [
   {
     name: 'resilience: quorum is assumed to hold',
     file: 'status/src/resilience/quorum.ts',
-    find: 'if (keepsRunning(facts, remaining)) return [];',
+    find: 'if (keepsRunning(facts, remaining)) return leaseProblems(facts, remaining);',
     replace: 'if (remaining.length > 0) return [];',
     seeds: 200,
     took: 4,

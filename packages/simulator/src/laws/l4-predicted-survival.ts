@@ -1,5 +1,6 @@
 /**
- * L4: if the resilience analysis says that the loss of a node is survived, and that node loses power, the services return.
+ * L4: if the resilience analysis says that the loss of a node is survived, and that node loses power, the others keep quorum
+ * and the services return.
  * The prediction comes from the production analysis, and the outcome from the true state of the machines.
  */
 import { resourceIdOf } from '@systole/cib';
@@ -25,6 +26,7 @@ export function predictsSurvival(node: ClusterNode, lost: string, now: Instant, 
     links: node.network.links.map(({ id }) => id),
     readiness: readinessIn(node.cib),
     votes: node.quorumSettings.votes ?? {},
+    membersByAge: node.controller.state.members.map(({ name }) => name),
     isQuorum: quorumOn(node, () => now),
     ...present,
   });

@@ -227,11 +227,12 @@ export class Terminal {
       links: node.network.links.map(({ id }) => id),
       readiness: new Map(),
       votes: node.quorumSettings.votes ?? {},
+      membersByAge: node.controller.state.members.map(({ name }) => name),
       isQuorum: quorumOn(node, () => now),
       at,
       timeZone: 'UTC',
     };
-    const others = node.controller.state.members.map(({ name }) => name).filter((name) => name !== lost);
+    const others = facts.membersByAge.filter((name) => name !== lost);
     const stranded = strandedServices(reading.cib, lost, { now: at, timeZone: 'UTC' });
     const problems = [
       ...quorumProblems(facts, others),

@@ -16,6 +16,8 @@ export interface LossFacts {
   readonly readiness: ReadonlyMap<string, Readiness>;
   /** The votes of the nodes that do not have exactly one. */
   readonly votes: Readonly<Record<string, number>>;
+  /** The members of the view, oldest first. The oldest holds a witness's lease. */
+  readonly membersByAge: readonly string[];
   readonly isQuorum: (members: readonly string[], hasDeviceVote: boolean) => boolean;
   readonly at: Epoch;
   readonly timeZone: string;

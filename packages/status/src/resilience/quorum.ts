@@ -32,7 +32,7 @@ export function quorumProblems(facts: LossFacts, remaining: readonly string[]): 
         fix: offline.length === 0 ? 'add a second node' : bringBack(offline),
       },
     ];
-  if (keepsRunning(facts, remaining)) return [];
+  if (keepsRunning(facts, remaining)) return leaseProblems(facts, remaining);
   const problem = (why: string, fix: string): readonly LossProblem[] => [
     { kind: 'quorum', text: `${listed(remaining)} would have no quorum${why}`, fix },
   ];
@@ -54,6 +54,16 @@ export function quorumProblems(facts: LossFacts, remaining: readonly string[]): 
   const isTwoNodeSafe = clusterOption(configuration, 'fencing-enabled') && watchdogTimeoutMs(configuration, 1) === 0;
   const twoNode = isTwoNodeSafe ? ', or enable two-node mode: systole quorum set two_node auto' : '';
   return problem('', `add a third node or an arbiter${twoNode}`);
+}
+
+/** A node that fails cannot release a witness's lease, and the others get the vote only once it has expired. */
+function leaseProblems(facts: LossFacts, remaining: readonly string[]): readonly LossProblem[] {
+  const online = membersIn(facts, 'online');
+  const holder = facts.membersByAge.find((member) => online.includes(member));
+  const isLeased = (facts.report.quorum.device?.kind ?? 'arbiter') !== 'arbiter' && !keepsRunning(facts, online, false);
+  if (!isLeased || holder === undefined || remaining.includes(holder)) return [];
+  const text = `${listed(remaining)} would have no quorum until ${holder}'s lease of the ${deviceName(facts)} has expired`;
+  return [{ kind: 'quorum', text, fix: bringBack(membersIn(facts, 'absent')), isFailureOnly: true }];
 }
 
 const bringBack = (offline: readonly string[]): string => `bring ${listed(offline)} back online`;
