@@ -33,6 +33,13 @@ test('a node that left a service running is neither removed nor deleted from the
   expect(text).not.toContain('register new node n2\n');
 });
 
+test.for([2, 3])('a drain in a cluster of %i does no harm if the daemon restarts immediately', (nodes) => {
+  const drain = operator({ type: 'procedure', kind: 'remove', node: 2, returnsAfterMs: 0 });
+  const text = transcriptOf({ nodes, quorum: 'majority' }, [2, drain]);
+  expect(text).toMatch(/n2 +daemon exited.*\n(.*\n)*.*n2 +daemon \d+ starts/);
+  expect(text).toMatch(/--drain: (done|n2 is currently a member|the daemon on n2 was started again)/);
+});
+
 test('a pair whose arbiter is down refuses a drain, and the loss of a vote', () => {
   const text = transcriptOf(
     { nodes: 2, quorum: 'arbiter' },

@@ -3,10 +3,10 @@
  * member, so the outage is that of a planned move.
  */
 import { isFenceDevice } from '@systole/api/resource-rows';
-import { call, type ClusterSettings, type Steps } from './host.ts';
+import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
 import { firstOf } from './obstacles.ts';
 import { isOnline, refused, type Run } from './run.ts';
-import { moveServices, runningOn, survey, watching } from './take-out.ts';
+import { moveServices, runningOn, stateIn, survey, watching } from './take-out.ts';
 
 export interface DrainPlan {
   /** The resources that have to move. */
@@ -56,9 +56,24 @@ export function* drain(run: Run, node: string): Steps {
     yield* run.setVotes(node, 0);
   }
   yield* run.step(`stopping the daemon on ${node}`);
+  yield* stopDaemon(run, node);
+}
+
+/** @throws SystoleError `refused` if the node rejoins before the cluster has become idle without it. */
+export function* stopDaemon(run: Run, node: string): Steps {
   if (isOnline(yield* run.observe(), node)) yield* call('shutDown', node);
-  yield* run.until(
-    `${node} to shut down`,
-    ({ settings, isIdle }) => isIdle && !settings.members.some((member) => member.name === node && member.isOnline),
-  );
+  const last = yield* run.until(`${node} to shut down`, (one) => hasLeft(one, node) || hasRejoined(one, node));
+  if (!hasLeft(last, node))
+    throw refused(
+      `the daemon on ${node} was started again after it had stopped; make sure that nothing restarts it, and repeat the command`,
+    );
+}
+
+const hasLeft = ({ settings, isIdle }: Observation, node: string): boolean =>
+  isIdle && !settings.members.some((member) => member.name === node && member.isOnline);
+
+/** A restart can fall between two observations. The shutdown request reveals it, because it is deleted when the node leaves. */
+function hasRejoined(seen: Observation, node: string): boolean {
+  const state = stateIn(seen).nodeByName.get(node);
+  return state?.isOnline === true && !state.isShutdown;
 }

@@ -2,9 +2,11 @@ import { type Cib, type Procedure, withProcedure } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { expect, test } from 'vitest';
-import { cluster, fence, present, web } from '../../status/test/resilience-support.ts';
+import { cluster, factsOf, fence, present, web } from '../../status/test/resilience-support.ts';
+import { stopDaemon } from '../src/drain.ts';
 import { type ClusterFacts, obstaclesTo } from '../src/obstacles.ts';
 import { beginStandby, leaving, released } from '../src/record.ts';
+import { Run } from '../src/run.ts';
 import { downIn, stateOf } from '../src/services.ts';
 import { supervise } from '../src/supervise.ts';
 
@@ -50,6 +52,27 @@ test.for([{ down: '' }, { services: 'db' }])('a drain that leaves only replicas 
   const rescued = supervised(waiting, 30_000);
   expect(rescued.status.procedure?.failure).toBe('db could not run on the other nodes');
   expect(downIn(stateOf(settled(rescued, present), present))).toEqual([]);
+});
+
+test('a drain fails if the daemon has restarted between two observations', () => {
+  const online = cluster([fence, ...web]);
+  const stopping = withAttributeUpdate(online, { node: 'n1', values: { shutdown: String(startedAt) } });
+  const settings = { members: [{ name: 'n1', isOnline: true }] };
+  const seen = (cib: Cib): object => ({
+    cib,
+    status: { ...factsOf(cib).report, quorate: true },
+    settings,
+    isIdle: true,
+    now: 0,
+    wall: present.now,
+  });
+  const steps = stopDaemon(new Run({ runId: 'a', user: 'root', isForced: false }), 'n1');
+
+  const calls = [undefined, seen(online), undefined, seen(stopping), undefined].map(
+    (answer) => steps.next(answer).value?.name,
+  );
+  expect(calls).toEqual(['observe', 'shutDown', 'observe', 'sleep', 'observe']);
+  expect(() => steps.next(seen(online))).toThrow('the daemon on n1 was started again');
 });
 
 test('a restart leaves the configuration and an earlier standby alone', () => {

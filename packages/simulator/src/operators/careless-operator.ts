@@ -13,7 +13,8 @@ import { warnOfDeparture } from '@systole/procedures/take-out';
 import { call, type Observation } from '@systole/procedures/host';
 import { restartNode } from '@systole/procedures/restart';
 import { isOnline } from '@systole/procedures/run';
-import { share } from '../determinism/random-choices.ts';
+import { pick, share } from '../determinism/random-choices.ts';
+import { drainedDowntimesMs } from '../plan/careless-operator.ts';
 import type { CarelessCommand, ProcedureCommand } from '../plan/operator-command.ts';
 import { addressOn, fileOf, joinedFile, sharedOf } from '../world/machines/configuration-file.ts';
 import { machineName } from '../world/machines/machine-names.ts';
@@ -27,8 +28,6 @@ interface CarelessParts extends RosterParts {
   readonly arbiter: Arbiter | undefined;
 }
 
-/** After the faults, a drained daemon is started again this much later, in case its command has failed. */
-const DRAINED_MS = 25_000;
 const POLL_MS = 300;
 
 export class CarelessOperator {
@@ -96,12 +95,14 @@ export class CarelessOperator {
     return this.#roster.terminal(others[index]);
   }
 
-  *#procedure(terminal: Terminal, { kind, node, killedAfter }: ProcedureCommand, isForced = false): Procedure<boolean> {
-    const { daemons, machines, see } = this.#parts;
+  *#procedure(terminal: Terminal, command: ProcedureCommand, isForced = false): Procedure<boolean> {
+    const { daemons, events, machines, plan, see } = this.#parts;
+    const { kind, node, killedAfter, returnsAfterMs = Infinity } = command;
     const name = machineName(node);
     const progress = (): void => {
       see({ type: 'roster', machine: node, step: kind === 'add' ? 'adding' : 'retiring' });
-      if (kind !== 'add') daemons.setDowntime(node, this.#isQuiet ? DRAINED_MS : Infinity);
+      const downMs = this.#isQuiet ? pick(drainedDowntimesMs, plan.seed, 'drained', events.now) : returnsAfterMs;
+      if (kind !== 'add') daemons.setDowntime(node, downMs);
     };
     const options = { killedAfter, isForced };
     const { seen } = terminal;

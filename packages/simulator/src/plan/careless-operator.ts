@@ -21,6 +21,9 @@ const LASTING_MS = 100_000;
 const FAULT_SHARE = 0.35;
 const EVERYDAY_SHARE = 0.3;
 const RESTORE_SHARE = 0.15;
+const RETURN_SHARE = 0.5;
+/** How long a drained daemon stays down if a supervisor or an operator starts it again. */
+export const drainedDowntimesMs = [0, 100, 400, 1000, 3000, 10_000] as const;
 
 export const carelessFoundersFor = (seed: number): number => pick([2, 2, 3, 3, 3, 4], seed, 'founders');
 
@@ -150,7 +153,11 @@ function commandFor(seed: number, settings: ClusterSettings, round: number, inde
       const killed =
         share(seed, 'isKilled', name) < 0.35 ? { killedAfter: between(1, 9, seed, 'killedAfter', name) } : {};
       const isSpare = kind === 'add' && share(seed, 'isSpare', name) < 0.8;
-      return { type: 'procedure', kind, node: isSpare ? settings.nodes : node, ...killed };
+      const returns =
+        (kind === 'remove' || kind === 'replace') && share(seed, 'returns', name) < RETURN_SHARE
+          ? { returnsAfterMs: pick(drainedDowntimesMs, seed, 'returnsAfter', name) }
+          : {};
+      return { type: 'procedure', kind, node: isSpare ? settings.nodes : node, ...killed, ...returns };
     }
   }
 }

@@ -124,6 +124,8 @@ export interface ProcedureCommand {
   readonly node: number;
   /** The shell is killed when it has sent this many requests. */
   readonly killedAfter?: number;
+  /** A drained daemon is started again this long after its exit. Default: when the faults end. */
+  readonly returnsAfterMs?: number;
 }
 
 export const isCarelessCommand = (command: OperatorCommand): command is CarelessCommand =>

@@ -76,7 +76,12 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   replaceMember: Type.Object({ node, exit: oneOf(...memberExits), isTokenOld: flag }),
   startRemoved: Type.Object({ node, forMs: ms }),
   timing: Type.Object({ suspectMs: ms }),
-  procedure: Type.Object({ kind: oneOf(...procedureKinds), node, killedAfter: Type.Optional(whole) }),
+  procedure: Type.Object({
+    kind: oneOf(...procedureKinds),
+    node,
+    killedAfter: Type.Optional(whole),
+    returnsAfterMs: Type.Optional(ms),
+  }),
   renameCluster: Type.Object({}),
   heartbeat: Type.Object({ heartbeatMs: ms }),
   restore: Type.Object({ old: nodes, oldAfterMs: ms, isDamaged: Type.Optional(Type.Boolean()) }),
