@@ -24,6 +24,20 @@ describe('the locks of a shared file system', () => {
     expect(sharing(lines.slice(fencedAt), 'n1')).toContain('n1, n3');
   });
 
+  test('are released by every node before the whole cluster stops', () => {
+    const limits = { faultsMs: 30_000, nodesMax: 5, hasLocks: true, isStopped: true };
+    const { violation, transcript } = run(planFor(2, limits), shipped);
+
+    expect(violation).toBeUndefined();
+    const lines = transcript.lines();
+    const before = lines.slice(
+      0,
+      lines.findIndex((line) => line.includes('daemon exited')),
+    );
+    const last = ['n1', 'n2', 'n3'].map((name) => before.findLast((line) => new RegExp(`${name} +locks:`).test(line)));
+    expect(last).toEqual(Array.from({ length: 3 }, () => expect.stringContaining('locks: none')));
+  });
+
   test.for([7, 16])('stay safe and end up shared by all nodes with seed %i', (seed) => {
     const limits = { faultsMs: 30_000, nodesMax: 5, hasLocks: true };
 

@@ -42,6 +42,15 @@ test.for([1, 2, 3, 4])('seed %i with member changes keeps every law', (seed) => 
   expect(run(planFor(seed, { ...quickLimits, isResized: true }), shipped).violation).toBeUndefined();
 });
 
+test.for([
+  ['over Corosync', { hasCorosync: true }, 1, /with Corosync as the transport, change timing/],
+  ['with a cluster file system', { hasLocks: true }, 4, /--drain: done/],
+] as const)('member changes %s keep every law', ([, limits, seed, expected]) => {
+  const { violation, transcript } = run(planFor(seed, { ...quickLimits, ...limits, isResized: true }), shipped);
+  expect(violation).toBeUndefined();
+  expect(transcript.lines().join('\n')).toMatch(expected);
+});
+
 test('a node without a vote does not end wait_for_all for a node that has restarted', () => {
   const faults = [
     [2, operator({ type: 'addMember', node: 3 })],

@@ -28,7 +28,7 @@ export interface TrueWorld {
   /** Whether both machines are running and not paused, and the network path between them is open. */
   canReach(member: number, remote: number): boolean;
   /** Whether the stored CIB of any machine contains this text. */
-  isOnDisk(text: string): boolean;
+  isOnDisk(text: string, whose?: 'voters'): boolean;
   /** The last view that the quorum device has recorded; 0 if there is none. */
   notedView(): number;
   /** The services that are actually running on a machine. */

@@ -4,7 +4,7 @@
  * The law does not cover:
  * - a change that one node of a `two_node` cluster acknowledged alone, if the other then fenced it, was told to proceed, or
  *   made changes too and had not been fenced (split brain). A node that should have waited (`wait_for_all`) is no excuse;
- * - a change that has been lost from every disk that had it;
+ * - a change that has been lost from every voter's disk that had it, because no quorum waits for a node without a vote;
  * - a change that only a retired node has, once the operator tells the others to continue without that node;
  * - with a quorum device, the changes that a node lacks after `quorum proceed`, or after its clone has been quorate in its
  *   place in views that the device never recorded (`docs/design/decisions/0015-acknowledged-alone.md`).
@@ -121,7 +121,7 @@ export function changesAreDurable(settings: ClusterSettings): Law {
         for (const [machine, view] of replaced) if (world.notedView() >= view) replaced.delete(machine);
       }
       if (event.type === 'daemonEnded') cibs.delete(event.daemon);
-      if (mustCheckDisks) acknowledged = acknowledged.filter(({ marker }) => world.isOnDisk(`"${marker}"`));
+      if (mustCheckDisks) acknowledged = acknowledged.filter(({ marker }) => world.isOnDisk(`"${marker}"`, 'voters'));
       // A machine's copy that is permanently powered off takes its disk with it.
       mustCheckDisks =
         (event.type === 'fault' && event.fault.kind === 'diskLoss') ||

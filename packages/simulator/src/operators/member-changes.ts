@@ -2,7 +2,7 @@
  * The operator who adds, removes and replaces nodes, following `docs/how-to/nodes.md`, and changes the timing and the
  * links of such a cluster. One procedure runs at a time, and each step is repeated until it succeeds.
  */
-import type { SharedSettings } from '@systole/api';
+import type { NetworkChange, SharedSettings } from '@systole/api';
 import { mayStillRun } from '@systole/cib';
 import { isOnline } from '@systole/procedures/run';
 import type { KeyRing } from '@systole/messaging';
@@ -19,6 +19,8 @@ import type { Terminal } from './terminal.ts';
 const RETRY_MAX_MS = 600;
 /** A node that has not stopped gracefully by then is powered off. */
 const STOP_MAX_MS = 40_000;
+/** A removed node stays in `corosync.conf` for up to this long. */
+const UNLIST_MAX_MS = 20_000;
 
 export class MemberChanges {
   readonly #parts: RosterParts;
@@ -82,8 +84,7 @@ export class MemberChanges {
         break;
       case 'timing': {
         const change = { type: 'setValue', name: 'timing.suspect', value: command.suspectMs } as const;
-        yield* this.#repeat((terminal) => terminal.changeSettings(change));
-        this.acknowledged.suspectMs = command.suspectMs;
+        if (yield* this.#changeNetwork(() => change)) this.acknowledged.suspectMs = command.suspectMs;
         break;
       }
       case 'addLink':
@@ -96,9 +97,19 @@ export class MemberChanges {
     const { links } = this.acknowledged;
     const isAdded = command.type === 'addLink';
     if (isAdded === links.has(command.link) || (!isAdded && links.size === 1)) return;
-    yield* this.#repeat((terminal) => terminal.changeSettings(linkChangeOf(command, [...this.#members])));
+    if (!(yield* this.#changeNetwork(() => linkChangeOf(command, [...this.#members])))) return;
     if (isAdded) links.add(command.link);
     else links.delete(command.link);
+  }
+
+  /** Returns whether the change was accepted. Over Corosync it must be refused, so it is tried only once. */
+  *#changeNetwork(changeNow: () => NetworkChange): Procedure<boolean> {
+    if (this.#parts.plan.settings.corosync === true) {
+      const terminal = this.#roster.terminal();
+      return terminal !== undefined && (yield* terminal.changeSettings(changeNow()));
+    }
+    yield* this.#repeat((terminal) => terminal.changeSettings(changeNow()));
+    return true;
   }
 
   *#add(node: number, isTokenOld: boolean): Procedure {
@@ -126,6 +137,10 @@ export class MemberChanges {
     yield* this.#takeOut('remove', node, exit);
     this.#parts.see({ type: 'roster', machine: node, step: 'removed' });
     this.#removed.add(node);
+    const { events, plan } = this.#parts;
+    events.after(between(0, UNLIST_MAX_MS, plan.seed, 'unlist', events.now), () => {
+      if (this.#removed.has(node)) this.#roster.corosyncNodes.delete(node);
+    });
   }
 
   /** Takes a node out of service, and runs the command. A drain that does not succeed in time ends with a power cut. */
@@ -223,6 +238,7 @@ export class MemberChanges {
   }
 }
 
-/** Whether a node that joins with an old token still has a link to one of the current members. */
+/** Whether a node that joins with an old token still has a link to one of the current members. Corosync needs none. */
 const reaches = (old: SharedSettings, current: SharedSettings): boolean =>
-  old.nodes.includes(current.source) && old.links.some(({ id }) => current.links.some((link) => link.id === id));
+  old.nodes.includes(current.source) &&
+  (old.links.length === 0 || old.links.some(({ id }) => current.links.some((link) => link.id === id)));

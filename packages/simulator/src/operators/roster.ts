@@ -20,11 +20,14 @@ const FORCE_AFTER_MS = 30_000;
 export class Roster {
   readonly #parts: RosterParts;
   readonly members: Set<number>;
+  /** The `nodelist` of `corosync.conf`. Corosync ignores all other machines. */
+  readonly corosyncNodes: Set<number>;
   quietAt = Infinity;
 
   constructor(parts: RosterParts) {
     this.#parts = parts;
     this.members = new Set(Array.from({ length: foundersOf(parts.plan.settings) }, (_, index) => index + 1));
+    this.corosyncNodes = new Set(this.members);
   }
 
   terminal(machine = this.#parts.someMachine()): Terminal | undefined {
@@ -41,7 +44,8 @@ export class Roster {
     }: { readonly kind: MemberRequest['kind']; readonly node: number; readonly mayDrain: boolean },
     options: CommandOptions = {},
   ): Procedure<boolean> {
-    const links = kind === 'remove' ? [] : (terminal.seen?.settings.links ?? []);
+    const needsAddresses = kind !== 'remove' && this.#parts.plan.settings.corosync !== true;
+    const links = needsAddresses ? (terminal.seen?.settings.links ?? []) : [];
     const request = {
       kind,
       node: machineName(node),
@@ -68,6 +72,7 @@ export class Roster {
       keys: structuredClone(machines.get(inviter).disk.read('keys')),
       memberNote: joiningNote,
     });
+    this.corosyncNodes.add(node);
     daemons.setDowntime(node, 0);
     machines.switchOn(node);
     this.members.add(node);

@@ -17,8 +17,6 @@ const stop = (downMs: number): Fault => ({ kind: 'operator', command: { type: 's
 
 export function withClusterStops(plan: FaultPlan): FaultPlan {
   const { seed, settings, faultsMs } = plan;
-  // The simulated file system is not a resource, so the cluster would not unmount it.
-  if (settings.locks === true) return plan;
   const downMs = pick([0, 2000, 8000], seed, 'stopDown');
   const stopped = withEntries(plan, [{ at: between(0, faultsMs, seed, 'stopAt'), fault: stop(downMs) }]);
   if (share(seed, 'stopPrelude') >= PRELUDE_SHARE) return stopped;

@@ -39,9 +39,7 @@ export function withMemberChanges(plan: FaultPlan): FaultPlan {
     const at = Math.min(faultsMs - 1, index * CHANGE_MS + between(500, 3000, seed, 'memberAt', index));
     return [...faultsFor(seed, settings, index, at), { at, fault: operator(next(true)) }];
   });
-  // A copy of a machine could not be told apart from its replacement.
-  const entries = plan.entries.filter(({ fault }) => fault.kind !== 'copy');
-  const changed = withEntries({ ...plan, entries }, withFaults.flat());
+  const changed = withEntries(plan, withFaults.flat());
   return calmCount === 0 ? changed : withPrelude(changed, calm, calmAt(calmCount));
 }
 
@@ -52,8 +50,6 @@ function commandSequence(seed: number, settings: ClusterSettings): (mayFail: boo
   const all = Array.from({ length: settings.nodes }, (_, index) => index + 1);
   const members = new Set(all.slice(0, foundersOf(settings)));
   const removed = new Set<number>();
-  // The simulated file system is not a resource, so standby would not unmount it.
-  const mayDrain = settings.locks !== true;
   let index = 0;
   return (mayFail) => {
     index += 1;
@@ -69,7 +65,7 @@ function commandSequence(seed: number, settings: ClusterSettings): (mayFail: boo
     const type = pick(types, seed, 'memberCommand', index);
     const among = (nodes: Iterable<number>): number => pick([...nodes], seed, 'memberNode', index);
     const exit = pick(
-      memberExits.filter((one) => (one === 'dead' ? mayFail : one === 'stop' || mayDrain)),
+      memberExits.filter((one) => one !== 'dead' || mayFail),
       seed,
       'memberExit',
       index,

@@ -29,6 +29,7 @@ import {
   hintKinds,
   primitivesOf,
   type ResourceSettings,
+  withFileSystemResource,
   type WitnessKind,
 } from './settings.ts';
 import type { OperatorCommand } from './operator-command.ts';
@@ -77,9 +78,9 @@ export interface PlanLimits {
   readonly hasPowerFaults?: boolean;
   /** Every cluster has a fencing grace period. */
   readonly hasGrace?: boolean;
-  /** Every cluster without shared locks is stopped with `cluster stop --all`. */
+  /** Every cluster is stopped with `cluster stop --all`. */
   readonly isStopped?: boolean;
-  /** In every cluster, operators add, remove and replace nodes, and change the timing. Excludes Corosync and copies. */
+  /** In every cluster, operators add, remove and replace nodes, and change the timing. */
   readonly isResized?: boolean;
   /** An operator runs procedures at the worst moment. Excludes all other variations. */
   readonly isCareless?: boolean;
@@ -118,7 +119,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   const situation = limits.hasSituation === true && !isResized ? situationFor(seed, limits) : undefined;
   const outsiders = situation?.isMembersOnly === true ? { hasRemotes: false, hasGuests: false, hasBundles: false } : {};
   const chosen = isResized
-    ? withSpares(settingsFor(seed, { ...limits, hasCorosync: false }, foundersFor(seed)))
+    ? withSpares(settingsFor(seed, limits, foundersFor(seed)))
     : settingsFor(seed, { ...limits, ...outsiders }, Math.max(sizeFor(seed, limits), situation?.nodesMin ?? 1));
   const settings = withLongTimeouts(seed, situation === undefined ? chosen : adaptedTo(situation, chosen, seed));
   const faultsMs = between(Math.floor(limits.faultsMs / 3), limits.faultsMs, seed, 'faultsMs');
@@ -152,7 +153,10 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   const plan = isResized
     ? withMemberChanges(plain)
     : withGrace(isPlain ? withPreludes(plain) : withDegradedPrelude(plain), limits.hasGrace === true);
-  return limits.isStopped === true ? withClusterStops(plan) : plan;
+  const stopped = limits.isStopped === true ? withClusterStops(plan) : plan;
+  // A drain and `cluster stop --all` unmount the file system by stopping its resource.
+  const needsResource = settings.locks === true && (isResized || limits.isStopped === true);
+  return needsResource ? { ...stopped, settings: withFileSystemResource(stopped.settings) } : stopped;
 }
 
 /** A seed gets at most one prelude, because each assumes that it comes first. */

@@ -168,16 +168,20 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
     },
   },
   /**
-   * A power failure, possibly while one node is down, destroys the records of some but never all nodes. The nodes boot
-   * in any order.
+   * A power failure, possibly while one node is down, destroys the records of some nodes or, in a quarter of these
+   * seeds, the CIB of all. The nodes boot in any order.
    */
   forgetting: {
     share: 0.15,
     make: (seed, { nodes }, index) => {
       const all = Array.from({ length: nodes }, (_, each) => each + 1);
       const away = between(1, nodes, seed, 'forgetfulAway', index);
-      const whole = between(1, nodes, seed, 'forgetfulNot'); // the same node for every index, so that one always keeps its records
-      const forgetful = all.filter((node) => node !== whole && share(seed, 'forgetful', index, node) < 0.6);
+      const whole = between(1, nodes, seed, 'forgetfulNot'); // the same node for every index, so that it keeps its records
+      const isTotal = share(seed, 'forgetfulAll') < 0.25;
+      const forgetful = all.filter(
+        (node) => isTotal || (node !== whole && share(seed, 'forgetful', index, node) < 0.6),
+      );
+      const records = ['cib', 'cib', isTotal ? 'all' : 'membership', 'all'] as const;
       const cutAt = pick([0, 3000, 6000], seed, 'forgetfulCut', index);
       return [
         ...(cutAt > 0 ? [[0, { kind: 'power', node: away, forMs: cutAt + 1000 }] as const] : []),
@@ -186,7 +190,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
           return [cutAt, { kind: 'power', node, forMs }];
         }),
         ...forgetful.map((node): readonly [number, Fault] => {
-          const record = pick(['cib', 'cib', 'membership', 'all'] as const, seed, 'forgetfulOf', index, node);
+          const record = pick(records, seed, 'forgetfulOf', index, node);
           const loss = pick(['gone', 'cut', 'backup', 'old'] as const, seed, 'forgetfulHow', index, node);
           return [cutAt + 100, { kind: 'diskLoss', node, record, loss }];
         }),
@@ -215,11 +219,10 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       ];
     },
   },
-  /** A link is added, and then it or the first link is removed. */
+  /** A link is added, and then it or the first link is removed. Over Corosync, both commands are refused. */
   relink: {
     share: 0.12,
-    make: (seed, { links, corosync = false }, index) => {
-      if (corosync) return []; // Corosync's links are not managed by the cluster
+    make: (seed, { links }, index) => {
       const add: Fault = { kind: 'operator', command: { type: 'addLink', link: links } };
       const remove: Fault = {
         kind: 'operator',

@@ -133,6 +133,20 @@ export const primitivesOf = (resources: readonly ResourceSettings[]): readonly s
     kind === 'group' ? members : kind === 'primitive' ? [id] : [`${id}-p`],
   );
 
+/** The clone that mounts the cluster file system. Without it, the machines mount and unmount it on their own. */
+const fileSystemId = 'shared';
+
+export const hasFileSystemResource = ({ resources }: ClusterSettings): boolean =>
+  resources.some(({ id }) => id === fileSystemId);
+
+export const isFileSystem = (instance: string): boolean => instance.startsWith(`${fileSystemId}-p`);
+
+/** Makes the cluster file system a resource, with the `no-quorum-policy` that `docs/how-to/shared-storage.md` requires. */
+export function withFileSystemResource(settings: ClusterSettings): ClusterSettings {
+  const clone = { id: fileSystemId, kind: 'clone', members: [], stickiness: 100, migrationThreshold: 0 } as const;
+  return { ...settings, noQuorumPolicy: 'freeze', resources: [...settings.resources, { ...clone, timeoutMs: 20_000 }] };
+}
+
 /** Enough time for the initial start of all resources. */
 export const startupMs = (settings: ClusterSettings): number =>
   (settings.remotes ?? 0) + guestMachines(settings).length === 0 ? 15_000 : 30_000;

@@ -1,9 +1,11 @@
 /** The programs that daemons start on their machines: resource agents, fence agents and alert senders. */
 import type { StartProcess } from '@systole/kernel';
 import { between, share } from '../determinism/random-choices.ts';
+import { isFileSystem } from '../plan/settings.ts';
 import { fenceDescription, type FenceDevices, parseFenceInput } from './fencing/fence-devices.ts';
 import type { FenceDisks } from './fencing/fence-disks.ts';
-import { isCopy } from './machines/machine-names.ts';
+import type { LockKernels } from './locks/lock-kernels.ts';
+import { isCopy, isRemoteMachine } from './machines/machine-names.ts';
 import type { Machine, Program, Programs, RunningProcess } from './machines/machine.ts';
 import { isAlertMessage } from './services/alert-messages.ts';
 import { agentDescription, type Agents, definitionIn } from './services/agents.ts';
@@ -13,6 +15,7 @@ export interface ProgramParts {
   readonly agents: Agents;
   readonly fence: FenceDevices;
   readonly fenceDisks: FenceDisks | undefined;
+  readonly locks: LockKernels | undefined;
 }
 
 export function programsWith(parts: ProgramParts): Programs {
@@ -65,20 +68,24 @@ const description = (machine: Machine, { seed }: ProgramParts): Program => ({
   run: ({ later, exit }) => later(between(5, 20, seed, 'describe', machine.id), () => exit(0, agentDescription, '')),
 });
 
-function agent(machine: Machine, { argv, environment }: StartProcess, { agents }: ProgramParts): Program {
+const MOUNT_POLL_MS = 50;
+
+function agent(machine: Machine, { argv, environment }: StartProcess, { agents, locks }: ProgramParts): Program {
+  const [operation, definition] = [argv[1] ?? '', definitionIn(environment)];
   const target = environment['OCF_RESKEY_CRM_meta_migrate_target'];
-  const { durationMs, end, ignoresTerm, interrupt, isStuck } = agents.begin(
-    machine.id,
-    definitionIn(environment),
-    argv[1] ?? '',
-    target,
-  );
+  const { durationMs, end, ignoresTerm, interrupt, isStuck } = agents.begin(machine.id, definition, operation, target);
+  const isMountOrUnmount =
+    isFileSystem(definition.instance) &&
+    !isRemoteMachine(machine.id) &&
+    (operation === 'start' || operation === 'stop');
   const run = ({ later, exit }: RunningProcess): void => {
-    if (durationMs === undefined) return;
-    later(durationMs, () => {
+    const finish = (): void => {
+      if (isMountOrUnmount && locks?.setMounted(machine, operation === 'start') === false)
+        return later(MOUNT_POLL_MS, finish);
       const { code, reason } = end();
       exit(code, '', reason);
-    });
+    };
+    if (durationMs !== undefined) later(durationMs, finish);
   };
   return { ignoresTerm, interrupt, run, isStuck };
 }

@@ -7,7 +7,7 @@
  */
 import type { Cib } from '@systole/cib';
 import type { ScheduleOutcome } from '@systole/crm';
-import type { Epoch, QueueUsage } from '@systole/kernel';
+import { type Epoch, nodeIdOf, type QueueUsage } from '@systole/kernel';
 import { cryptoSeal, type KeyRing } from '@systole/messaging';
 import { EventQueue } from '../determinism/event-queue.ts';
 import { AimedFaults } from './aimed-faults.ts';
@@ -34,7 +34,7 @@ import { quorumDevice } from './quorum-device/quorum-device.ts';
 import { remoteMachines } from '../plan/machine-numbers.ts';
 import { Guests } from './machines/guests.ts';
 import { type FaultPlan } from '../plan/fault-plan.ts';
-import { foundersOf, guestMachines, hasWatchdogs } from '../plan/settings.ts';
+import { foundersOf, hasFileSystemResource, isFileSystem, guestMachines, hasWatchdogs } from '../plan/settings.ts';
 import type { Fault } from '../plan/fault.ts';
 import { Hints } from './services/hints.ts';
 import { LockKernels } from './locks/lock-kernels.ts';
@@ -122,14 +122,22 @@ export class World {
     const device = options && quorumDevice(options, { seed, events, network, seal, machines: ids.map(machineName) });
     const locks =
       settings.locks === true
-        ? new LockKernels({ seed, events, see, give: ({ id }, input) => daemons.of(id)?.daemon.give(input) })
+        ? new LockKernels({
+            seed,
+            isResource: hasFileSystemResource(settings),
+            events,
+            see,
+            give: ({ id }, input) => daemons.of(id)?.daemon.give(input),
+          })
         : undefined;
     const corosync =
       settings.corosync === true
         ? new CorosyncNetwork(seed, ids, {
             now: () => events.now,
             after: (ms, run) => events.after(ms, run),
-            isOpen: (from, to) => network.isOpen(from, to, 1),
+            isOpen: (from, to) =>
+              network.isOpen(from, to, 1) &&
+              [from, to].every((id) => operator.roster.corosyncNodes.has(id % firstCopy)),
             isAwake: (id) => this.isPowered(id) && !machines.get(id).isPaused,
           })
         : undefined;
@@ -167,12 +175,12 @@ export class World {
       ids: [...ids, ...remoteIds, ...guestIds],
       spares: ids.slice(foundersOf(settings)),
       events,
-      programs: programsWith({ seed, agents, fence, fenceDisks }),
+      programs: programsWith({ seed, agents, fence, fenceDisks, locks }),
       services,
       see,
       network,
       hasWatchdogs: hasWatchdogs(settings),
-      copiesMax: settings.fencing ? Infinity : Math.max(1, Math.floor(settings.nodes / 2)),
+      copiesMax: settings.fencing ? Infinity : Math.max(1, Math.floor(foundersOf(settings) / 2)),
       booted: (machine) => (isRemoteMachine(machine.id) ? remotes : daemons).begin(machine),
       goesDown: (machine, why) => {
         remotes.end(machine, 'power');
@@ -283,8 +291,11 @@ export class World {
     return [...this.#parts.machines.all, ...this.remotes].find((machine) => machine.name === name)?.id;
   }
 
-  isOnDisk(text: string): boolean {
-    return this.machines.some(({ disk }) => disk.state.hasInCib(text));
+  isOnDisk(text: string, whose?: 'voters'): boolean {
+    const isVoter = ({ name, disk }: Machine): boolean => disk.state.recentVoters.flat().includes(nodeIdOf(name));
+    return this.machines.some(
+      (machine) => machine.disk.state.hasInCib(text) && (whose === undefined || isVoter(machine)),
+    );
   }
 
   notedView(): number {
@@ -323,7 +334,9 @@ export class World {
    * simulated.
    */
   get unsharedLocks(): string | undefined {
-    return this.#locks?.missing(this.machines);
+    const isMounted = ({ id }: Machine): boolean =>
+      !hasFileSystemResource(this.settings) || this.running(id).some(({ instance }) => isFileSystem(instance));
+    return this.#locks?.missing(this.machines.filter(isMounted));
   }
 
   isRunning(machine: number): boolean {

@@ -256,7 +256,7 @@ export class Daemons {
     running.isLeaving = true;
     const leave = (): void => running.daemon.give({ type: 'shutDown', reason: 'operator' });
     if (this.#parts.locks === undefined) leave();
-    else this.#parts.locks.unmount(machine, leave);
+    else this.#parts.locks.prepareShutdown(machine, leave);
   }
 
   /** Sets how long the machine's daemon stays down after its next graceful stop. */

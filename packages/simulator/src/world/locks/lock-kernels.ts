@@ -1,6 +1,7 @@
 /**
- * The kernel side of shared locks. Each machine mounts one shared file system, unmounts it occasionally, and follows
- * its daemon's instructions. Kernel state survives a daemon restart but not a power loss.
+ * The kernel side of shared locks. Each machine mounts one shared file system, and follows its daemon's instructions.
+ * Either a resource agent mounts and unmounts it, or the machine does so at random. Kernel state survives a daemon
+ * restart but not a power loss.
  */
 import type { KernelLocksEffect } from '@systole/dlm/contract';
 import type { NodeInput, SavedLocks } from '@systole/node';
@@ -23,6 +24,8 @@ interface Kernel {
 
 interface LockKernelsParts {
   readonly seed: number;
+  /** Whether the file system is a resource. */
+  readonly isResource: boolean;
   readonly events: EventQueue;
   readonly see: (event: WorldEvent) => void;
   /** Delivers an input to the machine's daemon, if it is running. */
@@ -63,13 +66,29 @@ export class LockKernels {
   }
 
   /**
-   * Delivers the kernel's pending request to a daemon that has started, and mounts the file system a little later if it
-   * is not mounted.
+   * Delivers the kernel's pending request to a daemon that has started, and mounts the file system a little later
+   * unless it is a resource.
    */
   daemonStarted(machine: Machine): void {
     const { want } = this.#of(machine);
     if (want !== undefined) this.#parts.give(machine, { type: 'wanted', space, want });
-    this.#soon(machine, 100, 4000, () => this.#mount(machine));
+    if (!this.#parts.isResource) this.#soon(machine, 100, 4000, () => this.#mount(machine));
+  }
+
+  /** The agent's `mount` or `umount`, which blocks until this returns true. */
+  setMounted(machine: Machine, isMounted: boolean): boolean {
+    const { want, started } = this.#of(machine);
+    if (want !== undefined) return false;
+    if (started === isMounted) return true;
+    if (isMounted) this.#mount(machine);
+    else this.#unmount(machine, () => undefined);
+    return false;
+  }
+
+  /** An operator unmounts a file system that is not a resource before stopping the daemon. */
+  prepareShutdown(machine: Machine, afterwards: () => void): void {
+    if (this.#parts.isResource) afterwards();
+    else this.#unmount(machine, afterwards);
   }
 
   #mount(machine: Machine): void {
@@ -79,8 +98,7 @@ export class LockKernels {
     this.#parts.give(machine, { type: 'wanted', space, want: 'join' });
   }
 
-  /** Unmounts the file system, as is required before the node leaves the cluster. */
-  unmount(machine: Machine, afterwards: () => void): void {
+  #unmount(machine: Machine, afterwards: () => void): void {
     const kernel = this.#of(machine);
     kernel.afterwards = afterwards;
     // A real mount in progress would complete first; the simulation aborts it.
@@ -133,10 +151,10 @@ export class LockKernels {
         kernel.started = true;
         if (kernel.want === 'join') delete kernel.want;
         if (kernel.want !== 'leave') this.#report(machine, kernel.members);
-        if (effect.isNew)
+        if (effect.isNew && !this.#parts.isResource)
           this.#soon(machine, 2000, 20_000, () => {
             if (this.#isQuiet || kernel.want !== undefined) return;
-            this.unmount(machine, () => this.#soon(machine, 100, 3000, () => this.#mount(machine)));
+            this.#unmount(machine, () => this.#soon(machine, 100, 3000, () => this.#mount(machine)));
           });
         break;
       case 'releaseLocks':

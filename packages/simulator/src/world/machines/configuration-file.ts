@@ -46,7 +46,8 @@ export const sharedOf = (machine: Machine): SharedSettings => sharedSettingsOf(f
 /** The file that `cluster join` writes. */
 export function joinedFile({ id: machine, name }: Machine, token: SharedSettings): FileSettings {
   const links = token.links.map(({ id }) => ({ id, address: hostOf(machine, id).host }));
-  return withSharedSettings({ cluster: token.cluster, links }, name, token);
+  const transport = links.length === 0 ? ({ messaging: 'corosync' } as const) : { links };
+  return withSharedSettings({ cluster: token.cluster, ...transport }, name, token);
 }
 
 const affectsQuorum: ReadonlySet<string> = new Set(['setQuorum', 'addNode', 'removeNode', 'adopt']);

@@ -98,6 +98,8 @@ export class MachineControl {
     if (this.isOn(copyId) || running.length >= this.#parts.copiesMax) return;
     const { events, programs, network } = this.#parts;
     const { name, disk } = this.get(id);
+    // A spare is still blank. The copy of a cluster's only voter would be a second cluster.
+    if (disk.read('settings') === undefined || disk.state.recentVoters.some(({ length }) => length === 1)) return;
     const copy = new Machine({ id: copyId, name, events, disk: disk.copyFor(copyId), programs });
     this.#copies.set(copyId, copy);
     network.connect(copyId);

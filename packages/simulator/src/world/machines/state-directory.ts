@@ -44,6 +44,12 @@ export class StateDirectory {
     return copy;
   }
 
+  /** The ids of the nodes that have votes, in each of the last two membership records. The last save may not have finished. */
+  get recentVoters(): readonly (readonly number[])[] {
+    const records = this.#saved.membership.slice(-2) as readonly StateRecord[];
+    return records.map(({ quorum }) => quorum.base.voters.flatMap(({ node, votes }) => (votes > 0 ? [node] : [])));
+  }
+
   /** Saves a record. With `crashAt`, a random number, only some of the steps happen. */
   save(name: RecordName, record: unknown, crashAt?: number): void {
     const serial = this.#saved[name].push(record);
