@@ -257,7 +257,9 @@ export class Operator {
     const change = diff(cib, wanted);
     if (change.edits.length === 0) return;
     const { daemons, see } = this.#parts;
-    daemons.ask(machine, { type: 'change', change, user: 'root', ...(isUnchecked && { isUnchecked }) }, (answer) => {
+    // Admission control has found an unchecked change valid only for the current configuration.
+    const unchecked = isUnchecked && { isUnchecked, ifEpoch: (daemons.of(machine)?.cib ?? cib).version.epoch };
+    daemons.ask(machine, { type: 'change', change, user: 'root', ...unchecked }, (answer) => {
       const { warnings = [] } = answer.ok ? (answer.value as { readonly warnings?: readonly Finding[] }) : {};
       for (const { text } of this.careless === undefined ? [] : warnings) see({ type: 'remarked', machine, text });
       if (answer.ok) see({ type: 'acknowledged', machine, marker, change });
