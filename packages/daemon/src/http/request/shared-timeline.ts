@@ -122,5 +122,5 @@ export class SharedTimeline {
 
 function valueOf<Value>(outcome: QuestionOutcome): Value {
   if (outcome.ok) return outcome.value as Value;
-  throw new SystoleError(outcome.code, outcome.message, outcome.details);
+  throw new SystoleError(outcome.code, outcome.message, { details: outcome.details ?? {} });
 }
