@@ -8,7 +8,7 @@ const literals = <Word extends string>(...words: readonly Word[]) =>
   Type.Union(words.map((word) => Type.Literal(word)));
 
 /** Drafts are typed or pasted. Anything longer should be loaded from a file with the shell. */
-export const draftLinesMax = 500;
+const draftLinesMax = 500;
 
 const draft = Type.Union([
   strictObject({ lines: Type.Array(Type.String({ maxLength: 65_536 }), { minItems: 1, maxItems: draftLinesMax }) }),

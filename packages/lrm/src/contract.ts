@@ -175,11 +175,6 @@ export interface Hint {
   readonly isUrgent?: true;
 }
 
-/** The installed agents may have changed, so their metadata is reloaded when next needed. */
-export interface AgentsChanged {
-  readonly type: 'agentsChanged';
-}
-
 export type LrmInput =
   | Execute
   | Cancel
@@ -195,7 +190,6 @@ export type LrmInput =
   | ConnectionLost
   | CancelQueued
   | StopAll
-  | AgentsChanged
   | ProcessEnded
   | ProcessGone
   | TimerExpired;

@@ -142,9 +142,6 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
         for (const state of this.#context.resources.values())
           this.#cancellation.queued(state, ({ request }) => request.intervalMs === 0);
         break;
-      case 'agentsChanged':
-        this.#descriptions.forget();
-        break;
       case 'processGone':
         this.#runner.processGone(input.id);
         break;

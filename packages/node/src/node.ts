@@ -542,7 +542,6 @@ export class ClusterNode {
         break;
       case 'processGone':
       case 'secretsRead':
-      case 'agentsChanged':
       case 'hint':
         this.#work.push({ for: 'lrm', input });
         break;

@@ -56,7 +56,6 @@ export type RemoteInput =
   /** An agent has called a Pacemaker-compatible program. The reply is the effect `said`. */
   | { readonly type: 'ask'; readonly id: string; readonly call: unknown }
   | { readonly type: 'tick' }
-  | { readonly type: 'agentsChanged' }
   | ProcessEnded
   | ProcessGone
   | SecretsRead
@@ -196,7 +195,6 @@ export class RemoteNode {
       case 'processGone':
       case 'secretsRead':
       case 'hint':
-      case 'agentsChanged':
         this.#stepLrm(input);
         break;
       default:

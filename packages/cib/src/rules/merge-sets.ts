@@ -45,7 +45,7 @@ function inOrder(sets: readonly AttributeSet[], context: RuleContext, firstId?: 
 }
 
 /** Sorts sets by descending precedence. */
-export function byPrecedence(sets: readonly AttributeSet[], firstId?: string): readonly AttributeSet[] {
+function byPrecedence(sets: readonly AttributeSet[], firstId?: string): readonly AttributeSet[] {
   if (sets.length === 1) return sets;
   const isFirst = (set: AttributeSet): number => (firstId !== undefined && set.id === firstId ? 0 : 1);
   return sets.toReversed().toSorted((a, b) => isFirst(a) - isFirst(b) || (b.score ?? 0) - (a.score ?? 0));

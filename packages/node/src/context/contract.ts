@@ -46,7 +46,6 @@ export type NodeInput =
   | { readonly type: 'request'; readonly requestId: string; readonly request: NodeRequest }
   /** The packed reply to a `collect` effect. */
   | { readonly type: 'collected'; readonly id: string; readonly askedBy: string; readonly body: string }
-  | { readonly type: 'agentsChanged' }
   | Hint
   | RemoteLinkInput
   /** Requests and confirmations from the kernel's lock manager. */

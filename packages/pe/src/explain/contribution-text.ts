@@ -3,7 +3,7 @@ import { INFINITY } from '@systole/cib';
 import type { Node } from '../observe/cluster-state.ts';
 import type { Shortage, Source } from '../placement/score-sheet.ts';
 
-export const formatLacking = (lacking: readonly Shortage[]): string =>
+const formatLacking = (lacking: readonly Shortage[]): string =>
   lacking.map(({ name, needed, free }) => `${name}: ${needed} needed, ${free} free`).join('; ');
 
 export function contributionText(source: Source, node?: Node): string {
