@@ -10,7 +10,9 @@ export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'memb
 
 export interface Observation {
   readonly cib: Cib;
-  readonly status: Pick<StatusReport, 'node' | 'quorate' | 'nodes' | 'resources' | 'timeZone'>;
+  readonly status: Pick<StatusReport, 'node' | 'quorate' | 'nodes' | 'resources' | 'timeZone'> & {
+    readonly quorum: Pick<StatusReport['quorum'], 'state'>;
+  };
   readonly isIdle: boolean;
   readonly settings: ClusterSettings;
   /** Milliseconds of a monotonic clock. */

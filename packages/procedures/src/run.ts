@@ -106,7 +106,7 @@ export class Run {
 
   /** Observes the cluster before a procedure starts. @throws SystoleError if it cannot have the turn. */
   *begin({ kind, node, command }: Claim): Steps<Observation> {
-    const seen = yield* this.observe();
+    const seen = yield* this.poll(({ status }) => status.quorum.state !== 'uncertain', retryMs);
     if (!seen.status.quorate) throw new SystoleError('noQuorum', `"${command}" requires quorum`);
     const { procedure } = seen.cib.status;
     if (procedure !== undefined && (procedure.kind !== kind || procedure.node !== node)) throw turnIsTaken(procedure);

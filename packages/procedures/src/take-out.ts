@@ -116,7 +116,9 @@ export function* testWitness(run: Run, settings: ClusterSettings, node: string):
 export function* warnOfDeparture(run: Run, node: string, how: 'stop' | 'fence'): Steps<boolean> {
   const seen = yield* run.observe();
   const facts = factsOf(seen, node);
-  const isVoter = seen.status.quorate && seen.settings.members.some((one) => one.name === node && one.isOnline);
+  // Quorum is briefly uncertain after every membership change, such as the stop of another node.
+  const isVoter =
+    seen.status.quorum.state !== 'lost' && seen.settings.members.some((one) => one.name === node && one.isOnline);
   const assessed = isVoter && facts.isNeededForQuorum === undefined ? yield* call('assess', node) : '';
   const obstacles = obstaclesTo(node, { ...facts, loss: typeof assessed === 'string' ? undefined : assessed.problems });
   const secondCopy = firstOf(obstacles, 'secondCopy');

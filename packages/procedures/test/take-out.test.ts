@@ -7,6 +7,7 @@ import { stopDaemon } from '../src/drain.ts';
 import { type ClusterFacts, obstaclesTo } from '../src/obstacles.ts';
 import { beginStandby, leaving, released } from '../src/record.ts';
 import { Run } from '../src/run.ts';
+import { warnOfDeparture } from '../src/take-out.ts';
 import { downIn, stateOf } from '../src/services.ts';
 import { supervise } from '../src/supervise.ts';
 
@@ -73,6 +74,25 @@ test('a drain fails if the daemon has restarted between two observations', () =>
   );
   expect(calls).toEqual(['observe', 'shutDown', 'observe', 'sleep', 'observe']);
   expect(() => steps.next(seen(online))).toThrow('the daemon on n1 was started again');
+});
+
+const duringUncertainty = (): object => {
+  const cib = cluster([fence, ...web]);
+  const members = ['n1', 'n2'].map((name) => ({ name, isOnline: true, isNeededForQuorum: true }));
+  const status = { ...factsOf(cib).report, quorate: false, quorum: { state: 'uncertain' } };
+  return { cib, status, settings: { members }, isIdle: false, now: 0, wall: present.now };
+};
+
+test('a stop warns about quorum while the previous stop is still changing the membership', () => {
+  const steps = warnOfDeparture(new Run({ runId: 'a', user: 'root', isForced: false }), 'n1', 'stop');
+  steps.next();
+  expect(JSON.stringify(steps.next(duringUncertainty()).value)).toContain('the cluster would lose quorum');
+});
+
+test('a procedure does not take uncertain quorum for none', () => {
+  const steps = new Run({ runId: 'a', user: 'root', isForced: false }).begin({ ...drain, kind: 'restart' });
+  steps.next();
+  expect(steps.next(duringUncertainty()).value).toMatchObject({ name: 'sleep' });
 });
 
 test('a restart leaves the configuration and an earlier standby alone', () => {

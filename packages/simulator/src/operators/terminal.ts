@@ -203,7 +203,7 @@ export class Terminal {
     const { quorum } = node.controller.state;
     const now = instant(machine.monotonic());
     const settings = networkReport({ node, now: () => now, ownAddress: (link) => addressOn(machine, link).host });
-    const status = { node: node.self, quorate: quorum === 'held', nodes, resources };
+    const status = { node: node.self, quorate: quorum === 'held', quorum: { state: quorum }, nodes, resources };
     return {
       cib: node.cib,
       status,
