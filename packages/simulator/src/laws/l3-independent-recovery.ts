@@ -134,6 +134,7 @@ function check(dc: Dc, world: TrueWorld): string | undefined {
   const independent = firstActions(transition).filter((action) => {
     const instances = instancesOf(action, cib, transition);
     if (graces.isRunning && !graces.isDue(action, transition)) return false;
+    if (action.operation === 'start' && inFlight.some((one) => isUnidentified(one, cib, world.settings))) return false;
     return inFlight.every((one) => isIndependent(action, instances, one, world.settings));
   });
   dc.due = new Map(
@@ -149,6 +150,18 @@ function check(dc: Dc, world: TrueWorld): string | undefined {
 
 const nameOf = ({ operation, resource, node }: Operation): string =>
   `${operation} of ${resource === undefined ? node : `${resource} on ${node}`}`;
+
+/** A removed resource without a record of its start may be the same service as any other. */
+const isUnidentified = (
+  { resource = '' }: Operation,
+  { configuration, status }: Cib,
+  settings: ClusterSettings,
+): boolean =>
+  configured(resource, settings) !== undefined &&
+  !configuration.resources.some(({ id }) => resource.startsWith(id)) &&
+  status.nodes
+    .flatMap(({ history }) => history.filter(({ id }) => id === resource))
+    .every(({ operations }) => operations.every(({ operation }) => !leavesActive.has(operation)));
 
 const pendingIn = ({ status }: Cib): readonly Operation[] =>
   status.nodes

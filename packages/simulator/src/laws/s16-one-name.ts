@@ -25,6 +25,8 @@ export function oneMachinePerName(): Law {
    */
   const holders = new Map<number, number>();
   const copies = new Map<number, Copy>();
+  /** As `MACHINE/NODE`: the machine has seen the node shut down or being fenced, and has not seen it return. */
+  const released = new Set<string>();
   return {
     id: 'S16',
     statement: 'a copy of a machine does not become a member while the original is running',
@@ -40,7 +42,10 @@ export function oneMachinePerName(): Law {
         members.delete(event.daemon);
         for (const [copy, daemon] of holders) if (daemon === event.daemon) holders.delete(copy);
       }
-      if (event.type !== 'seen' || event.seen.part !== 'messaging') return undefined;
+      if (event.type !== 'seen') return undefined;
+      if (event.seen.effect.type === 'report' && event.seen.effect.event === 'node.fenced')
+        released.add(`${event.machine}/${nodeIdOf(String(event.seen.effect.fields['node']))}`);
+      if (event.seen.part !== 'messaging') return undefined;
       const { effect } = event.seen;
       if (effect.type === 'view' && effect.view.members.length > 1) members.add(event.daemon);
       if (isCopy(event.machine) && effect.type === 'save')
@@ -51,12 +56,15 @@ export function oneMachinePerName(): Law {
         });
       if (effect.type !== 'view' || isCopy(event.machine)) return undefined;
       for (const [machine, { of, daemon, incarnation }] of copies) {
-        // A daemon that started after the copy may never have seen the original.
-        if (!holders.has(machine) || event.daemon > daemon) continue;
         const node = nodeIdOf(machineName(of));
-        if (effect.view.members.some((member) => member.node === node && member.incarnation === incarnation))
+        if (!effect.view.members.some((member) => member.node === node && member.incarnation === incarnation)) continue;
+        // This daemon may never have seen the running original.
+        if (released.has(`${event.machine}/${node}`)) return undefined;
+        if (holders.has(machine) && event.daemon <= daemon)
           return `${world.nameOf(event.machine)} is in a view with the ${world.nameOf(machine)}, while ${machineName(of)} still runs`;
       }
+      for (const { node, cause } of effect.departed) if (cause === 'left') released.add(`${event.machine}/${node}`);
+      for (const { node } of effect.view.members) released.delete(`${event.machine}/${node}`);
       return undefined;
     },
   };
