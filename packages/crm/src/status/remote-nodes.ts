@@ -97,7 +97,7 @@ export function withMachine(cib: Cib, action: TransitionAction): Cib {
 }
 
 /** Marks a remote node as disconnected. No more results will arrive, but its resources keep running. */
-const disconnect = (state: NodeState): NodeState => {
+export const disconnect = (state: NodeState): NodeState => {
   const { [notes.holder]: _holder, ...other } = state.other ?? {};
   const isJoined = state.inCluster === 'true';
   return { ...state, ...(isJoined ? { inCluster: 'false', controller: 'offline', join: 'down' } : {}), other };

@@ -5,6 +5,8 @@
  */
 import { type Cib, clusterOption, mayLeaveServices, type NodeState } from '@systole/cib';
 import { hasHistory } from './node-state.ts';
+import { disconnect } from './remote-nodes.ts';
+import { removedGuests } from './removed-guests.ts';
 
 const markKey = 'systole-unguarded';
 
@@ -17,12 +19,15 @@ export const isUnguarded = (state: NodeState): boolean =>
 
 /**
  * The node states that remain true after the whole cluster has stopped, and are therefore saved to disk: those of nodes
- * that left resources running. While anything is unmanaged, members that leave after this one may do so too.
+ * that left resources running, and of removed guests. While anything is unmanaged, members that leave after this one may
+ * leave resources running too.
  */
 export function persistentNodeStates(cib: Cib): readonly NodeState[] {
   // Without startup fencing, absent nodes count as down whatever they are running. The operator accepts that risk.
   const mayLeave = mayLeaveServices(cib.configuration) && clusterOption(cib.configuration, 'startup-fencing');
+  const guests = removedGuests(cib);
   return cib.status.nodes.flatMap((state): readonly NodeState[] => {
+    if (guests.includes(state)) return [disconnect(state)];
     if (isUnguarded(state)) return [state];
     if (!mayLeave || state.inCluster !== 'true' || state.isRemote === true) return [];
     const { id, name } = state;

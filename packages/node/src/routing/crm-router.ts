@@ -3,7 +3,7 @@
  * fencer, messages to messaging, and CIB changes to every part that depends on them.
  */
 import { type Cib, mayLeaveServices } from '@systole/cib';
-import { type Controller, type CrmEffect, nodesGoneDown } from '@systole/crm';
+import { type Controller, type CrmEffect, nodesGoneDown, removedGuests } from '@systole/crm';
 import { type Epoch, nodeIdOf, unreachable } from '@systole/kernel';
 import { sameGuards } from './fencer-settings.ts';
 import type { FencerRouter } from './fencer-router.ts';
@@ -134,6 +134,7 @@ export class CrmRouter {
     }
     for (const node of disconnectedRemotes(before, after))
       this.#context.enqueue({ for: 'stonith', input: { type: 'remoteLost', node } });
+    if (!isWhole && removedGuests(before).length !== removedGuests(after).length) persistence.save();
     if (!isConfiguration) {
       if (messaging.view !== undefined && !sameGuards(before, after)) messaging.updateFencer();
       // Record a member that joins while services may be left running: it may still leave them running after this node
