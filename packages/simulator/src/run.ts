@@ -72,6 +72,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   const nodes = new Map<number, SimNode>();
   /** The machine whose daemon is being started. */
   let starting = 0;
+  let lastStartAt = 0;
   const makeNode: MakeNode = (start) => {
     const node = subject.makeNode(start);
     nodes.set(starting, node);
@@ -85,6 +86,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
       early.push(event);
       return;
     }
+    if (event.type === 'daemonStarted') lastStartAt = world.now;
     recordEvent(event, world, transcript);
     settlement.see(event, world.now);
     // A restored cluster starts a new history, with its own view numbers and acknowledged changes.
@@ -151,7 +153,13 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   };
 
   const drill = (): void => {
-    const text = runLossDrill({ plan, world, nodeOn: ({ id }) => nodes.get(id), advance });
+    const text = runLossDrill({
+      plan,
+      world,
+      nodeOn: ({ id }) => nodes.get(id),
+      lastStartAt: () => lastStartAt,
+      advance,
+    });
     if (text !== undefined) broken('L4', text);
     if (!isFine()) return;
     world.endFaults();

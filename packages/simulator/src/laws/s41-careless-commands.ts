@@ -31,7 +31,7 @@ const isAnyCommand = (fault: Fault): boolean =>
 
 /** How long after a fault the cluster may still be reacting to it, although it has reported that it is idle. */
 const REACTION_MS = 3000;
-const WITNESS_LEASE_MS = 20_000;
+export const WITNESS_LEASE_MS = 20_000;
 const announcesOutage = /The other nodes would|is the only online node/;
 
 const isMember = ({ inCluster }: NodeState): boolean => inCluster === 'true';
