@@ -48,10 +48,22 @@ export class InstanceBuilder {
     }
   }
 
-  /** The only instance of a subject. */
-  single(subject: Subject | undefined, number?: number): PrimitiveInstance {
+  /**
+   * A removed resource may have been a clone, so a blocked copy must not keep the others running. They form a second
+   * instance, which can be stopped.
+   */
+  removed(subject: Subject): readonly PrimitiveInstance[] {
     const knowledge = this.#knowledge(subject);
-    return primitiveState(this.#observer, knowledge, knowledge.histories, number);
+    const whole = primitiveState(this.#observer, knowledge, knowledge.histories, undefined);
+    const stoppable = new Set(whole.copies.flatMap(({ node, failure }) => (failure?.response === 'block' ? [] : node)));
+    if (!whole.isBlocked || stoppable.size === 0) return [whole];
+    return [false, true].map((isStoppable) => {
+      const histories = knowledge.histories.filter(({ node }) => stoppable.has(node) === isStoppable);
+      const failCounts = new Map(
+        knowledge.failCounts.entries().filter(([node]) => stoppable.has(node) === isStoppable),
+      );
+      return primitiveState(this.#observer, { ...knowledge, failCounts }, histories, undefined);
+    });
   }
 
   #knowledge(subject: Subject | undefined): Knowledge {
@@ -61,7 +73,8 @@ export class InstanceBuilder {
   }
 
   #primitive({ id }: Definition, number?: number): PrimitiveInstance {
-    return this.single(this.#observer.subjects.named(number === undefined ? id : `${id}:${number}`), number);
+    const knowledge = this.#knowledge(this.#observer.subjects.named(number === undefined ? id : `${id}:${number}`));
+    return primitiveState(this.#observer, knowledge, knowledge.histories, number);
   }
 
   #clone(definition: CloneDefinition, replicas: ReadonlyMap<string, number> | undefined): CloneInstance {

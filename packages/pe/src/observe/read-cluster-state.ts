@@ -67,7 +67,7 @@ export function readClusterState(
   const surveyed = numberingOrder(observer);
   const builder = new InstanceBuilder(observer, surveyed);
   const configured = definitions.map((definition) => builder.build(definition));
-  const removed = setting.subjects.removed.map((subject) => builder.single(subject));
+  const removed = setting.subjects.removed.flatMap((subject) => builder.removed(subject));
   const index = linkInstances(observer, [...configured, ...removed]);
 
   watchDeferredRules(context, index.primitives);

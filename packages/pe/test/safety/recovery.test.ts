@@ -69,6 +69,16 @@ describe('removed resources', () => {
     expect(isBefore('stop log n1', 'stop db n1')).toBe(false);
   });
 
+  test('stop on the other nodes while a failed stop blocks one copy', () => {
+    const cluster = running('primitive db ocf:test:db\nclone all db')
+      .replace(`${basics}property stonith-enabled=false`)
+      .inject({ results: ['db_stop_0@n2=1'] });
+    const { actions, changes } = next(cluster);
+    expect(changes.filter((change) => change.startsWith('stop '))).toEqual(['stop db n1', 'stop db n3']);
+    expect(actions.filter((action) => action.endsWith(' db n2'))).toEqual([]);
+    expect(next(cluster.settle()).actions).toEqual([]);
+  });
+
   test('stop before the same systemd unit starts under another name', () => {
     const cluster = running('primitive old systemd:nginx').replace(
       `${basics}primitive new systemd:nginx\nlocation moved new 5: n2`,
