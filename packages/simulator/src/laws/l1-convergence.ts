@@ -36,6 +36,11 @@ export class Settlement {
   readonly #digesters = new Map<number, Digester>();
   /** The last CIB, and the time, for which nothing was left to do. */
   #calm: { readonly cib: Cib; readonly at: number } | undefined;
+  /**
+   * The remote nodes of which the CIB has no trace, because every member lost the configuration and the operator forced
+   * quorum without it. The cluster can neither connect to them nor stop their services.
+   */
+  #unknownRemotes: readonly Machine[] = [];
 
   see(event: WorldEvent, now: number): void {
     this.#lastReports.see(event, now);
@@ -90,6 +95,7 @@ export class Settlement {
     if (unsharedLocks !== undefined) return unsharedLocks;
     const unsentAlerts = this.#unsentAlerts.first;
     if (unsentAlerts !== undefined) return `no alert was sent for ${unsentAlerts}`;
+    this.#unknownRemotes = world.remotes.filter(({ id, name }) => !isGuestMachine(id) && !isKnown(cib, name));
     return this.#untrue(cib, world);
   }
 
@@ -105,16 +111,20 @@ export class Settlement {
     if (daemons.length > 0) return `a daemon is still running on ${daemons.map(({ name }) => name).join(', ')}`;
     const off = world.machines.filter(({ id }) => !world.isPowered(id));
     if (off.length > 0) return `${off.map(({ name }) => name).join(', ')} lost power instead of shutting down`;
-    for (const { id, name } of [...world.machines, ...world.remotes]) {
+    for (const { id, name } of this.#known([...world.machines, ...world.remotes])) {
       const [first] = world.services.running(id);
       if (first !== undefined) return `${described(first)} still runs on ${name}`;
     }
     return undefined;
   }
 
+  #known(machines: readonly Machine[]): readonly Machine[] {
+    return machines.filter((machine) => !this.#unknownRemotes.includes(machine));
+  }
+
   /** Describes the first mismatch between the CIB and the real state. */
   #untrue(cib: Cib, world: World): string | undefined {
-    for (const { id, name } of [...world.machines, ...outside(world)]) {
+    for (const { id, name } of this.#known([...world.machines, ...outside(world)])) {
       const state = cib.status.nodes.find((node) => node.name === name);
       const isConnected = state?.inCluster === 'true';
       // No member connects to a guest whose virtual machine has failed to stop, and members in standby open no
@@ -143,6 +153,9 @@ export class Settlement {
 /** Remote nodes and running guests. An operator may have stopped the other guests. */
 const outside = (world: World): readonly Machine[] =>
   world.remotes.filter(({ id }) => !isGuestMachine(id) || world.isPowered(id));
+
+const isKnown = ({ configuration, status }: Cib, node: string): boolean =>
+  [...connectedNodes(configuration), ...status.nodes].some(({ name }) => name === node);
 
 const isAllStandby = ({ configuration }: Cib): boolean =>
   configuration.nodes.every(
