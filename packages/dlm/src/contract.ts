@@ -109,6 +109,8 @@ export type LockMessage =
       readonly fileLocks: Readonly<Record<string, number>>;
       /** Absent: the sender is an earlier release that does not understand cancel requests. */
       readonly canCancel?: boolean;
+      /** Absent: the sender is an earlier release that numbers the changes of a re-created lockspace from 0. */
+      readonly continuesNumbers?: boolean;
     }
   | { readonly kind: 'fileLock'; readonly space: string; readonly id: string; readonly request: FileRequest }
   | ({ readonly kind: 'fileTable' } & FileTable)

@@ -47,6 +47,11 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   readonly #has: Set<string>;
   /** Lockspaces that the kernel of a member has started, as far as the reports and changes of this view show. */
   #startedByMembers = new Set<string>();
+  /**
+   * The last change of any lockspace that has emptied in this view. A new one continues from there, because a member that
+   * has not seen it empty would otherwise report the record with the higher number.
+   */
+  #emptiedAt = 0;
   readonly #wants = new Map<string, Want>();
   /** Membership changes for which this node must stop locking as soon as that is allowed, by lockspace. */
   readonly #toStop = new Map<string, number>();
@@ -169,6 +174,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
       has: [...this.#has],
       fileLocks: this.#fileLocks.counts,
       canCancel: true,
+      continuesNumbers: true,
       spaces: Object.fromEntries([...this.#spaces].map(([name, space]) => [name, space.record])),
     });
   }
@@ -208,7 +214,8 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   }
 
   #space(name: string): Lockspace {
-    const space = this.#spaces.get(name) ?? Lockspace.agreed([]);
+    const change = [...this.#reports.values()].every((one) => one.continuesNumbers === true) ? this.#emptiedAt : 0;
+    const space = this.#spaces.get(name) ?? Lockspace.agreed([{ change, begun: change, holders: {} }]);
     this.#spaces.set(name, space);
     return space;
   }
@@ -220,6 +227,7 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
   /** Merges the reports of all members. Afterwards every member has the same state, whatever it knew before. */
   #agree(): void {
     this.#isAgreed = true;
+    this.#emptiedAt = 0;
     const reports = [...this.#reports].toSorted(([a], [b]) => (a < b ? -1 : 1));
     this.#startedByMembers = new Set(reports.flatMap(([, { has }]) => has));
     const names = new Set(reports.flatMap(([, { spaces, wants }]) => [...Object.keys(spaces), ...Object.keys(wants)]));
@@ -297,7 +305,10 @@ export class LockManager implements Subsystem<LocksInput, LocksEffect> {
       }
       this.#toStop.delete(name);
       this.#startedByMembers.add(name);
-      if (space.isEmpty) this.#spaces.delete(name);
+      if (space.isEmpty) {
+        this.#emptiedAt = Math.max(this.#emptiedAt, space.record.change);
+        this.#spaces.delete(name);
+      }
       this.#save();
       if (step.members.has(this.#self)) this.#start(name, step.members, step.died);
       this.#fileLocks.membersChanged(name, [...step.members.keys()], step.holding);

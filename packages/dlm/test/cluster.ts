@@ -107,6 +107,11 @@ export class Cluster {
     this.split(...parts);
   }
 
+  /** The node receives no more messages until the next view, but the others still count it as a member. */
+  pause(name: string): void {
+    this.#parts = this.#parts.map((part) => ({ ...part, members: part.members.filter((one) => one !== name) }));
+  }
+
   /** The machine's program requests an exclusive lock on the lockspace's file, and waits for it. */
   lockFile(name: string, space: string): void {
     const { kernel, isOn } = this.#node(name);
@@ -284,7 +289,9 @@ export class Cluster {
     const { name, kernel } = node;
     switch (effect.type) {
       case 'send': {
-        const message = this.earlierRelease.has(name) ? { ...effect.message, canCancel: undefined } : effect.message;
+        const message = this.earlierRelease.has(name)
+          ? { ...effect.message, canCancel: undefined, continuesNumbers: undefined }
+          : effect.message;
         this.#parts.find(({ members }) => members.includes(name))?.queue.push({ from: name, message });
         break;
       }

@@ -173,6 +173,25 @@ describe('a lockspace', () => {
     expect(cluster.holders('fs')).toEqual(['n1']);
   });
 
+  test('keeps its members when a node returns that has missed its re-creation', () => {
+    const cluster = new Cluster(['n1', 'n2', 'n3']);
+    for (let round = 0; round < 3; round += 1) {
+      for (const node of ['n2', 'n3']) cluster.mount(node, 'fs');
+      cluster.settle();
+      cluster.unmount('n2', 'fs');
+      cluster.settle();
+    }
+    cluster.pause('n2');
+    cluster.unmount('n3', 'fs');
+    cluster.settle();
+    cluster.mount('n1', 'fs');
+    cluster.settle();
+    cluster.split(['n1', 'n2', 'n3']);
+    cluster.settle();
+    expect(cluster.resets).toEqual([]);
+    expect(cluster.running('fs')).toEqual({ n1: ['n1'] });
+  });
+
   test('resets a node that was declared dead but still has it', () => {
     const cluster = new Cluster(['n1', 'n2', 'n3']);
     for (const node of ['n1', 'n2']) cluster.mount(node, 'fs');
