@@ -27,6 +27,19 @@ test('changed parameters are reloaded before the migration', () => {
   expect(next(cluster).isBefore('reload-agent vm n1', 'migrate_to vm n1')).toBe(true);
 });
 
+test.for([
+  ['restarted', {}, 'stop vm n1'],
+  ['reloaded', { forceRestart: ' disk ', restartDigest: digestOf({}) }, 'reload-agent vm n1'],
+] as const)('the copy that stop_unexpected would keep is %s if its parameters have changed', ([, record, action]) => {
+  const kept = `${vm}\nlocation home vm 100: n1\nrsc_defaults multiple-active=stop_unexpected\n`;
+  const cluster = running(kept).editRecords('n1', 'vm', () => record);
+  cluster.complete(next(cluster.erase('n2')).find('monitor vm n2'), 0);
+  cluster.replace(basics + kept.replace('size=1', 'size=2'));
+  const { actions } = next(cluster);
+  expect(actions).toContain('stop vm n2');
+  expect(actions.filter((one) => /^(stop|reload-agent) vm n1/u.test(one))).toEqual([action]);
+});
+
 test('a node is probed for resources that may have migrated to it before it shuts down', () => {
   const cluster = running(vm).erase('n2').setAttribute('n2', 'shutdown', '1');
   expect(next(cluster).isBefore('monitor vm n2', 'shutdown n2')).toBe(true);

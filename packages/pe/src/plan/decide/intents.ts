@@ -60,10 +60,11 @@ function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<I
   const restart = (cause: Cause): Partial<Intent> => ({ need: { verb: 'start', cause } });
   if (copies.length > 1 && migration === undefined) {
     const healthy = copies.find(
-      ({ node, failure }) => node === target && failure === undefined && survey.accessOf(node).type !== 'fenced',
+      ({ node, failure }, index) => node === target && failure === undefined && typeof defects[index] !== 'object',
     );
     const survivor = instance.multipleActive === 'stop_unexpected' ? healthy : undefined;
-    return { ...restart({ type: 'duplicate' }), survivor };
+    const needsReload = survivor !== undefined && defects[copies.indexOf(survivor)] === 'reload';
+    return { ...restart({ type: 'duplicate' }), survivor, needsReload };
   }
   const defect = defects.find((one) => typeof one === 'object');
   const stopsAnyway = !instance.allowsMigration && !instance.activeNodes.includes(target);

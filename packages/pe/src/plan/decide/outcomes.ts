@@ -110,6 +110,7 @@ function conclude({ manages }: Situation, intent: Intent, { needed, prevented }:
     promote: wantsPromotion ? verdict('promote') : undefined,
     migratesFrom: stop === undefined ? intent.migratesFrom : undefined,
     survivesOn: runs(start) || !runs(stop) ? survivor?.node : undefined,
-    reloads: intent.needsReload && stop === undefined && demote === undefined,
+    reloads:
+      intent.needsReload && (stop === undefined || (survivor !== undefined && runs(start))) && demote === undefined,
   };
 }
