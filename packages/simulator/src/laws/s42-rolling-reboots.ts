@@ -6,6 +6,9 @@
 import type { WorldEvent } from '../reporting/world-event.ts';
 import type { Law, TrueWorld } from './law.ts';
 
+/** The commands are killed when the faults end, which must leave this much time for each node. */
+const NODE_REBOOT_MS = 25_000;
+
 export function rebootsInTurn(): Law {
   /** The machines that have started an update, and have not booted again after a good one. */
   const taken = new Map<number, 'update' | 'bad update' | 'shutdown'>();
@@ -14,6 +17,7 @@ export function rebootsInTurn(): Law {
   /** Daemons that have had quorum, and are not shutting down. */
   const quorate = new Set<number>();
   let isFaultFree = true;
+  let requestedAt = 0;
 
   const step = (
     { machine, step: next }: Extract<WorldEvent, { type: 'reboot' }>,
@@ -39,7 +43,9 @@ export function rebootsInTurn(): Law {
     }
     if (event.type !== 'quiet') return undefined;
     isFaultFree = false;
-    const [left] = [...taken.values()].includes('bad update') ? [] : requested.difference(rebooted);
+    const isDue =
+      world.now - requestedAt >= requested.size * NODE_REBOOT_MS && ![...taken.values()].includes('bad update');
+    const [left] = isDue ? requested.difference(rebooted) : [];
     return left === undefined ? undefined : `${world.nameOf(left)} was not rebooted`;
   };
 
@@ -57,7 +63,10 @@ export function rebootsInTurn(): Law {
         const { fault } = event;
         const node = fault.kind === 'operator' && fault.command.type === 'reboot' ? fault.command.node : undefined;
         if (node === undefined || requested.has(node)) isFaultFree = false;
-        else requested.add(node);
+        else {
+          if (requested.size === 0) requestedAt = world.now;
+          requested.add(node);
+        }
       }
       return isFaultFree && requested.size > 0 ? harmIn(event, world) : undefined;
     },

@@ -1,8 +1,10 @@
 /** S50 to S52: the two halves of a reboot, and devices that switch the wrong machine. */
-import type { StonithEffect } from '@systole/stonith';
+import type { FencingRecords, StonithEffect } from '@systole/stonith';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { type FenceInput, parseFenceInput } from '../world/fencing/fence-devices.ts';
 import type { Law, TrueWorld } from './law.ts';
+
+type PowerOn = FencingRecords['powerOns'][number];
 
 /** Longer than the 10 s for which a fencer waits until its target falls silent. */
 const proceedMs = 12_000;
@@ -75,7 +77,7 @@ export function fencingEndsWhenOff(): Law {
 export function rebootIsCompleted(): Law {
   const duties = new Duties();
   /** The power-ons that each daemon knows to be due, by id, with their owner. */
-  const known = new Map<number, ReadonlyMap<string, { readonly target: string; readonly owner: string }>>();
+  const known = new Map<number, ReadonlyMap<string, PowerOn>>();
   return {
     id: 'S51',
     statement: 'if the node that was to power a fenced machine on is lost, another node that knows of it does so',
@@ -88,9 +90,13 @@ export function rebootIsCompleted(): Law {
       }
       if (event.type === 'daemonEnded') {
         known.delete(event.machine);
+        // A node that leaves gracefully may have been relieved before its daemon exits.
+        const isTakenOver = (id: string, takeovers: number): boolean =>
+          known.values().some((records) => (records.get(id)?.takeovers ?? 0) > takeovers);
         for (const [machine, records] of known)
-          for (const { target, owner } of records.values())
-            if (owner === world.nameOf(event.machine)) duties.add(machine, target, world.now + takeoverMs);
+          for (const { id, target, owner, takeovers } of records.values())
+            if (owner === world.nameOf(event.machine) && !isTakenOver(id, takeovers))
+              duties.add(machine, target, world.now + takeoverMs);
       }
       // Another fencing of the machine takes precedence.
       const { action, target: switched } = agentStarted(event) ?? {};
