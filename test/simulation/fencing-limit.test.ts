@@ -44,3 +44,20 @@ test('a clone that fails to stop on all nodes concurrently causes at most one no
   ] as const;
   expect(fencedIn(plan(faults, { resources, nodes: 5 })).length).toBeLessThanOrEqual(1);
 });
+
+test('fencing is given up for two lost nodes as it is for one', () => {
+  const fails = (device: string): Fault => ({ kind: 'fence', fault: { kind: 'fails', device }, forMs: 50_000 });
+  const faults = [
+    [1, fails('fence1')],
+    [1, fails('fence2')],
+    [2, { kind: 'power', node: 4, forMs: 50_000 }],
+    [2, { kind: 'power', node: 5, forMs: 50_000 }],
+    [3, { kind: 'operator', command: { type: 'stop', resource: 'fence1' } }],
+    [3, { kind: 'operator', command: { type: 'stop', resource: 'fence2' } }],
+    [20, online(1)],
+  ] as const;
+  const { transcript } = run(plan(faults, { nodes: 5, loadMs: 0 }), shipped);
+  const requests = transcript.lines(10_000, 15_000).filter((line) => line.includes('fencing.requested'));
+  expect(transcript.lines(0, 10_000).some((line) => line.includes('could not fence n5'))).toBe(true);
+  expect(requests).toEqual([]);
+});

@@ -150,7 +150,12 @@ export const controllerMachine = setup({
         },
         waiting: {
           entry: { type: 'wait', params: {} },
-          on: { statusChanged: 'integrating', unfit: 'integrating', recheck: 'integrating' },
+          on: {
+            statusChanged: 'integrating',
+            unfit: 'integrating',
+            recheck: 'integrating',
+            transitionEnded: [{ guard: 'mustWait' }, { guard: 'isDone', target: 'idle' }],
+          },
         },
         unplanned: {
           entry: { type: 'scheduleRecheck', params: {} },

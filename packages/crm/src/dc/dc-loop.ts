@@ -274,7 +274,12 @@ export class DcLoop {
     const { dc } = this.#parts;
     do {
       const failure = dc.takeLateFailure();
-      if (failure !== undefined) this.#replan(failure);
+      const givenUp = dc.takeAlsoGivenUp();
+      if (givenUp !== undefined && this.state === 'dc.waiting') {
+        // A new plan would request both fencings again immediately, and fail in the same way.
+        dc.pending.disregardFencing(givenUp);
+        this.take({ type: 'transitionEnded', isDone: true, isWaiting: dc.pending.awaitsResults() });
+      } else if (failure !== undefined) this.#replan(failure);
       for (let end = dc.takeEnd(); end !== undefined; end = dc.takeEnd()) {
         this.take({ type: 'transitionEnded', isDone: end.isDone, isWaiting: end.isDone && dc.pending.awaitsResults() });
         this.checkReadiness();

@@ -74,6 +74,7 @@ export class DcTransitions {
   readonly #running = new Map<string, Running>();
   readonly #fenceFailures = new Map<string, number>();
   #hasGivenUp = false;
+  #alsoGivenUp: string | undefined;
 
   constructor(options: CrmOptions, context: CrmContext, grace: FencingGrace, migrations: UnfencedMigrations) {
     this.#options = options;
@@ -332,7 +333,16 @@ export class DcTransitions {
     const attempts = (this.#fenceFailures.get(target) ?? 0) + 1;
     this.#fenceFailures.set(target, attempts);
     const max = clusterOption(this.#context.cib().configuration, 'fencing-max-attempts');
-    if (outcome === 'noDevice' || attempts >= max) this.#hasGivenUp = true;
+    if (outcome !== 'noDevice' && attempts < max) return;
+    if (this.#hasGivenUp) this.#alsoGivenUp = target;
+    this.#hasGivenUp = true;
+  }
+
+  /** Returns a further target that was given up in this step, after the transition had ended for another one. */
+  takeAlsoGivenUp(): string | undefined {
+    const target = this.#alsoGivenUp;
+    this.#alsoGivenUp = undefined;
+    return target;
   }
 
   /** Resets the fencing attempt counters, after a change that may have fixed a device. */

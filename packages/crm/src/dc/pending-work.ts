@@ -129,6 +129,11 @@ export class PendingWork {
     this.#overdue.add(asInFlight(ordered).id);
   }
 
+  /** Makes the end of a node's fencing no reason to plan again. */
+  disregardFencing(target: string): void {
+    this.#watched = this.#watched.filter(({ resource, node }) => resource !== undefined || node !== target);
+  }
+
   /** Returns true if the timer belongs to an inherited operation. */
   timerExpired(timer: string): boolean {
     if (!timer.startsWith(timerPrefix)) return false;
