@@ -295,11 +295,12 @@ export class Network {
     const { disk, s3_credentials: s3 } = (change.type === 'setQuorum' ? change.settings.device : undefined) ?? {};
     if ((disk ?? s3) !== undefined && (view.features & checksWitness) === 0)
       return 'not all members can test this kind of witness; upgrade all nodes, then try again';
-    const deviceGranted = deviceLeaseMs > 0;
-    const hasDeviceVote = isOurs && (memory.base.deviceVotes > 0 || deviceGranted);
+    const hasDeviceVote = isOurs && (memory.base.deviceVotes > 0 || deviceLeaseMs > 0);
     const staying = stayingMembers(this.#start.cib(), this.#members, this.#start.fencing()).filter((name) =>
       names.has(name),
     );
+    // The lease of a device that is removed ends with the view.
+    const deviceGranted = deviceLeaseMs > 0 && (after.device !== undefined || staying.length === this.#members.length);
     return (
       (change.type === 'setQuorum'
         ? settingsChangeProblem({ before: this.#quorum, after, memory, hasDeviceVote })
