@@ -42,6 +42,5 @@ export { isUnguarded, persistentNodeStates } from './status/unguarded.ts';
 export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';
 export { resilienceAttribute } from './status/resilience-attribute.ts';
 export { procedureAttribute } from './status/procedure-attribute.ts';
-export { areAllShuttingDown } from './status/cluster-stop.ts';
 export { compareRanks, type Rank, rankIn } from './contract/rank.ts';
 export { runsWithoutQuorum } from './status/watchdogs.ts';

@@ -6,8 +6,7 @@
  * - In an idle cluster, a command that is not about resources also stops nothing, except on the node that it takes out of
  *   service. Once the commands have ended, every service that ran before runs again.
  */
-import { type NodeState, resourceIdOf } from '@systole/cib';
-import { areAllShuttingDown } from '@systole/crm';
+import { resourceIdOf } from '@systole/cib';
 import type { Fault } from '../plan/fault.ts';
 import type { Law, TrueWorld } from './law.ts';
 import { LastReports } from './last-reports.ts';
@@ -33,8 +32,6 @@ const isAnyCommand = (fault: Fault): boolean =>
 const REACTION_MS = 3000;
 export const WITNESS_LEASE_MS = 20_000;
 const announcesOutage = /The other nodes would|is the only online node/;
-
-const isMember = ({ inCluster }: NodeState): boolean => inCluster === 'true';
 
 const servicesIn = (world: TrueWorld): readonly string[] =>
   Array.from({ length: world.settings.nodes }, (_, index) => world.running(index + 1))
@@ -62,6 +59,8 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
   let checked:
     | { readonly since: number; readonly quorate: Set<number>; readonly services: readonly string[] }
     | undefined;
+  /** The daemons that `cluster stop --all` has asked to stop. */
+  let stopping: readonly number[] = [];
   const retiring = new Set<number>();
   /** The nodes on which a start has failed. That is followed by a stop of the resource and its group. */
   const failed = new Set<string>();
@@ -91,7 +90,9 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
       unclean.add(/^(\S+) will be fenced/.exec(event.text)?.[1] ?? '');
     }
     // `cluster stop --all` takes effect once the resources have stopped, which can be long after later commands.
-    if (event.type === 'cib' && event.cib.status.nodes.some(isMember) && areAllShuttingDown(event.cib))
+    if (event.type === 'fault' && event.fault.kind === 'operator' && event.fault.command.type === 'stopCluster')
+      stopping = lastReports.all.map(({ daemon }) => daemon);
+    if (effect?.type === 'report' && effect.event === 'leaving' && stopping.includes(report?.daemon ?? -1))
       checked?.quorate.clear();
     if (checked !== undefined && isDisturbedSince(checked.since)) checked = undefined;
     if (event.type === 'fault' && isCommand(event.fault) && checked === undefined) {
