@@ -445,3 +445,18 @@ describe('a change acknowledged by one partition alone', () => {
     expect(play(server, [alone(2, 6)], 20_000, 25_000).votes).toEqual({ 2: 'grant' });
   });
 });
+
+test('with lastManStanding, an isolated node does not get the vote while the others are still forming their view', () => {
+  const server = new ArbiterServer(undefined, 0);
+  const more = { algorithm: 'lastManStanding' } as const;
+  const isolated = half([4], 3, more);
+  const forming = half([1, 2, 3], 3, { ...more, active: false });
+
+  expect(play(server, [forming, isolated], 0, 1250).votes[4]).toBe('wait');
+  expect(play(server, [half([1, 2, 3], 3, more), isolated], 1300, 1800).votes).toEqual({
+    1: 'grant',
+    2: 'grant',
+    3: 'grant',
+    4: 'deny',
+  });
+});

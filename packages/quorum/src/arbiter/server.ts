@@ -11,12 +11,13 @@
  * notes that only its members have the newest state. A view with none of them is denied the vote unless an operator
  * overrides that. A view's number must also exceed that of the last view granted (`base/newest-on.ts`).
  *
- * The arbiter does not grant a new view until every voter has reported or timed out. Otherwise the fastest side of a
- * split would win, not the best.
+ * The arbiter does not grant a new view until every voter has reported or timed out, and a larger side has finished
+ * forming its view. Otherwise the fastest side of a split would win, not the best.
  */
 import { byNumber, invariant, type NodeId } from '@systole/kernel';
 import { type Candidate, rankedCandidates } from './choose.ts';
 import type { ArbiterReport, ArbiterVerdict } from './messages.ts';
+import { sumOfVotes } from '../base/base.ts';
 import {
   hasMoreToNote,
   isNotedAlone,
@@ -209,8 +210,16 @@ export class ArbiterServer {
   /** Returns the reason, if any, why the vote cannot move to `best` yet. */
   #mustWait(best: Candidate, fresh: readonly ArbiterReport[], now: number): string | undefined {
     const since = this.#viewSince.get(viewKey(best.view)) ?? now;
-    const missing = best.report.base.voters.filter(
-      ({ node, votes }) => votes > 0 && !this.#isAccounted(node, fresh, now),
+    const { base, members } = best.report;
+    const rivals = fresh.filter(({ node }) => !members.includes(node));
+    const mayLose =
+      sumOfVotes(
+        base,
+        rivals.map(({ node }) => node),
+      ) > best.votes;
+    const isChanging = (node: NodeId): boolean => rivals.some((one) => one.node === node && !one.active);
+    const missing = base.voters.filter(
+      ({ node, votes }) => votes > 0 && (!this.#isAccounted(node, fresh, now) || (mayLose && isChanging(node))),
     );
     if (missing.length > 0 && now - since < ACCOUNT_MS) {
       return `waiting for a report from node ${missing.map(({ node }) => node).join(', ')}`;
