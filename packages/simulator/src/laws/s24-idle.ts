@@ -35,6 +35,8 @@ const isRepeatedStop = ({ operation, resource }: TransitionAction, { status }: C
     ),
   );
 
+const nameOf = ({ key, node }: TransitionAction): string => `${key} on ${node}`;
+
 export function idleOnlyWhenDone(): Law {
   const states = new Map<number, IdleState>();
   return {
@@ -50,12 +52,16 @@ export function idleOnlyWhenDone(): Law {
           state.isRechecking && !state.isRetrying
             ? schedule(effect.cib, { now: state.askedAt }).transition.actions
             : [];
-        state.left = actions
-          .filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib))
-          .map(({ key, node }) => `${key} on ${node}`);
+        state.left = actions.filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib)).map(nameOf);
         state.askedAt = effect.at;
         state.isRechecking = false;
         state.isRetrying = false;
+      }
+      const late = (actions: readonly string[]): string =>
+        `${world.nameOf(event.machine)} became idle with work left: ${actions.slice(0, 8).join(', ')}`;
+      if (effect.type === 'send' && effect.message.type === 'perform') {
+        const action = nameOf(effect.message.action);
+        return state.left.includes(action) ? late([action]) : undefined;
       }
       if (effect.type !== 'report') return undefined;
       if (
@@ -65,10 +71,9 @@ export function idleOnlyWhenDone(): Law {
       )
         state.isRechecking = true;
       state.isRetrying ||= ['fencing.failed', 'fencing.refused', 'operation.refused'].includes(effect.event);
-      const isLate = effect.event === 'transition.started' && state.left.length > 0 && effect.fields['actions'] !== 0;
-      return isLate
-        ? `${world.nameOf(event.machine)} became idle with work left: ${state.left.slice(0, 8).join(', ')}`
-        : undefined;
+      // During a grace period, the DC holds part of the plan back. Then only the commands that it sends count.
+      const started = effect.event === 'transition.started' ? Number(effect.fields['actions']) : 0;
+      return state.left.length > 0 && started >= state.left.length ? late(state.left) : undefined;
     },
   };
 }
