@@ -59,8 +59,8 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
   let checked:
     | { readonly since: number; readonly quorate: Set<number>; readonly services: readonly string[] }
     | undefined;
-  /** The daemons that `cluster stop --all` has asked to stop. */
-  let stopping: readonly number[] = [];
+  /** The daemons whose departure is known to cost quorum. */
+  const announced = new Set<number>();
   const retiring = new Set<number>();
   /** The nodes on which a start has failed. That is followed by a stop of the resource and its group. */
   const failed = new Set<string>();
@@ -87,13 +87,15 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
     if (event.type === 'remarked') {
       if (event.text.includes('quorum')) checked?.quorate.clear();
       if (announcesOutage.test(event.text)) disturbances.push(world.now);
+      const needed = /without (\S+), the cluster would lose quorum/.exec(event.text)?.[1];
+      for (const { machine, daemon } of lastReports.all) if (world.nameOf(machine) === needed) announced.add(daemon);
       unclean.add(/^(\S+) will be fenced/.exec(event.text)?.[1] ?? '');
     }
-    // `cluster stop --all` takes effect once the resources have stopped, which can be long after later commands.
+    // An announced departure can take effect long after later commands, because of slow stops or a fencing delay.
     if (event.type === 'fault' && event.fault.kind === 'operator' && event.fault.command.type === 'stopCluster')
-      stopping = lastReports.all.map(({ daemon }) => daemon);
-    if (effect?.type === 'report' && effect.event === 'leaving' && stopping.includes(report?.daemon ?? -1))
-      checked?.quorate.clear();
+      for (const { daemon } of lastReports.all) announced.add(daemon);
+    const isDeparture = event.type === 'daemonEnded' || (effect?.type === 'report' && effect.event === 'leaving');
+    if (isDeparture && 'daemon' in event && announced.has(event.daemon)) checked?.quorate.clear();
     if (checked !== undefined && isDisturbedSince(checked.since)) checked = undefined;
     if (event.type === 'fault' && isCommand(event.fault) && checked === undefined) {
       const quorate = lastReports.all.filter(({ quorum }) => quorum === 'held').map(({ machine }) => machine);
