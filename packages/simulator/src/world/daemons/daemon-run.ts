@@ -98,6 +98,7 @@ export class DaemonRun {
 
   /** The quorum device was removed from the configuration file. */
   disconnectDevice(): void {
+    if (this.#connection !== undefined) this.give({ type: 'arbiters', areBehind: false });
     this.#connection = undefined;
   }
 
