@@ -28,6 +28,14 @@ const isJudged = (fault: Fault): boolean => fault.kind === 'operator' && judged.
 const isAnyCommand = (fault: Fault): boolean =>
   fault.kind === 'operator' && fault.command.type !== 'restore' && fault.command.type !== 'stopCluster';
 
+/** The target of `cluster stop` or `node fence`, which take no turn. */
+const takenDownBy = (fault: Fault): number | undefined =>
+  fault.kind === 'operator' && fault.command.type === 'procedure' && ['stop', 'fence'].includes(fault.command.kind)
+    ? fault.command.node
+    : undefined;
+
+/** How long the other nodes may not know of such a command. */
+const UNSEEN_MS = 10;
 /** How long after a fault the cluster may still be reacting to it, although it has reported that it is idle. */
 const REACTION_MS = 3000;
 export const WITNESS_LEASE_MS = 20_000;
@@ -61,6 +69,7 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
     | undefined;
   /** The daemons whose departure is known to cost quorum. */
   const announced = new Set<number>();
+  let lastUnguarded = { node: 0, at: -Infinity };
   const retiring = new Set<number>();
   /** The nodes on which a start has failed. That is followed by a stop of the resource and its group. */
   const failed = new Set<string>();
@@ -94,6 +103,13 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
     // An announced departure can take effect long after later commands, because of slow stops or a fencing delay.
     if (event.type === 'fault' && event.fault.kind === 'operator' && event.fault.command.type === 'stopCluster')
       for (const { daemon } of lastReports.all) announced.add(daemon);
+    const unguarded = event.type === 'fault' ? takenDownBy(event.fault) : undefined;
+    if (unguarded !== undefined) {
+      if (world.now - lastUnguarded.at <= UNSEEN_MS)
+        for (const { machine, daemon } of lastReports.all)
+          if (machine === unguarded || machine === lastUnguarded.node) announced.add(daemon);
+      lastUnguarded = { node: unguarded, at: world.now };
+    }
     const isDeparture = event.type === 'daemonEnded' || (effect?.type === 'report' && effect.event === 'leaving');
     if (isDeparture && 'daemon' in event && announced.has(event.daemon)) checked?.quorate.clear();
     if (checked !== undefined && isDisturbedSince(checked.since)) checked = undefined;
