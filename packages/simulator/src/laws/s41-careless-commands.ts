@@ -111,7 +111,7 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
       lastUnguarded = { node: unguarded, at: world.now };
     }
     const isDeparture = event.type === 'daemonEnded' || (effect?.type === 'report' && effect.event === 'leaving');
-    if (isDeparture && 'daemon' in event && announced.has(event.daemon)) checked?.quorate.clear();
+    if (isDeparture && 'daemon' in event && announced.has(event.daemon)) disturbances.push(world.now);
     if (checked !== undefined && isDisturbedSince(checked.since)) checked = undefined;
     if (event.type === 'fault' && isCommand(event.fault) && checked === undefined) {
       const quorate = lastReports.all.filter(({ quorum }) => quorum === 'held').map(({ machine }) => machine);
