@@ -28,11 +28,13 @@ const isJudged = (fault: Fault): boolean => fault.kind === 'operator' && judged.
 const isAnyCommand = (fault: Fault): boolean =>
   fault.kind === 'operator' && fault.command.type !== 'restore' && fault.command.type !== 'stopCluster';
 
-/** The target of `cluster stop` or `node fence`, which take no turn. */
-const takenDownBy = (fault: Fault): number | undefined =>
-  fault.kind === 'operator' && fault.command.type === 'procedure' && ['stop', 'fence'].includes(fault.command.kind)
-    ? fault.command.node
-    : undefined;
+/** For the commands that affect quorum and take no turn: the node that goes down, or 0 for a change of the quorum settings. */
+function takenDownBy(fault: Fault): number | undefined {
+  if (fault.kind !== 'operator') return undefined;
+  const { command } = fault;
+  if (command.type === 'procedure') return ['stop', 'fence'].includes(command.kind) ? command.node : undefined;
+  return ['votes', 'tieRule', 'quorumDevice'].includes(command.type) ? 0 : undefined;
+}
 
 /** How long the other nodes may not know of such a command. */
 const UNSEEN_MS = 10;
