@@ -2,8 +2,8 @@
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { expect, test } from 'vitest';
-import { routeCatalog } from '../../packages/api/src/route-catalog.ts';
 import { OneNode } from '../../packages/daemon/test/http/one-node.ts';
+import { routeCatalog } from '../../tools/docs/route-catalog.ts';
 import { read } from '../support/repository.ts';
 import { requests } from './sample-requests.ts';
 

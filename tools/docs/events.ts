@@ -1,7 +1,7 @@
 /** The reference of log events and status findings, from their catalogs. The catalogs are first checked against the source. */
-import { eventCatalog, messagingEventCatalog } from '../../packages/api/src/event-catalog.ts';
-import { findingCatalog } from '../../packages/api/src/finding-catalog.ts';
 import { filesBelow, read } from '../../test/support/repository.ts';
+import { eventCatalog, messagingEventCatalog } from './event-catalog.ts';
+import { findingCatalog } from './finding-catalog.ts';
 import { code, type Sections, table } from './markdown.ts';
 
 type Catalog = Readonly<Record<string, string>>;
@@ -16,9 +16,7 @@ const assembledEvents = ['fencing.ok', 'fencing.pending', 'quorum.held', 'quorum
 
 const sourceOf = (directory: string): string =>
   filesBelow(directory, ['.ts'])
-    .filter(
-      (path) => path.includes('/src/') && !path.endsWith('-catalog.ts') && !path.startsWith('packages/simulator/'),
-    )
+    .filter((path) => path.includes('/src/') && !path.startsWith('packages/simulator/'))
     .map(read)
     .join('\n');
 
@@ -46,12 +44,11 @@ export function eventSections(): Sections {
 function checkedTable(title: string, catalog: Catalog, file: string, source: string, pattern: RegExp): string {
   const used = new Set([...source.matchAll(pattern)].map(([, name = '']) => name));
   const missing = [...used].filter((name) => !(name in catalog));
-  if (missing.length > 0) throw new Error(`describe ${missing.join(', ')} in packages/api/src/${file}`);
+  if (missing.length > 0) throw new Error(`describe ${missing.join(', ')} in tools/docs/${file}`);
   const unused = Object.keys(catalog).filter(
     (name) => !source.includes(`'${name}'`) && !assembledEvents.includes(name),
   );
-  if (unused.length > 0)
-    throw new Error(`the source no longer uses ${unused.join(', ')}; update packages/api/src/${file}`);
+  if (unused.length > 0) throw new Error(`the source no longer uses ${unused.join(', ')}; update tools/docs/${file}`);
   const rows = Object.keys(catalog)
     .toSorted()
     .map((name) => [code(name), catalog[name] ?? '']);

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { statusOfCode } from '@systole/api';
 import { createGenerator } from 'ts-json-schema-generator';
-import { errorCatalog, type Route, routeCatalog } from '../../packages/api/src/route-catalog.ts';
 import { read, root } from '../../test/support/repository.ts';
 import { code, type Sections, sentence, table } from './markdown.ts';
+import { errorCatalog, type Route, routeCatalog } from './route-catalog.ts';
 
 interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -101,7 +101,7 @@ function operation(route: Route, request: Schema | undefined, response: Schema |
 /** The JSON schemas of `RouteBodies`, `ErrorBody` and every named type that they use. */
 function jsonSchemas(): Readonly<Record<string, Schema>> {
   const generator = createGenerator({
-    path: join(root, 'packages/api/src/route-catalog.ts'),
+    path: join(root, 'tools/docs/route-catalog.ts'),
     tsconfig: join(root, 'tsconfig.json'),
     skipTypeCheck: true,
     additionalProperties: true,

@@ -2,48 +2,48 @@
  * The documentation of every route outside the web console. `npm run docs` generates the OpenAPI description from it: the paths and
  * texts from `routeCatalog`, and the JSON schemas from the type `RouteBodies`.
  */
-import type { Cib, Configuration } from '@systole/cib';
-import type { Versioned } from './client.ts';
 import {
   monitoringRoutes,
+  routes,
+  type AlertTestRow,
+  type AttributesRequest,
+  type ChangeRequest,
+  type CleanUpRequest,
+  type ConfigurationRow,
+  type ConfirmRequest,
   type ConsoleAccess,
   type ConsoleLink,
   type ConsoleRequest,
+  type DeviceRequest,
+  type ErrorBody,
+  type EventRow,
+  type FenceRequest,
+  type FencingMeans,
+  type FencingRow,
+  type Gathered,
+  type KeyReport,
   type LinkRequest,
   type MetricsAccess,
   type MetricsRequest,
+  type NetworkReport,
+  type NetworkRequest,
+  type RemoteKey,
+  type ReplaceRequest,
+  type Resilience,
+  type ResiliencePreview,
+  type ResiliencePreviewRequest,
   type RevokeSessionsRequest,
+  type RotateKeyRequest,
   type SessionsRevoked,
-} from './console-settings.ts';
-import type { ConfigurationRow } from './history.ts';
-import type {
-  AttributesRequest,
-  ChangeRequest,
-  CleanUpRequest,
-  ConfirmRequest,
-  DeviceRequest,
-  FenceRequest,
-  NetworkRequest,
-  ReplaceRequest,
-  RotateKeyRequest,
-  TestAlertsRequest,
-  TrustDeviceRequest,
-  UndoRequest,
-} from './requests.ts';
-import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
-import { routes, type ErrorBody } from './routes.ts';
-import type {
-  AlertTestRow,
-  EventRow,
-  FencingRow,
-  Gathered,
-  KeyReport,
-  NetworkReport,
-  RemoteKey,
-  StatusReport,
-  TransitionRow,
-} from './status.ts';
-import type { TakeoverRequest } from './takeover.ts';
+  type StatusReport,
+  type TakeoverRequest,
+  type TestAlertsRequest,
+  type TransitionRow,
+  type TrustDeviceRequest,
+  type UndoRequest,
+  type Versioned,
+} from '@systole/api';
+import type { Cib, Configuration } from '@systole/cib';
 
 type Empty = Readonly<Record<string, never>>;
 /** Internal state for diagnosis, whose fields are not specified. */
