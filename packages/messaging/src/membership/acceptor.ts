@@ -8,17 +8,17 @@
  */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
-import type { Frame, InstallationFrame, ProposalFrame } from '../wire/frames.ts';
+import type { Evaluation } from './evaluation.ts';
+import type { Frame, InstallationFrame, ProposalFrame, RefusalFrame } from '../wire/frames.ts';
 import type { Initiator } from './initiator.ts';
 import { OwnPromises } from './own-promises.ts';
-import { rangesMax } from '../wire/limits.ts';
-import type { ProposalCheck } from './proposal-check.ts';
+import { numberMax, rangesMax } from '../wire/limits.ts';
 import { AcceptedAttempt } from './accepted-attempt.ts';
 import { memoryAmong } from '../context/generation.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { CurrentView } from './current-view.ts';
 import type { QuorumTracker } from '../quorum/quorum-tracker.ts';
-import type { ViewTag } from '../view/view.ts';
+import type { Identity, ViewTag } from '../view/view.ts';
 import { sameTag, tagOf } from '../view/view-tag.ts';
 
 interface Promised {
@@ -38,6 +38,7 @@ interface MembershipState {
   highestNumber: number;
   send(node: NodeId, frame: Frame): void;
   scheduleEvaluation(): void;
+  heldOutMs(node: NodeId): number;
   /** Returns the number that a view of these nodes must exceed, and makes later attempts do so. */
   applyRestartFloor(nodes: readonly NodeId[], memories?: readonly QuorumMemory[]): number;
   /** Requests a new attempt, because the one that this node took part in ended without a view. */
@@ -50,7 +51,7 @@ export class Acceptor {
   readonly #quorum: QuorumTracker;
   readonly #currentView: CurrentView;
   readonly #initiator: Initiator;
-  readonly #proposalCheck: ProposalCheck;
+  readonly #evaluation: Evaluation;
   readonly #membership: MembershipState;
   readonly #ownPromises: OwnPromises;
   #promised: Promised;
@@ -63,7 +64,7 @@ export class Acceptor {
     quorum: QuorumTracker,
     currentView: CurrentView,
     initiator: Initiator,
-    proposalCheck: ProposalCheck,
+    evaluation: Evaluation,
     at: MembershipState,
   ) {
     this.#context = context;
@@ -71,7 +72,7 @@ export class Acceptor {
     this.#quorum = quorum;
     this.#currentView = currentView;
     this.#initiator = initiator;
-    this.#proposalCheck = proposalCheck;
+    this.#evaluation = evaluation;
     this.#membership = at;
     this.#promised = { tag: currentView.view.tag, initiator: context.self };
     this.#ownPromises = new OwnPromises(context.self, quorum.memory.lineage);
@@ -98,7 +99,7 @@ export class Acceptor {
       return;
     }
     const floor = this.#membership.applyRestartFloor(members.map(({ node }) => node));
-    const refusal = this.#proposalCheck.refusalFor(from, frame, Math.max(this.#promised.tag.number, floor));
+    const refusal = this.#refusalFor(from, frame, Math.max(this.#promised.tag.number, floor));
     if (refusal !== undefined) {
       this.#membership.send(from, {
         type: 'refusal',
@@ -122,6 +123,52 @@ export class Acceptor {
     const generations = members.map(({ node }) => this.#peers.generationOf(node));
     this.#quorum.memory = memoryAmong(generations, this.#quorum.memory);
     this.#promise(tag, from);
+  }
+
+  /**
+   * Returns the reason to refuse a proposal, if any. Its number must be strictly greater than every number promised
+   * before.
+   */
+  #refusalFor(
+    from: NodeId,
+    { attempt: tag, members }: ProposalFrame,
+    promisedNumber: number,
+  ): Pick<RefusalFrame, 'why' | 'missing'> | undefined {
+    const { counters } = this.#context;
+    if (tag.number <= promisedNumber || tag.number > numberMax) {
+      counters.refusedStale += 1;
+      return { why: 'stale', missing: [] };
+    }
+    const missing = members.filter((member) => !this.#isAcceptable(member)).map(({ node }) => node);
+    if (missing.length > 0) {
+      counters.refusedCannotHear += 1;
+      return { why: 'cannotHear', missing };
+    }
+    const current = this.#currentView;
+    if (!current.active || current.frozen || !this.#quorum.isViewQuorate) return undefined;
+    const dropsMember = !current.isMember(from) && this.#omitsReachableMember(members);
+    const addsDamped = members.some(({ node }) => !current.isMember(node) && this.#membership.heldOutMs(node) > 0);
+    if (!dropsMember && !addsDamped) return undefined;
+    counters.refusedWouldDrop += 1;
+    return { why: 'wouldDrop', missing: [] };
+  }
+
+  /**
+   * A proposed member must be reachable (not checked just after a local pause). It must not be a new incarnation of a
+   * current member, because the old one has to be removed first.
+   */
+  #isAcceptable({ node, incarnation }: Identity): boolean {
+    const member = this.#currentView.view.members[this.#currentView.rankOf(node)];
+    if (member !== undefined && member.incarnation !== incarnation) return false;
+    return this.#membership.isHolding || this.#peers.hears(node, incarnation);
+  }
+
+  #omitsReachableMember(proposed: readonly Identity[]): boolean {
+    return this.#currentView.view.members.some(({ node, incarnation }) => {
+      if (proposed.some((member) => member.node === node)) return false;
+      const peer = this.#peers.get(node);
+      return peer?.incarnation === incarnation && !this.#evaluation.isLeaving(peer) && this.#peers.isMutual(peer);
+    });
   }
 
   /** Records that a member is moving to a newer view without this node. */

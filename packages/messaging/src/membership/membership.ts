@@ -18,7 +18,6 @@ import type { Frame, HeartbeatFrame, InstallationFrame, NodeState, ProposalFrame
 import { Initiator } from './initiator.ts';
 import { numberMax, sequenceCeiling } from '../wire/limits.ts';
 import type { Links } from '../transport/links.ts';
-import { ProposalCheck } from './proposal-check.ts';
 import { RestartFloor } from './restart-floor.ts';
 import { StalledChange } from './stalled-change.ts';
 import type { ViewOrder } from '../order/order.ts';
@@ -107,8 +106,7 @@ export class Membership {
     );
     this.#evaluation = new Evaluation(context, peers, quorum, this.#damping, this);
     this.initiator = new Initiator(context, peers, outbox, this.#evaluation, this.#departures, this);
-    const proposalCheck = new ProposalCheck(context, peers, quorum, this.#evaluation, this);
-    this.#acceptor = new Acceptor(context, peers, quorum, this.#currentView, this.initiator, proposalCheck, this);
+    this.#acceptor = new Acceptor(context, peers, quorum, this.#currentView, this.initiator, this.#evaluation, this);
     this.#evaluateAt = context.now;
     this.#nextEvaluationAt = context.now;
     this.#joinUntil = context.now + context.timing.joinMs;

@@ -71,7 +71,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: 'a node promises to an equal number from another initiator',
-    file: 'membership/proposal-check.ts',
+    file: 'membership/acceptor.ts',
     find: 'if (tag.number <= promisedNumber ||',
     replace: 'if (tag.number < promisedNumber ||',
     killedBy: { test: 'pitfalls', name: 'P3:' },
