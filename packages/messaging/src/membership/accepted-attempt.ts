@@ -48,10 +48,6 @@ export class AcceptedAttempt {
     return this.#plan !== undefined;
   }
 
-  get cut(): number {
-    return this.#plan?.cut ?? -1;
-  }
-
   /** Handles the recovery plan or a retransmission of it. Replies `recovered` once nothing is left to fetch. */
   plan(frame: RecoveryPlanFrame, order: ViewOrder): void {
     const group = frame.groups.find(({ view }) => sameTag(view, order.view.tag));

@@ -248,7 +248,7 @@ export class Acceptor {
     if (!this.#ownPromises.wereGivenElsewhere(memories)) return false;
     this.#quorum.forgets();
     this.#context.report('diskIsOld', { view: attempt.number });
-    this.#giveUp(attempt);
+    this.giveUp(attempt);
     return true;
   }
 
@@ -259,11 +259,12 @@ export class Acceptor {
   #mustRenumber({ attempt, members, memories }: InstallationFrame): boolean {
     const nodes = members.map(({ node }) => node);
     if (attempt.number > this.#membership.applyRestartFloor(nodes, memories)) return false;
-    this.#giveUp(attempt);
+    this.giveUp(attempt);
     return true;
   }
 
-  #giveUp(tag: ViewTag): void {
+  /** Ends this node's part in an attempt, as initiator and as member, and requests another. */
+  giveUp(tag: ViewTag): void {
     if (this.#initiator.attempt !== undefined && sameTag(this.#initiator.attempt.tag, tag))
       this.#initiator.attempt = undefined;
     if (this.acceptedAttempt !== undefined && sameTag(this.acceptedAttempt.tag, tag)) this.acceptedAttempt = undefined;
@@ -289,15 +290,8 @@ export class Acceptor {
     if (acceptedAttempt === undefined) return;
     acceptedAttempt.tick(this.#currentView.order);
     if (this.#initiator.attempt !== undefined) return; // this node leads the attempt, so the initiator's timeouts apply
-    const initiator = this.#peers.get(acceptedAttempt.initiator);
-    const isInitiatorGone =
-      acceptedAttempt.initiator !== this.#context.self &&
-      !this.#membership.isHolding &&
-      (initiator === undefined ||
-        initiator.incarnation !== acceptedAttempt.initiatorIncarnation ||
-        !this.#peers.isHeard(initiator));
-    if (!isInitiatorGone && !acceptedAttempt.isOverdue) return;
-    this.acceptedAttempt = undefined;
-    this.#membership.wantAnother();
+    const { tag, initiator, initiatorIncarnation, isOverdue } = acceptedAttempt;
+    const isInitiatorGone = !this.#membership.isHolding && !this.#peers.hears(initiator, initiatorIncarnation);
+    if (isInitiatorGone || isOverdue) this.giveUp(tag);
   }
 }

@@ -77,9 +77,7 @@ export class Attempt {
 
   /** Members that have not answered in this phase. */
   owed(): Identity[] {
-    return this.members.filter(({ node }) =>
-      this.phase === 'proposing' ? !this.#promises.has(node) : !this.#done.has(node),
-    );
+    return this.members.filter(({ node }) => !this.#done.has(node));
   }
 
   get isOverdue(): boolean {
@@ -89,23 +87,18 @@ export class Attempt {
   promised(node: NodeId, report: Report): void {
     if (this.phase !== 'proposing' || !this.#isMember(node)) return;
     this.#promises.set(node, report);
-    if (this.#promises.size < this.members.length) return;
+    this.#done.add(node);
+    if (this.#done.size < this.members.length) return;
     this.#groups = this.#plan();
-    const lacking = this.#groups.flatMap(({ cut, holders }) => holders.filter(({ received }) => received < cut));
-    this.#enter(lacking.length > 0 ? 'recovering' : 'installing');
-    if (lacking.length > 0) {
-      const lackingNodes = new Set(lacking.map((holder) => holder.node));
-      for (const member of this.members) if (!lackingNodes.has(member.node)) this.#done.add(member.node);
-    }
-    this.#repeat();
+    const complete = this.#groups.flatMap(({ cut, holders }) => holders.filter(({ received }) => received >= cut));
+    if (complete.length < this.members.length) this.#enter('recovering', complete);
+    else this.#enter('installing');
   }
 
   recovered(node: NodeId): void {
     if (this.phase !== 'recovering' || !this.#isMember(node)) return;
     this.#done.add(node);
-    if (this.#done.size < this.members.length) return;
-    this.#enter('installing');
-    this.#repeat();
+    if (this.#done.size >= this.members.length) this.#enter('installing');
   }
 
   installed(node: NodeId): void {
@@ -118,11 +111,13 @@ export class Attempt {
     return this.members.some((member) => member.node === node);
   }
 
-  #enter(phase: Phase): void {
+  /** Starts a phase, in which the `exempt` members have nothing to do. */
+  #enter(phase: Phase, exempt: readonly Holder[] = []): void {
     this.phase = phase;
     if (phase === 'installing') this.#left = this.#leavers();
-    this.#done = new Set();
+    this.#done = new Set(exempt.map(({ node }) => node));
     this.#phaseSince = this.#context.now;
+    this.#repeat();
   }
 
   /** Groups the members by their previous view, and computes the cut of each group. */

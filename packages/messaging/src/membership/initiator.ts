@@ -21,15 +21,13 @@ interface MembershipState {
   readonly highestNumber: number;
   /** True after a local pause, while peers must not be suspected. */
   readonly isHolding: boolean;
-  /** Frames that this node sends to itself. */
-  readonly loopback: Frame[];
   send(node: NodeId, frame: Frame): void;
   learnNumber(number: number): void;
   /** Records that a quorate view refused this merge. Returns false if the attempt would have added no node. */
   mergeRefused(members: readonly Identity[], by: NodeId): boolean;
   /** Reports reachable nodes that did not answer a phase of the attempt in time. */
   didNotAnswer(nodes: readonly NodeId[]): void;
-  /** Reports that the attempt ended without a view, so another is needed. */
+  /** Discards an attempt that ended without a view, and requests another. */
   attemptAbandoned(tag: ViewTag): void;
 }
 
@@ -65,11 +63,11 @@ export class Initiator {
     const { attempt } = this;
     if (attempt === undefined) return;
     const lost = attempt.owed().find(({ node, incarnation }) => this.#cannotAnswer(attempt, node, incarnation));
-    if (lost !== undefined) return this.#abandon('lost', lost.node, this.#context.random.integer(10));
+    if (lost !== undefined) return this.#abandon(attempt, 'lost', lost.node, this.#context.random.integer(10));
     if (!attempt.isOverdue) return attempt.tick();
     const owed = attempt.owed().map(({ node }) => node);
     this.#membership.didNotAnswer(owed);
-    this.#abandon('overdue', owed[0], backoff.overdue + this.#context.random.integer(61));
+    this.#abandon(attempt, 'overdue', owed[0], backoff.overdue + this.#context.random.integer(61));
   }
 
   /**
@@ -85,12 +83,9 @@ export class Initiator {
     return peer.heartbeatAt > attempt.startedAt && !peer.listsMe;
   }
 
-  #abandon(why: string, node: NodeId | undefined, waitMs: number): void {
-    const { attempt } = this;
-    if (attempt === undefined) return;
+  #abandon(attempt: Attempt, why: string, node: NodeId | undefined, waitMs: number): void {
     this.#context.counters.attemptsAbandoned += 1;
     this.#context.report('attemptAbandoned', { view: attempt.tag.number, phase: attempt.phase, why, node });
-    this.attempt = undefined;
     this.backoffUntil = this.#context.now + waitMs;
     this.#membership.attemptAbandoned(attempt.tag);
   }
@@ -123,7 +118,7 @@ export class Initiator {
     const before = attempt.phase;
     attempt.promised(from, report);
     if (before === 'proposing' && attempt.phase !== 'proposing' && !attempt.hasCommonProtocol) {
-      this.#abandon('noCommonProtocol', from, backoff.wouldDrop);
+      this.#abandon(attempt, 'noCommonProtocol', from, backoff.wouldDrop);
     }
   }
 
@@ -144,7 +139,7 @@ export class Initiator {
       version: backoff.wouldDrop,
       configuration: backoff.wouldDrop,
     };
-    this.#abandon(frame.why, from, waits[frame.why]);
+    this.#abandon(attempt, frame.why, from, waits[frame.why]);
   }
 
   recovered(from: NodeId, tag: ViewTag): void {
@@ -158,6 +153,6 @@ export class Initiator {
     if (attempt.phase !== 'done') return;
     this.attempt = undefined;
     this.#outbox.toAll({ type: 'activation', view: tag });
-    this.#membership.loopback.push({ type: 'activation', view: tag });
+    this.#membership.send(this.#context.self, { type: 'activation', view: tag });
   }
 }

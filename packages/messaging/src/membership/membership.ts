@@ -317,9 +317,7 @@ export class Membership {
 
   /** Called when an attempt led by this node ends without a view. */
   attemptAbandoned(tag: ViewTag): void {
-    const { acceptedAttempt } = this;
-    if (acceptedAttempt !== undefined && sameTag(acceptedAttempt.tag, tag)) this.#acceptor.acceptedAttempt = undefined;
-    this.wantAnother();
+    this.#acceptor.giveUp(tag);
   }
 
   /** Evicts nodes that block a membership change, before its time limit stops the resources on all nodes. */
