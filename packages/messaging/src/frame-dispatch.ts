@@ -39,12 +39,12 @@ export class FrameDispatcher {
       case 'refusal':
         return membership.initiator.refusal(from, frame);
       case 'recoveryPlan':
-        membership.participationIn(frame.attempt)?.plan(frame, membership.order);
+        membership.acceptor.participationIn(frame.attempt)?.plan(frame, membership.order);
         return;
       case 'recovered':
         return membership.initiator.recovered(from, frame.attempt);
       case 'installation':
-        return membership.installation(from, frame);
+        return membership.acceptor.installation(from, frame);
       case 'installed':
         return membership.initiator.installed(from, frame.view);
       case 'activation':

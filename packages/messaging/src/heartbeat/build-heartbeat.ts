@@ -44,7 +44,7 @@ export function buildHeartbeat(
     leaving: membership.isAnnouncingLeave,
     diskFailed: order.diskFailed,
     applicationStalled: facts.applicationStalled,
-    promised: membership.isPromised || !quorum.isVoteCounted,
+    promised: membership.frozen || !quorum.isVoteCounted,
     unstored: quorum.isUnstored(view.tag),
     unnoted: quorum.isUnnoted,
     view: view.tag,

@@ -5,7 +5,7 @@
  * Invariant: a view becomes active only after all its members have installed it. Until then nothing is ordered in it
  * and no member is quorate.
  */
-import type { NodeId } from '@systole/kernel';
+import type { NodeId, QuorumMemory, QuorumReport } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
 import { type FragmentSizes, fragmentSizesFor } from '../order/fragment-size.ts';
 import type { FlapDamping } from './flap-damping.ts';
@@ -27,8 +27,6 @@ export interface ViewHooks {
   readonly departed: (node: NodeId, incarnation: number) => void;
   /** A view has been installed. Called before the application is notified. */
   readonly installed: (view: View) => void;
-  /** All members have installed the view. Called before the application is notified. */
-  readonly begun: () => void;
 }
 
 export class CurrentView {
@@ -41,13 +39,11 @@ export class CurrentView {
   readonly #hooks: ViewHooks;
   view: View;
   active = false;
-  /** Whether any view has been reported to the application. */
-  isVisible = false;
   /** The last view reported to the application. */
   #shown: View | undefined;
   order: ViewOrder;
   sequencer: Sequencer | undefined;
-  #reports: readonly { node: NodeId; memory: InstallationFrame['memories'][number] }[] = [];
+  #reports: readonly QuorumReport[] = [];
 
   /** Starts in a singleton view with the given number. */
   constructor(
@@ -75,6 +71,10 @@ export class CurrentView {
       features: context.features,
     };
     this.order = this.#newOrder();
+  }
+
+  get isVisible(): boolean {
+    return this.#shown !== undefined;
   }
 
   get frozen(): boolean {
@@ -134,10 +134,7 @@ export class CurrentView {
     }));
     const departed = this.#departures.between(old, members, frame.left);
     this.view = { tag: frame.attempt, members, protocol: frame.protocol, features: frame.features };
-    this.#reports = frame.members.map(({ node }, index) => ({
-      node,
-      memory: frame.memories[index] as InstallationFrame['memories'][number],
-    }));
+    this.#reports = frame.members.map(({ node }, index) => ({ node, memory: frame.memories[index] as QuorumMemory }));
     this.active = false;
     this.sequencer = undefined;
     this.order = this.#newOrder();
@@ -154,7 +151,6 @@ export class CurrentView {
     const isKnown = ({ node, incarnation }: Member): boolean =>
       before?.members.some((member) => member.node === node && member.incarnation === incarnation) === true;
     const joined = this.view.members.filter((member) => !isKnown(member)).map(({ node }) => node);
-    this.isVisible = true;
     this.#shown = this.view;
     this.#context.emit({ type: 'view', view: this.view, previous: before?.tag ?? noView, joined, departed });
   }
@@ -175,7 +171,6 @@ export class CurrentView {
   #begin(): void {
     this.active = true;
     this.order.active = true;
-    this.#hooks.begun();
     this.#damping.evictionsDone();
     if (this.order.isSequencer) {
       this.sequencer = new Sequencer(this.#context, this.#outbox, this.order, (nodes) =>

@@ -11,7 +11,7 @@ import { type EngineContext, never } from '../context/engine-context.ts';
 import type { FlapDamping } from './flap-damping.ts';
 import type { Peer, Peers } from '../peers/peers.ts';
 import type { QuorumTracker } from '../quorum/quorum-tracker.ts';
-import type { View, ViewTag } from '../view/view.ts';
+import type { Identity, View } from '../view/view.ts';
 import { chooseTarget, type Neighbour } from './target.ts';
 import { noView, sameTag } from '../view/view-tag.ts';
 
@@ -31,7 +31,6 @@ export interface MembershipState {
 }
 
 export type MembershipDecision =
-  | { readonly type: 'content'; readonly reevaluateAt: number }
   | { readonly type: 'waiting'; readonly reevaluateAt: number }
   | { readonly type: 'initiate'; readonly nodes: readonly NodeId[] };
 
@@ -85,9 +84,9 @@ export class Evaluation {
   }
 
   decide(): MembershipDecision {
-    const { active, needChange } = this.#membership;
-    const present = this.#present();
-    const members = this.#members();
+    const { view, active, needChange } = this.#membership;
+    const members = this.#maskOf(view.members.map(({ node }) => node));
+    const present = this.#maskOf(view.members.filter((member) => this.#isPresent(member)).map(({ node }) => node));
     const target = chooseTarget({
       self: this.#context.indexOf(this.#context.self) as number,
       graph: this.#graph(),
@@ -100,7 +99,7 @@ export class Evaluation {
     });
     if (target === members && present === members && !needChange) {
       this.#candidate = 0;
-      return { type: 'content', reevaluateAt: this.#nextExpiry() };
+      return { type: 'waiting', reevaluateAt: this.#nextExpiry() };
     }
     if (target !== this.#candidate) {
       this.#candidate = target;
@@ -188,22 +187,8 @@ export class Evaluation {
     return index === undefined ? 0 : 1 << index;
   }
 
-  #members(): number {
-    let mask = 0;
-    for (const { node } of this.#membership.view.members) mask |= this.#bitOf(node);
-    return mask >>> 0;
-  }
-
-  /** The mask of members that have not restarted, announced their departure or moved to another view. */
-  #present(): number {
-    let mask = 0;
-    for (const { node, incarnation } of this.#membership.view.members) {
-      if (this.#isPresent(node, incarnation)) mask |= this.#bitOf(node);
-    }
-    return mask >>> 0;
-  }
-
-  #isPresent(node: NodeId, incarnation: number): boolean {
+  /** Whether the member has not restarted, announced its departure or moved to another view. */
+  #isPresent({ node, incarnation }: Identity): boolean {
     if (node === this.#context.self) return !this.#membership.isLeaving;
     const peer = this.#peers.get(node);
     return peer?.incarnation === incarnation && !this.isLeaving(peer) && !this.#membership.leftUsBehind.has(node);
@@ -289,25 +274,23 @@ export class Evaluation {
 
   /** Returns the preferred initiator: the highest-ranked target node in the best of the target nodes' current views. */
   #leaderOf(target: number): NodeId {
-    const groups = new Map<string, { tag: ViewTag; nodes: NodeId[]; quorate: boolean; order: readonly NodeId[] }>();
+    const { view, active } = this.#membership;
+    const own = {
+      view: view.tag,
+      members: view.members.map(({ node }) => node),
+      active,
+      quorate: this.#quorum.isViewQuorate,
+    };
+    const groups = new Map<string, { nodes: NodeId[]; quorate: boolean; order: readonly NodeId[] }>();
     for (const node of this.#nodesOf(target)) {
       const heartbeat = this.#peers.get(node)?.heartbeat;
-      const isMine =
-        node === this.#context.self || (heartbeat !== undefined && sameTag(heartbeat.view, this.#membership.view.tag));
-      const tag = isMine ? this.#membership.view.tag : (heartbeat?.view ?? noView);
-      const order = isMine
-        ? this.#membership.view.members.map((member) => member.node)
-        : (heartbeat?.members ?? [node]);
-      const key = `${tag.number}/${tag.hash}`;
-      const quorate = isMine
-        ? this.#membership.active && this.#quorum.isViewQuorate
-        : heartbeat?.active === true && heartbeat.quorate;
-      const group = groups.get(key);
-      if (group === undefined) groups.set(key, { tag, nodes: [node], quorate, order });
-      else {
-        group.nodes.push(node);
-        group.quorate ||= quorate;
-      }
+      const isMine = node === this.#context.self || (heartbeat !== undefined && sameTag(heartbeat.view, view.tag));
+      const state = isMine ? own : heartbeat;
+      const { number, hash } = state?.view ?? noView;
+      const group = groups.get(`${number}/${hash}`) ?? { nodes: [], quorate: false, order: state?.members ?? [node] };
+      groups.set(`${number}/${hash}`, group);
+      group.nodes.push(node);
+      group.quorate ||= state?.active === true && state.quorate;
     }
     const [best] = [...groups.values()].toSorted(
       (a, b) =>

@@ -14,7 +14,7 @@ import type { FragmentSizes } from '../order/fragment-size.ts';
 import { FlapDamping } from './flap-damping.ts';
 import { Departures } from './departures.ts';
 import { Evaluation } from './evaluation.ts';
-import type { Frame, HeartbeatFrame, InstallationFrame, NodeState, ProposalFrame } from '../wire/frames.ts';
+import type { Frame, HeartbeatFrame, NodeState, ProposalFrame } from '../wire/frames.ts';
 import { Initiator } from './initiator.ts';
 import { numberMax, sequenceCeiling } from '../wire/limits.ts';
 import type { Links } from '../transport/links.ts';
@@ -41,13 +41,13 @@ export class Membership {
   readonly #departures: Departures;
   readonly #evaluation: Evaluation;
   readonly #currentView: CurrentView;
-  readonly #acceptor: Acceptor;
   readonly #restartFloor: RestartFloor;
   readonly #stalledChange: StalledChange;
   /** Frames that this node sends to itself. An initiator takes part in its own attempt like any other member. */
   readonly loopback: Frame[] = [];
   highestNumber: number;
   readonly initiator: Initiator;
+  readonly acceptor: Acceptor;
   /**
    * Members that have moved to a newer view without this node, each with the number of the heartbeat that showed it.
    */
@@ -101,12 +101,11 @@ export class Membership {
       {
         departed: (node, incarnation) => this.markLeaving(node, incarnation),
         installed: (view) => this.#installed(view),
-        begun: () => (this.needChange = false),
       },
     );
     this.#evaluation = new Evaluation(context, peers, quorum, this.#damping, this);
     this.initiator = new Initiator(context, peers, outbox, this.#evaluation, this.#departures, this);
-    this.#acceptor = new Acceptor(context, peers, quorum, this.#currentView, this.initiator, this.#evaluation, this);
+    this.acceptor = new Acceptor(context, peers, quorum, this.#currentView, this.initiator, this.#evaluation, this);
     this.#evaluateAt = context.now;
     this.#nextEvaluationAt = context.now;
     this.#joinUntil = context.now + context.timing.joinMs;
@@ -134,7 +133,7 @@ export class Membership {
   }
 
   get acceptedAttempt(): AcceptedAttempt | undefined {
-    return this.#acceptor.acceptedAttempt;
+    return this.acceptor.acceptedAttempt;
   }
 
   /** Nodes that have announced their departure, each with the incarnation that is leaving. */
@@ -147,6 +146,10 @@ export class Membership {
     return this.#departures.leftCleanly;
   }
 
+  /**
+   * Whether this node has promised to an attempt that is not installed yet. Its heartbeats then no longer confirm the
+   * old view.
+   */
   get frozen(): boolean {
     return this.order.frozen;
   }
@@ -155,14 +158,6 @@ export class Membership {
     if (this.order.frozen) return this.acceptedAttempt?.hasPlan === true ? 'recovering' : 'promised';
     if (!this.isVisible) return 'joining';
     return this.active ? 'operational' : 'installed';
-  }
-
-  /**
-   * Whether this node has promised to an attempt that is not installed yet. Its heartbeats then no longer confirm the
-   * old view.
-   */
-  get isPromised(): boolean {
-    return this.order.frozen;
   }
 
   send(node: NodeId, frame: Frame): void {
@@ -271,7 +266,7 @@ export class Membership {
 
   tick(): void {
     this.initiator.checkDeadlines();
-    this.#acceptor.checkDeadlines();
+    this.acceptor.checkDeadlines();
     this.#checkJoinTimeout();
     this.#checkStalledChange();
     if (this.#dirty || this.#context.now >= this.#evaluateAt) this.#evaluate();
@@ -285,7 +280,7 @@ export class Membership {
 
   #initiate(nodes: readonly NodeId[]): void {
     this.applyRestartFloor(nodes);
-    this.initiator.initiate(nodes, this.#acceptor.number);
+    this.initiator.initiate(nodes, this.acceptor.number);
   }
 
   /** Falls back to a singleton view if a membership change does not finish in time. */
@@ -317,7 +312,7 @@ export class Membership {
 
   /** Called when an attempt led by this node ends without a view. */
   attemptAbandoned(tag: ViewTag): void {
-    this.#acceptor.giveUp(tag);
+    this.acceptor.giveUp(tag);
   }
 
   /** Evicts nodes that block a membership change, before its time limit stops the resources on all nodes. */
@@ -388,38 +383,28 @@ export class Membership {
 
   proposal(from: NodeId, fromIncarnation: number, frame: ProposalFrame): void {
     if (from !== this.#context.self && this.#stalledChange.isIsolated) return;
-    this.#acceptor.proposal(from, fromIncarnation, frame);
-  }
-
-  /** Returns the accepted attempt if its tag is `tag` and its view is not installed yet. */
-  participationIn(tag: ViewTag): AcceptedAttempt | undefined {
-    return this.#acceptor.participationIn(tag);
-  }
-
-  installation(from: NodeId, frame: InstallationFrame): void {
-    this.#acceptor.installation(from, frame);
+    this.acceptor.proposal(from, fromIncarnation, frame);
   }
 
   #installed({ tag, members }: View): void {
     this.needChange = false;
     this.leftUsBehind.clear();
     this.#damping.joined(members);
-    for (const [node, incarnation] of this.leaving) {
-      if (!members.some((member) => member.node === node && member.incarnation === incarnation)) continue;
-      this.scheduleEvaluation(); // the node announced its departure during the view change; the next view excludes it
-    }
-    this.#acceptor.installed(tag);
+    // If a member announced its departure during the view change, the next view excludes it.
+    if (members.some(({ node, incarnation }) => this.leaving.get(node) === incarnation)) this.scheduleEvaluation();
+    this.acceptor.installed(tag);
     this.wantHeartbeat = true;
   }
 
   activation(tag: ViewTag): void {
-    if (sameTag(tag, this.view.tag) && !this.active && !this.frozen) this.activate();
+    if (sameTag(tag, this.view.tag)) this.activate();
   }
 
   /** Activates the view, on evidence that all members have installed it. */
   activate(): void {
     if (this.active || this.frozen) return;
-    this.#acceptor.acceptedAttempt = undefined;
+    this.acceptor.acceptedAttempt = undefined;
+    this.needChange = false;
     this.#stalledChange.finished();
     this.#currentView.activate();
     this.wantHeartbeat = true;
