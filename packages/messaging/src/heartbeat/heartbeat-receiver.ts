@@ -39,12 +39,12 @@ export class HeartbeatReceiver {
   }
 
   /** Processes the heartbeat in an accepted datagram. */
-  heartbeat({ peer, session, linkId }: AcceptedDatagram, written: HeartbeatFrame): void {
+  heartbeat({ peer, session, link }: AcceptedDatagram, written: HeartbeatFrame): void {
     const { arrivedAt, self, incarnation, counters, heartbeatNumber } = this.#context;
     counters.heartbeatsReceived += 1;
     const number = peer.arrivedNumber === 0 ? written.number : nearestSerial(written.number, peer.arrivedNumber);
     const frame = number === written.number ? written : { ...written, number };
-    this.#links.heard(peer, linkId, frame.number);
+    peer.countOn(link, frame.number);
     if (frame.number > peer.arrivedNumber) {
       if (arrivedAt - peer.arrivedAt > this.#context.timing.suspectMs) peer.arrivingSince = arrivedAt;
       peer.arrivedNumber = frame.number;

@@ -11,7 +11,7 @@ import type { DuplicateNodeDetector } from './duplicate-node.ts';
 import type { NameHolders } from './name-holders.ts';
 import { RejectedSenders } from './rejected-senders.ts';
 import { noIncarnation } from './waiting-for-name.ts';
-import type { Frame } from '../wire/frames.ts';
+import type { Frame, HeartbeatFrame } from '../wire/frames.ts';
 import { derivationsPerSecond, sessionsPerPeer } from '../wire/limits.ts';
 import { type Header, type Prefix, prefixBytes, readHeader, readPrefix } from '../wire/packet.ts';
 import type { Peer, PeerLink, Peers, Session } from '../peers/peers.ts';
@@ -24,7 +24,6 @@ export interface AcceptedDatagram {
   readonly session: Session;
   readonly link: PeerLink;
   readonly linkId: number;
-  readonly flags: number;
   readonly frames: readonly Frame[];
   /** The peer's incarnation has changed. */
   readonly restarted: boolean;
@@ -44,6 +43,11 @@ const addressHeartbeats = 3;
 const unknownKeyAgainMs = 60_000;
 
 const isSameAddress = (a: Address | undefined, b: Address): boolean => a?.host === b.host && a.port === b.port;
+
+const quorateHeartbeats = (plain: Uint8Array): readonly HeartbeatFrame[] =>
+  (decodeFrames(plain, prefixBytes) ?? [])
+    .filter((frame) => frame.type === 'heartbeat')
+    .filter(({ active, quorate }) => active && quorate);
 
 type Datagram = Extract<EngineInput, { type: 'datagram' }>;
 
@@ -153,25 +157,12 @@ export class DatagramReceiver {
     if (session.proven || restarted || link.address === undefined) this.#noteAddress(link, datagram.from, restarted);
     counters.datagramsReceived += 1;
     counters.bytesReceived += datagram.bytes.length;
-    return {
-      peer,
-      session,
-      link,
-      linkId: header.link,
-      flags: prefix.flags,
-      frames,
-      restarted,
-      isNew: known === undefined,
-    };
+    return { peer, session, link, linkId: header.link, frames, restarted, isNew: known === undefined };
   }
 
   #isOtherGeneration(plain: Uint8Array, header: Header, from: Address): boolean {
     const prefix = readPrefix(plain);
-    const isQuorate = (): boolean =>
-      (decodeFrames(plain, prefixBytes) ?? []).some(
-        (frame) => frame.type === 'heartbeat' && frame.active && frame.quorate,
-      );
-    const standing = standingOf(this.#context.generation.number, prefix, isQuorate);
+    const standing = standingOf(this.#context.generation.number, prefix, () => quorateHeartbeats(plain).length > 0);
     if (standing === 'successor') this.#superseded(header.sender, prefix.generation);
     else if (standing !== 'peer') this.rejected.add(standing, header, from);
     return standing !== 'peer';
@@ -248,12 +239,8 @@ export class DatagramReceiver {
   #isOfAnotherCluster(plain: Uint8Array): boolean {
     const { self, incarnation, previousIncarnation } = this.#context;
     const own: ReadonlySet<number> = new Set([noIncarnation, incarnation, previousIncarnation]);
-    return (decodeFrames(plain, prefixBytes) ?? []).some(
-      (frame) =>
-        frame.type === 'heartbeat' &&
-        frame.active &&
-        frame.quorate &&
-        frame.echoes.some((echo) => echo.node === self && echo.heard && !own.has(echo.incarnation)),
+    return quorateHeartbeats(plain).some(({ echoes }) =>
+      echoes.some((echo) => echo.node === self && echo.heard && !own.has(echo.incarnation)),
     );
   }
 

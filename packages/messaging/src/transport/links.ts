@@ -136,12 +136,6 @@ export class Links {
     return this.#context.now - state.failedAt >= failedHoldMs;
   }
 
-  /** Records that heartbeat `number` from `peer` arrived on link `id`. */
-  heard(peer: Peer, id: number, number: number): void {
-    const link = peer.links[id] as PeerLink;
-    peer.countOn(link, number);
-  }
-
   /**
    * Processes the peer's latest echo, which reports the links on which it receives our multicast and unicast. Returns
    * whether our multicast has just stopped reaching it.
@@ -241,15 +235,11 @@ export class Links {
    * multicast.
    */
   toAll(byUnicastToo: boolean): Target[] {
-    const targets: Target[] = [];
-    for (const state of this.#states) {
-      if (!state.up) continue;
-      this.#toPeers(state, this.#peers.all, byUnicastToo, targets);
-    }
-    return targets;
+    return this.#states.flatMap((state) => (state.up ? this.#toPeers(state, this.#peers.all, byUnicastToo) : []));
   }
 
-  #toPeers(state: LinkState, peers: readonly Peer[], byUnicastToo: boolean, targets: Target[]): void {
+  #toPeers(state: LinkState, peers: readonly Peer[], byUnicastToo = false): Target[] {
+    const targets: Target[] = [];
     const { id, mode, port } = state.configuration;
     const byUnicast = (peer: Peer): boolean => mode === 'unicast' || (peer.links[id] as PeerLink).fallback;
     if (mode !== 'unicast') {
@@ -270,6 +260,7 @@ export class Links {
         targets.push({ link: id, to: address });
       }
     }
+    return targets;
   }
 
   /**
@@ -298,29 +289,20 @@ export class Links {
   toMembers(nodes: readonly NodeId[]): Target[] {
     const peers = nodes.flatMap((node) => this.#peers.get(node) ?? []);
     if (peers.length === 0) return [];
-    const targets: Target[] = [];
     const { linkMode } = this.#context.configuration;
-    if (linkMode === 'active') {
-      for (const state of this.#states) {
-        if (this.#usable(state)) this.#toPeers(state, peers, false, targets);
-      }
-      return targets;
-    }
+    if (linkMode === 'active')
+      return this.#states.flatMap((state) => (this.#usable(state) ? this.#toPeers(state, peers) : []));
     const good = this.#states.filter((state) => peers.every((peer) => this.#isUp(state, peer)));
     this.#turn += 1;
     const chosen = linkMode === 'rotate' ? good[this.#turn % Math.max(1, good.length)] : good[0];
-    if (chosen !== undefined) this.#toPeers(chosen, peers, false, targets);
-    else for (const peer of peers) targets.push(...this.toNode(peer.node));
-    return targets;
+    return chosen === undefined ? peers.flatMap(({ node }) => this.toNode(node)) : this.#toPeers(chosen, peers);
   }
 
   /** Targets for these nodes on every link, used for retransmissions. */
   toMembersEverywhere(nodes: readonly NodeId[]): Target[] {
     const peers = nodes.flatMap((node) => this.#peers.get(node) ?? []);
-    const targets: Target[] = [];
-    if (peers.length === 0) return targets;
-    for (const state of this.#states) if (state.up) this.#toPeers(state, peers, false, targets);
-    return targets;
+    if (peers.length === 0) return [];
+    return this.#states.flatMap((state) => (state.up ? this.#toPeers(state, peers) : []));
   }
 
   /** The best target for sending data to one node, or all targets if no link is known to work. */

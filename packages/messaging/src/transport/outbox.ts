@@ -4,10 +4,9 @@
  *
  * Batching is per event-loop turn and uses no delay timer: everything that one turn produces is sent together.
  */
-import { type Generation, writeGeneration } from '../context/generation.ts';
+import { writeGeneration } from '../context/generation.ts';
 import { invariant, type NodeId } from '@systole/kernel';
 import { freshBytes } from '../wire/bytes.ts';
-import type { Configuration } from '../context/configuration.ts';
 import type { EngineEffect } from '../context/contract.ts';
 import type { EngineContext } from '../context/engine-context.ts';
 import { encodeFrame } from '../wire/encode.ts';
@@ -46,9 +45,6 @@ export class Outbox {
   #session: readonly [number, number] = [0, 0];
   #sessionNumber = 0;
   #sessionSince = 0;
-  #describes: Configuration | undefined;
-  #describesGeneration: Generation | undefined;
-  #describesResources = false;
   #counter = 0;
   /** The header and prefix shared by all datagrams of the session. The link and counter are filled in per datagram. */
   readonly #head = new Uint8Array(headerBytes + prefixBytes);
@@ -79,7 +75,7 @@ export class Outbox {
     this.#describeSelf();
   }
 
-  /** Writes the prefix from the current configuration. Must be called again when the configuration changes. */
+  /** Writes the prefix from the current configuration and generation. */
   #describeSelf(): void {
     const { incarnation, nameTakenUntil, configuration, generation, hasResources, isSuperseded } = this.#context;
     writePrefix(this.#head, headerBytes, {
@@ -90,9 +86,6 @@ export class Outbox {
       protocolMax: configuration.protocol.max,
       ...writeGeneration(generation, hasResources),
     });
-    this.#describes = configuration;
-    this.#describesGeneration = generation;
-    this.#describesResources = hasResources;
   }
 
   /** Whether a datagram belongs to this node's current session, meaning that it is our own multicast looped back. */
@@ -179,13 +172,7 @@ export class Outbox {
     if (this.#count === 0) return;
     if (this.#counter >= sessionDatagramsMax || this.#context.now - this.#sessionSince >= sessionMsMax)
       this.newSession();
-    const { configuration, generation, hasResources } = this.#context;
-    if (
-      this.#describes !== configuration ||
-      this.#describesGeneration !== generation ||
-      this.#describesResources !== hasResources
-    )
-      this.#describeSelf();
+    this.#describeSelf();
     const budget = this.#links.budget();
     for (const [where, frames] of this.#frames)
       this.#send(frames, budget, () => this.#targets(where), where === all && this.#allCanWait);
