@@ -84,6 +84,8 @@ export interface Applied {
   readonly arrivals: readonly Arrival[];
 }
 
+type Outcome = Result<Applied, readonly Conflict[]>;
+
 /**
  * Fails only for a `change` that conflicts, in which case nothing is modified. `features` is the feature set common to
  * all members, and `position` the message's position in the total order.
@@ -94,19 +96,8 @@ export function applyMessage(
   message: ControllerMessage,
   features = featureSet,
   position: Position = { view: 0, sequence: 0 },
-): Result<Applied, readonly Conflict[]> {
-  const how = {
-    keepsOpen: features >= keepsMigrationsOpen,
-    knowsWatchdogs: features >= reportsWatchdogs,
-    knowsBundles: features >= knowsBundles,
-    closesByStart: features >= repeatsMigrations,
-    notesArrivals: features >= notesArrivals,
-    features,
-    recordsFailures: features >= recordsFencingFailures,
-    recordsStops: features >= recordsPendingStops,
-    position,
-  };
-  const result = effectOf(cib, from, message, how);
+): Outcome {
+  const result = effectOf(cib, from, message, features, position);
   if (!result.ok || features < keepsMigrationsOpen) return result;
   const { cib: after, arrivals } = withOpenMigrations(cib, result.value.cib, features);
   const locked = features >= keepsShutdownLocks ? withShutdownLocks(cib, after, message) : after;
@@ -114,20 +105,8 @@ export function applyMessage(
   return ok({ cib: after === cib ? counted(cib, locked) : locked, arrivals, forgotten });
 }
 
-interface How {
-  readonly keepsOpen: boolean;
-  readonly knowsWatchdogs: boolean;
-  readonly knowsBundles: boolean;
-  readonly closesByStart: boolean;
-  readonly notesArrivals: boolean;
-  readonly features: number;
-  readonly recordsFailures: boolean;
-  readonly recordsStops: boolean;
-  readonly position: Position;
-}
-
-function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How): Result<Applied, readonly Conflict[]> {
-  const { keepsOpen } = how;
+function effectOf(cib: Cib, from: string, message: ControllerMessage, features: number, position: Position): Outcome {
+  const keepsOpen = features >= keepsMigrationsOpen;
   switch (message.type) {
     case 'change': {
       if (message.ifEpoch !== undefined && message.ifEpoch !== cib.version.epoch) {
@@ -138,29 +117,29 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
     }
     case 'join': {
       const { watchdogMs: _unknown, ...inner } = message;
-      const member = joined(cib, { name: from, ...(how.knowsWatchdogs ? message : inner) });
-      const after = how.recordsFailures ? withJoinedFailures(cib, member, from) : member;
+      const member = joined(cib, { name: from, ...(features >= reportsWatchdogs ? message : inner) });
+      const after = features >= recordsFencingFailures ? withJoinedFailures(cib, member, from) : member;
       const known = keepsOpen ? withJoinedHistory(cib, after, from) : after;
-      if (!how.notesArrivals) return status(cib, known);
-      const { cib: unknown, arrivals } = withoutNotedArrivals(cib, known, from, how.features);
+      if (features < notesArrivals) return status(cib, known);
+      const { cib: unknown, arrivals } = withoutNotedArrivals(cib, known, from, features);
       return ok({ cib: counted(cib, unknown), forgotten: arrivals, arrivals: [] });
     }
     case 'perform': {
-      const after = performed(cib, message, how, keepsOpen ? from : undefined);
-      return status(cib, how.knowsBundles ? withMachine(after, message.action) : after);
+      const after = performed(cib, from, message, features, position);
+      return status(cib, features >= knowsBundles ? withMachine(after, message.action) : after);
     }
     case 'result': {
       const result = { node: from, ...message };
-      const entered = withResult(cib, result, how.features);
-      const after = how.recordsFailures ? withFencingFailure(entered, result) : entered;
+      const entered = withResult(cib, result, features);
+      const after = features >= recordsFencingFailures ? withFencingFailure(entered, result) : entered;
       const affects = keepsOpen && affectsState(message.record);
       const heard = affects ? withArrivalKnown(after, from, message.resource) : after;
-      const isStarted = how.closesByStart && message.record.operation === 'start' && message.hasSucceeded;
+      const isStarted = features >= repeatsMigrations && message.record.operation === 'start' && message.hasSucceeded;
       const known = isStarted ? withDeparturesOver(heard, from, message.resource) : heard;
       return status(cib, isDisconnected(message) ? withoutHolder(known, from, message.resource) : known);
     }
     case 'relayed':
-      return relayed(cib, from, message, how);
+      return relayed(cib, from, message, features, position);
     case 'maintained':
       return status(cib, withMaintenance(cib, message.nodes));
     case 'newRemotes':
@@ -172,7 +151,7 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, how: How):
     case 'refused':
       return status(cib, message.resource === undefined ? cib : withoutPending(cib, from, message.resource));
     case 'attributes': {
-      const stopAt = clusterStopTime(message, how.features);
+      const stopAt = clusterStopTime(message, features);
       return status(cib, stopAt === undefined ? withTheirAttributes(cib, message) : withAllShuttingDown(cib, stopAt));
     }
     case 'cleaned':
@@ -247,18 +226,14 @@ const status = (before: Cib, after: Cib): Result<Applied, never> =>
 const counted = (before: Cib, after: Cib): Cib =>
   after === before ? before : { ...after, version: afterStatusChange(before.version) };
 
-function performed(
-  cib: Cib,
-  { to, transitionKey, action }: Perform,
-  { position, recordsStops }: How,
-  orderedBy: string | undefined,
-): Cib {
+function performed(cib: Cib, from: string, message: Perform, features: number, position: Position): Cib {
+  const { to, transitionKey, action } = message;
   const operation = pendingOperationOf(action, to, transitionKey);
   if (operation === undefined) return cib;
   // No member can execute the command.
   if (nodeState(cib, to)?.isRemote === true && holderOf(cib, to) === undefined) return cib;
-  const pending = orderedBy === undefined ? operation : { ...operation, orderedBy };
-  return withPending(withTerm(cib, to, action, position), pending, recordsStops);
+  const pending = features >= keepsMigrationsOpen ? { ...operation, orderedBy: from } : operation;
+  return withPending(withTerm(cib, to, action, position), pending, features >= recordsPendingStops);
 }
 
 /** Whether the result reports that a remote connection was closed or lost. */
@@ -275,13 +250,13 @@ export function unappliedMessages(cib: Cib, from: string, message: Relayed): rea
   return [...missed.filter((one) => one.number > heard).map((one) => one.message), ...(isNew ? [inner] : [])];
 }
 
-function relayed(cib: Cib, from: string, message: Relayed, how: How): Result<Applied, readonly Conflict[]> {
+function relayed(cib: Cib, from: string, message: Relayed, features: number, position: Position): Outcome {
   const { node, number } = message;
   const forgotten: Forgettable[] = [];
   let after = cib;
   for (const one of unappliedMessages(cib, from, message)) {
-    const inner = one.type === 'join' && how.knowsBundles ? withKeptAttributes(after, node, one) : one;
-    const result = effectOf(after, node, inner, how);
+    const inner = one.type === 'join' && features >= knowsBundles ? withKeptAttributes(after, node, one) : one;
+    const result = effectOf(after, node, inner, features, position);
     if (!result.ok) return result;
     const before = nodeState(after, node);
     after = one.type === 'join' ? withObeyed(result.value.cib, message, before) : result.value.cib;
