@@ -16,6 +16,7 @@ import {
   type RankingEvent,
   rankOfChange,
 } from '../../packages/crm/src/replication/ranking.ts';
+import { generationToStore } from '../../packages/node/src/storage/durable-cib.ts';
 import { firstCibRecord, type knownAtStart } from '../../packages/node/src/storage/known-at-start.ts';
 import { mayKnowNewest, type Newest, newestWith } from '../../packages/quorum/src/base/newest-on.ts';
 import {
@@ -389,8 +390,7 @@ export class Cluster {
 
   #saveCib(id: number, rank = this.#node(id).ranking.rank, changes = this.#node(id).changes): void {
     const node = this.#node(id);
-    const { number: generation } = node.generation;
-    node.savedCib = { rank, changes, ...(rank.lineage === 0 || generation === noGeneration ? {} : { generation }) };
+    node.savedCib = { rank, changes, ...generationToStore(rank, node.generation.number) };
   }
 
   #rank(id: number, event: RankingEvent): void {

@@ -56,7 +56,7 @@ export class DurableCib {
   /** Saves the CIB that the members have agreed on, followed by the entries that were waiting for it. */
   agreed(view: number): void {
     this.#agreedView = view;
-    this.#save(undefined);
+    this.save();
     for (const entry of this.#waiting.splice(0)) this.store(entry);
   }
 
@@ -73,7 +73,7 @@ export class DurableCib {
       ...(term === undefined ? {} : { term }),
     };
     this.#entries = [...this.#entries, stored].toSorted((a, b) => a.view - b.view || a.sequence - b.sequence);
-    this.#save(entry);
+    this.save(entry);
   }
 
   /** Discards the entries up to this position, since they are now part of the state. */
@@ -102,19 +102,15 @@ export class DurableCib {
     ];
   }
 
-  /** Saves the current state without a new entry, and returns the save's token. */
-  save(): number {
-    return this.#save(undefined);
-  }
-
-  #save(entry: StoreDurable | undefined): number {
+  /** Saves the current state, and returns the save's token. `entry` is acknowledged once that save has succeeded. */
+  save(entry?: StoreDurable): number {
     const token = this.#nextToken();
     this.#asked.set(token, entry);
     const { replica, rank, lastCommit } = this.#source;
     const record: CibRecord = {
       format: this.format,
       ...rank,
-      ...(rank.lineage === 0 || this.generation === noGeneration ? {} : { generation: this.generation }),
+      ...generationToStore(rank, this.generation),
       replica: { cib: withoutVoid(replica.cib), records: replica.state.records },
       entries: this.#entries,
       ...(lastCommit === undefined ? {} : { lastCommit }),
@@ -123,6 +119,10 @@ export class DurableCib {
     return token;
   }
 }
+
+/** A CIB belongs to a generation only once it comes from a quorate view. */
+export const generationToStore = ({ lineage }: Rank, generation: number): Pick<CibRecord, 'generation'> =>
+  lineage === 0 || generation === noGeneration ? {} : { generation };
 
 const persisted = ({ view, sequence }: StoreDurable, ok: boolean): EngineInput => ({
   type: 'persisted',
