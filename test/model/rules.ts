@@ -15,6 +15,6 @@ export function rulesFor(nodes: number, quorum: keyof typeof quorums): Rules {
   const voters = Array.from({ length: nodes }, (_, index) => ({ node: index + 1, votes: 1 }));
   const checked = quorumOptions({ voters, ...quorums[quorum] });
   if (!checked.ok) throw new Error(checked.error.join('; '));
-  const policy = quorumPolicy(checked.value.options);
+  const policy = quorumPolicy(checked.value);
   return { policy, rankingAfter, standingOf, generationOfView, memoryAmong, knownAtStart };
 }

@@ -88,7 +88,7 @@ function withPolicy(change: (policy: QuorumPolicy) => QuorumPolicy, votes = 1): 
     if (!checked.ok) throw new Error(checked.error.join('; '));
     return createNode({
       ...start,
-      ports: { ...start.ports, quorumPolicy: change(quorumPolicy(checked.value.options)) },
+      ports: { ...start.ports, quorumPolicy: change(quorumPolicy(checked.value)) },
     });
   };
 }

@@ -19,7 +19,7 @@ const range = (from: number, to: number): readonly number[] =>
 function optionsOf(nodes: readonly number[], settings: Omit<QuorumSettings, 'voters'> = {}): QuorumOptions {
   const checked = quorumOptions({ voters: voters(...nodes), ...settings });
   if (!checked.ok) throw new Error(checked.error.join('; '));
-  return checked.value.options;
+  return checked.value;
 }
 
 const nodesOf = (
@@ -40,7 +40,7 @@ describe('last_man_standing', () => {
       left: [],
       windowPassed: true,
     });
-    return nodesOf(desired?.base);
+    return nodesOf(desired);
   };
 
   test('8 nodes shrink step by step to 2', () => {
@@ -74,7 +74,7 @@ describe('allow_downscale', () => {
     let base = initialBase(options.voters);
     for (const leaver of range(4, 13).toReversed()) {
       const members = range(1, leaver - 1);
-      base = desiredBase({ base, options, members, left: [leaver], windowPassed: false })?.base ?? base;
+      base = desiredBase({ base, options, members, left: [leaver], windowPassed: false }) ?? base;
       expect(nodesOf(base)).toEqual(members);
     }
     expect(desiredBase({ base, options, members: [1, 2], left: [3], windowPassed: false })).toBeUndefined();
@@ -93,9 +93,9 @@ describe('growth and configuration', () => {
     const base = initialBase(optionsOf([1, 2, 3]).voters);
 
     expect(desiredBase({ base, options, members: [1, 2, 3], left: [], windowPassed: false })).toBeUndefined();
-    expect(nodesOf(desiredBase({ base, options, members: [1, 2, 3, 4], left: [], windowPassed: false })?.base)).toEqual(
-      [1, 2, 3, 4],
-    );
+    expect(nodesOf(desiredBase({ base, options, members: [1, 2, 3, 4], left: [], windowPassed: false }))).toEqual([
+      1, 2, 3, 4,
+    ]);
   });
 
   test('a node removed from the configuration leaves the base', () => {
@@ -109,7 +109,7 @@ describe('growth and configuration', () => {
           members: [1, 2, 3],
           left: [],
           windowPassed: false,
-        })?.base,
+        }),
       ),
     ).toEqual([1, 2, 3]);
   });
@@ -119,7 +119,7 @@ describe('growth and configuration', () => {
     const four = initialBase(options.voters, 1);
     const three = desiredBase({ base: four, options, members: [1, 2, 3], left: [], windowPassed: true });
 
-    expect(three?.base.deviceVotes).toBe(0);
+    expect(three?.deviceVotes).toBe(0);
   });
 });
 

@@ -18,7 +18,7 @@ function optionsOf(votes: readonly number[], settings: Omit<QuorumSettings, 'vot
     ...settings,
   });
   if (!checked.ok) throw new Error(checked.error.join('; '));
-  return checked.value.options;
+  return checked.value;
 }
 
 const ones = (count: number): readonly number[] => Array.from({ length: count }, () => 1);

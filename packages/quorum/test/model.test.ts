@@ -11,7 +11,7 @@ function policyOf(nodes: number, settings: Omit<QuorumSettings, 'voters'> = {}):
   const voters = Array.from({ length: nodes }, (_, index) => ({ node: index + 1, votes: 1 }));
   const checked = quorumOptions({ voters, ...settings });
   if (!checked.ok) throw new Error(checked.error.join('; '));
-  return quorumPolicy(checked.value.options);
+  return quorumPolicy(checked.value);
 }
 
 const shrinking = { lastManStanding: true, waitForAll: false } as const;

@@ -1,6 +1,6 @@
 /** Valid and invalid combinations of quorum settings. */
 import { describe, expect, test } from 'vitest';
-import { quorumOptions, type QuorumSettings } from '../src/index.ts';
+import { quorumOptions, quorumWarnings, type QuorumSettings } from '../src/index.ts';
 
 const settings = (nodes: number, more: Omit<QuorumSettings, 'voters'> = {}): QuorumSettings => ({
   voters: Array.from({ length: nodes }, (_, index) => ({ node: index + 1, votes: 1 })),
@@ -61,18 +61,16 @@ describe('accepted', () => {
     const on = [quorumOptions(settings(2, { twoNode: true })), quorumOptions(settings(4, { lastManStanding: true }))];
     const off = quorumOptions(settings(2, { twoNode: true, waitForAll: false }));
 
-    expect(on.map((checked) => checked.ok && checked.value.options.waitForAll)).toEqual([true, true]);
-    expect(off.ok && off.value).toMatchObject({
-      options: { waitForAll: false },
-      warnings: [expect.stringContaining('fences the other')],
-    });
+    expect(on.map((checked) => checked.ok && checked.value.waitForAll)).toEqual([true, true]);
+    expect(off.ok && off.value.waitForAll).toBe(false);
+    expect(quorumWarnings({ twoNode: true, waitForAll: false })).toEqual([expect.stringContaining('fences the other')]);
   });
 
   test('the device has one vote with ffsplit, and one less than all nodes together with last_man_standing', () => {
     const ffsplit = quorumOptions(settings(4, { device }));
     const lastMan = quorumOptions(settings(4, { device: { kind: 'arbiter', algorithm: 'lastManStanding' } }));
 
-    expect(ffsplit.ok && ffsplit.value.options.device?.votes).toBe(1);
-    expect(lastMan.ok && lastMan.value.options.device?.votes).toBe(3);
+    expect(ffsplit.ok && ffsplit.value.device?.votes).toBe(1);
+    expect(lastMan.ok && lastMan.value.device?.votes).toBe(3);
   });
 });

@@ -59,7 +59,7 @@ describe('two_node: auto', () => {
   function optionsFor(voters: readonly Voter[]) {
     const checked = quorumOptions({ voters, twoNode: 'auto' });
     if (!checked.ok) throw new Error(checked.error.join());
-    return checked.value.options;
+    return checked.value;
   }
   const memoryOf = (voters: readonly Voter[], waiting: boolean, deviceVotes = 0): QuorumMemory => ({
     base: initialBase(voters, deviceVotes),

@@ -42,7 +42,7 @@ function policyOf({ quorum, names }: MessagingSetup): QuorumPolicy {
   const byId = new Map(names);
   const checked = quorumOptions({ ...quorum, nameOf: (node) => byId.get(node) ?? String(node) });
   invariant(checked.ok, 'the quorum options were validated when the setup was created');
-  return quorumPolicy(checked.value.options);
+  return quorumPolicy(checked.value);
 }
 
 /**

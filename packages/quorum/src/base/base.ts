@@ -31,7 +31,8 @@ export const sumOfVotes = (base: Base, nodes: readonly NodeId[]): number =>
   nodes.reduce((sum, node) => sum + votesOf(base, node), 0);
 
 /** The total votes of all nodes in the base, excluding the device. */
-export const nodeVotes = (base: Base): number => base.voters.reduce((sum, voter) => sum + voter.votes, 0);
+export const nodeVotes = (base: Pick<Base, 'voters'>): number =>
+  base.voters.reduce((sum, voter) => sum + voter.votes, 0);
 
 /** The total votes in the base, including the device. */
 export const totalVotes = (base: Base): number => nodeVotes(base) + base.deviceVotes;

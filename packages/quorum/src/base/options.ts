@@ -6,6 +6,7 @@
  * meaning.
  */
 import { byNumber, fail, type NodeId, ok, type Result, type Voter } from '@systole/kernel';
+import { nodeVotes } from './base.ts';
 
 /** The node that decides a tie between two partitions with equal votes. A list is tried in order. */
 export type TieBreaker = 'lowest' | 'highest' | readonly NodeId[];
@@ -40,12 +41,7 @@ export interface QuorumSettings {
   readonly nameOf?: (node: NodeId) => string;
 }
 
-export interface DeviceOptions {
-  readonly kind: 'arbiter' | 'disk' | 'http';
-  readonly votes: number;
-  readonly algorithm: 'ffsplit' | 'lastManStanding';
-  readonly tieBreaker: TieBreaker;
-}
+export type DeviceOptions = Required<Omit<DeviceSettings, 'location'>>;
 
 /** Validated settings with defaults applied. */
 export interface QuorumOptions {
@@ -64,23 +60,16 @@ export interface QuorumOptions {
   readonly nameOf: (node: NodeId) => string;
 }
 
-interface CheckedOptions {
-  readonly options: QuorumOptions;
-  /** Warnings about settings that are allowed but risky, one sentence each. */
-  readonly warnings: readonly string[];
-}
-
 const LAST_MAN_STANDING_WINDOW_DEFAULT_MS = 10_000; // the same default as votequorum
 const VOTES_MAX = 255;
 
 /**
  * Validates the settings and applies defaults. On failure, returns all problems, each naming the setting and the fix.
  */
-export function quorumOptions(settings: QuorumSettings): Result<CheckedOptions, readonly string[]> {
+export function quorumOptions(settings: QuorumSettings): Result<QuorumOptions, readonly string[]> {
   const options = withDefaults(settings);
   const refusals = [...invalidValues(settings, options), ...refusedCombinations(settings, options)];
-  if (refusals.length > 0) return fail(refusals);
-  return ok({ options, warnings: quorumWarnings(settings) });
+  return refusals.length > 0 ? fail(refusals) : ok(options);
 }
 
 /** The options for counting votes against a base, which supplies the voters. */
@@ -89,7 +78,7 @@ export const quorumRules = (settings: Omit<QuorumSettings, 'voters'>): QuorumOpt
 
 function withDefaults(settings: QuorumSettings): QuorumOptions {
   const voters = settings.voters.toSorted((a, b) => byNumber(a.node, b.node));
-  const nodeVotes = voters.reduce((sum, voter) => sum + voter.votes, 0);
+  const sum = nodeVotes({ voters });
   const twoNode = (settings.twoNode ?? false) !== false;
   const lastManStanding = settings.lastManStanding ?? false;
   const autoTieBreaker = settings.autoTieBreaker === false ? undefined : settings.autoTieBreaker;
@@ -97,12 +86,12 @@ function withDefaults(settings: QuorumSettings): QuorumOptions {
   const device = settings.device && {
     kind: settings.device.kind,
     algorithm,
-    votes: settings.device.votes ?? (algorithm === 'ffsplit' ? 1 : Math.max(1, nodeVotes - 1)),
+    votes: settings.device.votes ?? (algorithm === 'ffsplit' ? 1 : Math.max(1, sum - 1)),
     tieBreaker: settings.device.tieBreaker ?? 'lowest',
   };
   return {
     voters,
-    expectedVotes: settings.expectedVotes ?? nodeVotes,
+    expectedVotes: settings.expectedVotes ?? sum,
     twoNode,
     waitForAll: settings.waitForAll ?? (twoNode || lastManStanding),
     waitsOnlyAsPair: settings.twoNode === 'auto' && settings.waitForAll === undefined,
@@ -119,7 +108,7 @@ function withDefaults(settings: QuorumSettings): QuorumOptions {
 function invalidValues(settings: QuorumSettings, options: QuorumOptions): readonly string[] {
   const problems: string[] = [];
   const nodes = options.voters.map((voter) => voter.node);
-  const sum = options.voters.reduce((total, voter) => total + voter.votes, 0);
+  const sum = nodeVotes(options);
   const twice = nodes.find((node, index) => nodes.indexOf(node) !== index);
   if (twice !== undefined) problems.push(`node ${twice} is listed twice`);
   for (const { node, votes } of options.voters) {
@@ -187,6 +176,7 @@ function refusedCombinations(settings: QuorumSettings, options: QuorumOptions): 
   return problems;
 }
 
+/** Warnings about settings that are allowed but risky, one sentence each. */
 export function quorumWarnings(settings: Omit<QuorumSettings, 'voters'>): readonly string[] {
   const warnings: string[] = [];
   if ((settings.twoNode ?? false) !== false && settings.waitForAll === false) {
@@ -205,13 +195,13 @@ export function quorumWarnings(settings: Omit<QuorumSettings, 'voters'>): readon
 /** The device's votes for this set of voters. A dynamic device has none while the voters' total is odd. */
 export function deviceVotesFor(voters: readonly Voter[], options: QuorumOptions): number {
   if (options.device === undefined) return 0;
-  const sum = voters.reduce((total, voter) => total + voter.votes, 0);
+  const sum = nodeVotes({ voters });
   if (options.dynamicDevice && sum % 2 === 1) return 0;
   if (options.device.algorithm === 'ffsplit') return options.device.votes;
   return Math.max(1, Math.min(options.device.votes, sum - 1));
 }
 
-/** The node among `nodes`, in ascending order, whose partition wins a tie for a quorum device's vote. */
+/** The node among `nodes`, in ascending order, whose partition wins a tie. */
 export function tieNode(setting: TieBreaker, nodes: readonly NodeId[]): NodeId | undefined {
   if (setting === 'lowest') return nodes[0];
   if (setting === 'highest') return nodes.at(-1);

@@ -26,7 +26,7 @@ export function settingsChangeProblem(change: SettingsChange): string | undefine
   const checked = quorumOptions(change.after);
   if (!checked.ok) return checked.error.join('; ');
   if (change.memory.pending !== undefined) return 'an earlier change of the votes is still in progress; try again';
-  const { options } = checked.value;
+  const options = checked.value;
   return tieRuleProblem(change, options) ?? deviceProblem(change, options);
 }
 

@@ -16,8 +16,8 @@ export interface PlannedVotes {
 export function plannedVotesProblem({ settings, members, memory, deviceGranted }: PlannedVotes): string | undefined {
   const checked = quorumOptions(settings);
   if (!checked.ok) return checked.error.join('; ');
-  const { options } = checked.value;
-  const { base } = desiredBase({ base: memory.base, options, members, left: [], windowPassed: false }) ?? memory;
+  const options = checked.value;
+  const base = desiredBase({ base: memory.base, options, members, left: [], windowPassed: false }) ?? memory.base;
   const count = (hasVote: boolean): ReturnType<typeof tally> =>
     tally({ members, base, options, deviceGranted: hasVote, tieFrom: memory.lastQuorateMembers });
   const { enough, got, total, needed } = count(deviceGranted);

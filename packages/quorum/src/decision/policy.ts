@@ -97,7 +97,7 @@ function proposeChange(context: QuorumChangeContext, now: number, options: Quoru
   if (unfinished?.viewNumber === view.tag.number) return undefined; // already in progress in this view
   if (unfinished !== undefined) return encodeChange({ base, next: unfinished.base });
   const windowPassed = now - activeSince >= options.lastManStandingWindowMs;
-  const next = desiredBase({ base, options, members, left, windowPassed })?.base;
+  const next = desiredBase({ base, options, members, left, windowPassed });
   if (next === undefined) return undefined;
   // Propose only a base in which these members are still a quorum. The device's vote counts only while they have it.
   const count = tally({ members, base: next, options, deviceGranted, tieFrom: memory.lastQuorateMembers });

@@ -51,11 +51,11 @@ export function quorumDeviceOptions(
 ): QuorumDeviceOptions | undefined {
   const { device: written } = configuration.quorum;
   const checked = quorumOptions(setup.quorum);
-  if (written === undefined || !checked.ok || checked.value.options.device === undefined) return undefined;
+  if (written === undefined || !checked.ok || checked.value.device === undefined) return undefined;
   const common = {
     cluster: configuration.wireName,
     self: setup.configuration.self,
-    device: checked.value.options.device,
+    device: checked.value.device,
   };
   const { disk, arbiter = [], heuristics = [] } = written;
   if (disk !== undefined) return { kind: 'disk', ...common, path: disk, names: setup.names };
