@@ -13,7 +13,7 @@ export interface ReportedView {
   readonly lineage: number;
   /** The members that have stored the view's CIB. Empty until the view has had quorum. */
   readonly storedOn: readonly NodeId[];
-  /** The view is about to acknowledge a change that only its members will have. */
+  /** All members have stored the CIB, and the view is about to acknowledge a change that only they will have. */
   readonly acknowledgesAlone?: boolean;
   /** The operator has chosen to proceed without state that only absent nodes have. */
   readonly goesOnWithout?: boolean;

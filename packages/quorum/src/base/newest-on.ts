@@ -12,6 +12,7 @@
  */
 import { type Base, byNumber, type NodeId } from '@systole/kernel';
 import { sumOfVotes, totalVotes } from './base.ts';
+import type { ReportedView } from './device.ts';
 import { sameView, type ViewName } from './view-name.ts';
 
 /** The note, in the form common to all three kinds of device. */
@@ -31,14 +32,7 @@ export const newestIn = ({ newestOn, newestSince }: Newest = {}): Newest => ({
 export const isSameNewest = (a: Newest, b: Newest): boolean =>
   a.newestSince === b.newestSince && a.newestOn?.toSorted(byNumber).join() === b.newestOn?.toSorted(byNumber).join();
 
-interface Claimant {
-  readonly members: readonly NodeId[];
-  readonly base: Base;
-  /** The highest quorate view that any of the members has been in. */
-  readonly lineage: number;
-  /** The operator has chosen to proceed without state that only absent nodes have. */
-  readonly goesOnWithout?: boolean;
-}
+type Claimant = Pick<ReportedView, 'members' | 'base' | 'lineage' | 'goesOnWithout'>;
 
 const needNoDevice = (nodes: readonly NodeId[], base: Base): boolean => 2 * sumOfVotes(base, nodes) > totalVotes(base);
 
@@ -66,14 +60,9 @@ export const newestElsewhere = (newestOn: readonly NodeId[]): string =>
   `the latest acknowledged changes are only on node ${newestOn.join(', ')}`;
 
 /** A quorate view, with the progress of its members in storing its CIB. */
-export interface StoringView {
-  readonly view: ViewName;
-  readonly members: readonly NodeId[];
-  readonly base: Base;
+export interface StoringView extends Pick<ReportedView, 'view' | 'members' | 'base' | 'acknowledgesAlone'> {
   /** The members that have stored the view's CIB. Absent for older releases, in which case all members count. */
   readonly storedOn?: readonly NodeId[];
-  /** All members have stored the CIB, and the view is about to acknowledge a change that only they will have. */
-  readonly acknowledgesAlone?: boolean;
 }
 
 /**

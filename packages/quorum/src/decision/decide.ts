@@ -32,7 +32,7 @@ import {
   votesOf,
 } from '../base/base.ts';
 import { forgetfulOf, membersOfHighestLineage, newestBase } from '../base/memory.ts';
-import type { QuorumOptions, TieBreaker } from '../base/options.ts';
+import { type QuorumOptions, type TieBreaker, tieNode } from '../base/options.ts';
 
 /** The result of counting a set of nodes against one base. */
 interface Tally {
@@ -166,8 +166,8 @@ export function tally({ members, base, options, deviceGranted, tieFrom }: TallyI
     return { base, got, needed: 1, total, enough: got >= 1, by: got >= 1 ? 'twoNode' : 'none' };
   }
   if (got >= majority) return { base, got, needed: majority, total, enough: true, by: 'majority' };
-  const tieNode = tieBreakerNode(options.autoTieBreaker, base, tieFrom);
-  const helped = tieNode !== undefined && members.includes(tieNode) && total % 2 === 0;
+  const decider = tieBreakerNode(options.autoTieBreaker, base, tieFrom);
+  const helped = decider !== undefined && members.includes(decider) && total % 2 === 0;
   if (helped && 2 * got === total) return { base, got, needed: got, total, enough: true, by: 'tieBreaker' };
   return { base, got, needed: helped ? total / 2 : majority, total, enough: false, by: 'none' };
 }
@@ -175,10 +175,7 @@ export function tally({ members, base, options, deviceGranted, tieFrom }: TallyI
 /** The node that decides a tie in this base, if a tie breaker is configured. */
 function tieBreakerNode(setting: TieBreaker | undefined, base: Base, tieFrom: readonly NodeId[]): NodeId | undefined {
   if (setting === undefined) return undefined;
-  const voters = votersWithVotes(base);
-  if (setting === 'lowest') return voters[0];
-  if (setting === 'highest') return voters.at(-1);
-  return setting.find((node) => tieFrom.includes(node));
+  return tieNode(setting, typeof setting === 'string' ? votersWithVotes(base) : tieFrom);
 }
 
 function forgottenReason(

@@ -41,19 +41,13 @@ export function quorumPolicy(options: QuorumOptions): QuorumPolicy {
 }
 
 function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDecision {
-  const { view, self, memory, deviceGranted, newestOn = [], anyMemberEndsWait = false, hidesLearners = false } = input;
+  const { view, self, memory, hidesLearners = false } = input;
   const members = view.members.map(({ node }) => node);
   const reports = input.reports.map((report) => (report.node === self ? { node: self, memory } : report));
   // Use the original reports: this node's current memory may already record this very view as quorate.
   const hasHistory = isOld(input.reports);
-  const {
-    ok,
-    reason,
-    tally: count,
-    pendingTally,
-    base,
-    pending,
-  } = decide({ members, reports, hasHistory, options, deviceGranted, newestOn, anyMemberEndsWait, hidesLearners });
+  const verdict = decide({ ...input, members, reports, hasHistory, options });
+  const { ok, reason, tally: count, pendingTally, base, pending } = verdict;
   const exclusive = count.by !== 'twoNode' && pendingTally?.by !== 'twoNode';
   invariant(!ok || !exclusive || 2 * count.got >= count.total, 'a minority never has exclusive quorum');
   invariant(
