@@ -28,11 +28,7 @@ export function rankedCandidates(reports: readonly ArbiterReport[], granted: num
 }
 
 function candidates(reports: readonly ArbiterReport[]): readonly Candidate[] {
-  const byView = new Map<string, ArbiterReport[]>();
-  for (const report of reports) {
-    const key = viewKey(report.view);
-    byView.set(key, [...(byView.get(key) ?? []), report]);
-  }
+  const byView = Map.groupBy(reports, ({ view }) => viewKey(view));
   const elsewhere = new Map(reports.map((report) => [report.node, viewKey(report.view)]));
   const found: Candidate[] = [];
   for (const [key, reporters] of byView) {

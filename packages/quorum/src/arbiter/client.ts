@@ -9,7 +9,7 @@ import { byNumber, type NodeId } from '@systole/kernel';
 import type { DeviceVerdict, ReportedView } from '../base/device.ts';
 import type { DeviceOptions } from '../base/options.ts';
 import type { ArbiterReport, ArbiterVerdict, Heuristics } from './messages.ts';
-import type { ViewName } from '../base/view-name.ts';
+import { sameView, type ViewName } from '../base/view-name.ts';
 
 export type ArbiterClientInput =
   | ReportedView
@@ -52,9 +52,8 @@ export class ArbiterClient {
   step(input: ArbiterClientInput, now: number): readonly ArbiterClientEffect[] {
     switch (input.type) {
       case 'view': {
-        const before = this.#view?.view;
+        if (this.#view !== undefined && !sameView(this.#view.view, input.view)) this.#answers.clear();
         this.#view = input;
-        if (before?.number !== input.view.number || before.hash !== input.view.hash) this.#answers.clear();
         return this.#report(now);
       }
       case 'heuristics': {
@@ -104,7 +103,7 @@ export class ArbiterClient {
     const view = this.#view;
     const sentAt = this.#sentAt.get(verdict.number);
     if (view === undefined || sentAt === undefined || arbiter < 0 || arbiter >= this.#options.arbiters) return [];
-    if (verdict.view.number !== view.view.number || verdict.view.hash !== view.view.hash) return [];
+    if (!sameView(verdict.view, view.view)) return [];
     const known = this.#answers.get(arbiter);
     if (known !== undefined && known.verdict.number > verdict.number) return []; // superseded by a newer reply
     const until = verdict.vote === 'grant' ? sentAt + verdict.leaseMs : sentAt;

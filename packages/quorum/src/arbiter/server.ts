@@ -14,7 +14,7 @@
  * The arbiter does not grant a new view until every voter has reported or timed out, and a larger side has finished
  * forming its view. Otherwise the fastest side of a split would win, not the best.
  */
-import { byNumber, invariant, type NodeId } from '@systole/kernel';
+import { byNumber, defined, invariant, type NodeId } from '@systole/kernel';
 import { type Candidate, rankedCandidates } from './choose.ts';
 import type { ArbiterReport, ArbiterVerdict } from './messages.ts';
 import { sumOfVotes } from '../base/base.ts';
@@ -123,37 +123,44 @@ export class ArbiterServer {
     fresh.sort((a, b) => byNumber(a.node, b.node));
     const candidates = rankedCandidates(fresh, this.#grant?.view.number ?? 0);
     const [best] = candidates.filter((candidate) => this.#mayKnowNewest(candidate));
+    if (best === undefined) return asking === undefined ? [] : [this.#refusal(asking, candidates)];
     const effects: ArbiterEffect[] = [];
-    if (best !== undefined) {
-      const isGranted = this.#grant !== undefined && viewKey(this.#grant.view) === viewKey(best.view);
-      if (isGranted && asking !== undefined && viewKey(asking.view) === viewKey(best.view)) this.#renew(now);
-      const why = isGranted ? undefined : this.#mustWait(best, fresh, now);
-      if (!isGranted && why === undefined) {
-        effects.push({ type: 'save', record: this.#give(best, fresh, now) });
-        for (const reporter of best.reporters) {
-          if (reporter.node !== asking?.node)
-            effects.push({ type: 'verdict', to: reporter.node, verdict: this.#answer(reporter, best, undefined, now) });
-        }
-      }
-      if (asking !== undefined && isGranted && viewKey(asking.view) === viewKey(best.view))
-        effects.push(...this.#note(asking));
-      if (asking !== undefined)
-        effects.push({ type: 'verdict', to: asking.node, verdict: this.#answer(asking, best, why, now) });
-      return effects;
+    const grant = this.#grant;
+    const isGranted = grant !== undefined && sameView(grant.view, best.view);
+    const why = isGranted ? undefined : this.#mustWait(best, fresh, now);
+    if (isGranted && asking !== undefined && sameView(asking.view, best.view)) {
+      grant.until = now + leaseWithMargin(GRANT_LEASE_MS);
+      effects.push(...this.#note(grant, asking));
+    } else if (!isGranted && why === undefined) {
+      effects.push({ type: 'save', record: this.#give(best, fresh, now) });
+      for (const reporter of best.reporters)
+        if (reporter.node !== asking?.node) effects.push(this.#answer(reporter, best, undefined, now));
     }
-    if (asking === undefined) return [];
-    const isCandidate = candidates.some(({ view }) => sameView(view, asking.view));
-    const newestOn = isCandidate ? newestOutside(this.#grant ?? {}, asking) : undefined;
-    const reason =
-      newestOn !== undefined
-        ? newestElsewhere(newestOn)
-        : asking.active
-          ? 'this partition has fewer than half of the votes'
-          : 'the membership of this partition is still changing';
-    const verdict = verdictFor(asking, asking.active ? 'deny' : 'wait', reason, this.#grant?.grantNumber ?? 0);
-    return [
-      { type: 'verdict', to: asking.node, verdict: { ...verdict, ...(newestOn === undefined ? {} : { newestOn }) } },
-    ];
+    return asking === undefined ? effects : [...effects, this.#answer(asking, best, why, now)];
+  }
+
+  /** The answer while no view qualifies for the vote. */
+  #refusal(report: ArbiterReport, candidates: readonly Candidate[]): ArbiterEffect {
+    const vote = report.active ? 'deny' : 'wait';
+    if (candidates.some(({ view }) => sameView(view, report.view))) {
+      const newestOn = newestOutside(this.#grant ?? {}, report);
+      return this.#verdict(report, vote, newestElsewhere(newestOn), { newestOn });
+    }
+    const reason = report.active
+      ? 'this partition has fewer than half of the votes'
+      : 'the membership of this partition is still changing';
+    return this.#verdict(report, vote, reason);
+  }
+
+  #verdict(
+    { node, number, view }: ArbiterReport,
+    vote: ArbiterVerdict['vote'],
+    reason: string,
+    details: Partial<ArbiterVerdict> = {},
+  ): ArbiterEffect {
+    const grantNumber = this.#grant?.grantNumber ?? 0;
+    const verdict = { number, view, vote, leaseMs: 0, exclusiveAfterMs: 0, grantNumber, reason, ...details };
+    return { type: 'verdict', to: node, verdict };
   }
 
   #mayKnowNewest({ report, reporters }: Candidate): boolean {
@@ -167,9 +174,8 @@ export class ArbiterServer {
   }
 
   /** Updates the note of which nodes have the newest state, from a report by the granted view. */
-  #note(report: ArbiterReport): readonly ArbiterEffect[] {
-    const grant = this.#grant;
-    if (grant === undefined || !hasMoreToNote(grant, report)) return [];
+  #note(grant: Grant, report: ArbiterReport): readonly ArbiterEffect[] {
+    if (!hasMoreToNote(grant, report)) return [];
     this.#grant = { ...grant, ...newestWith(grant, report) };
     return [{ type: 'save', record: recordOf(this.#grant) }];
   }
@@ -180,31 +186,20 @@ export class ArbiterServer {
     return canRenumber ? numberToExceed(view, [this.#grant?.view], this.#grant ?? {}) : undefined;
   }
 
-  #answer(report: ArbiterReport, best: Candidate, wait: string | undefined, now: number): ArbiterVerdict {
-    const grantNumber = this.#grant?.grantNumber ?? 0;
-    if (viewKey(report.view) !== viewKey(best.view)) {
-      return verdictFor(
-        report,
-        'deny',
-        `the partition with node ${best.report.members.join(', ')} is preferred`,
-        grantNumber,
-      );
-    }
-    if (wait !== undefined) {
-      const mustExceed = this.#numberToExceed(best);
-      return { ...verdictFor(report, 'wait', wait, grantNumber), ...(mustExceed === undefined ? {} : { mustExceed }) };
-    }
+  #answer(report: ArbiterReport, best: Candidate, wait: string | undefined, now: number): ArbiterEffect {
+    if (!sameView(report.view, best.view))
+      return this.#verdict(report, 'deny', `the partition with node ${best.report.members.join(', ')} is preferred`);
+    if (wait !== undefined)
+      return this.#verdict(report, 'wait', wait, defined({ mustExceed: this.#numberToExceed(best) }));
     invariant(
       this.#grant !== undefined && sameView(this.#grant.view, report.view),
       'only the recorded holder gets the vote',
     );
-    const exclusiveAfterMs = Math.max(0, this.#grant.othersUntil - now);
-    return {
-      ...verdictFor(report, 'grant', 'this partition has the vote', grantNumber),
+    return this.#verdict(report, 'grant', 'this partition has the vote', {
       leaseMs: GRANT_LEASE_MS,
-      exclusiveAfterMs,
+      exclusiveAfterMs: Math.max(0, this.#grant.othersUntil - now),
       isNoted: isNotedAlone(this.#grant, report),
-    };
+    });
   }
 
   /** Returns the reason, if any, why the vote cannot move to `best` yet. */
@@ -228,8 +223,7 @@ export class ArbiterServer {
     if (this.#restored && grant !== undefined && now < grant.until && best.report.lineage < grant.view.number) {
       return 'the arbiter has restarted, and an earlier lease may still be valid';
     }
-    const holders = fresh.filter((report) => grant !== undefined && viewKey(report.view) === viewKey(grant.view));
-    if (grant !== undefined && holders.length > 0 && now < grant.until)
+    if (grant !== undefined && now < grant.until && fresh.some(({ view }) => sameView(view, grant.view)))
       return 'the partition that holds the vote is still reporting; waiting for its lease to expire';
     const mustExceed = this.#numberToExceed(best);
     return mustExceed === undefined ? undefined : numberTooLow(mustExceed);
@@ -241,10 +235,6 @@ export class ArbiterServer {
     return now - lastSign >= SILENT_MS;
   }
 
-  #renew(now: number): void {
-    if (this.#grant !== undefined) this.#grant.until = now + leaseWithMargin(GRANT_LEASE_MS);
-  }
-
   #give(best: Candidate, fresh: readonly ArbiterReport[], now: number): GrantRecord {
     invariant(this.#mayKnowNewest(best), 'the vote goes only to nodes that have the acknowledged changes');
     invariant(this.#numberToExceed(best) === undefined, 'the views that get the vote have increasing numbers');
@@ -252,7 +242,7 @@ export class ArbiterServer {
     const allSeenElsewhere =
       before === undefined ||
       before.members.every((node) =>
-        fresh.some((report) => report.node === node && viewKey(report.view) !== viewKey(before.view)),
+        fresh.some((report) => report.node === node && !sameView(report.view, before.view)),
       );
     const { members } = best.report;
     const record = {
@@ -280,19 +270,4 @@ const recordOf = ({ grantNumber, view, members, ...rest }: GrantRecord): GrantRe
   view,
   members,
   ...newestIn(rest),
-});
-
-const verdictFor = (
-  report: ArbiterReport,
-  vote: ArbiterVerdict['vote'],
-  reason: string,
-  grantNumber: number,
-): ArbiterVerdict => ({
-  number: report.number,
-  view: report.view,
-  vote,
-  leaseMs: 0,
-  exclusiveAfterMs: 0,
-  grantNumber,
-  reason,
 });
