@@ -277,9 +277,9 @@ class MessagingEngine implements Engine {
       case 'remembers':
         return this.#remembers(input.view);
       case 'expectReturn':
-        return this.#membership.expectReturn(input.node, input.withinMs);
+        return this.#membership.damping.expectReturn(input.node, input.withinMs);
       case 'nodeDown':
-        this.#membership.expectReturn(input.node, 0);
+        this.#membership.damping.expectReturn(input.node, 0);
         return this.#names.nodeDown(input.node);
       default:
         this.#names.readmit(input.node);

@@ -80,7 +80,7 @@ function peerStatus(
   peer: Peer,
   facts: StatusFacts,
 ): PeerStatus {
-  const heldOut = membership.heldOutMs(peer.node);
+  const heldOut = membership.damping.heldOutMs(peer.node);
   const claim = facts.names.claimOf(peer.node);
   const isOneWay = context.now - peer.arrivedAt <= peers.limit(peer) && !peers.hearsMe(peer);
   const skew =

@@ -9,6 +9,7 @@
 import type { NodeId, QuorumMemory } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
 import type { Evaluation } from './evaluation.ts';
+import type { FlapDamping } from './flap-damping.ts';
 import type { Frame, InstallationFrame, ProposalFrame, RefusalFrame } from '../wire/frames.ts';
 import type { Initiator } from './initiator.ts';
 import { OwnPromises } from './own-promises.ts';
@@ -35,10 +36,10 @@ interface MembershipState {
    * Members that have moved to a newer view without this node, each with the number of the heartbeat that showed it.
    */
   readonly leftUsBehind: Map<NodeId, number>;
+  readonly damping: FlapDamping;
   highestNumber: number;
   send(node: NodeId, frame: Frame): void;
   scheduleEvaluation(): void;
-  heldOutMs(node: NodeId): number;
   /** Returns the number that a view of these nodes must exceed, and makes later attempts do so. */
   applyRestartFloor(nodes: readonly NodeId[], memories?: readonly QuorumMemory[]): number;
   /** Requests a new attempt, because the one that this node took part in ended without a view. */
@@ -147,7 +148,9 @@ export class Acceptor {
     const current = this.#currentView;
     if (!current.active || current.frozen || !this.#quorum.isViewQuorate) return undefined;
     const dropsMember = !current.isMember(from) && this.#omitsReachableMember(members);
-    const addsDamped = members.some(({ node }) => !current.isMember(node) && this.#membership.heldOutMs(node) > 0);
+    const addsDamped = members.some(
+      ({ node }) => !current.isMember(node) && this.#membership.damping.heldOutMs(node) > 0,
+    );
     if (!dropsMember && !addsDamped) return undefined;
     counters.refusedWouldDrop += 1;
     return { why: 'wouldDrop', missing: [] };

@@ -7,11 +7,9 @@
  */
 import type { NodeId, QuorumMemory, QuorumReport } from '@systole/kernel';
 import type { EngineContext } from '../context/engine-context.ts';
-import { type FragmentSizes, fragmentSizesFor } from '../order/fragment-size.ts';
 import type { FlapDamping } from './flap-damping.ts';
 import type { Departures } from './departures.ts';
 import type { InstallationFrame } from '../wire/frames.ts';
-import type { Links } from '../transport/links.ts';
 import { ViewOrder } from '../order/order.ts';
 import { SubmissionQueue } from '../order/submission-queue.ts';
 import type { Outbox } from '../transport/outbox.ts';
@@ -31,7 +29,6 @@ export interface ViewHooks {
 
 export class CurrentView {
   readonly #context: EngineContext;
-  readonly #links: Links;
   readonly #outbox: Outbox;
   readonly #quorum: QuorumTracker;
   readonly #damping: FlapDamping;
@@ -48,7 +45,6 @@ export class CurrentView {
   /** Starts in a singleton view with the given number. */
   constructor(
     context: EngineContext,
-    links: Links,
     outbox: Outbox,
     quorum: QuorumTracker,
     damping: FlapDamping,
@@ -57,7 +53,6 @@ export class CurrentView {
     hooks: ViewHooks,
   ) {
     this.#context = context;
-    this.#links = links;
     this.#outbox = outbox;
     this.#quorum = quorum;
     this.#damping = damping;
@@ -87,11 +82,6 @@ export class CurrentView {
 
   isMember(node: NodeId): boolean {
     return this.rankOf(node) >= 0;
-  }
-
-  /** The fragment sizes for the current path MTU. */
-  get fragmentSizes(): FragmentSizes {
-    return fragmentSizesFor(this.#links.budget());
   }
 
   #newOrder(): ViewOrder {

@@ -175,16 +175,14 @@ export class Evaluation {
     return this.#context.nodes.filter((_, index) => (mask & (1 << index)) !== 0);
   }
 
+  /** Ignores nodes that are not configured. */
   #maskOf(nodes: readonly NodeId[]): number {
     let mask = 0;
-    for (const node of nodes) mask |= this.#bitOf(node);
+    for (const node of nodes) {
+      const index = this.#context.indexOf(node);
+      if (index !== undefined) mask |= 1 << index;
+    }
     return mask >>> 0;
-  }
-
-  /** Returns the node's bit in a mask; 0 if the node is not configured. */
-  #bitOf(node: NodeId): number {
-    const index = this.#context.indexOf(node);
-    return index === undefined ? 0 : 1 << index;
   }
 
   /** Whether the member has not restarted, announced its departure or moved to another view. */

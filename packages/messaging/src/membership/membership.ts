@@ -10,7 +10,7 @@
  */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
 import { type EngineContext, never, supportsDeferrable } from '../context/engine-context.ts';
-import type { FragmentSizes } from '../order/fragment-size.ts';
+import { type FragmentSizes, fragmentSizesFor } from '../order/fragment-size.ts';
 import { FlapDamping } from './flap-damping.ts';
 import { Departures } from './departures.ts';
 import { Evaluation } from './evaluation.ts';
@@ -35,9 +35,9 @@ import { sameTag } from '../view/view-tag.ts';
 export class Membership {
   readonly #context: EngineContext;
   readonly #peers: Peers;
+  readonly #links: Links;
   readonly #outbox: Outbox;
   readonly #waitingForName: WaitingForName;
-  readonly #damping: FlapDamping;
   readonly #departures: Departures;
   readonly #evaluation: Evaluation;
   readonly #currentView: CurrentView;
@@ -48,6 +48,7 @@ export class Membership {
   highestNumber: number;
   readonly initiator: Initiator;
   readonly acceptor: Acceptor;
+  readonly damping: FlapDamping;
   /**
    * Members that have moved to a newer view without this node, each with the number of the heartbeat that showed it.
    */
@@ -83,27 +84,19 @@ export class Membership {
   ) {
     this.#context = context;
     this.#peers = peers;
+    this.#links = links;
     this.#outbox = outbox;
     this.#waitingForName = waitingForName;
-    this.#damping = new FlapDamping(context);
-    this.#departures = new Departures(peers, this.#damping);
+    this.damping = new FlapDamping(context);
+    this.#departures = new Departures(peers, this.damping);
     this.highestNumber = highestNumber + 1;
     this.#restartFloor = new RestartFloor(context, peers, quorum, highestNumber);
     this.#stalledChange = new StalledChange(context);
-    this.#currentView = new CurrentView(
-      context,
-      links,
-      outbox,
-      quorum,
-      this.#damping,
-      this.#departures,
-      this.highestNumber,
-      {
-        departed: (node, incarnation) => this.markLeaving(node, incarnation),
-        installed: (view) => this.#installed(view),
-      },
-    );
-    this.#evaluation = new Evaluation(context, peers, quorum, this.#damping, this);
+    this.#currentView = new CurrentView(context, outbox, quorum, this.damping, this.#departures, this.highestNumber, {
+      departed: (node, incarnation) => this.markLeaving(node, incarnation),
+      installed: (view) => this.#installed(view),
+    });
+    this.#evaluation = new Evaluation(context, peers, quorum, this.damping, this);
     this.initiator = new Initiator(context, peers, outbox, this.#evaluation, this.#departures, this);
     this.acceptor = new Acceptor(context, peers, quorum, this.#currentView, this.initiator, this.#evaluation, this);
     this.#evaluateAt = context.now;
@@ -175,7 +168,7 @@ export class Membership {
 
   /** The fragment sizes for the current path MTU. */
   get fragmentSizes(): FragmentSizes {
-    return this.#currentView.fragmentSizes;
+    return fragmentSizesFor(this.#links.budget());
   }
 
   /**
@@ -318,7 +311,7 @@ export class Membership {
   /** Evicts nodes that block a membership change, before its time limit stops the resources on all nodes. */
   didNotAnswer(nodes: readonly NodeId[]): void {
     if (!this.#stalledChange.isHalfOver) return;
-    for (const node of nodes) if (node !== this.#context.self) this.#damping.evict(node);
+    for (const node of nodes) if (node !== this.#context.self) this.damping.evict(node);
   }
 
   /** Records a refused merge; see `flap-damping.ts`. */
@@ -328,7 +321,7 @@ export class Membership {
       .map(({ node }) => node)
       .filter((node) => !this.isMember(node) || this.leftUsBehind.has(node));
     if (refuser === undefined || gained.length === 0) return false;
-    this.#damping.refused(gained, refuser);
+    this.damping.refused(gained, refuser);
     return true;
   }
 
@@ -375,7 +368,7 @@ export class Membership {
   #considerLaggards(): void {
     if (this.sequencer === undefined || this.frozen || !this.active) return;
     for (const node of this.sequencer.laggards()) {
-      this.#damping.evict(node);
+      this.damping.evict(node);
     }
   }
 
@@ -389,7 +382,7 @@ export class Membership {
   #installed({ tag, members }: View): void {
     this.needChange = false;
     this.leftUsBehind.clear();
-    this.#damping.joined(members);
+    this.damping.joined(members);
     // If a member announced its departure during the view change, the next view excludes it.
     if (members.some(({ node, incarnation }) => this.leaving.get(node) === incarnation)) this.scheduleEvaluation();
     this.acceptor.installed(tag);
@@ -414,12 +407,8 @@ export class Membership {
   // ------------------------------------------------------------ operator requests and timers
 
   readmit(node: NodeId): void {
-    this.#damping.readmit(node);
+    this.damping.readmit(node);
     this.scheduleEvaluation();
-  }
-
-  expectReturn(node: NodeId, withinMs: number): void {
-    this.#damping.expectReturn(node, withinMs);
   }
 
   /**
@@ -430,10 +419,6 @@ export class Membership {
     this.#evaluation.restart();
     if (this.view.members.some(({ node }) => this.#context.indexOf(node) === undefined)) this.needChange = true;
     this.scheduleEvaluation();
-  }
-
-  heldOutMs(node: NodeId): number {
-    return this.#damping.heldOutMs(node);
   }
 
   nextDeadline(): number {

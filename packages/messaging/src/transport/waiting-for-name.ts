@@ -54,20 +54,15 @@ export class WaitingForName {
   /** Handles evidence of a name conflict that came from the machine named `by`. */
   heard(by: NodeId): void {
     const { now, nameTakenUntil } = this.#context;
-    if (nameTakenUntil !== undefined) {
-      this.#context.nameTakenUntil = now + claimTimeoutMs;
-      this.#report(by);
-      if (this.isUntold) {
-        this.isUntold = false;
-        this.#changed();
-      }
-      return;
+    if (nameTakenUntil === undefined) {
+      if (now - this.#firstAt > togetherMs) this.#firstAt = now;
+      if (now - this.#firstAt < apartMs) return;
     }
-    if (now - this.#firstAt > togetherMs) this.#firstAt = now;
-    if (now - this.#firstAt < apartMs) return;
+    const isNewConflict = nameTakenUntil === undefined || this.isUntold;
     this.#context.nameTakenUntil = now + claimTimeoutMs;
+    this.isUntold = false;
     this.#report(by);
-    this.#changed();
+    if (isNewConflict) this.#changed();
   }
 
   #report(by: NodeId): void {
