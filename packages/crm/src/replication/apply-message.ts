@@ -202,21 +202,14 @@ export function withNewNodes(cib: Cib, before: Cib): Cib {
  * Corrects an adopted CIB, which may list members that are absent, or an earlier incarnation of one that is present.
  */
 export function reconciled(cib: Cib, members: readonly ViewMember[]): Cib {
-  const absent = cib.status.nodes.filter((state) => {
-    if (state.inCluster !== 'true' || state.isRemote === true) return false;
-    const name = state.name ?? state.id;
-    const member = members.find((candidate) => candidate.name === name);
-    return member === undefined || !isJoined(cib, name, member.incarnation);
-  });
-  const present = absent.reduce((before, state) => lost(before, state.name ?? state.id), cib);
+  const isMember = (node: string): boolean =>
+    members.some(({ name, incarnation }) => name === node && isJoined(cib, name, incarnation));
+  const listed = cib.status.nodes.filter(({ inCluster, isRemote }) => inCluster === 'true' && isRemote !== true);
   const holders = new Set(cib.status.nodes.flatMap(({ id, name = id }) => remoteTerm(cib, name)?.holder ?? []));
-  const gone = [...holders].filter(
-    (holder) => !members.some(({ name, incarnation }) => name === holder && isJoined(cib, name, incarnation)),
-  );
-  return counted(
-    cib,
-    gone.reduce((before, holder) => withoutHolder(before, holder), present),
-  );
+  let after = cib;
+  for (const { id, name = id } of listed) if (!isMember(name)) after = lost(after, name);
+  for (const holder of holders) if (!isMember(holder)) after = withoutHolder(after, holder);
+  return counted(cib, after);
 }
 
 const status = (before: Cib, after: Cib): Result<Applied, never> =>
