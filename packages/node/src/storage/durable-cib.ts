@@ -88,18 +88,12 @@ export class DurableCib {
   saved(token: number, isOk: boolean): readonly EngineInput[] {
     const entry = this.#asked.get(token);
     this.#asked.delete(token);
-    if (!isOk) {
-      if (entry === undefined) return [];
-      this.#unwritten.set(token, entry);
-      return [persisted(entry, false)];
-    }
+    if (entry !== undefined) this.#unwritten.set(token, entry);
+    if (!isOk) return entry === undefined ? [] : [persisted(entry, false)];
     // Every record is complete, so this one also contains the entries of earlier failed writes.
-    const written = [...this.#unwritten].filter(([earlier]) => earlier < token);
-    for (const [earlier] of written) this.#unwritten.delete(earlier);
-    return [
-      ...written.map(([, each]) => persisted(each, true)),
-      ...(entry === undefined ? [] : [persisted(entry, true)]),
-    ];
+    const written = [...this.#unwritten].filter(([attempt]) => attempt <= token);
+    for (const [attempt] of written) this.#unwritten.delete(attempt);
+    return written.map(([, each]) => persisted(each, true));
   }
 
   /** Saves the current state, and returns the save's token. `entry` is acknowledged once that save has succeeded. */
