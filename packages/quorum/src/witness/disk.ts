@@ -199,9 +199,8 @@ export class DiskWitness {
     // After an unfinished promise, complete a new ballot before renewing. Otherwise the vote would be held under an
     // older ballot than the one promised.
     if (this.#own.accepted !== this.#own.promised) return this.#promise();
-    this.#step = 'renew';
     const noted = this.#noting(newestWith(this.#newest, view), this.#own.accepted);
-    return this.#write({ ...this.#own, ...noted, sequence: (this.#own.sequence + 1) >>> 0 });
+    return this.#write('renew', { ...this.#own, ...noted, sequence: (this.#own.sequence + 1) >>> 0 });
   }
 
   get #retryMs(): number {
@@ -218,9 +217,12 @@ export class DiskWitness {
     return this.#held !== undefined && this.#held.until > now && sameView(this.#held.view.view, view.view);
   }
 
-  #write(slot: Slot): readonly DiskEffect[] {
+  /** Starts a phase by writing this node's slot. */
+  #write(step: PaxosPhase, slot: Slot, bytes = encodeSlot(slot)): readonly DiskEffect[] {
+    this.#isBusy = true;
+    this.#step = step;
     this.#own = slot;
-    return [{ type: 'write', bytes: encodeSlot(slot) }];
+    return [{ type: 'write', bytes }];
   }
 
   #recordSlots(nodes: readonly NodeId[], slots: readonly Uint8Array[], now: number): void {
@@ -303,9 +305,7 @@ export class DiskWitness {
     const leftMs = (this.#held?.until ?? now) - now;
     this.#reliedOnUntil = Math.max(this.#reliedOnUntil, now + leftMs * CLOCK_MARGIN);
     this.#held = undefined;
-    this.#isBusy = true;
-    this.#step = 'release';
-    return this.#write({ ...this.#own, isReleased: true });
+    return this.#write('release', { ...this.#own, isReleased: true });
   }
 
   /** Checks the disk if that is due, and otherwise waits for the next poll. */
@@ -313,9 +313,7 @@ export class DiskWitness {
     const isDue = this.#view !== undefined && this.#checks.isDue(this.#view, this.#viewSince, now);
     if (!isDue || this.#ownBytes === undefined || this.#holds || this.#liveLease() !== undefined)
       return this.#wait(now, DISK_INTERVAL_MS);
-    this.#isBusy = true;
-    this.#step = 'check';
-    return decodeSlot(this.#ownBytes) === 'empty' ? this.#write(this.#own) : [{ type: 'write', bytes: this.#ownBytes }];
+    return this.#write('check', this.#own, decodeSlot(this.#ownBytes) === 'empty' ? undefined : this.#ownBytes);
   }
 
   #checked(now: number): void {
@@ -348,7 +346,10 @@ export class DiskWitness {
   /** Decides after a poll whether to claim the vote. */
   #consider(view: WitnessView, now: number): readonly DiskEffect[] {
     const newest = newestWithout(this.#newest, view);
-    if (newest !== undefined) return this.#renumbering(view, now) ?? this.#note(newest);
+    if (newest !== undefined) {
+      const noted = this.#noting(newest, this.#own.accepted);
+      return this.#renumbering(view, now) ?? this.#write('note', { ...this.#own, ...noted });
+    }
     const startAfter = view.isNeeded ? startAfterMs(view, this.#options.device) : undefined;
     if (startAfter === undefined) return this.#idle(now);
     if (this.#liveLease() !== undefined || !mayKnowNewest(this.#newest, view))
@@ -369,23 +370,13 @@ export class DiskWitness {
     return [renumbering(view, mustExceed)];
   }
 
-  #note(newest: Newest): readonly DiskEffect[] {
-    this.#isBusy = true;
-    this.#step = 'note';
-    return this.#write({ ...this.#own, ...this.#noting(newest, this.#own.accepted) });
-  }
-
   #promise(): readonly DiskEffect[] {
-    this.#isBusy = true;
-    this.#step = 'promise';
     const round = Math.floor(Math.max(this.#own.promised, this.#highestPromise()) / 65_536) + 1;
-    return this.#write({ ...this.#own, promised: round * 65_536 + this.#options.self });
+    return this.#write('promise', { ...this.#own, promised: round * 65_536 + this.#options.self });
   }
 
   #accept(view: WitnessView, now: number): readonly DiskEffect[] {
-    this.#isBusy = true;
     this.#began = now;
-    this.#step = 'accept';
     this.#hasClaimed = true;
     for (const [node, { slot, changedAt }] of this.#seen) {
       if (typeof slot === 'object' && this.#hasEnded(slot) && mayStillBeReliedOn(node, view))
@@ -403,7 +394,7 @@ export class DiskWitness {
       base: { generation, revision },
     };
     const noted = this.#noting(newestWith(this.#newest, view), promised);
-    return this.#write({ ...this.#own, ...accepted, ...noted, sequence: (sequence + 1) >>> 0 });
+    return this.#write('accept', { ...this.#own, ...accepted, ...noted, sequence: (sequence + 1) >>> 0 });
   }
 
   #hold(view: WitnessView, now: number): readonly DiskEffect[] {
