@@ -49,6 +49,30 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     }
   });
 
+  test.for([
+    { isolated: 1, others: [2, 3, 4], winner: 2 },
+    { isolated: 4, others: [1, 2, 3], winner: 1 },
+  ])(
+    'with last_man_standing, does not vote for isolated node $isolated while the majority is still forming its view',
+    ({ isolated, others, winner }) => {
+      const world = new WitnessWorld(kind, nodes, 1, { algorithm: 'lastManStanding', votes: 3 });
+      const weighted = { ...base, deviceVotes: 3 };
+      world.view(isolated, viewOf(6, [isolated], weighted));
+      world.view(winner, viewOf(6, others, weighted, false));
+      world.run(600);
+      world.view(winner, viewOf(6, others, weighted));
+      world.run(5000);
+      expect(new Set(world.grants.map(({ node }) => node))).toEqual(new Set([winner]));
+    },
+  );
+
+  test('with last_man_standing, prefers the minority with the tie-breaker node if there is no majority', () => {
+    const world = new WitnessWorld(kind, nodes, 1, { algorithm: 'lastManStanding', tieBreaker: 'highest' });
+    for (const node of nodes) world.view(node, viewOf(6, [node], base));
+    world.run(5000);
+    expect(new Set(world.grants.map(({ node }) => node))).toEqual(new Set([4]));
+  });
+
   test('is not claimed by a view that is quorate without it, so survivors of its first member need not wait', () => {
     const world = new WitnessWorld(kind, nodes);
     for (const node of nodes) world.view(node, viewOf(5, nodes, base));

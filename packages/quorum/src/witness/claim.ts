@@ -36,6 +36,8 @@ interface Holder {
 
 /** When two halves race for the vote, the half with the tie-breaker node gets this head start. */
 const TIE_START_MS = 1000;
+/** A minority waits at least this long, because a majority may still be forming its view. Less than `TIE_START_MS`. */
+const MINORITY_START_MS = 750;
 /** Safety factor on the wait for another node's lease, in case the holder's clock runs slower than ours. */
 export const CLOCK_MARGIN = 1.2;
 /** A new view waits this long for the vote before it loses quorum, so meanwhile it looks for a release or a new note more often. */
@@ -78,7 +80,8 @@ export function startAfterMs(view: WitnessView, device: DeviceOptions): number |
   );
   if (2 * votes > of || !isContested) return 0;
   const tie = tieNode(device.tieBreaker, view.base.voters.map(({ node }) => node).toSorted(byNumber));
-  return tie !== undefined && view.members.includes(tie) ? 0 : TIE_START_MS;
+  if (tie === undefined || !view.members.includes(tie)) return TIE_START_MS;
+  return 2 * votes < of ? MINORITY_START_MS : 0;
 }
 
 /** Returns the note that a view must write even though it does not take the vote, if any. */
