@@ -37,7 +37,7 @@ export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts'
 export { futureFailures } from './status/future-failures.ts';
 export { failureAttributes } from './status/operations.ts';
 export { notedCopies, secondCopies } from './status/second-copies.ts';
-export { removedGuests } from './status/removed-guests.ts';
+export { removedNodes } from './status/removed-nodes.ts';
 export { isUnguarded, persistentNodeStates } from './status/unguarded.ts';
 export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';
 export { resilienceAttribute } from './status/resilience-attribute.ts';

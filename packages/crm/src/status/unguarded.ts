@@ -4,9 +4,10 @@
  * device or an operator can confirm that its resources have stopped.
  */
 import { type Cib, clusterOption, mayLeaveServices, type NodeState } from '@systole/cib';
+import { mayRun } from './may-run.ts';
 import { hasHistory } from './node-state.ts';
 import { disconnect } from './remote-nodes.ts';
-import { removedGuests } from './removed-guests.ts';
+import { isOccupied, removedNodes } from './removed-nodes.ts';
 
 const markKey = 'systole-unguarded';
 
@@ -19,15 +20,16 @@ export const isUnguarded = (state: NodeState): boolean =>
 
 /**
  * The node states that remain true after the whole cluster has stopped, and are therefore saved to disk: those of nodes
- * that left resources running, and of removed guests. While anything is unmanaged, members that leave after this one may
- * leave resources running too.
+ * that left resources running, and of removed remote and guest nodes. While anything is unmanaged, members that leave
+ * after this one may leave resources running too.
  */
-export function persistentNodeStates(cib: Cib): readonly NodeState[] {
+export function persistentNodeStates(cib: Cib, hasPendingChanges = false): readonly NodeState[] {
   // Without startup fencing, absent nodes count as down whatever they are running. The operator accepts that risk.
   const mayLeave = mayLeaveServices(cib.configuration) && clusterOption(cib.configuration, 'startup-fencing');
-  const guests = removedGuests(cib);
+  // A change that is stored but not yet applied may remove any node.
+  const removed = hasPendingChanges ? cib.status.nodes.filter((state) => isOccupied(cib, state)) : removedNodes(cib);
   return cib.status.nodes.flatMap((state): readonly NodeState[] => {
-    if (guests.includes(state)) return [disconnect(state)];
+    if (removed.includes(state)) return [{ ...disconnect(state), history: state.history.filter(mayRun) }];
     if (isUnguarded(state)) return [state];
     if (!mayLeave || state.inCluster !== 'true' || state.isRemote === true) return [];
     const { id, name } = state;

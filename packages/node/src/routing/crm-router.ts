@@ -3,7 +3,7 @@
  * fencer, messages to messaging, and CIB changes to every part that depends on them.
  */
 import { type Cib, mayLeaveServices } from '@systole/cib';
-import { type Controller, type CrmEffect, nodesGoneDown, removedGuests } from '@systole/crm';
+import { type Controller, type CrmEffect, nodesGoneDown, removedNodes } from '@systole/crm';
 import { type Epoch, nodeIdOf, unreachable } from '@systole/kernel';
 import { sameGuards } from './fencer-settings.ts';
 import type { FencerRouter } from './fencer-router.ts';
@@ -28,6 +28,8 @@ export class CrmRouter {
   readonly #context: NodeContext;
   #hasCaughtUp = false;
   #hasResources = false;
+  /** The ids of the removed nodes that may still run resources. The CIB is saved whenever they change. */
+  #removedNodes = '';
 
   constructor(parts: CrmRouterParts, context: NodeContext) {
     this.#parts = parts;
@@ -134,7 +136,11 @@ export class CrmRouter {
     }
     for (const node of disconnectedRemotes(before, after))
       this.#context.enqueue({ for: 'stonith', input: { type: 'remoteLost', node } });
-    if (!isWhole && removedGuests(before).length !== removedGuests(after).length) persistence.save();
+    const removed = removedNodes(after)
+      .map(({ id }) => id)
+      .join();
+    if (!isWhole && removed !== this.#removedNodes) persistence.save();
+    this.#removedNodes = removed;
     if (!isConfiguration) {
       if (messaging.view !== undefined && !sameGuards(before, after)) messaging.updateFencer();
       // Record a member that joins while services may be left running: it may still leave them running after this node

@@ -13,7 +13,14 @@ import {
   valuesOf,
   watchdogTimeoutMs,
 } from '@systole/cib';
-import { isUnguarded, knownIncarnation, nodeState, reportedWatchdogMs, transientAttributes } from '@systole/crm';
+import {
+  isUnguarded,
+  knownIncarnation,
+  nodeState,
+  removedNodes,
+  reportedWatchdogMs,
+  transientAttributes,
+} from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
 import type { FenceDevice, FencerNode, FencerOptions } from '@systole/stonith';
 import { withImpliedHost } from '@systole/stonith/devices';
@@ -99,7 +106,10 @@ export const wantsOwnWatchdogTime = (cib: Cib): boolean => watchdogTimeoutMs(cib
 export function fencerNodes(cib: Cib, { at, timeZone }: RuleTime): readonly FencerNode[] {
   const context = { now: Math.floor(at / 1000), timeZone, references: references(cib.configuration) };
   const { nodes } = cib.configuration;
-  const connected = new Set(nodesOutside(cib.configuration).map(({ name }) => name));
+  const connected = new Set([
+    ...nodesOutside(cib.configuration).map(({ name }) => name),
+    ...removedNodes(cib).map(({ id, name = id }) => name),
+  ]);
   const further = [...connected].filter((name) => !nodes.some((node) => node.name === name));
   const all = [...nodes, ...further.map((name) => ({ id: name, name, type: 'remote', attributes: [] }))];
   return all.map(({ id, name, type, attributes }) => {

@@ -105,7 +105,7 @@ export class DurableCib {
       format: this.format,
       ...rank,
       ...generationToStore(rank, this.generation),
-      replica: { cib: withoutVoid(replica.cib), records: replica.state.records },
+      replica: { cib: withoutVoid(replica.cib, this.#entries.length > 0), records: replica.state.records },
       entries: this.#entries,
       ...(lastCommit === undefined ? {} : { lastCommit }),
     };
@@ -141,7 +141,10 @@ function decoded(entry: { readonly body: Uint8Array }): unknown {
  * Removes the node status that is invalid after a restart. Resources left running, tickets and the configuration are
  * kept.
  */
-const withoutVoid = (cib: Cib): Cib => ({ ...cib, status: { ...cib.status, nodes: persistentNodeStates(cib) } });
+const withoutVoid = (cib: Cib, hasPendingChanges = false): Cib => ({
+  ...cib,
+  status: { ...cib.status, nodes: persistentNodeStates(cib, hasPendingChanges) },
+});
 
 /** Rebuilds the state from a record by applying its entries, and returns it with the rank reached. */
 export function restored(record: CibRecord | undefined): (Rank & { readonly state: ReplicaState }) | undefined {
@@ -156,7 +159,8 @@ export function restored(record: CibRecord | undefined): (Rank & { readonly stat
     // A conflicting change is rejected here, exactly as every member rejected it on delivery.
     replica.accept(change, { at: at as Author['at'], user, ...(command === undefined ? {} : { command }) });
   }
-  return { state: replica.state, ...rankOf(record) };
+  const state = record.entries.length === 0 ? replica.state : { ...replica.state, cib: withoutVoid(replica.cib) };
+  return { state, ...rankOf(record) };
 }
 
 /** A record's rank. Entries count, because each was sent in a quorate view and stored on top of its CIB. */

@@ -7,6 +7,7 @@ import {
   compareVersionTexts,
   isRemoteAgent,
   machineName,
+  obeyedTerm,
   type ResourceHistory,
   resourceIdOf,
   stopTimeoutName,
@@ -93,8 +94,12 @@ export class Subjects {
 
     for (const { id, name = id, other, history } of nodes) {
       const container = other?.[machineName];
-      if (container !== undefined && history.some(mayBeActive) && this.#historiesOf(container).some(mayBeActive))
-        this.of({ id: name, agent: connectionAgent, container, operations: [] });
+      // A guest ends with its machine. A configured machine may be running without having been probed yet.
+      const mayBeUp =
+        container === undefined
+          ? other?.[obeyedTerm] !== undefined && this.#context.options.isFencingEnabled
+          : this.#configured.has(container) || this.#historiesOf(container).some(mayBeActive);
+      if (mayBeUp && history.some(mayBeActive)) this.of({ id: name, agent: connectionAgent, operations: [] });
     }
   }
 

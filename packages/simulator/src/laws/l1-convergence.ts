@@ -10,6 +10,7 @@ import {
   connectedNodes,
   isRemoteAgent,
   machineName,
+  nodesOutside,
   type NodeState,
   pendingOperations,
   withClusterFacts,
@@ -130,9 +131,13 @@ export class Settlement {
       // No member connects to a guest whose virtual machine has failed to stop, and members in standby open no
       // connections.
       const mayBeDisconnected = isStuck(cib, state?.other?.[machineName]) || (isRemoteMachine(id) && isAllStandby(cib));
-      if (!isConnected && !mayBeDisconnected) return `${name} is not connected`;
-      const believed = activeOn(state);
       const running = world.services.running(id);
+      const isRetired =
+        isRemoteMachine(id) &&
+        running.length === 0 &&
+        !nodesOutside(cib.configuration).some((one) => one.name === name);
+      if (!isConnected && !mayBeDisconnected && !isRetired) return `${name} is not connected`;
+      const believed = activeOn(state);
       for (const service of running) {
         if (!believed.has(service.instance))
           return `${described(service)} runs on ${name}, but the CIB does not record that`;

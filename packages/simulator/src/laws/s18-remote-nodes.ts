@@ -2,7 +2,8 @@
  * S18 to S21: laws for remote nodes, which accept commands from one member at a time and keep their services running
  * when the connection is lost.
  */
-import { type Cib, parseBoolean } from '@systole/cib';
+import { type Cib, nodesOutside, parseBoolean } from '@systole/cib';
+import { holderOf } from '@systole/crm';
 import { compareTerms } from '@systole/remote/protocol';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { isRemoteMachine } from '../world/machines/machine-names.ts';
@@ -101,6 +102,7 @@ export function sparesReachable(): Law {
       const remote = world.machineOf(target);
       if (client !== 'te' || action === 'on' || remote === undefined || !isRemoteMachine(remote) || stuck.has(target))
         return undefined;
+      if (hasNoAddress(cibs.get(event.daemon), target)) return undefined;
       const view = report?.view;
       const partition = lastReports.all.filter((one) => view !== undefined && one.view?.hash === view.hash);
       const staying = partition.filter(({ daemon }) => !leaving.has(daemon));
@@ -117,6 +119,12 @@ export function sparesReachable(): Law {
     },
   };
 }
+
+/** No member can reconnect to a node that was deleted from the configuration. */
+const hasNoAddress = (cib: Cib | undefined, node: string): boolean =>
+  cib !== undefined &&
+  holderOf(cib, node) === undefined &&
+  !nodesOutside(cib.configuration).some(({ name }) => name === node);
 
 /** A member in standby or maintenance starts no resources, including connections. */
 const takesResources = (cib: Cib | undefined, member: string): boolean =>

@@ -59,6 +59,8 @@ export function withCommand(before: Configuration, asked: ResourceCommand, setti
       return eachPrimitive((one) => ({ ...one, agent: agentNamed(command.agent) }));
     case 'managed':
       return eachPrimitive((one) => withPair(one, 'meta', 'is-managed', command.isOn ? undefined : 'false'));
+    case 'removeGuest':
+      return eachPrimitive((one) => withPair(one, 'meta', 'remote-node', undefined));
     case 'cloneKind': {
       const { kind } = command;
       const isUnique = kind === 'unique';

@@ -67,6 +67,7 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'parameter':
     case 'agentType':
     case 'managed':
+    case 'removeGuest':
     case 'cloneKind':
     case 'replicas':
     case 'delete':

@@ -142,6 +142,8 @@ export type ResourceCommand =
   | { readonly type: 'agentType'; readonly resource: string; readonly agent: SimulatedAgent }
   /** Manages or unmanages a resource. It is managed again after the fault phase. */
   | { readonly type: 'managed'; readonly resource: string; readonly isOn: boolean }
+  /** Removes `remote-node` from a virtual machine, which stays configured. */
+  | { readonly type: 'removeGuest'; readonly resource: string }
   | { readonly type: 'cloneKind'; readonly resource: string; readonly kind: CloneKind }
   /** Sets the bundle's number of replicas, at most the initial number. */
   | { readonly type: 'replicas'; readonly resource: string; readonly count: number }

@@ -96,6 +96,7 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   parameter: Type.Object({ resource: id, name: Type.Optional(oneOf(...parameterNames)), value: Type.Number() }),
   agentType: Type.Object({ resource: id, agent: oneOf(...simulatedAgents) }),
   managed: Type.Object({ resource: id, isOn: Type.Boolean() }),
+  removeGuest: Type.Object({ resource: id }),
   cloneKind: Type.Object({ resource: id, kind: oneOf(...cloneKinds) }),
   replicas: Type.Object({ resource: id, count: Type.Integer({ minimum: 1 }) }),
   delete: Type.Object({ resource: id }),

@@ -72,6 +72,8 @@ export const fenceConnectedNodes: Rule = (sequencer, steps) => {
         sequencer.order([fence], steps.of(connection, 'clear_failcount'));
       continue;
     }
+    // A probe may yet find the machine of a removed guest running.
+    if (connection.isRemoved) sequencer.order(steps.of(launcher, 'probe'), [fence]);
     if (launcher.replica !== undefined) sequencer.order([fence], steps.of(launcher, 'start'));
     const stops = steps.of(launcher.copies.length > 0 ? launcher : connection, 'stop');
     sequencer.order(

@@ -1,0 +1,31 @@
+/**
+ * Remote and guest nodes that may still run resources although they were removed from the configuration. Only the status
+ * records them, so no probe would find those resources after a restart of the cluster.
+ */
+import { type Cib, clusterOption, type Configuration, machineName, nodesOutside, type NodeState } from '@systole/cib';
+import { mayRun } from './may-run.ts';
+
+const definitionsByResources = new WeakMap<Configuration['resources'], ReadonlyMap<string, string>>();
+
+/** Maps each configured remote or guest node to the resource that defines it. */
+function definitionsIn(configuration: Configuration): ReadonlyMap<string, string> {
+  const definitions =
+    definitionsByResources.get(configuration.resources) ??
+    new Map(nodesOutside(configuration).map(({ name, resource }) => [name, resource]));
+  definitionsByResources.set(configuration.resources, definitions);
+  return definitions;
+}
+
+/** Whether resources may be running on a remote or guest node. Without fencing, a lost remote node counts as empty. */
+export const isOccupied = ({ configuration }: Cib, { isRemote, other, history }: NodeState): boolean =>
+  isRemote === true &&
+  history.some(mayRun) &&
+  (other?.[machineName] !== undefined || clusterOption(configuration, 'fencing-enabled'));
+
+function isConfigured({ configuration }: Cib, { id, name = id, other }: NodeState): boolean {
+  const resource = definitionsIn(configuration).get(name);
+  return resource !== undefined && resource === (other?.[machineName] ?? resource);
+}
+
+export const removedNodes = (cib: Cib): readonly NodeState[] =>
+  cib.status.nodes.filter((state) => state.isRemote === true && !isConfigured(cib, state) && isOccupied(cib, state));
