@@ -36,6 +36,7 @@ export class SelfFencing {
   #feeder: WatchdogFeeder | undefined;
   #note: WatcherNote | undefined;
   #isFed = false;
+  #isDeviceOpen = false;
   #isOver = false;
 
   constructor(parts: SelfFencingParts) {
@@ -69,6 +70,8 @@ export class SelfFencing {
   begin(node: WatchdogFeederParts['node'], isQuorumHeldNow: () => boolean): void {
     const { machine, disks, resetMachine } = this.#parts;
     this.#note = { isArmed: true, deathS: (REACH_MS + WATCHDOG_MS) / 1000 };
+    machine.watchdog.open();
+    this.#isDeviceOpen = true;
     this.#feeder = new WatchdogFeeder({
       watchdog: { feed: () => (this.#isFed = true), disarm: () => undefined },
       countdownS: WATCHDOG_MS / 1000,
@@ -90,8 +93,10 @@ export class SelfFencing {
     return this.#isFed;
   }
 
-  /** The daemon has died, and its watchers with it. */
+  /** The daemon has died, and its watchers with it. The kernel closes its files. */
   stop(): void {
+    if (this.#isDeviceOpen) this.#parts.machine.watchdog.close();
+    this.#isDeviceOpen = false;
     this.#isOver = true;
   }
 
@@ -99,6 +104,8 @@ export class SelfFencing {
   end(ended: () => void): void {
     const { disks, events, machine } = this.#parts;
     this.#note = { isArmed: false, deathS: 0 };
+    machine.watchdog.disarm();
+    this.#isDeviceOpen = false;
     for (const name of disks?.names ?? []) this.#unnoted.add(name);
     const deadline = events.now + DISARM_TIMEOUT_MS;
     const check = (): void => {

@@ -193,7 +193,7 @@ export class MachineControl {
     if (machine.power !== 'on' || machine.boots !== boots) return;
     const { events, isWatchdogQuiet } = this.#parts;
     const feeds = !machine.isPaused && isWatchdogQuiet(machine.id);
-    if (!feeds && events.now - fedAt >= WATCHDOG_MS) {
+    if (!feeds && events.now - Math.max(fedAt, machine.watchdog.fedByKernelAt) >= WATCHDOG_MS) {
       this.reset(machine.id, 'watchdog timeout');
       return;
     }

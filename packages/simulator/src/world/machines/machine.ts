@@ -9,6 +9,7 @@ import type { ProcessEnded, ProcessGone, StartProcess } from '@systole/kernel';
 import { epoch } from '@systole/kernel';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { Disk } from './disk.ts';
+import { WatchdogDevice } from './watchdog-device.ts';
 
 /** 2026-01-01, so that histories have plausible dates. */
 export const WALL_ORIGIN = 1_767_225_600_000;
@@ -82,6 +83,7 @@ export class Machine {
   power: Power = 'off';
   /** The number of boots. A daemon compares it to detect a reboot. */
   boots = 0;
+  watchdog: WatchdogDevice;
 
   constructor({ id, name, events, disk, programs }: MachineParts) {
     this.id = id;
@@ -89,6 +91,7 @@ export class Machine {
     this.disk = disk;
     this.#events = events;
     this.#programs = programs;
+    this.watchdog = new WatchdogDevice(events);
   }
 
   // --- clocks ---
@@ -140,6 +143,7 @@ export class Machine {
   boot(): void {
     this.power = 'on';
     this.boots += 1;
+    this.watchdog = new WatchdogDevice(this.#events);
     this.#bootedAt = this.#events.now;
     this.#ppm = this.nextPpm;
     this.#pausedUntil = 0;
