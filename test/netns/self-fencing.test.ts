@@ -76,6 +76,16 @@ describe('a machine with a real watchdog', skipIf(reason), () => {
   );
 
   test(
+    'resets one timeout after the last feed, although the owner of the watchdog crashes and is restarted',
+    async () => {
+      await using guest = scene('crashes');
+      expect(await guest.ended).toBe(125);
+      expect(guest.all.get('crashes')).toBe(1);
+    },
+    3 * minutes,
+  );
+
+  test(
     'resets when it has lost quorum and cannot stop its resources',
     async () => {
       await using guest = scene('unquorate');

@@ -148,7 +148,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'transition.started': 'The DC began a transition. The event includes the cause.',
   'watch.failed': 'Processes, addresses or mounts cannot be watched, so failures are found only by monitors.',
   'watchdog.armed': 'The watchdog was armed.',
-  'watchdog.failed': 'The watchdog could not be fed.',
+  'watchdog.failed': 'The watchdog could not be fed, or its holder process could not be started.',
   'watchdog.unknown': 'The watchdog timeout that watchdog fencing depends on is unknown.',
 };
 

@@ -83,6 +83,19 @@ const scenes: Readonly<Record<string, () => Promise<void>>> = {
     await sleep(60_000);
   },
 
+  /** The watchdog's owner crashes shortly before the timeout, and so does each successor, without ever feeding it. */
+  crashes: async () => {
+    const source = join(import.meta.dirname, '../../../packages/daemon/src/host/self-fencing/watchdog.ts');
+    const options = { path: watchdog, wantedS: busyCountdownS, run: folder };
+    for (let crashes = 0; crashes < 3; crashes += 1) {
+      const script = `const { Watchdog } = await import(${JSON.stringify(source)});
+        await Watchdog.open({ ...${JSON.stringify(options)}, problem: console.error });
+        setTimeout(() => process.kill(process.pid, 'SIGKILL'), ${0.7 * busyCountdownS * 1000});`;
+      await tryRun([process.execPath, '--input-type=module', '--eval', script]);
+      found('crashes', crashes + 1);
+    }
+  },
+
   /** Quorum is lost, and the running resource cannot be stopped. */
   unquorate: async () => {
     const nodes = ['n1', 'n2', 'n3'];

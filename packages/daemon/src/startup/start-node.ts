@@ -86,6 +86,7 @@ export async function startNode(
     node: self,
     ...defined({ watchdog: configuration.watchdog, watchdogS: configuration.watchdogS, disks: configuration.disks }),
     hasBooted,
+    run: configuration.run,
     store,
     log,
     leave: (reason) => later.daemon?.give({ type: 'shutDown', reason }),

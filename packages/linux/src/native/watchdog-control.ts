@@ -10,7 +10,7 @@ const getSupportRequest = 0x80285700;
 /** WDIOF_MAGICCLOSE: the watchdog keeps running if the device is closed without the magic character, as in a crash. */
 const goesOnWhenClosed = 0x0100;
 
-interface WatchdogControl {
+export interface WatchdogControl {
   /** Sets the timeout. Drivers may round the value or ignore the request. */
   readonly setCountdown: (file: number, seconds: number) => void;
   /** Returns undefined if the driver does not report its timeout. */

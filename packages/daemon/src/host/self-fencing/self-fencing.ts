@@ -14,7 +14,7 @@ import { DiskWatch } from '../disk/watch.ts';
 import { monotonicMs } from '../disk/watch-protocol.ts';
 import { WatchdogFeeder, feedEveryMs, type WatchdogFeederParts } from '@systole/node';
 import type { Logger } from '@systole/linux/system/log';
-import { Watchdog } from './watchdog.ts';
+import { Watchdog, type WatchdogOptions } from './watchdog.ts';
 
 /**
  * The assumed timeout if the driver does not report one: the default of most drivers, and longer than any operator
@@ -30,10 +30,12 @@ interface SelfFencingSettings {
   readonly watchdogS?: number;
   readonly disks?: DiskSettings;
   readonly hasBooted: boolean;
+  /** The run directory. */
+  readonly run: string;
   /** Stores the record of which disks carry a note of this node. */
   readonly store: NoteStore;
   /** Default: the real watchdog device. */
-  readonly openWatchdog?: (path: string, wantedS?: number) => Promise<Pick<Watchdog, 'countdownS' | 'feed' | 'disarm'>>;
+  readonly openWatchdog?: (options: WatchdogOptions) => Promise<Pick<Watchdog, 'countdownS' | 'feed' | 'disarm'>>;
   /** The sysrq file that resets the machine when written. Default: the kernel's. */
   readonly trigger?: string;
   readonly log: Logger;
@@ -121,10 +123,16 @@ export class SelfFencing {
    * cannot replace.
    */
   async begin(node: WatchdogFeederParts['node'], isQuorumHeldNow: () => boolean): Promise<void> {
-    const { watchdog: path, watchdogS, disks, log } = this.#settings;
+    const { watchdog: path, watchdogS, disks, run, log } = this.#settings;
     const wantedS = this.#disks?.watchdogS ?? watchdogS;
     if (path !== undefined) {
-      const watchdog = await (this.#settings.openWatchdog?.(path, wantedS) ?? Watchdog.open(path, wantedS));
+      const problem = (err: unknown): void =>
+        log.warn(
+          { event: 'watchdog.failed', err },
+          'cannot start the process that holds the watchdog open; a daemon crash could delay the reset of this node',
+        );
+      const options = { path, wantedS, run, problem };
+      const watchdog = await (this.#settings.openWatchdog?.(options) ?? Watchdog.open(options));
       this.#watchdog = watchdog;
       const countdown =
         watchdog.countdownS === undefined ? 'its driver does not report the timeout' : `${watchdog.countdownS} s`;

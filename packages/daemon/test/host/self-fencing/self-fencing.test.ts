@@ -90,6 +90,7 @@ class Machine {
       },
       ...(disks === undefined ? {} : { disks: { devices: disks, start: 'always', timeoutAction: 'reset' } }),
       hasBooted,
+      run: this.state,
       store: {
         load: (name) => store.load(name),
         save: (name, content) => (save ?? ((to, ...rest) => to.save(...rest)))(store, name, content),

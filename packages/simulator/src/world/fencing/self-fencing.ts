@@ -70,10 +70,9 @@ export class SelfFencing {
   begin(node: WatchdogFeederParts['node'], isQuorumHeldNow: () => boolean): void {
     const { machine, disks, resetMachine } = this.#parts;
     this.#note = { isArmed: true, deathS: (REACH_MS + WATCHDOG_MS) / 1000 };
-    machine.watchdog.open();
-    this.#isDeviceOpen = true;
+    if (!machine.watchdog.isOpen) this.#openDevice();
     this.#feeder = new WatchdogFeeder({
-      watchdog: { feed: () => (this.#isFed = true), disarm: () => undefined },
+      watchdog: { feed: () => this.#feed(), disarm: () => undefined },
       countdownS: WATCHDOG_MS / 1000,
       ...(disks === undefined ? {} : { disks: { isReachable: () => this.#view.isReachable(machine.monotonic()) } }),
       node,
@@ -91,6 +90,20 @@ export class SelfFencing {
     this.#isFed = false;
     this.#feeder?.feedIfAllowed();
     return this.#isFed;
+  }
+
+  #feed(): void {
+    if (!this.#isDeviceOpen) this.#openDevice();
+    this.#isFed = true;
+  }
+
+  /** Replaces the holder process of a previous daemon, if there is one, with this daemon and its own holder. */
+  #openDevice(): void {
+    const { watchdog } = this.#parts.machine;
+    if (watchdog.isOpen) watchdog.close();
+    watchdog.open();
+    watchdog.inherit();
+    this.#isDeviceOpen = true;
   }
 
   /** The daemon has died, and its watchers with it. The kernel closes its files. */

@@ -23,6 +23,16 @@ export class WatchdogDevice {
     this.#isRunning = true;
   }
 
+  /** Whether any process has the device open. */
+  get isOpen(): boolean {
+    return this.#descriptors > 0;
+  }
+
+  /** A child process inherits the descriptor. */
+  inherit(): void {
+    this.#descriptors += 1;
+  }
+
   /** Closes one descriptor without the magic character, as the death of a process does. */
   close(): void {
     this.#descriptors -= 1;
