@@ -1,6 +1,6 @@
 /** Procedures at the worst moment. `npm run sim -- --careless` runs random plans of this kind. */
 import { type ClusterSettings, type Fault, run, shipped } from '@systole/simulator';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
 type Command = Extract<Fault, { kind: 'operator' }>['command'];
@@ -219,4 +219,31 @@ test('the vote of a node that is being fenced does not count', () => {
   );
   const text = transcriptOf({}, ...slow, [6, procedure('fence', 3)], [6.1, procedure('stop', 1)]);
   expect(text).toContain('without n1, the cluster would lose quorum. The other nodes would');
+});
+
+describe.for(['disk', 'http'] as const)('the lease of a witness: %s', (witness) => {
+  const settings = { nodes: 2, quorum: 'arbiter', witness } as const;
+  const alone = [2, { kind: 'leave', node: 2, forMs: 5000 }] as const;
+  const holderFails = [6, { kind: 'power', node: 1, forMs: 1500 }] as const;
+
+  test('after its holder has failed and returned, the analysis and the commands do not count the vote', () => {
+    const text = transcriptOf(settings, alone, holderFails, [15, procedure('restart', 2)], [16, procedure('stop', 2)]);
+    expect(text).toMatch(/cluster restart: .*n1 would have no quorum without the vote of the .*wait up to 20 s/);
+    expect(text).toContain('warning: without n2, the cluster would lose quorum');
+  });
+
+  test.for(['stop', 'fence'] as const)('after a restore, %s warns that the witness cannot vote', (kind) => {
+    const restore = operator({ type: 'restore', old: [], oldAfterMs: 0 });
+    const text = transcriptOf(settings, alone, [6, restore], [10.5, procedure(kind, 2)]);
+    expect(text).toContain('warning: without n2, the cluster would lose quorum');
+  });
+
+  test('they count it again once the lease has expired', () => {
+    const text = transcriptOf(settings, alone, holderFails, [33, procedure('stop', 2)]);
+    expect(text).not.toContain('warning: without n2');
+  });
+
+  test('they count it if its holder is a member, and releases it', () => {
+    expect(transcriptOf(settings, alone, [13, procedure('stop', 1)])).not.toContain('warning: without n1');
+  });
 });

@@ -189,6 +189,8 @@ export interface QuorumReport {
   readonly device?: {
     readonly kind: 'arbiter' | 'disk' | 'http';
     readonly hasVoted: boolean;
+    /** Set while a witness cannot vote, because the lease of a node that failed has not expired yet. */
+    readonly hasOldLease?: true;
     /** Why each of these members could not get its vote. */
     readonly problems?: readonly { readonly node: string; readonly problem: string }[];
   };

@@ -43,7 +43,7 @@ export {
   type TicketCommand,
 } from './tickets/site.ts';
 export { type TicketLease, TicketVoter } from './tickets/voter.ts';
-export type { WitnessView } from './witness/claim.ts';
+export type { UnreleasedLease, WitnessView } from './witness/claim.ts';
 export { type DiskEffect, type DiskInput, DiskWitness } from './witness/disk.ts';
 export { checkNewWitness } from './witness/http-check.ts';
 export { type HttpEffect, type HttpInput, HttpWitness } from './witness/http.ts';

@@ -7,7 +7,6 @@ import { ClusterNode } from '@systole/node';
 import { between, draw, pick, share } from './determinism/random-choices.ts';
 import { activeRoles, predictsSurvival } from './laws/l4-predicted-survival.ts';
 import type { Fault } from './plan/fault.ts';
-import { WITNESS_LEASE_MS } from './laws/s41-careless-commands.ts';
 import type { FaultPlan } from './plan/fault-plan.ts';
 import type { OperatorCommand } from './plan/operator-command.ts';
 import { hasArbiter } from './plan/settings.ts';
@@ -30,8 +29,6 @@ export interface DrillParts {
   readonly world: World;
   /** The node that a machine's daemon runs. */
   readonly nodeOn: (machine: Machine) => SimNode | undefined;
-  /** When a daemon last started. A witness's lease of its previous run may outlast it. */
-  readonly lastStartAt: () => number;
   /** Runs the world for a while. Returns false once a law is violated. */
   readonly advance: (ms: number) => boolean;
 }
@@ -56,11 +53,8 @@ export function runLossDrill(parts: DrillParts): string | undefined {
   const before = activeRoles(world);
   world.inject({ kind: 'power', node: lost.id, forMs: FOREVER_MS });
   const missing = (): readonly string[] => [...before.difference(activeRoles(world))];
-  const mayLoseQuorum =
-    plan.settings.noQuorumPolicy === 'ignore' ||
-    (plan.settings.witness !== undefined && world.now - parts.lastStartAt() < WITNESS_LEASE_MS);
   const withoutQuorum = (): string | undefined =>
-    mayLoseQuorum
+    plan.settings.noQuorumPolicy === 'ignore'
       ? undefined
       : members(parts).find(({ node }) => node.controller.state.quorum === 'lost')?.machine.name;
   const isOver = waitUntil(

@@ -72,7 +72,6 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   const nodes = new Map<number, SimNode>();
   /** The machine whose daemon is being started. */
   let starting = 0;
-  let lastStartAt = 0;
   const makeNode: MakeNode = (start) => {
     const node = subject.makeNode(start);
     nodes.set(starting, node);
@@ -86,7 +85,6 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
       early.push(event);
       return;
     }
-    if (event.type === 'daemonStarted') lastStartAt = world.now;
     recordEvent(event, world, transcript);
     settlement.see(event, world.now);
     // A restored cluster starts a new history, with its own view numbers and acknowledged changes.
@@ -153,13 +151,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   };
 
   const drill = (): void => {
-    const text = runLossDrill({
-      plan,
-      world,
-      nodeOn: ({ id }) => nodes.get(id),
-      lastStartAt: () => lastStartAt,
-      advance,
-    });
+    const text = runLossDrill({ plan, world, nodeOn: ({ id }) => nodes.get(id), advance });
     if (text !== undefined) broken('L4', text);
     if (!isFine()) return;
     world.endFaults();

@@ -21,11 +21,12 @@ const nameCheckReason =
  */
 export function quorumReport(
   known: QuorumReport,
-  { quorum, memory, deviceLeaseMs, isNameTaken = false, isNameUntold = false, isSuperseded = false }: EngineStatus,
+  status: EngineStatus,
   settings: NodeConfiguration['quorum'],
   now: number,
   problems: DeviceProblems = [],
 ): QuorumReport {
+  const { quorum, memory, deviceLeaseMs, isNameTaken = false, isNameUntold = false, isSuperseded = false } = status;
   const { twoNode, device } = settings;
   const isNew = device?.kind === 'arbiter' && now - quorum.since < arbiterVotesWithinMs;
   const warnings = quorumWarnings(settings);
@@ -40,6 +41,7 @@ export function quorumReport(
           device: {
             kind: device.kind,
             hasVoted: deviceLeaseMs > 0 || isNew,
+            ...(status.hasOldLease === true ? { hasOldLease: true } : {}),
             ...(problems.length === 0 ? {} : { problems }),
           },
         }),

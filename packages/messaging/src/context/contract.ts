@@ -149,6 +149,8 @@ export type EngineInput =
       readonly mustExceed?: number;
       /** For `wait`: until when the vote is worth waiting for. Such a verdict changes nothing else. */
       readonly expectedBy?: number;
+      /** For `wait`: see `EngineStatus.hasOldLease`. Such a verdict changes nothing else. */
+      readonly oldLeaseUntil?: Instant;
     }
   /** The operator changed the quorum memory (`quorum proceed`, `quorum force`), so quorum must be re-evaluated. */
   | { readonly type: 'quorumMemory'; readonly memory: QuorumMemory }
@@ -359,6 +361,8 @@ export interface EngineStatus {
   readonly isNameUntold?: boolean;
   /** Time remaining on the device's vote for this view; 0 if the view does not have the vote. */
   readonly deviceLeaseMs: number;
+  /** The witness cannot vote for these members yet, because a lease that none of them holds must expire first. */
+  readonly hasOldLease?: boolean;
   /** The view is quorate only with the device's vote. */
   readonly isDeviceNeeded: boolean;
   /** See `QuorumDecision`. */

@@ -60,6 +60,7 @@ export class QuorumTracker {
   #deviceView: ViewTag = noView;
   #deviceExclusiveMs = 0;
   #deviceExpectedBy = never;
+  #oldLeaseUntil = never;
   /** The device has recorded that only this view's members have the newest state, or does not track that. */
   #isNoted = false;
   /** The last view whose state the application has stored. */
@@ -120,6 +121,10 @@ export class QuorumTracker {
   deviceLeaseMs(): number {
     if (this.#view === undefined || !sameTag(this.#deviceView, this.#view.tag)) return 0;
     return Math.max(0, this.#deviceUntil - this.#context.now);
+  }
+
+  get hasOldLease(): boolean {
+    return this.#oldLeaseUntil > this.#context.now && !this.#deviceGranted;
   }
 
   get isDeviceNeeded(): boolean {
@@ -287,7 +292,8 @@ export class QuorumTracker {
   }
 
   deviceVerdict(input: Extract<EngineInput, { type: 'deviceVerdict' }>): void {
-    if (this.#view === undefined || !sameTag(input.view, this.#view.tag)) return;
+    this.#oldLeaseUntil = input.oldLeaseUntil ?? this.#oldLeaseUntil;
+    if (input.oldLeaseUntil !== undefined || this.#view === undefined || !sameTag(input.view, this.#view.tag)) return;
     if (input.expectedBy !== undefined) {
       if (this.#state.state !== 'uncertain') return;
       this.#deviceExpectedBy = input.expectedBy;

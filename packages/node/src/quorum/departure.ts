@@ -28,7 +28,7 @@ export interface Votes {
   readonly cib: Cib;
   readonly fencing: readonly FencingEvent[];
   readonly settings: NodeQuorumSettings;
-  readonly status: Pick<EngineStatus, 'memory' | 'deviceLeaseMs'>;
+  readonly status: Pick<EngineStatus, 'memory' | 'deviceLeaseMs' | 'hasOldLease'>;
 }
 
 /** Whether the members that stay would have to give up their resources without this one. */
@@ -38,7 +38,7 @@ export function isNeededForQuorum(node: string, { members, cib, fencing, setting
     .filter((name) => name !== node)
     .map(nodeIdOf);
   // A witness is asked only once its vote is needed.
-  const hasDeviceVote = settings.device?.kind !== 'arbiter' || status.deviceLeaseMs > 0;
+  const hasDeviceVote = settings.device?.kind === 'arbiter' ? status.deviceLeaseMs > 0 : status.hasOldLease !== true;
   // The votes follow a change of the settings only after a while, and the node may be gone by then.
   const { memory } = status;
   const configured = new Map(Object.entries(settings.votes ?? {}).map(([name, votes]) => [nodeIdOf(name), votes]));

@@ -11,6 +11,7 @@ import {
   type HttpEffect,
   type HttpInput,
   sameView,
+  type UnreleasedLease,
   viewKey,
   type WitnessView,
 } from '@systole/quorum';
@@ -28,6 +29,7 @@ export interface WitnessCore<Request, Answer> {
   wakeAt(): number | undefined;
   /** What the checks of the witness have found. */
   readonly problem: string | undefined;
+  readonly unreleasedLease: UnreleasedLease | undefined;
 }
 
 /** How long a daemon that has left the cluster waits for the witness, to release its lease. */
@@ -48,6 +50,8 @@ export class WitnessConnection<Request extends object, Answer> {
   #lastReason = '';
   /** The view that has acknowledged, or is about to acknowledge, changes that no other node has. */
   #alone = '';
+  #members: EngineStatus['view']['members'] = [];
+  #oldLeaseUntil = 0;
 
   constructor(core: WitnessCore<Request, Answer>) {
     this.#core = core;
@@ -80,6 +84,7 @@ export class WitnessConnection<Request extends object, Answer> {
     };
     if (this.#view !== undefined && isSame(this.#view, seen)) return undefined;
     this.#view = seen;
+    this.#members = view.members;
     return this.#step(seen, now);
   }
 
@@ -107,7 +112,7 @@ export class WitnessConnection<Request extends object, Answer> {
   }
 
   #step(input: Parameters<WitnessCore<Request, Answer>['step']>[0], now: Instant): WitnessConnectionEffect<Request>[] {
-    return this.#core.step(input, now).flatMap((effect): WitnessConnectionEffect<Request>[] => {
+    const effects = this.#core.step(input, now).flatMap((effect): WitnessConnectionEffect<Request>[] => {
       if (!isVerdict(effect)) return [{ type: 'ask', request: effect }];
       const { reason, ...verdict } = effect;
       const isNewReason = reason !== this.#lastReason && verdict.expectedBy === undefined;
@@ -117,6 +122,18 @@ export class WitnessConnection<Request extends object, Answer> {
         ...(isNewReason ? [{ type: 'told', vote: verdict.vote, reason } as const] : []),
       ];
     });
+    return [...effects, ...this.#oldLeaseChange()];
+  }
+
+  /** Reports when a lease that no member will release expires, if that time has changed. */
+  #oldLeaseChange(): readonly WitnessConnectionEffect<Request>[] {
+    const { holder, until = 0 } = this.#core.unreleasedLease ?? {};
+    const isMember = this.#members.some((one) => one.node === holder?.node && one.incarnation === holder.incarnation);
+    const oldLeaseUntil = instant(isMember ? 0 : until);
+    if (this.#view === undefined || oldLeaseUntil === this.#oldLeaseUntil) return [];
+    this.#oldLeaseUntil = oldLeaseUntil;
+    const { view } = this.#view;
+    return [{ type: 'deviceVerdict', view, vote: 'wait', leaseUntil: instant(0), exclusiveAfterMs: 0, oldLeaseUntil }];
   }
 }
 

@@ -34,6 +34,14 @@ interface Holder {
   readonly incarnation: number;
 }
 
+/** A lease that was not released. Each node must watch it expire before it can claim the vote. */
+export interface UnreleasedLease {
+  /** Undefined if the lease is unreadable. */
+  readonly holder: Holder | undefined;
+  /** When it has expired for every member of the view, including one that has just started. */
+  readonly until: number;
+}
+
 /** When two halves race for the vote, the half with the tie-breaker node gets this head start. */
 const TIE_START_MS = 1000;
 /** A minority waits at least this long, because a majority may still be forming its view. Less than `TIE_START_MS`. */

@@ -53,6 +53,7 @@ import {
   pollWhileDeniedMs,
   renumbering,
   startAfterMs,
+  type UnreleasedLease,
   verdictFor,
   type WitnessView,
 } from './claim.ts';
@@ -149,6 +150,14 @@ export class DiskWitness {
     const unseen = view.members.filter((node) => node !== self && this.#seen.get(node)?.slot === 'empty');
     if (unseen.length === 0) return undefined;
     return `nothing that ${unseen.map(nameOf).join(' or ')} writes appears on this disk; the path must lead to the same shared disk on all nodes`;
+  }
+
+  get unreleasedLease(): UnreleasedLease | undefined {
+    const seen = [...this.#seen.values()].find(({ slot }) => slot === 'torn') ?? this.#lastLease;
+    if (seen === undefined) return undefined;
+    const holder = typeof seen.slot === 'object' ? seen.slot : undefined;
+    if (holder !== undefined && (holder.isReleased === true || holder.accepted < this.#own.accepted)) return undefined;
+    return { holder, until: Math.max(seen.changedAt, this.#viewSince) + DISK_LEASE_MS * CLOCK_MARGIN };
   }
 
   /** Undefined while a disk operation is in progress. */
@@ -474,6 +483,13 @@ export class DiskWitness {
   #liveLease(): Slot | 'torn' | undefined {
     if (this.#holds) return undefined;
     if (this.#isTorn) return 'torn';
+    const newest = this.#lastLease;
+    if (newest === undefined || this.#isStill(newest)) return undefined;
+    return (newest.slot as Slot).isReleased === true ? undefined : (newest.slot as Slot);
+  }
+
+  /** The slot with the highest accepted ballot, other than this run's. */
+  get #lastLease(): Seen | undefined {
     let newest: Seen | undefined;
     for (const seen of this.#seen.values()) {
       if (typeof seen.slot !== 'object' || seen.slot.accepted === 0) continue;
@@ -481,8 +497,7 @@ export class DiskWitness {
       if (seen.slot.isReleased !== true && hasDeparted(seen.slot, this.#view)) continue;
       if (newest === undefined || seen.slot.accepted > (newest.slot as Slot).accepted) newest = seen;
     }
-    if (newest === undefined || this.#isStill(newest)) return undefined;
-    return (newest.slot as Slot).isReleased === true ? undefined : (newest.slot as Slot);
+    return newest;
   }
 
   #hasEnded(slot: Slot): boolean {

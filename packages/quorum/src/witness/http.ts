@@ -39,6 +39,7 @@ import {
   pollWhileDeniedMs,
   renumbering,
   startAfterMs,
+  type UnreleasedLease,
   verdictFor,
   type WitnessView,
 } from './claim.ts';
@@ -126,6 +127,11 @@ export class HttpWitness {
   /** Why the witness would not give this node its vote, although it can be read. */
   get problem(): string | undefined {
     return this.#checks.problem;
+  }
+
+  get unreleasedLease(): UnreleasedLease | undefined {
+    const until = Math.max(this.#expiresAt, this.#viewSince + HTTP_LEASE_MS * CLOCK_MARGIN);
+    return this.#isFree ? undefined : { holder: this.#seen?.record, until };
   }
 
   /** Undefined while a request is in progress. */
@@ -315,12 +321,16 @@ export class HttpWitness {
 
   /** How long the lease of another node, or of the previous run, may still be valid; 0 if the vote is free. */
   get #takenMs(): number {
-    if (this.#seen?.etag === undefined) return 0;
+    return this.#isFree ? 0 : Math.max(0, this.#expiresAt - this.#began);
+  }
+
+  get #isFree(): boolean {
+    if (this.#seen?.etag === undefined) return true;
     const { record } = this.#seen;
-    const isFree =
+    return (
       record !== undefined &&
-      (record.sequence === 0 || record.isReleased === true || this.#isOwn(record) || hasDeparted(record, this.#view));
-    return isFree ? 0 : Math.max(0, this.#expiresAt - this.#began);
+      (record.sequence === 0 || record.isReleased === true || this.#isOwn(record) || hasDeparted(record, this.#view))
+    );
   }
 
   /** Handles a successful write of the lease. Unless that extends a valid lease, the same write must now fail. */

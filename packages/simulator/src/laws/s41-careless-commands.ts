@@ -40,7 +40,6 @@ function takenDownBy(fault: Fault): number | undefined {
 const UNSEEN_MS = 10;
 /** How long after a fault the cluster may still be reacting to it, although it has reported that it is idle. */
 const REACTION_MS = 3000;
-export const WITNESS_LEASE_MS = 20_000;
 const announcesOutage = /The other nodes would|is the only online node/;
 
 const servicesIn = (world: TrueWorld): readonly string[] =>
@@ -65,7 +64,6 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
   const disturbances: number[] = [];
   let isIdle = false;
   let idleAt = 0;
-  let reactsUntil = 0;
   let checked:
     | { readonly since: number; readonly quorate: Set<number>; readonly services: readonly string[] }
     | undefined;
@@ -92,9 +90,6 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
     if (event.type === 'roster' && event.step !== 'abandoned') retiring.add(event.machine);
     if (event.type === 'fault' && !isCommand(event.fault))
       disturbances.push(world.now, ...('forMs' in event.fault ? [world.now + event.fault.forMs] : []));
-    // The lease of a witness outlasts the machines that held it.
-    if (event.type === 'disaster')
-      reactsUntil = world.now + (world.settings.witness === undefined ? 0 : WITNESS_LEASE_MS);
     if (event.type === 'remarked') {
       if (event.text.includes('quorum')) checked?.quorate.clear();
       if (announcesOutage.test(event.text)) disturbances.push(world.now);
@@ -120,7 +115,6 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
       if (
         (isIdle || !judgesServices) &&
         quorate.length > 0 &&
-        world.now >= reactsUntil &&
         !isDisturbedSince(Math.min(judgesServices ? idleAt : Infinity, world.now - REACTION_MS))
       )
         checked = { since: world.now, quorate: new Set(quorate), services: judgesServices ? servicesIn(world) : [] };

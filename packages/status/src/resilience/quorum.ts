@@ -14,7 +14,8 @@ const cutOffFromDevice = ({ readiness }: LossFacts): readonly string[] =>
 function hasDeviceVote(facts: LossFacts, members: readonly string[]): boolean {
   const { device } = facts.report.quorum;
   const cutOff = cutOffFromDevice(facts);
-  if (device === undefined || members.some((member) => cutOff.includes(member))) return false;
+  if (device === undefined || device.hasOldLease === true || members.some((member) => cutOff.includes(member)))
+    return false;
   return device.kind !== 'arbiter' || device.hasVoted || cutOff.length > 0;
 }
 
@@ -75,6 +76,8 @@ function deviceName({ report: { quorum } }: LossFacts): string {
 function deviceFix(facts: LossFacts): string {
   const cutOff = cutOffFromDevice(facts);
   const problem = facts.readiness.get(cutOff[0] ?? '')?.deviceProblem;
+  if (problem === undefined && facts.report.quorum.device?.hasOldLease === true)
+    return 'wait up to 20 s, until the lease of a node that failed has expired';
   if (problem === undefined) return `make the ${deviceName(facts)} reachable again`;
   return `make the ${deviceName(facts)} reachable and usable from ${listed(cutOff)} (${problem})`;
 }

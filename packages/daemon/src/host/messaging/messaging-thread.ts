@@ -225,6 +225,8 @@ class MessagingLoop {
     this.#noteBacklog(begin);
     if (inbox.length > 0 || !this.#engine.isHeartbeatPrepared(begin)) this.#pollSources(begin);
     for (const one of inbox) this.#step(one);
+    // The main thread checks commands against the status, so it must learn of an old lease in this turn.
+    if (inbox.some(({ input }) => 'oldLeaseUntil' in input)) this.#statusSentAt = -Infinity;
     // Frames are sent on a tick, so tick until nothing is due. The engine bounds the work of each round.
     for (let round = 0; round < 8 && this.#engine.wakeAt() <= systemClock.now(); round++) {
       this.#step({ input: tick });
