@@ -8,6 +8,7 @@ import { bounds } from '../src/laws/s11-bounds.ts';
 import { exclusive } from '../src/laws/s1-exclusive.ts';
 import { asStarted } from '../src/laws/s15-as-started.ts';
 import { oneQuorum } from '../src/laws/s2-quorum-to-start.ts';
+import { commandsAreHarmless } from '../src/laws/s41-careless-commands.ts';
 import { followsNoQuorumPolicy } from '../src/laws/s9-policy.ts';
 import { planFor } from '../src/plan/plan-from-seed.ts';
 import type { Service } from '../src/world/services/services.ts';
@@ -251,5 +252,31 @@ describe('S11', () => {
     world.full = 11;
     world.now = 1000;
     expect(feed(law, world, { type: 'quiet' })).toBe('inbox of n1 has 11 entries; the limit is 10');
+  });
+});
+
+describe.for<WorldEvent>([
+  { type: 'takingDown', target: 'all', runId: 'a' },
+  { type: 'remarked', machine: 2, text: 'warning: without n2, the cluster would lose quorum', runId: 'a' },
+])('S41 after the announcement $type', (announcement) => {
+  const departureCostsQuorum = (...between: readonly WorldEvent[]): string | undefined =>
+    feed(
+      commandsAreHarmless(),
+      new FakeWorld(),
+      ...[1, 2].map((machine) => ({ type: 'daemonStarted', machine, daemon: machine }) as const),
+      quorum('held'),
+      { type: 'fault', fault: { kind: 'operator', command: { type: 'standby', node: 3 } } },
+      announcement,
+      ...between,
+      { type: 'daemonEnded', machine: 2, daemon: 2 } as WorldEvent,
+      quorum('lost'),
+    );
+
+  test('accepts the loss of quorum if the command went ahead', () => {
+    expect(departureCostsQuorum({ type: 'withdrawn', runId: 'b' })).toBeUndefined();
+  });
+
+  test('does not accept it if the command was refused', () => {
+    expect(departureCostsQuorum({ type: 'withdrawn', runId: 'a' })).toBe('n1 has lost quorum');
   });
 });

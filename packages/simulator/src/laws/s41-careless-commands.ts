@@ -10,6 +10,7 @@ import { resourceIdOf } from '@systole/cib';
 import type { Fault } from '../plan/fault.ts';
 import type { Law, TrueWorld } from './law.ts';
 import { LastReports } from './last-reports.ts';
+import { ExpectedDepartures } from './s41-expected-departures.ts';
 
 /** The commands that are not meant to stop or move resources on the nodes that stay. */
 const judged: ReadonlySet<string> = new Set([
@@ -28,19 +29,8 @@ const isJudged = (fault: Fault): boolean => fault.kind === 'operator' && judged.
 const isAnyCommand = (fault: Fault): boolean =>
   fault.kind === 'operator' && fault.command.type !== 'restore' && fault.command.type !== 'stopCluster';
 
-/** For the commands that affect quorum and take no turn: the node that goes down, or 0 for a change of the quorum settings. */
-function takenDownBy(fault: Fault): number | undefined {
-  if (fault.kind !== 'operator') return undefined;
-  const { command } = fault;
-  if (command.type === 'procedure') return ['stop', 'fence'].includes(command.kind) ? command.node : undefined;
-  return ['votes', 'tieRule', 'quorumDevice'].includes(command.type) ? 0 : undefined;
-}
-
-/** How long the other nodes may not know of such a command. */
-const UNSEEN_MS = 10;
 /** How long after a fault the cluster may still be reacting to it, although it has reported that it is idle. */
 const REACTION_MS = 3000;
-const announcesOutage = /The other nodes would|is the only online node/;
 
 const servicesIn = (world: TrueWorld): readonly string[] =>
   Array.from({ length: world.settings.nodes }, (_, index) => world.running(index + 1))
@@ -67,9 +57,7 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
   let checked:
     | { readonly since: number; readonly quorate: Set<number>; readonly services: readonly string[] }
     | undefined;
-  /** The daemons whose departure is known to cost quorum. */
-  const announced = new Set<number>();
-  let lastUnguarded = { node: 0, at: -Infinity };
+  const departures = new ExpectedDepartures();
   const retiring = new Set<number>();
   /** The nodes on which a start has failed. That is followed by a stop of the resource and its group. */
   const failed = new Set<string>();
@@ -91,24 +79,10 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
     if (event.type === 'fault' && !isCommand(event.fault))
       disturbances.push(world.now, ...('forMs' in event.fault ? [world.now + event.fault.forMs] : []));
     if (event.type === 'remarked') {
-      if (event.text.includes('quorum')) checked?.quorate.clear();
-      if (announcesOutage.test(event.text)) disturbances.push(world.now);
-      const needed = /without (\S+), the cluster would lose quorum/.exec(event.text)?.[1];
-      for (const { machine, daemon } of lastReports.all) if (world.nameOf(machine) === needed) announced.add(daemon);
+      if (event.runId === undefined && event.text.includes('quorum')) checked?.quorate.clear();
       unclean.add(/^(\S+) will be fenced/.exec(event.text)?.[1] ?? '');
     }
-    // An announced departure can take effect long after later commands, because of slow stops or a fencing delay.
-    if (event.type === 'fault' && event.fault.kind === 'operator' && event.fault.command.type === 'stopCluster')
-      for (const { daemon } of lastReports.all) announced.add(daemon);
-    const unguarded = event.type === 'fault' ? takenDownBy(event.fault) : undefined;
-    if (unguarded !== undefined) {
-      if (world.now - lastUnguarded.at <= UNSEEN_MS)
-        for (const { machine, daemon } of lastReports.all)
-          if (machine === unguarded || machine === lastUnguarded.node) announced.add(daemon);
-      lastUnguarded = { node: unguarded, at: world.now };
-    }
-    const isDeparture = event.type === 'daemonEnded' || (effect?.type === 'report' && effect.event === 'leaving');
-    if (isDeparture && 'daemon' in event && announced.has(event.daemon)) disturbances.push(world.now);
+    if (departures.see(event, world, lastReports)) disturbances.push(world.now);
     if (checked !== undefined && isDisturbedSince(checked.since)) checked = undefined;
     if (event.type === 'fault' && isCommand(event.fault) && checked === undefined) {
       const quorate = lastReports.all.filter(({ quorum }) => quorum === 'held').map(({ machine }) => machine);

@@ -187,8 +187,9 @@ export class CarelessOperator {
       {
         ...options,
         progress: (step) => (step.startsWith('moving') ? retire() : undefined),
-        *act() {
+        *act(runId) {
           retire();
+          if (kind === 'stop' || kind === 'fence') see({ type: 'takingDown', target: node, runId });
           if (kind === 'stop') daemons.leave(machines.get(node), Infinity);
           else yield* kind === 'restart' ? terminal.restartDaemon() : terminal.fence(name);
         },

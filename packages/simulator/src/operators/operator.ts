@@ -28,6 +28,7 @@ import { MemberChanges } from './member-changes.ts';
 import { Reboots } from './reboots.ts';
 import { Roster } from './roster.ts';
 import { clashingEdits, withOperation } from './temporary-operations.ts';
+import { mayHaveActed } from './terminal.ts';
 
 /** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
@@ -166,10 +167,14 @@ export class Operator {
   }
 
   #stopCluster(machine: number, downMs: number): void {
-    const { daemons, plan } = this.#parts;
+    const { daemons, events, plan, see } = this.#parts;
     for (const [id] of daemons.all) daemons.setDowntime(id, between(0, downMs, plan.seed, 'clusterDown', id));
     const values = { [clusterStopAttribute]: 'true' };
-    daemons.ask(machine, { type: 'setAttributes', node: machineName(machine % firstCopy), values }, () => undefined);
+    const runId = `cluster stop --all on ${machine} at ${events.now}`;
+    see({ type: 'takingDown', target: 'all', runId });
+    daemons.ask(machine, { type: 'setAttributes', node: machineName(machine % firstCopy), values }, (answer) => {
+      if (!answer.ok && !mayHaveActed(answer.code)) see({ type: 'withdrawn', runId });
+    });
   }
 
   #makeMistake(machine: number, cib: Cib, index: number): void {

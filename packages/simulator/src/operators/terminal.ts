@@ -39,7 +39,7 @@ export interface CommandOptions {
   /** Called at each step that the procedure reports. */
   readonly progress?: (step: string) => void;
   /** How the command takes its node down. */
-  readonly act?: () => Procedure;
+  readonly act?: (runId: string) => Procedure;
 }
 
 /** The shell reads the status and the CIB between two requests, and the cluster may act meanwhile. */
@@ -85,7 +85,9 @@ export class Terminal {
     const { id: machine, boots } = this.#machine;
     const runId = `${text} on ${machine} at ${events.now}`;
     const steps = start(new Run({ runId, user: 'root', timeoutMs: WAIT_MAX_MS, isForced }));
+    let hasActed = false;
     const end = (problem?: string): boolean => {
+      if (!hasActed) see({ type: 'withdrawn', runId });
       see({ type: 'answered', machine, text, ...(problem === undefined ? {} : { problem }) });
       return problem === undefined;
     };
@@ -95,7 +97,8 @@ export class Terminal {
           return end('killed');
         if (next.value.name === 'progress') options.progress?.(String(next.value.args[0]));
         const { name, args } = next.value;
-        const answer = yield* attempt(this.#call(name, args, options));
+        const answer = yield* attempt(this.#call(name, args, runId, options));
+        if (name === 'act') hasActed = !(answer instanceof SystoleError) || mayHaveActed(answer.code);
         next = answer instanceof SystoleError ? steps.throw(answer) : steps.next(answer);
       }
       return end();
@@ -132,7 +135,12 @@ export class Terminal {
     return this.#parts.daemons.of(this.machine)?.daemon.node;
   }
 
-  *#call(name: keyof ProcedureHost, args: readonly unknown[], { act }: CommandOptions): Procedure<unknown> {
+  *#call(
+    name: keyof ProcedureHost,
+    args: readonly unknown[],
+    runId: string,
+    { act }: CommandOptions,
+  ): Procedure<unknown> {
     switch (name) {
       case 'observe':
         return this.#observe(this.#node ?? unavailable());
@@ -153,12 +161,12 @@ export class Terminal {
         return yield* this.#send(`shut down ${node}`, { type: 'setAttributes', node, values });
       }
       case 'act':
-        return act && (yield* act());
+        return act && (yield* act(runId));
       case 'sleep':
         return yield* sleep(this.#parts.events, ...(args as Arguments<'sleep'>));
       case 'remark': {
         const [text] = args as Arguments<'remark'>;
-        return this.#parts.see({ type: 'remarked', machine: this.machine, text });
+        return this.#parts.see({ type: 'remarked', machine: this.machine, text, runId });
       }
       case 'progress':
         return undefined;
@@ -241,6 +249,9 @@ export class Terminal {
     return { kind: 'node', name: lost, isSurvived: problems.length === 0, problems };
   }
 }
+
+/** Whether a request that failed with this code may take effect anyway. */
+export const mayHaveActed = (code: SystoleError['code']): boolean => code === 'timedOut' || code === 'unavailable';
 
 /** Returns the SystoleError that a step fails with. */
 function* attempt<Result>(step: Procedure<Result>): Procedure<Result | SystoleError> {

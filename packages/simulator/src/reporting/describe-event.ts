@@ -67,6 +67,8 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return event.operation === 'monitor' ? undefined : `  agent ${event.operation} of ${described(event)} begins`;
     case 'termAccepted':
       return `connection: accepts term ${event.term}`;
+    case 'takingDown':
+    case 'withdrawn':
     case 'remoteCommand':
     case 'cib':
       return undefined;

@@ -99,8 +99,12 @@ export type WorldEvent =
       readonly value: string;
       readonly dampenMs: number;
     }
-  /** A command has printed a warning. */
-  | { readonly type: 'remarked'; readonly machine: number; readonly text: string }
+  /** A command has printed a warning. `runId` is set if the command may still be refused. */
+  | { readonly type: 'remarked'; readonly machine: number; readonly text: string; readonly runId?: string }
+  /** `cluster stop` or `node fence` is about to take this machine down, or `cluster stop --all` every machine. */
+  | { readonly type: 'takingDown'; readonly target: number | 'all'; readonly runId: string }
+  /** A command has ended without taking a node down. */
+  | { readonly type: 'withdrawn'; readonly runId: string }
   /** All machines are off, and the cluster is about to be restored from a backup. The `old` ones keep their disks. */
   | { readonly type: 'disaster'; readonly old: readonly number[] }
   /** `node reboot` starts this step on its machine. */
