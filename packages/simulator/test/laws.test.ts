@@ -1,13 +1,14 @@
 /** Each law on a few hand-written events: which sequences violate it and which do not. */
 import { emptyCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { attributeSets } from '../src/configuration/cluster-configuration.ts';
+import { attributeSets, configurationFor } from '../src/configuration/cluster-configuration.ts';
 import type { WorldEvent } from '../src/reporting/world-event.ts';
 import type { Law, TrueWorld } from '../src/laws/law.ts';
 import { bounds } from '../src/laws/s11-bounds.ts';
 import { exclusive } from '../src/laws/s1-exclusive.ts';
 import { asStarted } from '../src/laws/s15-as-started.ts';
 import { oneQuorum } from '../src/laws/s2-quorum-to-start.ts';
+import { idleOnlyWhenDone } from '../src/laws/s24-idle.ts';
 import { commandsAreHarmless } from '../src/laws/s41-careless-commands.ts';
 import { followsNoQuorumPolicy } from '../src/laws/s9-policy.ts';
 import { planFor } from '../src/plan/plan-from-seed.ts';
@@ -278,5 +279,37 @@ describe.for<WorldEvent>([
 
   test('does not accept it if the command was refused', () => {
     expect(departureCostsQuorum({ type: 'withdrawn', runId: 'a' })).toBe('n1 has lost quorum');
+  });
+});
+
+describe('S24 at a recheck that starts fewer actions than were left', () => {
+  const report = (event: string, fields: object): WorldEvent => seen({ type: 'report', event, fields }, 'crm');
+  const nodes = [{ id: '1', name: 'n1', attributes: [], utilization: [] }];
+  const online = { inCluster: 'true', controller: 'online', join: 'member', expected: 'member' };
+  const cib = {
+    ...emptyCib,
+    header: { ...emptyCib.header, hasQuorum: true },
+    configuration: configurationFor(settings, { ...emptyCib.configuration, nodes }),
+    status: { ...emptyCib.status, nodes: [{ id: '1', name: 'n1', ...online, transientAttributes: [], history: [] }] },
+  };
+  const recheck = (...before: readonly WorldEvent[]): string | undefined =>
+    feed(
+      idleOnlyWhenDone(),
+      new FakeWorld(),
+      ...before,
+      report('controller.state', { from: 'dc.idle', on: 'recheck' }),
+      seen({ type: 'schedule', cib, at: 0 }, 'crm'),
+      report('transition.started', { actions: 1 }),
+    );
+  const graceStarted = report('grace.started', { node: 'n2' });
+
+  test('is violated outside a grace period', () => {
+    expect(recheck()).toMatch(/became idle with work left/);
+    expect(recheck(graceStarted, report('grace.ended', { node: 'n2' }))).toMatch(/became idle with work left/);
+    expect(recheck(graceStarted, seen({ type: 'cibChanged', after: cib }, 'crm'))).toMatch(/became idle/);
+  });
+
+  test('is not violated during one', () => {
+    expect(recheck(graceStarted)).toBeUndefined();
   });
 });

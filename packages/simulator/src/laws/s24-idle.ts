@@ -16,7 +16,26 @@ interface IdleState {
   isRechecking: boolean;
   /** The actions that the recheck found and that were already due when the DC became idle. */
   left: readonly string[];
+  /** The lost nodes whose grace period is running. */
+  readonly inGrace: Set<string>;
+  /** The policy engine last ran during a grace period, in which the DC holds part of the plan back. */
+  isHoldingBack: boolean;
 }
+
+const initialState = (): IdleState => ({
+  askedAt: epoch(0),
+  isRetrying: false,
+  isRechecking: false,
+  left: [],
+  inGrace: new Set(),
+  isHoldingBack: false,
+});
+
+/** A grace period ends without a report when its node is fenced or removed. */
+const isLost = (node: string, { status }: Cib): boolean =>
+  status.nodes.some(
+    ({ id, name = id, inCluster, expected }) => name === node && inCluster === 'false' && expected === 'member',
+  );
 
 /**
  * Old records may be cleared a second time after newer ones arrive. Nothing waits for that, so it does not count as
@@ -45,8 +64,10 @@ export function idleOnlyWhenDone(): Law {
     see: (event, world) => {
       if (event.type !== 'seen' || event.seen.part !== 'crm') return undefined;
       const { effect } = event.seen;
-      const state = states.get(event.daemon) ?? { askedAt: epoch(0), isRetrying: false, isRechecking: false, left: [] };
+      const state = states.get(event.daemon) ?? initialState();
       states.set(event.daemon, state);
+      if (effect.type === 'cibChanged')
+        for (const node of state.inGrace) if (!isLost(node, effect.after)) state.inGrace.delete(node);
       if (effect.type === 'schedule') {
         const actions =
           state.isRechecking && !state.isRetrying
@@ -54,6 +75,7 @@ export function idleOnlyWhenDone(): Law {
             : [];
         state.left = actions.filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib)).map(nameOf);
         state.askedAt = effect.at;
+        state.isHoldingBack = state.inGrace.size > 0;
         state.isRechecking = false;
         state.isRetrying = false;
       }
@@ -71,9 +93,13 @@ export function idleOnlyWhenDone(): Law {
       )
         state.isRechecking = true;
       state.isRetrying ||= ['fencing.failed', 'fencing.refused', 'operation.refused'].includes(effect.event);
-      // During a grace period, the DC holds part of the plan back. Then only the commands that it sends count.
+      if (effect.event === 'grace.started') state.inGrace.add(String(effect.fields['node']));
+      if (effect.event === 'grace.ended' || effect.event === 'grace.returned')
+        state.inGrace.delete(String(effect.fields['node']));
       const started = effect.event === 'transition.started' ? Number(effect.fields['actions']) : 0;
-      return state.left.length > 0 && started >= state.left.length ? late(state.left) : undefined;
+      return state.left.length > 0 && started >= (state.isHoldingBack ? state.left.length : 1)
+        ? late(state.left)
+        : undefined;
     },
   };
 }
