@@ -88,7 +88,9 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
     recordEvent(event, world, transcript);
     settlement.see(event, world.now);
     // A restored cluster starts a new history, with its own view numbers and acknowledged changes.
-    if (event.type === 'disaster') laws = safetyLaws(plan.settings);
+    // S9 continues, because the faults that can delay a stop outlast the restore.
+    if (event.type === 'disaster')
+      laws = [...safetyLaws(plan.settings).filter(({ id }) => id !== 'S9'), ...laws.filter(({ id }) => id === 'S9')];
     for (const law of laws) {
       const text = law.see(event, world);
       if (text !== undefined) broken(law.id, text);
