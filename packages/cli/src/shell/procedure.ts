@@ -95,3 +95,19 @@ export async function warnOfQuorumLoss(context: Context, node: string, how: 'sto
     return true;
   }
 }
+
+/**
+ * Returns whether to take the node down. Call it immediately before the request, because another command may be taking
+ * a node down too. For the same reason, the check is repeated after a prompt, which can stay open for any time.
+ */
+export async function confirmDeparture(
+  context: Context,
+  node: string,
+  how: 'stop' | 'fence',
+  { question, isAlwaysAsked }: { readonly question: string; readonly isAlwaysAsked: boolean },
+): Promise<boolean> {
+  const hasWarned = await warnOfQuorumLoss(context, node, how);
+  if (!context.terminal.isInteractive || !(hasWarned || isAlwaysAsked)) return true;
+  if (!(await context.confirm(question))) return false;
+  return hasWarned || !(await warnOfQuorumLoss(context, node, how)) || (await context.confirm(question));
+}

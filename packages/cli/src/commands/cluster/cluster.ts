@@ -31,17 +31,18 @@ export async function service(context: Context, action: ServiceAction): Promise<
 export async function stop(context: Context): Promise<void> {
   const report = await context.client.status();
   const here = report.resources.filter((row) => row.nodes.includes(report.node)).map((row) => row.id);
-  const costsQuorum = await (await import('../../shell/procedure.ts')).warnOfQuorumLoss(context, report.node, 'stop');
+  const { confirmDeparture, warnOfQuorumLoss } = await import('../../shell/procedure.ts');
   if (report.messages.length > 0) await (await import('../../shell/ticket-warnings.ts')).warnOfTickets(context);
   await warnOfLowerResilience(context, { stoppedNode: report.node });
   if (context.options.isDryRun) {
+    await warnOfQuorumLoss(context, report.node, 'stop');
     const resources = here.length === 0 ? '' : `move or stop ${here.join(', ')}, and `;
     const facts = { node: report.node, resources: here, isDryRun: true };
     return context.answer(facts, `would ${resources}stop the daemon on ${report.node}`);
   }
   const moved = here.length === 0 ? '' : `${here.join(', ')} will be moved or stopped. `;
-  const mustAsk = context.terminal.isInteractive && (here.length > 0 || costsQuorum);
-  if (mustAsk && !(await context.confirm(`${moved}Stop the daemon on ${report.node}?`))) return;
+  const prompt = { question: `${moved}Stop the daemon on ${report.node}?`, isAlwaysAsked: here.length > 0 };
+  if (!(await confirmDeparture(context, report.node, 'stop', prompt))) return;
   await context.client.shutDown();
   const { waitMs } = context.options;
   if (waitMs !== undefined) await untilGone(context, report.node, waitMs);

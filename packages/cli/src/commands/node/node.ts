@@ -132,9 +132,9 @@ export async function fence(context: Context, args: readonly string[]): Promise<
     running.length === 0
       ? 'It is not running any resources.'
       : `${running.join(', ')} will then be started on other nodes.`;
-  if (action !== 'on') await (await import('../../shell/procedure.ts')).warnOfQuorumLoss(context, target, 'fence');
-  const mustAsk = context.terminal.isInteractive && action !== 'on';
-  if (mustAsk && !(await context.confirm(`Fence ${target} (${action})? ${what}`))) return;
+  const { confirmDeparture } = await import('../../shell/procedure.ts');
+  const prompt = { question: `Fence ${target} (${action})? ${what}`, isAlwaysAsked: true };
+  if (action !== 'on' && !(await confirmDeparture(context, target, 'fence', prompt))) return;
   const done = await context.client.fence({ target, action: action as 'reboot' | 'off' | 'on' });
   await waitIfAsked(context);
   const result = action === 'on' ? 'powered on' : 'fenced';
