@@ -145,6 +145,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       replaced: (before, after) => {
         this.#grace.permits.revoke();
         this.#requests.replaced(before, after);
+        this.#remotes.cibChanged(before.cib, after.cib);
       },
       agreed: (view) => this.#agreed(view),
     });
