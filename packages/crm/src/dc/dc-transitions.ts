@@ -297,13 +297,14 @@ export class DcTransitions {
   }
 
   /**
-   * Handles a fencing or unfencing, and returns true if this DC requested it. An unfenced node gets transient
-   * attributes with the digests of the devices' parameters. Without them the policy engine would request unfencing
-   * again and again.
+   * Handles a fencing or unfencing, and returns true if the plan has anticipated its effect. An unfenced node gets
+   * transient attributes with the digests of the devices' parameters. Without them the policy engine would request
+   * unfencing again and again.
    */
   fenced({ requestId, target, action }: Fenced): boolean {
     const running = this.#running.get(requestId);
-    if (running === undefined || action !== 'on') return this.actionEnded(requestId, true, undefined);
+    if (running === undefined || action !== 'on')
+      return this.actionEnded(requestId, true, undefined) && running?.action.releasesResources !== true;
     const { digests_all: all = null, digests_secure: secure = null } = running.action.meta;
     const at = String(Math.floor(this.#options.wallClock() / 1000));
     const values = { '#node-unfenced': at, '#digests-all': all, '#digests-secure': secure };

@@ -82,6 +82,8 @@ export interface TransitionAction {
   readonly priority?: number;
   /** The fencing of a guest node, implied by the recovery of its launcher. */
   readonly isImplied?: boolean;
+  /** The fenced node runs resources that are blocked or in maintenance. Only a new plan can recover them. */
+  readonly releasesResources?: boolean;
   /** The transition continues even if this action fails. */
   readonly canFail?: boolean;
   /** Source and target node of a live migration. */

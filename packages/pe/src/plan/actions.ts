@@ -72,6 +72,7 @@ function nodeAction(decisions: Decisions, step: NodeStep): TransitionAction {
     ...action,
     downed: [node, ...guests].map(({ id }) => id),
     ...(node.kind === 'guest' && { isImplied: true }),
+    ...(decisions.state.options.isLive && !node.running.every(decisions.manages) && { releasesResources: true }),
   };
 }
 
