@@ -40,7 +40,7 @@ export function localMessaging(
 
 function policyOf({ quorum, names }: MessagingSetup): QuorumPolicy {
   const byId = new Map(names);
-  const checked = quorumOptions({ ...quorum, nameOf: (node) => byId.get(node) ?? String(node) });
+  const checked = quorumOptions({ ...quorum, nameOf: (node) => byId.get(node) ?? `a removed node (id ${node})` });
   invariant(checked.ok, 'the quorum options were validated when the setup was created');
   return quorumPolicy(checked.value);
 }
