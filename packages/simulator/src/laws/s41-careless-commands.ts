@@ -59,6 +59,8 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
     | undefined;
   const departures = new ExpectedDepartures();
   const retiring = new Set<number>();
+  /** The machines whose daemon was asked to shut down by a fault. It may have to wait for a later command. */
+  const leaving = new Set<number>();
   /** The nodes on which a start has failed. That is followed by a stop of the resource and its group. */
   const failed = new Set<string>();
   /** The nodes whose fencing was requested before the commands or by one of them, or was announced. */
@@ -74,6 +76,8 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
     if (effect?.type === 'report' && effect.event === 'resource.failed' && effect.fields['operation'] === 'start')
       failed.add(String(effect.fields['node']));
     if (effect?.type === 'fence' && (checked === undefined || effect.client !== 'te')) unclean.add(effect.target);
+    if (event.type === 'fault' && event.fault.kind === 'leave') leaving.add(event.fault.node);
+    if (event.type === 'daemonEnded' && leaving.delete(event.machine)) checked?.quorate.delete(event.machine);
     if (event.type === 'reboot') retiring.add(event.machine);
     if (event.type === 'roster' && event.step !== 'abandoned') retiring.add(event.machine);
     if (event.type === 'fault' && !isCommand(event.fault))
