@@ -37,6 +37,7 @@ export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts'
 export { futureFailures } from './status/future-failures.ts';
 export { failureAttributes } from './status/operations.ts';
 export { notedCopies, secondCopies } from './status/second-copies.ts';
+export { type Ordered, withCommandsPending } from './dc/in-flight.ts';
 export { removedNodes } from './status/removed-nodes.ts';
 export { isUnguarded, persistentNodeStates } from './status/unguarded.ts';
 export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';

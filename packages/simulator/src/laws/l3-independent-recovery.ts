@@ -4,7 +4,7 @@
  * resources are related if `with` connects them, and so is everything that runs on or hosts a remote or guest node.
  */
 import { type Cib, withClusterFacts } from '@systole/cib';
-import type { CrmEffect } from '@systole/crm';
+import { type CrmEffect, type Ordered, withCommandsPending } from '@systole/crm';
 import { schedule, type Transition, type TransitionAction } from '@systole/pe';
 import { type ClusterSettings } from '../plan/settings.ts';
 import { GracePeriods } from './l3-grace-periods.ts';
@@ -40,7 +40,7 @@ interface Dc {
   checkedAt: number;
   changedAt: number;
   /** The DC's commands that have no result yet, by operation id. The value is undefined until the command is sent. */
-  readonly orders: Map<string, Operation | undefined>;
+  readonly orders: Map<string, (Operation & { readonly ordered?: Ordered }) | undefined>;
   /** The time since which each independent action could have started. */
   due: ReadonlyMap<string, number>;
 }
@@ -107,8 +107,9 @@ function note(dc: Dc, effect: CrmEffect, now: number): void {
   } else if (effect.type === 'fence' && dc.orders.has(effect.requestId)) {
     dc.orders.set(effect.requestId, { operation: effect.action, node: effect.target });
   } else if (effect.type === 'send' && effect.message.type === 'perform') {
-    const { operationId, action } = effect.message;
-    if (dc.orders.has(operationId)) dc.orders.set(operationId, action);
+    const { operationId, action, transitionKey } = effect.message;
+    const ordered = { action, transitionKey, orderedBy: '' };
+    if (dc.orders.has(operationId)) dc.orders.set(operationId, { ...action, ordered });
     dc.due = new Map([...dc.due].filter(([name]) => name !== nameOf(action)));
   } else if (effect.type === 'report') {
     const { event, fields } = effect;
@@ -130,7 +131,12 @@ function check(dc: Dc, world: TrueWorld): string | undefined {
   const sent = [...orders.values()].filter((one) => one !== undefined);
   const inFlight = [...sent, ...pendingIn(cib)];
   if ((inFlight.length === 0 && !graces.isRunning) || sent.length < orders.size) return undefined;
-  const { transition } = schedule(withClusterFacts({ ...cib, header: asked.cib.header }), { now: asked.at });
+  // A cleanup erases the record of an operation in flight, but the operation still counts for placement.
+  const known = withCommandsPending(
+    cib,
+    sent.flatMap(({ ordered }) => ordered ?? []),
+  );
+  const { transition } = schedule(withClusterFacts({ ...known, header: asked.cib.header }), { now: asked.at });
   const independent = firstActions(transition).filter((action) => {
     const instances = instancesOf(action, cib, transition);
     if (graces.isRunning && !graces.isDue(action, transition)) return false;
