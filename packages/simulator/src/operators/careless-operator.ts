@@ -17,6 +17,7 @@ import { pick, share } from '../determinism/random-choices.ts';
 import { drainedDowntimesMs } from '../plan/careless-operator.ts';
 import type { CarelessCommand, ProcedureCommand } from '../plan/operator-command.ts';
 import { addressOn, fileOf, joinedFile, sharedOf } from '../world/machines/configuration-file.ts';
+import type { Disk } from '../world/machines/disk.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { otherHostOf } from '../world/network/network.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';
@@ -240,6 +241,7 @@ export class CarelessOperator {
       const seen = terminal?.seen;
       if (terminal !== undefined && seen?.status.quorate === false)
         yield* this.#roster.continueWithout(terminal.machine, terminal);
+      if (terminal !== undefined && seen?.status.quorate === true) this.#replaceEstranged(terminal.machine);
       const isReady = terminal !== undefined && seen?.status.quorate === true && seen.isIdle && this.#running === 0;
       const repair = isReady ? this.#nextRepair(terminal, seen) : undefined;
       this.#repair = repair?.text ?? (isReady ? 'checking the cluster' : 'waiting for an idle cluster with quorum');
@@ -252,14 +254,26 @@ export class CarelessOperator {
   /** Follows the advice of a machine that reports that the cluster was restored without it. */
   #reinstallObsolete(): void {
     const { daemons, machines } = this.#parts;
-    for (const id of this.#roster.members) {
-      if (daemons.of(id)?.daemon.isSuperseded !== true) continue;
-      const machine = machines.get(id);
-      const settings = fileOf(machine);
-      machines.unplug(id);
-      machine.disk.reinstall({ settings, memberNote: restoredNote });
-      machines.switchOn(id);
-    }
+    for (const id of this.#roster.members)
+      if (daemons.of(id)?.daemon.isSuperseded === true)
+        this.#reinstall(id, { settings: fileOf(machines.get(id)), memberNote: restoredNote });
+  }
+
+  /** After an override on a node whose removal had begun, the members that no longer list it must join it anew. */
+  #replaceEstranged(survivor: number): void {
+    const { machines } = this.#parts;
+    if (!this.#roster.overriddenOn.has(survivor)) return;
+    const settings = sharedOf(machines.get(survivor));
+    for (const machine of machines.all.filter(({ id }) => this.#roster.members.has(id)))
+      if (settings.nodes.includes(machine.name) && !sharedOf(machine).nodes.includes(machineName(survivor)))
+        this.#reinstall(machine.id, { settings: joinedFile(machine, settings) });
+  }
+
+  #reinstall(id: number, files: Parameters<Disk['reinstall']>[0]): void {
+    const { machines } = this.#parts;
+    machines.unplug(id);
+    machines.get(id).disk.reinstall(files);
+    machines.switchOn(id);
   }
 
   #nextRepair(

@@ -22,6 +22,8 @@ export class Roster {
   readonly members: Set<number>;
   /** The `nodelist` of `corosync.conf`. Corosync ignores all other machines. */
   readonly corosyncNodes: Set<number>;
+  /** The machines on which the operator has overridden quorum. */
+  readonly overriddenOn = new Set<number>();
   quietAt = Infinity;
 
   constructor(parts: RosterParts) {
@@ -93,6 +95,7 @@ export class Roster {
     const stuckMs = events.now - this.quietAt;
     if (stuckMs < PROCEED_AFTER_MS || ![...this.members].every((id) => daemons.of(id)?.quorum === 'lost')) return;
     see({ type: 'roster', machine: absent, step: 'abandoned' });
+    this.overriddenOn.add(terminal.machine);
     if (stuckMs < FORCE_AFTER_MS) yield* terminal.request('quorum proceed', { type: 'quorumProceed' });
     else yield* terminal.request('quorum force', { type: 'quorumForce' });
     yield* sleep(events, 3000);
