@@ -2,12 +2,17 @@
  * L8: no service stays down, and no primary stays without a replica, while a node that is out only for its turn could run it. Such a
  * node has quorum, is in the standby of its own `node reboot`, is not shutting down, and has working software.
  */
-import { resourceIdOf } from '@systole/cib';
+import { type Cib, resourceIdOf } from '@systole/cib';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import type { Law, TrueWorld } from './law.ts';
 
 /** Covers fencing, the grace period of an outage, and the standby checks. */
 const RETURN_MS = 15_000;
+/** After a cluster start, nothing can run anywhere for `dc-deadtime` while a node may still be booting. */
+const DEADTIME_MS = 20_000;
+
+const awaitsBoot = ({ configuration, status }: Cib): boolean =>
+  configuration.nodes.some(({ name }) => !status.nodes.some((one) => one.name === name && one.inCluster !== undefined));
 
 export function neededNodesServe(): Law {
   const drained = new Set<number>();
@@ -15,6 +20,8 @@ export function neededNodesServe(): Law {
   const broken = new Set<number>();
   /** For each machine, how many instances of each resource were running when its standby began. */
   const before = new Map<number, ReadonlyMap<string, number>>();
+  const startedAt = new Map<number, number>();
+  let waitsUntil = 0;
   let since = 0;
 
   const track = (event: WorldEvent, world: TrueWorld): void => {
@@ -22,8 +29,10 @@ export function neededNodesServe(): Law {
       const { kind, node, restoresOnline } = event.cib.status.procedure ?? {};
       const isDrained = kind === 'reboot' && node === world.nameOf(event.machine) && restoresOnline === true;
       if (isDrained && !drained.has(event.machine)) before.set(event.machine, instancesIn(world));
+      if (isDrained) waitsUntil = awaitsBoot(event.cib) ? (startedAt.get(event.machine) ?? 0) + DEADTIME_MS : 0;
       drained[isDrained ? 'add' : 'delete'](event.machine);
-    } else if (event.type === 'seen' && event.seen.part === 'messaging' && event.seen.effect.type === 'quorum')
+    } else if (event.type === 'daemonStarted') startedAt.set(event.machine, world.now);
+    else if (event.type === 'seen' && event.seen.part === 'messaging' && event.seen.effect.type === 'quorum')
       quorate[event.seen.effect.state.state === 'held' ? 'add' : 'delete'](event.machine);
     else if (event.type === 'daemonEnded' || (event.type === 'reboot' && event.step === 'shutdown'))
       quorate.delete(event.machine);
@@ -42,7 +51,7 @@ export function neededNodesServe(): Law {
       track(event, world);
       const spare = drained.values().find((id) => quorate.has(id) && !broken.has(id) && !world.isPaused(id));
       const lack = spare === undefined ? undefined : lackOf(before.get(spare), world);
-      if (spare === undefined || lack === undefined) since = world.now;
+      if (spare === undefined || lack === undefined || world.now < waitsUntil) since = world.now;
       else if (world.now - since > RETURN_MS) return `${lack}, while ${world.nameOf(spare)} stays in standby`;
       return undefined;
     },
