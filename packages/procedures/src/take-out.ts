@@ -127,14 +127,23 @@ export function* warnOfDeparture(run: Run, node: string, how: 'stop' | 'fence'):
       details: { obstacle: 'secondCopy' },
     });
   const quorum = firstOf(obstacles, 'quorum') ?? (how === 'fence' ? abruptLossProblem(seen, node) : undefined);
-  if (isVoter && !hasPeers(seen, node) && runningOn(seen, node).some((row) => row.managed && !isFenceDevice(row))) {
-    yield* call('remark', `warning: ${node} is the only online node, so no other node takes over its resources`);
-    return true;
-  }
-  if (quorum === undefined || !isVoter || !hasPeers(seen, node)) return false;
   const policy = clusterOption(seen.cib.configuration, 'no-quorum-policy');
-  yield* call('remark', `warning: ${quorum}. The other nodes would ${withoutQuorum[policy] ?? 'recover nothing'}`);
+  const harm =
+    quorum !== undefined && hasPeers(seen, node)
+      ? `${quorum}. The other nodes would ${withoutQuorum[policy] ?? 'recover nothing'}`
+      : lackOfTakeover(seen, node);
+  if (harm === undefined || !isVoter) return false;
+  yield* call('remark', `warning: ${harm}`);
   return true;
+}
+
+function lackOfTakeover(seen: Observation, node: string): string | undefined {
+  const peers = seen.settings.members.filter((member) => member.name !== node && member.isOnline);
+  const available = seen.status.nodes.filter(({ standby, maintenance }) => standby !== true && maintenance !== true);
+  const hasServices = runningOn(seen, node).some((row) => row.managed && !isFenceDevice(row));
+  if (!hasServices || peers.some((peer) => available.some(({ name }) => name === peer.name))) return undefined;
+  const which = peers.length === 0 ? '' : ' that is not in standby or maintenance';
+  return `${node} is the only online node${which}, so no other node takes over its resources`;
 }
 
 /** By `no-quorum-policy`. */

@@ -89,6 +89,25 @@ test('a stop warns about quorum while the previous stop is still changing the me
   expect(JSON.stringify(steps.next(duringUncertainty()).value)).toContain('the cluster would lose quorum');
 });
 
+test.for([
+  [{}, false],
+  [{ standby: true }, true],
+  [{ maintenance: true }, true],
+] as const)('a stop whose only peer is %o warns of an outage: %s', ([peer, isWarned]) => {
+  const cib = cluster([fence, ...web]);
+  const { report } = factsOf(cib);
+  const node = report.resources.find(({ id }) => id === 'web')?.nodes[0] ?? '';
+  const members = report.nodes.map(({ name }) => ({ name, isOnline: true, isNeededForQuorum: false }));
+  const nodes = report.nodes.map((row) => (row.name === node ? row : { ...row, ...peer }));
+  const status = { ...report, nodes, quorate: true, quorum: { state: 'held' } };
+  const steps = warnOfDeparture(new Run({ runId: 'a', user: 'root', isForced: false }), node, 'stop');
+  steps.next();
+
+  const { value } = steps.next({ cib, status, settings: { members }, isIdle: true, now: 0, wall: present.now });
+
+  expect(JSON.stringify(value).includes('no other node takes over')).toBe(isWarned);
+});
+
 test('a procedure does not take uncertain quorum for none', () => {
   const steps = new Run({ runId: 'a', user: 'root', isForced: false }).begin({ ...drain, kind: 'restart' });
   steps.next();
