@@ -104,6 +104,7 @@ const action: Whole<TransitionAction> = {
   mode: 'x',
   priority: 1,
   isImplied: true,
+  releasesResources: true,
   canFail: true,
   source: 'n1',
   target: 'n2',
