@@ -75,8 +75,8 @@ export const variants: readonly Variant[] = [
   {
     name: 'witness: an HTTP lease is taken over before it expires',
     file: 'quorum/src/witness/http.ts',
-    find: '+ HTTP_LEASE_MS * CLOCK_MARGIN',
-    replace: '+ HTTP_LEASE_MS / 2',
+    find: '?? 0) + HTTP_LEASE_MS * CLOCK_MARGIN',
+    replace: '?? 0) + HTTP_LEASE_MS / 2',
     ...inFailovers(33),
   },
   {
