@@ -237,7 +237,8 @@ export class CarelessOperator {
     yield* sleep(events, 0); // the laws must see the end of the faults before the first repair
     for (let calm = 0; calm < 3; yield* sleep(events, POLL_MS)) {
       this.#reinstallObsolete();
-      const terminal = this.#roster.terminal();
+      // A partly removed node still lists itself, so the last check is made on a member that lists fewer nodes.
+      const terminal = this.#roster.terminal(calm === 2 ? this.#withShorterNodeList() : undefined);
       const seen = terminal?.seen;
       if (terminal !== undefined && seen?.status.quorate === false)
         yield* this.#roster.continueWithout(terminal.machine, terminal);
@@ -251,6 +252,11 @@ export class CarelessOperator {
     this.#repair = undefined;
   }
 
+  #withShorterNodeList(): number | undefined {
+    const { members } = this.#roster;
+    return members.values().find((id) => sharedOf(this.#parts.machines.get(id)).nodes.length < members.size);
+  }
+
   /** Follows the advice of a machine that reports that the cluster was restored without it. */
   #reinstallObsolete(): void {
     const { daemons, machines } = this.#parts;
@@ -259,7 +265,7 @@ export class CarelessOperator {
         this.#reinstall(id, { settings: fileOf(machines.get(id)), memberNote: restoredNote });
   }
 
-  /** After an override on a node whose removal had begun, the members that no longer list it must join it anew. */
+  /** After an override on a node whose removal had begun, the members that no longer list it must be replaced. */
   #replaceEstranged(survivor: number): void {
     const { machines } = this.#parts;
     if (!this.#roster.overriddenOn.has(survivor)) return;
