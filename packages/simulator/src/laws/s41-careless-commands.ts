@@ -59,7 +59,7 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
     | undefined;
   const departures = new ExpectedDepartures();
   const retiring = new Set<number>();
-  /** The machines whose daemon was asked to shut down by a fault. It may have to wait for a later command. */
+  /** The machines whose daemon was asked to shut down by a fault. That fault may take effect only after a later command. */
   const leaving = new Set<number>();
   /** The nodes on which a start has failed. That is followed by a stop of the resource and its group. */
   const failed = new Set<string>();
@@ -77,7 +77,9 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
       failed.add(String(effect.fields['node']));
     if (effect?.type === 'fence' && (checked === undefined || effect.client !== 'te')) unclean.add(effect.target);
     if (event.type === 'fault' && event.fault.kind === 'leave') leaving.add(event.fault.node);
-    if (event.type === 'daemonEnded' && leaving.delete(event.machine)) checked?.quorate.delete(event.machine);
+    if (effect?.type === 'report' && effect.event === 'leaving' && 'machine' in event && leaving.delete(event.machine))
+      checked = undefined;
+    if (event.type === 'daemonStarted') leaving.delete(event.machine);
     if (event.type === 'reboot') retiring.add(event.machine);
     if (event.type === 'roster' && event.step !== 'abandoned') retiring.add(event.machine);
     if (event.type === 'fault' && !isCommand(event.fault))
