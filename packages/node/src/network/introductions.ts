@@ -2,6 +2,9 @@
  * Lets a node rejoin after others were added while it was offline. It rejects the datagrams of nodes that it does not know,
  * so it cannot enter their view, which is where it would receive the new settings. Members therefore send the node list,
  * outside any view, to every reachable peer that is not a member.
+ *
+ * After an interrupted removal, a member is in the CIB but not in the settings. A node that applied the whole removal does
+ * not know it either, so a view with quorum names such members too.
  */
 import { unreliableBytesMax } from '@systole/messaging';
 import type { SettingsRevision } from '../context/contract.ts';
@@ -11,15 +14,17 @@ export interface Introduction {
   readonly type: 'nodes';
   readonly revision: SettingsRevision;
   readonly nodes: readonly string[];
+  /** The nodes are members of the sender's quorate view, but are not in its settings. */
+  readonly areUnlisted?: boolean;
 }
 
-/** A name takes at most 67 bytes, and the other fields fewer than 100. */
-const namesPerMessage = Math.floor((unreliableBytesMax - 100) / 67);
+/** A name takes at most 67 bytes, and the other fields fewer than 140. */
+const namesPerMessage = Math.floor((unreliableBytesMax - 140) / 67);
 
-export function writeIntroductions(revision: SettingsRevision, nodes: readonly string[]): readonly Uint8Array[] {
+export function writeIntroductions({ nodes, ...rest }: Omit<Introduction, 'type'>): readonly Uint8Array[] {
   return Array.from({ length: Math.ceil(nodes.length / namesPerMessage) }, (_, index) => {
     const part = nodes.slice(index * namesPerMessage, (index + 1) * namesPerMessage);
-    return new TextEncoder().encode(JSON.stringify({ type: 'nodes', revision, nodes: part } satisfies Introduction));
+    return new TextEncoder().encode(JSON.stringify({ type: 'nodes', ...rest, nodes: part } satisfies Introduction));
   });
 }
 

@@ -55,6 +55,8 @@ export type NetworkEffect =
   | { readonly type: 'expectNodes'; readonly nodes: readonly string[] }
   /** Messaging must also accept these nodes, until the next `expectNodes`. */
   | { readonly type: 'acceptNodes'; readonly nodes: readonly string[] }
+  /** Messaging must also accept these nodes, until the configuration in the CIB changes. */
+  | { readonly type: 'acceptUnlisted'; readonly nodes: readonly string[] }
   | { readonly type: 'startTimer'; readonly timer: NetworkTimer; readonly delayMs: number };
 
 interface NetworkStart {
@@ -156,7 +158,9 @@ export class Network {
       case 'announced':
         return this.#fromReplica(this.#replica.delivered(input.from, input.announcement), now);
       case 'introduced': {
-        const { revision, nodes } = input.introduction;
+        const { revision, nodes, areUnlisted } = input.introduction;
+        if (areUnlisted === true)
+          return isNewer(this.#replica.revision, revision) ? [] : [{ type: 'acceptUnlisted', nodes }];
         return isNewer(revision, this.#replica.revision) ? [{ type: 'acceptNodes', nodes }] : [];
       }
       case 'fileChanged':
@@ -218,7 +222,12 @@ export class Network {
     const { revision, settings } = this.#replica;
     const outsiders = this.#heard.filter((node) => !this.#members.includes(node));
     if (outsiders.length === 0 || settings === undefined || !isNewer(revision, firstRevision)) return [];
-    const bodies = writeIntroductions(revision, settings.nodes);
+    const unlisted = this.#members.filter((node) => !settings.nodes.includes(node));
+    const areUnlisted = unlisted.length > 0 && this.#start.status().quorum.state === 'held';
+    const bodies = [
+      ...writeIntroductions({ revision, nodes: settings.nodes }),
+      ...(areUnlisted ? writeIntroductions({ revision, nodes: unlisted, areUnlisted }) : []),
+    ];
     const sent = outsiders.flatMap((to) => bodies.map((body) => ({ type: 'sendUnordered', to, body }) as const));
     return [...sent, ...this.#retryLater()];
   }

@@ -34,6 +34,8 @@ export class MessagingSettings {
   #ids: NodeIds;
   /** The nodes listed in the newest known settings. */
   #expected: readonly string[];
+  /** The members of a quorate view that this node knows neither from its settings nor from its CIB. */
+  #unlisted: readonly string[] = [];
   /** The format of the stored CIB. Releases that do not support it cannot join. */
   #format: CibFormat;
 
@@ -51,9 +53,14 @@ export class MessagingSettings {
 
   /** Updates the nodes that messaging accepts after nodes were added to or removed from the CIB. */
   knowNodes(cib: Cib): void {
+    this.#unlisted = [];
+    this.#accept(cib);
+  }
+
+  #accept(cib: Cib): void {
     const { configuration, engine, take } = this.#parts;
     const { now, enqueue, report } = this.#context;
-    const names = allNames({ ...configuration, nodes: this.#expected }, cib);
+    const names = allNames({ ...configuration, nodes: [...this.#expected, ...this.#unlisted] }, cib);
     if (names.length === this.#ids.names.length && names.every((name) => this.#ids.has(name))) return;
     const ids = NodeIds.of(names);
     if (!ids.ok) return report('node', 'error', 'nodes.refused', ids.error, {});
@@ -116,12 +123,16 @@ export class MessagingSettings {
         break;
       case 'expectNodes':
         this.#expected = effect.nodes;
-        this.knowNodes(this.#parts.cib());
+        this.#accept(this.#parts.cib());
         enqueue({ for: 'crm', input: effect });
         break;
       case 'acceptNodes':
         this.#expected = [...new Set([...this.#expected, ...effect.nodes])];
-        this.knowNodes(this.#parts.cib());
+        this.#accept(this.#parts.cib());
+        break;
+      case 'acceptUnlisted':
+        this.#unlisted = effect.nodes;
+        this.#accept(this.#parts.cib());
         break;
       case 'startTimer': {
         const { timer, delayMs } = effect;

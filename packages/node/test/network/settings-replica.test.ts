@@ -230,7 +230,8 @@ describe('the node list', () => {
 
   test('of the largest cluster is split into messages that fit a datagram', () => {
     const names = Array.from({ length: 32 }, (_, index) => String(index).padStart(64, 'n'));
-    const bodies = writeIntroductions({ view: Number.MAX_SAFE_INTEGER, count: Number.MAX_SAFE_INTEGER }, names);
+    const revision = { term: Number.MAX_SAFE_INTEGER, view: Number.MAX_SAFE_INTEGER, count: Number.MAX_SAFE_INTEGER };
+    const bodies = writeIntroductions({ revision, nodes: names, areUnlisted: true });
     expect(Math.max(...bodies.map(({ length }) => length))).toBeLessThanOrEqual(1100);
     expect(bodies.flatMap((body) => readIntroduction(body)?.nodes)).toEqual(names);
   });
