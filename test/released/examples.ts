@@ -342,7 +342,7 @@ const files = {
     timing: { heartbeatMs: 50, suspectMs: 350, suspectMaxMs: 2000 },
     problem: 'x',
   },
-  nodes: { type: 'nodes', revision, nodes: ['n1'] },
+  nodes: { type: 'nodes', revision, nodes: ['n1'], areUnlisted: true },
 } satisfies OneOfEach<FileMessage | Announcement | Introduction, 'type'>;
 
 /** The cluster queries. `ClusterQueries` builds the messages that carry them. */
