@@ -29,16 +29,16 @@ export interface Runtime {
 }
 
 export function runtimeFor({ node: name }: Architecture): Runtime {
-  const koffi = `@koromix/koffi-linux-${name}`;
+  const [node, koffi] = [`node-linux-${name}`, `@koromix/koffi-linux-${name}`];
   if (name !== process.arch)
     return {
-      node: download(`node-linux-${name}`, process.versions.node),
+      node: download(node, process.versions.node),
       koffi: download(koffi, manifestVersion(join(modules, 'koffi'))),
     };
-  // The npm package `node` has only a hard link to the program.
+  // The npm package `node` has only a hard link to the program, and `npm version` prunes the nested package.
   const own = dirname(dirname(realpathSync(process.execPath)));
-  const nested = join(own, 'node_modules', `node-linux-${name}`);
-  return { node: existsSync(nested) ? nested : own, koffi: join(modules, koffi) };
+  const installed = [join(own, 'node_modules', node), own].find((directory) => existsSync(join(directory, 'LICENSE')));
+  return { node: installed ?? download(node, process.versions.node), koffi: join(modules, koffi) };
 }
 
 /** Unpacks an npm package into a cache, and returns its directory. npm verifies the registry's checksum. */
