@@ -96,6 +96,33 @@ describe('a remote node', skipIf(notHere), () => {
   });
 
   test(
+    'that is deleted while it cannot be fenced keeps its services until the operator confirms that it is off',
+    skipIf(tooSlow),
+    async () => {
+      await using cluster = await openCluster(`
+primitive power stonith:fence_netns params socket=POWER pcmk_host_list="n1 n2 n3"
+primitive app ocf:systole:dummy
+location app-on-n1 app 50: n1
+property fencing-enabled=true`);
+      const { lab } = cluster;
+      const failures = (): number => lab.log.filter(({ event }) => event === 'fencing.failed').length;
+      await RemoteMachine.add(lab, 'r1');
+      await lab.systole('n1', 'remote', 'add', 'r1', lab.address('r1'));
+      await lab.systole('n1', 'configure', 'location', 'app-on-r1', 'app', '100:', 'r1');
+      expect(await cluster.runsOn('app', 'n1', 'n1')).toBe('r1');
+      await lab.powerOff('r1');
+      await lab.until('the fencing fails', () => failures() > 0, 90_000, 100);
+
+      await lab.systole('n1', '--force', 'configure', 'delete', 'r1');
+      await lab.settled(['n1', 'n2', 'n3'], 90_000);
+      expect((await cluster.status()).resources.find(({ id }) => id === 'app')?.nodes).not.toContain('n1');
+
+      await lab.systole('n1', '--force', 'node', 'clearstate', 'r1');
+      expect(await cluster.runsOn('app', 'n1', 'r1')).toBe('n1');
+    },
+  );
+
+  test(
     'is one of 30 whose services keep running while each member dies in turn',
     { ...skipIf(tooSlow), timeout: 600_000 },
     async () => {

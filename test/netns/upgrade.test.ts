@@ -8,8 +8,10 @@ import process from 'node:process';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { longestOutage } from '../lab/outage.ts';
+import { RemoteMachine } from '../lab/remote-machine.ts';
 import { buildDebianPackage, buildReleased, type Release, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster, startProbe, web } from './cluster.ts';
 import { blocksIn } from './manual-steps.ts';
 
@@ -29,6 +31,13 @@ primitive www systemd:nginx op monitor interval=10s
 group web address www
 location web-prefers-n1 web 50: n1
 property fencing-watchdog-timeout=15s
+`;
+
+const withoutRemoteFencing = `
+primitive power stonith:fence_netns params socket=POWER pcmk_host_list="n1 n2 n3"
+primitive app ocf:systole:dummy
+location app-on-n1 app 50: n1
+property fencing-enabled=true
 `;
 
 describe('a rolling upgrade', skipIf(reason), () => {
@@ -172,4 +181,32 @@ describe('a rolling upgrade', skipIf(reason), () => {
     process.stdout.write(`longest time without an answer: ${longestOutage(answers, 0)?.durationMs ?? 0} ms\n`);
     expect(cluster.watch.overlaps()).toEqual([]);
   }, 300_000);
+
+  test(
+    'does not restart the services of a dead remote node that was deleted before the upgrade',
+    { ...skipIf(tooSlow), timeout: 300_000 },
+    async () => {
+      await using cluster = await openCluster(withoutRemoteFencing, { programs: released.programs });
+      const { lab } = cluster;
+      await RemoteMachine.add(lab, 'r1', released.programs);
+      await lab.systole('n1', 'remote', 'add', 'r1', lab.address('r1'));
+      await lab.systole('n1', 'configure', 'location', 'app-on-r1', 'app', '100:', 'r1');
+      expect(await cluster.runsOn('app', 'n1', 'n1')).toBe('r1');
+      await lab.powerOff('r1');
+      await lab.until('r1 is lost', () => lab.log.some(({ event }) => event === 'fencing.requested'), 90_000, 100);
+      await lab.systole('n1', '--force', 'configure', 'delete', 'r1');
+
+      for (const node of nodes) {
+        const { ended } = lab.daemon(node);
+        await lab.signalDaemon(node, 'TERM');
+        await ended;
+        lab.usePrograms(node, after());
+        lab.restartDaemon(node);
+        await lab.settled(nodes, 90_000);
+      }
+
+      expect(await cluster.runsOn('app', 'n1', 'r1')).toBe('n1');
+      expect(await lab.systole('n1', 'status', 'full')).not.toMatch(/r1.*unclean/iu);
+    },
+  );
 });

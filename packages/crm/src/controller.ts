@@ -432,6 +432,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
         !this.#messageQueue.hasUndeliveredCommand,
       cib: this.cib,
     });
+    const previousFeatures = this.#agreement.commonFeatureSet;
     this.#agreement.viewInstalled(input);
     this.#applier.viewInstalled(input.number);
     this.#quorum.viewInstalled();
@@ -442,7 +443,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       this.#context.emit(memberDeparted(member, clusterOption(this.cib.configuration, 'fencing-enabled')));
     for (const event of departureEvents(input.number, departed)) this.#context.emit({ type: 'alert', event });
     const before = this.cib;
-    this.#applier.applyDepartures(departed);
+    this.#applier.applyDepartures(departed, previousFeatures);
     const after = this.cib;
     this.#loop.take({ type: 'viewEnded' });
     for (const messageId of undelivered) this.#rejected(messageId, 'viewEnded');

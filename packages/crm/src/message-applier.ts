@@ -107,8 +107,8 @@ export class MessageApplier {
   }
 
   /** Records departed members in the CIB. Every survivor makes the same update, so no message is needed. */
-  applyDepartures(departed: Parameters<typeof applyDepartures>[1]): void {
-    const applied = applyDepartures(this.#cib, departed, this.#deps.agreement.commonFeatureSet);
+  applyDepartures(departed: Parameters<typeof applyDepartures>[1], previousFeatures: number): void {
+    const applied = applyDepartures(this.#cib, departed, this.#deps.agreement.commonFeatureSet, previousFeatures);
     this.#replace(applied.cib);
     this.#forget(applied);
   }

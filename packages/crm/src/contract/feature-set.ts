@@ -109,3 +109,6 @@ export const runsHealthChecks = 12;
 
 /** A joining node is probed again for resources that may have migrated to it unnoticed (`status/open-migrations.ts`). */
 export const reprobesOnJoin = 12;
+
+/** The DC fences a removed remote node that may still run resources (`status/removed-nodes.ts`). */
+export const fencesRemovedNodes = 12;

@@ -8,6 +8,7 @@ import { fail, ok, type Result } from '@systole/kernel';
 import type { Attributes, Cleaned, ControllerMessage, Perform, Position, Relayed } from '../contract/messages.ts';
 import {
   featureSet,
+  fencesRemovedNodes,
   keepsMigrationsOpen,
   keepsShutdownLocks,
   knowsBundles,
@@ -56,6 +57,7 @@ import {
   withoutHolder,
   withTerm,
 } from '../status/remote-nodes.ts';
+import { withoutAbandonedNodes } from '../status/removed-nodes.ts';
 import {
   failureAttributes,
   lastFailureId,
@@ -173,14 +175,24 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, features: 
   }
 }
 
-/** Applies the departures of a view change. `features` is the feature set common to the remaining members. */
-export function applyDepartures(cib: Cib, departed: readonly DepartedMember[], features = featureSet): Applied {
+/**
+ * Applies the departures of a view change. `features` is the feature set common to the remaining members, and
+ * `previousFeatures` that of the previous view.
+ */
+export function applyDepartures(
+  cib: Cib,
+  departed: readonly DepartedMember[],
+  features = featureSet,
+  previousFeatures = features,
+): Applied {
   const keepsOpen = features >= keepsMigrationsOpen;
+  const isUpgraded = previousFeatures < fencesRemovedNodes && features >= fencesRemovedNodes;
+  const upgraded = isUpgraded ? withoutAbandonedNodes(cib) : cib;
   const after = departed.reduce((before, { name, cause }) => {
     if (cause !== 'left') return lost(before, name);
     const left = leftCleanly(before, name);
     return keepsOpen ? withArrivalsLeftBehind(before, left, name) : left;
-  }, cib);
+  }, upgraded);
   const left = departed.reduce((before, { name }) => withoutHolder(before, name), after);
   const { cib: known, arrivals } = keepsOpen ? withOpenMigrations(cib, left, features) : { cib: left, arrivals: [] };
   const locked = features >= keepsShutdownLocks ? withShutdownLocks(cib, known) : known;
