@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import { describe, expect, test } from 'vitest';
 import { directorTrial, openConnections } from '../lab/director-trial.ts';
 import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const reason = notHere ?? needs('/usr/bin/linux.uml', '/usr/sbin/ipvsadm', '/usr/bin/arping', '/usr/bin/socat').unmet;
@@ -19,6 +20,7 @@ describe('a pair of directors, as in examples/lvs-pair', skipIf(reason), () => {
     '%s: the other director serves clients when the active one fails, and their connections survive',
     { timeout: 6 * minutes },
     async (method, { skip }) => {
+      if (method !== 'dr' && tooSlow !== undefined) skip(tooSlow);
       if (method === 'tun' && !canTunnel) skip('needs 4 CPUs');
       const { activeAtFirst, takeovers, deadServer } = await directorTrial({ method, manager: 'systole', timing });
       const [standby, power] = takeovers;

@@ -2,13 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { example } from '../lab/example.ts';
 import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 import { prepareRedis } from './redis.ts';
 
 const reason =
   notHere ?? needs('/usr/bin/redis-server', '/usr/bin/redis-cli', '/usr/lib/ocf/resource.d/heartbeat/redis').unmet;
 
-describe('Redis with a primary and replicas, as in examples/redis', skipIf(reason), () => {
+describe('Redis with a primary and replicas, as in examples/redis', skipIf(tooSlow, reason), () => {
   test('keeps replicated data after a switchover and a power cut, and the old primary becomes a replica', async () => {
     await using cluster = await openCluster(await example('redis/redis.crm'), { prepare: prepareRedis });
     const { lab } = cluster;

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { withBusyLoops } from '../lab/busy-loops.ts';
 import { sleep, until } from '../lab/command.ts';
 import { skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster, web } from './cluster.ts';
 
 /** How long the host is kept busy. A false failure would occur within the first second. */
@@ -26,7 +27,8 @@ describe('a healthy cluster', skipIf(notHere), () => {
     expect(await cluster.runsOn('www')).toBe(before);
   });
 
-  test.for([0.05, 0.2])('evicts no node while %d of all datagrams are lost', async (share) => {
+  test.for([0.05, 0.2])('evicts no node while %d of all datagrams are lost', async (share, { skip }) => {
+    if (share < 0.2 && tooSlow !== undefined) skip(tooSlow);
     await using cluster = await openCluster(web);
     const before = await cluster.runsOn('www');
     const since = Date.now();
