@@ -3,14 +3,13 @@
  * calls. One of the nodes whose loss is predicted to be survived then loses power, and does not return.
  */
 import { epoch, instant } from '@systole/kernel';
-import { ClusterNode } from '@systole/node';
+import type { ClusterNode } from '@systole/node';
 import { between, draw, pick, share } from './determinism/random-choices.ts';
 import { activeRoles, predictsSurvival } from './laws/l4-predicted-survival.ts';
-import type { Fault } from './plan/fault.ts';
+import { type Fault, operatorFault } from './plan/fault.ts';
 import type { FaultPlan } from './plan/fault-plan.ts';
 import type { OperatorCommand } from './plan/operator-command.ts';
 import { hasArbiter } from './plan/settings.ts';
-import type { SimNode } from './world/daemons/daemon-run.ts';
 import type { Machine } from './world/machines/machine.ts';
 import type { World } from './world/world.ts';
 
@@ -27,8 +26,6 @@ const ARBITER_NOTICED_MS = 5500;
 export interface DrillParts {
   readonly plan: FaultPlan;
   readonly world: World;
-  /** The node that a machine's daemon runs. */
-  readonly nodeOn: (machine: Machine) => SimNode | undefined;
   /** Runs the world for a while. Returns false once a law is violated. */
   readonly advance: (ms: number) => boolean;
 }
@@ -75,10 +72,10 @@ function waitUntil({ world, advance }: DrillParts, maxMs: number, isDone: () => 
   return false;
 }
 
-const members = ({ world, nodeOn }: DrillParts): readonly { readonly machine: Machine; readonly node: ClusterNode }[] =>
+const members = ({ world }: DrillParts): readonly { readonly machine: Machine; readonly node: ClusterNode }[] =>
   world.machines.flatMap((machine) => {
-    const node = world.isRunning(machine.id) ? nodeOn(machine) : undefined;
-    return node instanceof ClusterNode ? [{ machine, node }] : [];
+    const node = world.nodeOn(machine.id);
+    return node === undefined ? [] : [{ machine, node }];
   });
 
 /** Whether the running daemons form one partition that may act and has nothing left to do. */
@@ -118,7 +115,7 @@ function weakness({ plan: { seed, settings }, world }: DrillParts, index: number
     { type: 'stop', resource: 'fence1' },
   ];
   const faults: readonly Fault[] = [
-    ...commands.map((command) => ({ kind: 'operator' as const, command })),
+    ...commands.map(operatorFault),
     ...Array.from({ length: 3 }, () => ({ kind: 'leave' as const, node, forMs: FOREVER_MS })),
     ...Array.from({ length: hasArbiter(settings) ? 4 : 0 }, () => ({
       kind: 'arbiterDown' as const,

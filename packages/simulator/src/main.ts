@@ -6,8 +6,8 @@ import { parseArgs } from 'node:util';
 import { describePlan, explainFailure, kindOf } from './failure.ts';
 import type { FaultPlan } from './plan/fault-plan.ts';
 import { readPlan } from './plan/plan-file.ts';
-import { planFor, type PlanLimits, quickLimits, soakLimits } from './plan/plan-from-seed.ts';
-import { mixedLimits, variations } from './plan/variations.ts';
+import { planFor, quickLimits, soakLimits } from './plan/plan-from-seed.ts';
+import { mixedLimits, type PlanLimits, variations } from './plan/variations.ts';
 import { run, type RunResult } from './run.ts';
 import { shipped } from './shipped.ts';
 

@@ -12,7 +12,7 @@ import type { Violation } from './laws/law.ts';
 import { hasBlockedResource, Settlement } from './laws/l1-convergence.ts';
 import { HEALING_MS } from './laws/l7-self-healing.ts';
 import { runLossDrill } from './loss-drill.ts';
-import type { MakeNode, SimNode } from './world/daemons/daemon-run.ts';
+import type { MakeNode } from './world/daemons/daemon-run.ts';
 import { type MakeRemote, shippedRemote } from './world/daemons/remote-executors.ts';
 import { WALL_ORIGIN } from './world/machines/machine.ts';
 import { checkPlan } from './plan-check/check-plan.ts';
@@ -67,24 +67,9 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
     violation = { law, at: world.now, text };
     transcript.add(world.now, '', `LAW ${law} BROKEN: ${text}`);
   };
-  let began = false;
-  const early: WorldEvent[] = [];
-  const nodes = new Map<number, SimNode>();
-  /** The machine whose daemon is being started. */
-  let starting = 0;
-  const makeNode: MakeNode = (start) => {
-    const node = subject.makeNode(start);
-    nodes.set(starting, node);
-    return node;
-  };
   const see = (event: WorldEvent): void => {
-    if (event.type === 'daemonStarted') starting = event.machine;
     // Skip datagrams. They are most of the events, and laws and transcripts only concern their effects.
     if (event.type === 'seen' && event.seen.effect.type === 'transmit') return;
-    if (!began) {
-      early.push(event);
-      return;
-    }
     recordEvent(event, world, transcript);
     settlement.see(event, world.now);
     // A restored cluster starts a new history, with its own view numbers and acknowledged changes.
@@ -98,7 +83,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   };
   const world = new World({
     plan,
-    makeNode,
+    makeNode: subject.makeNode,
     makeRemote: subject.makeRemote ?? shippedRemote,
     schedule: (cib, at) => {
       const outcome = subject.schedule(cib, at);
@@ -108,8 +93,6 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
     },
     see,
   });
-  began = true;
-  for (const event of early.splice(0)) see(event);
 
   const leftToDo = (cib: Cib): readonly string[] => {
     const outcome = subject.schedule(cib, epoch(WALL_ORIGIN + world.now));
@@ -153,7 +136,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
   };
 
   const drill = (): void => {
-    const text = runLossDrill({ plan, world, nodeOn: ({ id }) => nodes.get(id), advance });
+    const text = runLossDrill({ plan, world, advance });
     if (text !== undefined) broken('L4', text);
     if (!isFine()) return;
     world.endFaults();

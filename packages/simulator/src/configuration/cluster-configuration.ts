@@ -1,7 +1,7 @@
 /** Builds the CIB configuration for a run's settings. The simulated operator loads it once the cluster has formed. */
 import { type Alert, type Configuration, emptyConfiguration, type Primitive, type Resource } from '@systole/cib';
 import { remoteMachines } from '../plan/machine-numbers.ts';
-import { type ClusterSettings, type FenceDelay, type ResourceSettings } from '../plan/settings.ts';
+import type { ClusterSettings, FenceDelay, ResourceSettings } from '../plan/settings.ts';
 import { firstNameOf } from '../world/services/services.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
@@ -190,6 +190,19 @@ const people: Alert = {
   recipients: [{ id: 'people-1', value: 'http://people/', meta: [], parameters: [] }],
 };
 
+function preferenceOf({ id, prefers }: ResourceSettings): Configuration['constraints'] {
+  if (prefers === undefined) return [];
+  return [{ kind: 'location', id: `${id}-prefers`, resource: id, node: machineName(prefers), score: 50, rules: [] }];
+}
+
+function dependencyOf({ id, with: primary }: ResourceSettings): Configuration['constraints'] {
+  if (primary === undefined) return [];
+  return [
+    { kind: 'colocation', id: `${id}-with-${primary}`, score: 1_000_000, dependent: id, primary },
+    { kind: 'order', id: `${id}-after-${primary}`, first: primary, then: id },
+  ];
+}
+
 /** The configuration that the operator loads once the cluster has formed. */
 export function configurationFor(settings: ClusterSettings, before: Configuration): Configuration {
   const { resources, remotes = 0, fencing, watchdog = false, fenceDevices = 2, fenceDelay, noQuorumPolicy } = settings;
@@ -228,31 +241,6 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     ),
     fencingLevels: levelsFor(settings),
     alerts: settings.alerts === true ? [people] : [],
-    constraints: resources.flatMap(({ id, prefers, with: beside }) => [
-      ...(prefers === undefined
-        ? []
-        : [
-            {
-              kind: 'location' as const,
-              id: `${id}-prefers`,
-              resource: id,
-              node: machineName(prefers),
-              score: 50,
-              rules: [],
-            },
-          ]),
-      ...(beside === undefined
-        ? []
-        : [
-            {
-              kind: 'colocation' as const,
-              id: `${id}-with-${beside}`,
-              score: 1_000_000,
-              dependent: id,
-              primary: beside,
-            },
-            { kind: 'order' as const, id: `${id}-after-${beside}`, first: beside, then: id },
-          ]),
-    ]),
+    constraints: resources.flatMap((one) => [...preferenceOf(one), ...dependencyOf(one)]),
   };
 }

@@ -5,6 +5,7 @@ import { defined, nodeIdOf } from '@systole/kernel';
 import { type ClusterKey, type LinkConfiguration, protocolRange, timingProfiles } from '@systole/messaging';
 import type { DeviceOptions } from '@systole/quorum';
 import type { AgentPlaces } from '@systole/ra';
+import { firstMachines } from '../plan/machine-numbers.ts';
 import { addressOn } from '../world/machines/configuration-file.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import type { Machine } from '../world/machines/machine.ts';
@@ -69,7 +70,7 @@ function writtenQuorum(settings: ClusterSettings): FileSettings['quorum'] {
 
 /** The configuration file with which one of the cluster's first nodes starts. */
 export function initialFile(settings: ClusterSettings, machine: number): FileSettings {
-  const founders = Array.from({ length: foundersOf(settings) }, (_, index) => index + 1);
+  const founders = firstMachines(foundersOf(settings));
   const common = { cluster: clusterName, nodes: founders.map(machineName), quorum: writtenQuorum(settings) };
   if (settings.corosync === true) return { ...common, messaging: 'corosync' };
   // Nodes that are added to a multicast cluster must be found without a list of peers.

@@ -24,10 +24,6 @@ export class EventQueue {
     return this.#ran;
   }
 
-  get length(): number {
-    return this.#heap.length;
-  }
-
   /**
    * Schedules an event. A time in the past means now, and a fractional time (from a hand-written plan) is rounded up.
    */

@@ -15,7 +15,8 @@ function mix(hash: number, word: number): number {
   return (Math.imul((sum << 13) | (sum >>> 19), 5) + 0xe6546b64) >>> 0;
 }
 
-function hashText(text: string): number {
+/** FNV-1a. */
+export function hashText(text: string): number {
   const known = textHashes.get(text);
   if (known !== undefined) return known;
   let hash = 0x811c9dc5;

@@ -1,5 +1,5 @@
 /** Selects the safety laws that apply to a run. */
-import { type ClusterSettings, guestMachines, hasDevice } from '../plan/settings.ts';
+import { type ClusterSettings, hasDevice, hasOutsideMachines } from '../plan/settings.ts';
 import { recoversIndependently } from './l3-independent-recovery.ts';
 import type { Law } from './law.ts';
 import { keepsPrerequisites } from './s35-prerequisites.ts';
@@ -107,7 +107,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   ...(settings.careless === true ? [commandsAreHarmless()] : []),
   ...(settings.fencing ? [oneMachinePerName()] : []),
   ...(settings.alerts === true ? [alertsSentOnce()] : []),
-  ...((settings.remotes ?? 0) + guestMachines(settings).length > 0
+  ...(hasOutsideMachines(settings)
     ? [acceptsNewestTerm(), stopsWhenOrdered(), sparesReachable(), staysOnItsNode()]
     : []),
   ...(settings.locks === true ? [locksAreShared()] : []),

@@ -192,11 +192,7 @@ function awaitsCleanup(cib: Cib): boolean {
 
 /** Whether a failed stop blocks a resource until an operator cleans it up. */
 export const hasBlockedResource = ({ status }: Cib): boolean =>
-  status.nodes.some((state) =>
-    activeOn(state)
-      .values()
-      .some((belief) => belief === 'stuck'),
-  );
+  status.nodes.some((state) => [...activeOn(state).values()].includes('stuck'));
 
 const isStuck = (cib: Cib, resource: string | undefined): boolean =>
   resource !== undefined && cib.status.nodes.some((state) => activeOn(state).get(resource) === 'stuck');

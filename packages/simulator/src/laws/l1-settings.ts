@@ -19,11 +19,7 @@ const sorted = (section: object = {}): string =>
     ),
   );
 
-const numbers = (links: readonly { readonly id: number }[]): string =>
-  links
-    .map(({ id }) => id)
-    .toSorted(byNumber)
-    .join(' ');
+const numbers = (ids: Iterable<number>): string => [...ids].toSorted(byNumber).join(' ');
 
 function settingsOf(machine: Machine, world: World): Described {
   const { nodes, links, quorum, timing } = sharedOf(machine);
@@ -35,8 +31,8 @@ function settingsOf(machine: Machine, world: World): Described {
     'nodes in the CIB': members && listed(members.map(({ name }) => name)),
     'quorum settings': sorted(quorum),
     votes: voters && sorted(Object.fromEntries(voters)),
-    links: numbers(links),
-    'links in effect': network && numbers(network.links),
+    links: numbers(links.map(({ id }) => id)),
+    'links in effect': network && numbers(network.links.map(({ id }) => id)),
     timing: sorted(timing),
     'timing in effect': network && String(network.timing.suspectMs),
   };
@@ -51,7 +47,7 @@ function expectedSettings(world: World): Described {
   return {
     ...common,
     votes: listed(names.map((name) => `${name}=1`)),
-    'links in effect': numbers([...links].map((id) => ({ id }))),
+    'links in effect': numbers(links),
   };
 }
 

@@ -7,29 +7,17 @@ import { resourceIdOf } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import type { Epoch, Instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
-import { quorumOn } from '@systole/status/disk-problems';
-import { quorumReport } from '@systole/status/messaging-facts';
 import { NodeLosses } from '@systole/status/resilience/losses';
 import { readinessIn } from '@systole/status/resilience/readiness';
 import { readCib } from '@systole/status/status-report';
+import { lossFacts } from '../operators/terminal.ts';
 import type { World } from '../world/world.ts';
 
 /** Whether this member predicts that the cluster survives the loss of the named node. */
 export function predictsSurvival(node: ClusterNode, lost: string, now: Instant, at: Epoch): boolean {
-  const present = { at, timeZone: 'UTC' };
-  const reading = readCib(node.cib, { isQuorate: true, dc: node.controller.state.dc, ...present });
+  const reading = readCib(node.cib, { isQuorate: true, dc: node.controller.state.dc, at, timeZone: 'UTC' });
   if (reading.nodes.some(({ unclean }) => unclean === true)) return false;
-  const quorum = quorumReport({ state: 'held', reason: '' }, node.messagingStatus(now), node.quorumSettings, now);
-  const losses = new NodeLosses({
-    cib: reading.cib,
-    report: { ...reading, quorum },
-    links: node.network.links.map(({ id }) => id),
-    readiness: readinessIn(node.cib),
-    votes: node.quorumSettings.votes ?? {},
-    membersByAge: node.controller.state.members.map(({ name }) => name),
-    isQuorum: quorumOn(node, () => now),
-    ...present,
-  });
+  const losses = new NodeLosses({ ...lossFacts(node, reading, now, at), readiness: readinessIn(node.cib) });
   const stranded = losses.needsPrediction(lost)
     ? strandedServices(losses.input, lost, { now: at, timeZone: 'UTC' })
     : undefined;

@@ -3,7 +3,8 @@
  * S71: once all services have been back for a while, nothing stops again, in particular not when failures are forgotten.
  */
 import { resourceIdOf } from '@systole/cib';
-import type { Law, TrueWorld } from './law.ts';
+import { primitivesOf } from '../plan/settings.ts';
+import { type Law, servicesOnMembers, type TrueWorld } from './law.ts';
 
 /** The longest backoff, plus the time for nodes to boot and for hung operations to time out. */
 const RETURN_MAX_MS = 90_000;
@@ -11,11 +12,10 @@ const RETURN_MAX_MS = 90_000;
 export const HEALING_MS = RETURN_MAX_MS + 310_000;
 
 function missingServices(world: TrueWorld): readonly string[] {
-  const { nodes, resources } = world.settings;
-  const running = Array.from({ length: nodes }, (_, index) => world.running(index + 1)).flat();
-  return resources.flatMap(({ id, kind, members }) => {
-    const wanted = kind === 'promotable' ? 'promoted' : 'started';
-    return (kind === 'group' ? members : [kind === 'primitive' ? id : `${id}-p`]).filter(
+  const running = servicesOnMembers(world);
+  return world.settings.resources.flatMap((resource) => {
+    const wanted = resource.kind === 'promotable' ? 'promoted' : 'started';
+    return primitivesOf([resource]).filter(
       (name) => !running.some((one) => resourceIdOf(one.instance) === name && one.state === wanted && !one.isFailed),
     );
   });

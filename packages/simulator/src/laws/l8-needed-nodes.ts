@@ -4,15 +4,12 @@
  */
 import { type Cib, resourceIdOf } from '@systole/cib';
 import type { WorldEvent } from '../reporting/world-event.ts';
-import type { Law, TrueWorld } from './law.ts';
+import { DEADTIME_MS, type Law, servicesOnMembers, type TrueWorld, wasSeen } from './law.ts';
 
 /** Covers fencing, the grace period of an outage, and the standby checks. */
 const RETURN_MS = 15_000;
 /** After a cluster start, nothing can run anywhere for `dc-deadtime` while a node may still be booting. */
-const DEADTIME_MS = 20_000;
-
-const awaitsBoot = ({ configuration, status }: Cib): boolean =>
-  configuration.nodes.some(({ name }) => !status.nodes.some((one) => one.name === name && one.inCluster !== undefined));
+const awaitsBoot = (cib: Cib): boolean => cib.configuration.nodes.some(({ name }) => !wasSeen(cib, name));
 
 export function neededNodesServe(): Law {
   const drained = new Set<number>();
@@ -59,8 +56,7 @@ export function neededNodesServe(): Law {
 }
 
 function instancesIn(world: TrueWorld): ReadonlyMap<string, number> {
-  const running = Array.from({ length: world.settings.nodes }, (_, index) => world.running(index + 1)).flat();
-  const byResource = Map.groupBy(running, ({ instance }) => resourceIdOf(instance));
+  const byResource = Map.groupBy(servicesOnMembers(world), ({ instance }) => resourceIdOf(instance));
   return new Map([...byResource].map(([id, { length }]) => [id, length]));
 }
 

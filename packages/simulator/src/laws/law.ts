@@ -2,7 +2,9 @@
  * A *law* is an invariant that must hold in every run. Safety laws observe every event as it happens and keep their own
  * state. Liveness laws inspect the world some time after the faults have stopped.
  */
+import type { Cib } from '@systole/cib';
 import type { QueueUsage } from '@systole/kernel';
+import { firstMachines } from '../plan/machine-numbers.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import type { ClusterSettings } from '../plan/settings.ts';
 import type { Service } from '../world/services/services.ts';
@@ -53,3 +55,12 @@ export interface Law {
   /** Observes an event. Returns a description if it violates the law. */
   see(event: WorldEvent, world: TrueWorld): string | undefined;
 }
+
+/** The default of `dc-deadtime`: how long a node that has not been seen since the cluster started may take to boot. */
+export const DEADTIME_MS = 20_000;
+
+export const wasSeen = ({ status }: Cib, node: string): boolean =>
+  status.nodes.some(({ name, inCluster }) => name === node && inCluster !== undefined);
+
+export const servicesOnMembers = (world: TrueWorld): readonly Service[] =>
+  firstMachines(world.settings.nodes).flatMap((machine) => world.running(machine));

@@ -1,6 +1,7 @@
 /** S1: an exclusive resource never has two active copies, and a promotable clone never has two promoted instances. */
+import { firstMachines } from '../plan/machine-numbers.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
-import { type ClusterSettings, containersOf } from '../plan/settings.ts';
+import { type ClusterSettings, containersOf, unclonedPrimitivesOf } from '../plan/settings.ts';
 import { firstNameOf, type Service, type ServiceEvent } from '../world/services/services.ts';
 import type { Law, TrueWorld } from './law.ts';
 
@@ -22,7 +23,7 @@ function twinOf({ machine, instance }: ServiceEvent, world: TrueWorld): string |
   const started = world.running(machine).find((service) => service.instance === instance);
   if (started === undefined) return undefined;
   const text = ({ agent, parameters }: Service): string => JSON.stringify([agent, parameters]);
-  const members = Array.from({ length: world.settings.nodes }, (_, index) => index + 1);
+  const members = firstMachines(world.settings.nodes);
   for (const other of [...members, ...world.remoteMachines]) {
     const twin = world.running(other).find((each) => each.instance !== instance && text(each) === text(started));
     if (twin !== undefined) return `${twin.instance} on ${world.nameOf(other)}`;
@@ -31,11 +32,7 @@ function twinOf({ machine, instance }: ServiceEvent, world: TrueWorld): string |
 }
 
 export function exclusive(settings: ClusterSettings): Law {
-  const single = new Set(
-    settings.resources.flatMap(({ id, kind, members }) =>
-      kind === 'primitive' ? [id] : kind === 'group' ? members : [],
-    ),
-  );
+  const single = new Set(unclonedPrimitivesOf(settings.resources));
   const containers = new Set(settings.resources.flatMap(containersOf));
   const running: Places = new Map();
   const promoted: Places = new Map();

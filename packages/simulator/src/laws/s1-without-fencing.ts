@@ -3,7 +3,7 @@
  * There is therefore no second copy until a fault occurs that can keep a node from stopping its services in time.
  */
 import { leavesNodesAbleToStop } from '../plan/harmless-faults.ts';
-import { type ClusterSettings, guestMachines } from '../plan/settings.ts';
+import { type ClusterSettings, hasOutsideMachines } from '../plan/settings.ts';
 import type { Law } from './law.ts';
 import { exclusive } from './s1-exclusive.ts';
 
@@ -14,7 +14,7 @@ import { exclusive } from './s1-exclusive.ts';
 const stopsWhenCutOff = (settings: ClusterSettings): boolean =>
   settings.quorum !== 'twoNode' &&
   ['stop', 'demote', 'suicide'].includes(settings.noQuorumPolicy) &&
-  (settings.remotes ?? 0) + guestMachines(settings).length === 0;
+  !hasOutsideMachines(settings);
 
 export function exclusiveWithoutFencing(settings: ClusterSettings): Law {
   const law = exclusive(settings);

@@ -7,7 +7,6 @@ import { firstCopy, isCopy, machineName } from '../world/machines/machine-names.
 import type { Law } from './law.ts';
 
 interface Copy {
-  readonly of: number;
   readonly daemon: number;
   readonly incarnation: number;
 }
@@ -49,19 +48,16 @@ export function oneMachinePerName(): Law {
       const { effect } = event.seen;
       if (effect.type === 'view' && effect.view.members.length > 1) members.add(event.daemon);
       if (isCopy(event.machine) && effect.type === 'save')
-        copies.set(event.machine, {
-          of: event.machine - firstCopy,
-          daemon: event.daemon,
-          incarnation: effect.record.incarnation,
-        });
+        copies.set(event.machine, { daemon: event.daemon, incarnation: effect.record.incarnation });
       if (effect.type !== 'view' || isCopy(event.machine)) return undefined;
-      for (const [machine, { of, daemon, incarnation }] of copies) {
-        const node = nodeIdOf(machineName(of));
+      for (const [machine, { daemon, incarnation }] of copies) {
+        const original = machineName(machine - firstCopy);
+        const node = nodeIdOf(original);
         if (!effect.view.members.some((member) => member.node === node && member.incarnation === incarnation)) continue;
         // This daemon may never have seen the running original.
         if (released.has(`${event.machine}/${node}`)) return undefined;
         if (holders.has(machine) && event.daemon <= daemon)
-          return `${world.nameOf(event.machine)} is in a view with the ${world.nameOf(machine)}, while ${machineName(of)} still runs`;
+          return `${world.nameOf(event.machine)} is in a view with the ${world.nameOf(machine)}, while ${original} still runs`;
       }
       for (const { node, cause } of effect.departed) if (cause === 'left') released.add(`${event.machine}/${node}`);
       for (const { node } of effect.view.members) released.delete(`${event.machine}/${node}`);

@@ -8,6 +8,7 @@
  * stop.
  */
 import type { Fault } from '../plan/fault.ts';
+import { firstMachines } from '../plan/machine-numbers.ts';
 import { type ClusterSettings, hasDevice } from '../plan/settings.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { machineName } from '../world/machines/machine-names.ts';
@@ -68,7 +69,7 @@ export function slownessIsHarmless(settings: ClusterSettings): Law {
     if (effect.type === 'quorum' && effect.state.state === 'lost')
       return `${name} is healthy and loses quorum: ${effect.state.reason}`;
     if (effect.type !== 'view') return undefined;
-    const machines = Array.from({ length: settings.nodes }, (_, index) => index + 1);
+    const machines = firstMachines(settings.nodes);
     const dropped = machines
       .filter(isHealthy)
       .find((machine) => effect.departed.some(({ node }) => node === nodeIdOf(machineName(machine))));

@@ -76,15 +76,11 @@ export function fencesOneAtMost(): Law {
       reasons.delete(daemon);
       const { target, incarnation } = effect;
       const earlier = first.get(resource);
-      const isRemembered = earlier?.witnesses.has(daemon) === true;
-      if (!isRemembered)
-        first.set(resource, {
-          target,
-          incarnation,
-          isExecuted: false,
-          witnesses: new Set(witnesses.get(`${resource} ${target}`)),
-        });
-      if (!isRemembered) return undefined;
+      if (earlier?.witnesses.has(daemon) !== true) {
+        const seenBy = new Set(witnesses.get(`${resource} ${target}`));
+        first.set(resource, { target, incarnation, isExecuted: false, witnesses: seenBy });
+        return undefined;
+      }
       if (earlier.target === target && (earlier.incarnation === incarnation || !earlier.isExecuted)) return undefined;
       return `${target} is fenced for the misconfigured ${resource}, for which ${earlier.target} was fenced already`;
     },

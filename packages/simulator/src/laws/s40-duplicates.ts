@@ -2,14 +2,13 @@
  * S40: a resource with `allow-duplicates` runs exactly once in every partition, with or without quorum. This replaces the
  * laws that forbid a second copy or a start without quorum, which `withoutDuplicates` hides the resource from.
  */
-import { type ClusterSettings, guestMachines, hasWatchdogs } from '../plan/settings.ts';
+import { type ClusterSettings, hasOutsideMachines, hasWatchdogs } from '../plan/settings.ts';
 import { firstNameOf } from '../world/services/services.ts';
 import { LastReports, tagText } from './last-reports.ts';
-import type { Law } from './law.ts';
+import { DEADTIME_MS, type Law } from './law.ts';
 
 /** Time for a new view's CIB, probes, a stop and a start. No stop timeout or `dc-deadtime` fits into it. */
 const SETTLE_MS = 4000;
-const DEADTIME_MS = 20_000;
 const CHECK_INTERVAL_MS = 250;
 
 /** The faults that leave every running daemon and agent working normally. */
@@ -52,7 +51,7 @@ function waitMs(settings: ClusterSettings, hasQuorum: boolean, mayHaveRebooted: 
 export function oncePerPartition(settings: ClusterSettings): readonly Law[] {
   const ids = idsIn(settings);
   // A copy on a remote or guest node belongs to no partition.
-  if (ids.length === 0 || (settings.remotes ?? 0) + guestMachines(settings).length > 0) return [];
+  if (ids.length === 0 || hasOutsideMachines(settings)) return [];
   const lastReports = new LastReports();
   let mayHaveRebooted = false;
   let [applies, checkAt] = [true, Infinity];

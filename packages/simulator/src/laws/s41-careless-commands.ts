@@ -8,7 +8,7 @@
  */
 import { resourceIdOf } from '@systole/cib';
 import type { Fault } from '../plan/fault.ts';
-import type { Law, TrueWorld } from './law.ts';
+import { type Law, servicesOnMembers, type TrueWorld } from './law.ts';
 import { LastReports } from './last-reports.ts';
 import { ExpectedDepartures } from './s41-expected-departures.ts';
 
@@ -33,8 +33,7 @@ const isAnyCommand = (fault: Fault): boolean =>
 const REACTION_MS = 3000;
 
 const servicesIn = (world: TrueWorld): readonly string[] =>
-  Array.from({ length: world.settings.nodes }, (_, index) => world.running(index + 1))
-    .flat()
+  servicesOnMembers(world)
     .filter(({ state }) => state !== 'stopping' && state !== 'starting')
     .map(({ instance }) => resourceIdOf(instance));
 

@@ -1,9 +1,9 @@
 /** S46: a node that has not been seen since the cluster started has `dc-deadtime` to boot before it is fenced. */
 import type { Cib } from '@systole/cib';
-import type { Law } from './law.ts';
+import { DEADTIME_MS, type Law, wasSeen } from './law.ts';
 
-/** The default of `dc-deadtime`, less the drift of a clock. */
-const DEADTIME_MS = 19_900;
+/** Allows for the drift of a clock. */
+const DRIFT_MS = 100;
 
 export function sparesBootingNodes(): Law {
   const startedAt = new Map<number, number>();
@@ -18,14 +18,12 @@ export function sparesBootingNodes(): Law {
       if (effect.type === 'cibChanged') cibs.set(event.daemon, effect.after);
       if (effect.type !== 'fence' || effect.client !== 'te' || effect.action === 'on') return undefined;
       const cib = cibs.get(event.daemon);
-      const isMember = cib?.configuration.nodes.some(
+      if (cib === undefined || wasSeen(cib, effect.target)) return undefined;
+      const isMember = cib.configuration.nodes.some(
         ({ name, type = 'member' }) => name === effect.target && type === 'member',
       );
-      const wasSeen = cib?.status.nodes.some(
-        ({ name, inCluster }) => name === effect.target && inCluster !== undefined,
-      );
       const uptimeMs = world.now - (startedAt.get(event.daemon) ?? 0);
-      if (isMember !== true || wasSeen === true || uptimeMs >= DEADTIME_MS) return undefined;
+      if (!isMember || uptimeMs >= DEADTIME_MS - DRIFT_MS) return undefined;
       return `${world.nameOf(event.machine)} fences ${effect.target}, which it has never seen, ${uptimeMs} ms after it started`;
     },
   };

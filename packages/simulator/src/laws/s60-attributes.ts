@@ -1,5 +1,6 @@
 /** S60 and L6: dampened attributes are published on time, and frequent updates do not hold up recovery. */
 import { nodeState, transientAttributes } from '@systole/crm';
+import { unclonedPrimitivesOf } from '../plan/settings.ts';
 import type { Law } from './law.ts';
 
 /** Allows for message delivery and clock drift. */
@@ -68,9 +69,7 @@ export function recoversDespiteAttributes(): Law {
         loss = undefined;
         if (fault.kind === 'power' && phase === 'updating') {
           const instances = world.running(fault.node).map(({ instance }) => instance);
-          const movable = world.settings.resources.flatMap(({ id, kind, members }) =>
-            kind === 'primitive' ? [id] : kind === 'group' ? members : [],
-          );
+          const movable = unclonedPrimitivesOf(world.settings.resources);
           loss = { at: world.now, machine: fault.node, services: new Set(movable).intersection(new Set(instances)) };
         }
         phase = fault.kind === 'attribute' && phase !== 'over' ? 'updating' : 'over';

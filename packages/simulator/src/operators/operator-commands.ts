@@ -3,6 +3,7 @@ import type { NetworkChange } from '@systole/api';
 import { allPrimitives, type Cib, type ConfiguredNode } from '@systole/cib';
 import type { NodeRequest } from '@systole/node';
 import { attributeSets } from '../configuration/cluster-configuration.ts';
+import { firstMachines } from '../plan/machine-numbers.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { withCommand, withValue } from './configured-resources.ts';
 import { hostOf } from '../world/network/network.ts';
@@ -139,10 +140,8 @@ export function requestOf(command: OperatorCommand, nodes: number): NodeRequest 
     case 'quorumDevice':
       return setQuorum({ device: command.isOn ? { arbiter: ['arbiter'] } : null });
     case 'addLink':
-    case 'removeLink': {
-      const all = Array.from({ length: nodes }, (_, index) => index + 1);
-      return { type: 'changeNetwork', change: linkChangeOf(command, all) };
-    }
+    case 'removeLink':
+      return { type: 'changeNetwork', change: linkChangeOf(command, firstMachines(nodes)) };
     case 'quorumProceed':
       return { type: 'quorumProceed' };
     default:

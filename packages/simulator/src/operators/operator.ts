@@ -7,28 +7,25 @@ import type { Cib } from '@systole/cib';
 import { clusterStopAttribute, diff, fencingFailures, whyNotFenced } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
-import type { EventQueue } from '../determinism/event-queue.ts';
+import { firstMachines } from '../plan/machine-numbers.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';
 import { configurationFor } from '../configuration/cluster-configuration.ts';
 import { firstCopy, machineName } from '../world/machines/machine-names.ts';
-import type { Daemons, Running } from '../world/daemons/daemons.ts';
+import type { Running } from '../world/daemons/daemons.ts';
 import { between, pick } from '../determinism/random-choices.ts';
-import type { WorldEvent } from '../reporting/world-event.ts';
 import { applyCommand, commandsToEndMaintenance, requestOf } from './operator-commands.ts';
 import { intendedStatements, mistakeLastsMs } from '../plan/mistaken-operator.ts';
 import { mistakeIn } from '../plan/mistakes.ts';
 import { resourcesOf, withStatement } from '../plan/statement.ts';
 import type { Fault } from '../plan/fault.ts';
-import type { FaultPlan } from '../plan/fault-plan.ts';
 import { isCarelessCommand, isLinkCommand, isMemberCommand, type OperatorCommand } from '../plan/operator-command.ts';
 import { foundersOf } from '../plan/settings.ts';
-import type { MachineControl } from '../world/machines/machine-control.ts';
 import { CarelessOperator } from './careless-operator.ts';
 import { MemberChanges } from './member-changes.ts';
 import { Reboots } from './reboots.ts';
 import { Roster } from './roster.ts';
 import { clashingEdits, withOperation } from './temporary-operations.ts';
-import { mayHaveActed } from './terminal.ts';
+import { mayHaveActed, type TerminalParts } from './terminal.ts';
 
 /** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
@@ -42,13 +39,8 @@ const LINK_CHANGE_MS = 7000;
 /** Number of the client's marker changes that stay in the configuration. */
 const MARKERS_KEPT = 40;
 
-export interface OperatorParts {
-  readonly plan: FaultPlan;
-  readonly events: EventQueue;
-  readonly daemons: Daemons;
+export interface OperatorParts extends TerminalParts {
   readonly arbiter: Arbiter | undefined;
-  readonly machines: MachineControl;
-  readonly see: (event: WorldEvent) => void;
 }
 
 export class Operator {
@@ -102,7 +94,7 @@ export class Operator {
     this.careless?.quiesce();
     this.reboots.quiesce();
     const { events, daemons, plan } = this.#parts;
-    const nodes = Array.from({ length: plan.settings.nodes }, (_, index) => nodeIdOf(machineName(index + 1)));
+    const nodes = firstMachines(plan.settings.nodes).map((id) => nodeIdOf(machineName(id)));
     for (const after of CLEANUP_AFTER_MS) {
       events.after(after, () => {
         for (const [, { daemon }] of daemons.all) for (const node of nodes) daemon.give({ type: 'readmit', node });
@@ -139,7 +131,7 @@ export class Operator {
     if (command.type === 'stopCluster') return this.#stopCluster(machine, command.downMs);
     if (command.type === 'clash') {
       for (const [index, wanted] of clashingEdits(cib, `clash${Math.round(events.now)}`).entries())
-        this.#change(this.#someNode('clash', index, events.now)?.[0] ?? machine, wanted, cib, undefined);
+        this.#change(this.#someNode('clash', index, events.now)?.[0] ?? machine, wanted, cib);
       return;
     }
     const request = requestOf(command, this.#parts.plan.settings.nodes);
@@ -152,7 +144,7 @@ export class Operator {
       command.type === 'begin'
         ? withOperation(cib, command, this.#parts.machines.get(machine).wall())
         : applyCommand(cib, command, plan.settings);
-    if (wanted !== undefined) this.#change(machine, wanted, cib, undefined);
+    if (wanted !== undefined) this.#change(machine, wanted, cib);
   }
 
   writeAttribute(fault: Extract<Fault, { kind: 'attribute' }>, count = 0): void {
@@ -195,12 +187,7 @@ export class Operator {
     const chosen = this.#someNode('restore', this.#parts.events.now);
     const cib = chosen?.[1].cib;
     if (chosen === undefined || cib === undefined) return;
-    this.#change(
-      chosen[0],
-      { ...cib, configuration: { ...configuration, tags: cib.configuration.tags } },
-      cib,
-      undefined,
-    );
+    this.#change(chosen[0], { ...cib, configuration: { ...configuration, tags: cib.configuration.tags } }, cib);
     this.#parts.daemons.ask(chosen[0], { type: 'cleanUp', isWhole: false }, () => undefined);
   }
 
@@ -236,9 +223,8 @@ export class Operator {
   }
 
   #endMaintenance(): void {
-    const { events, daemons } = this.#parts;
-    const cib = this.#someNode('endMaintenance', events.now)?.[1].cib;
-    if (cib === undefined || daemons.all.length === 0) return;
+    const cib = this.#someNode('endMaintenance', this.#parts.events.now)?.[1].cib;
+    if (cib === undefined) return;
     for (const command of commandsToEndMaintenance(cib)) this.command(command);
   }
 
@@ -258,7 +244,7 @@ export class Operator {
     this.#change(chosen[0], { ...cib, configuration: { ...cib.configuration, tags } }, cib, marker);
   }
 
-  #change(machine: number, wanted: Cib, cib: Cib, marker: string | undefined, isUnchecked?: true): void {
+  #change(machine: number, wanted: Cib, cib: Cib, marker?: string, isUnchecked?: true): void {
     const change = diff(cib, wanted);
     if (change.edits.length === 0) return;
     const { daemons, see } = this.#parts;

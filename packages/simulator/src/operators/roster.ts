@@ -1,6 +1,7 @@
 /** The machines that the operator regards as the cluster, and the manual work of putting one in or taking one out. */
 import { joiningNote, type SharedSettings } from '@systole/api';
 import { changeMember, type MemberRequest, planMemberChange } from '@systole/procedures/members';
+import { firstMachines } from '../plan/machine-numbers.ts';
 import { foundersOf } from '../plan/settings.ts';
 import { joinedFile, sharedOf } from '../world/machines/configuration-file.ts';
 import { machineName } from '../world/machines/machine-names.ts';
@@ -28,7 +29,7 @@ export class Roster {
 
   constructor(parts: RosterParts) {
     this.#parts = parts;
-    this.members = new Set(Array.from({ length: foundersOf(parts.plan.settings) }, (_, index) => index + 1));
+    this.members = new Set(firstMachines(foundersOf(parts.plan.settings)));
     this.corosyncNodes = new Set(this.members);
   }
 

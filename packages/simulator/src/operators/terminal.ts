@@ -2,13 +2,14 @@
 import type { Loss, NetworkChange } from '@systole/api';
 import { type Cib, diff } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
-import { epoch, instant, nodeIdOf, SystoleError } from '@systole/kernel';
+import { epoch, type Epoch, instant, type Instant, nodeIdOf, SystoleError } from '@systole/kernel';
 import type { Observation, ProcedureHost, Steps } from '@systole/procedures/host';
 import { Run } from '@systole/procedures/run';
 import type { ClusterNode, NodeRequest } from '@systole/node';
 import { quorumOn } from '@systole/status/disk-problems';
 import { quorumReport } from '@systole/status/messaging-facts';
 import { networkReport } from '@systole/status/network-report';
+import type { LossFacts } from '@systole/status/resilience/loss-facts';
 import { placementProblems } from '@systole/status/resilience/placement';
 import { missingSoftware } from '@systole/status/resilience/missing-software';
 import { quorumProblems } from '@systole/status/resilience/quorum';
@@ -228,18 +229,7 @@ export class Terminal {
     if (!node.controller.state.isSettled) return 'the cluster is busy';
     if (reading.nodes.some(({ unclean }) => unclean === true)) return 'a node is unclean';
     const [now, at] = [instant(this.#machine.monotonic()), epoch(this.#machine.wall())];
-    const quorum = quorumReport({ state: 'held', reason: '' }, node.messagingStatus(now), node.quorumSettings, now);
-    const facts = {
-      cib: reading.cib,
-      report: { ...reading, quorum },
-      links: node.network.links.map(({ id }) => id),
-      readiness: new Map(),
-      votes: node.quorumSettings.votes ?? {},
-      membersByAge: node.controller.state.members.map(({ name }) => name),
-      isQuorum: quorumOn(node, () => now),
-      at,
-      timeZone: 'UTC',
-    };
+    const facts = lossFacts(node, reading, now, at);
     const others = facts.membersByAge.filter((name) => name !== lost);
     const stranded = strandedServices(reading.cib, lost, { now: at, timeZone: 'UTC' });
     const problems = [
@@ -248,6 +238,22 @@ export class Terminal {
     ];
     return { kind: 'node', name: lost, isSurvived: problems.length === 0, problems };
   }
+}
+
+/** The input of the resilience analysis on a node that has quorum, without the results of standby checks. */
+export function lossFacts(node: ClusterNode, reading: CibReading, now: Instant, at: Epoch): LossFacts {
+  const quorum = quorumReport({ state: 'held', reason: '' }, node.messagingStatus(now), node.quorumSettings, now);
+  return {
+    cib: reading.cib,
+    report: { ...reading, quorum },
+    links: node.network.links.map(({ id }) => id),
+    readiness: new Map(),
+    votes: node.quorumSettings.votes ?? {},
+    membersByAge: node.controller.state.members.map(({ name }) => name),
+    isQuorum: quorumOn(node, () => now),
+    at,
+    timeZone: 'UTC',
+  };
 }
 
 /** Whether a request that failed with this code may take effect anyway. */

@@ -4,7 +4,7 @@
  * law S41 applies.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
+import { type Fault, nodeFault, operatorFault } from './fault.ts';
 import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
 import { withSpares } from './member-changes.ts';
 import { type OperatorCommand, temporaryOperations, tieRules } from './operator-command.ts';
@@ -26,8 +26,6 @@ const RETURN_SHARE = 0.5;
 export const drainedDowntimesMs = [0, 100, 400, 1000, 3000, 10_000] as const;
 
 export const carelessFoundersFor = (seed: number): number => pick([2, 2, 3, 3, 3, 4], seed, 'founders');
-
-const operator = (command: OperatorCommand): Fault => ({ kind: 'operator', command });
 
 export function carelessPlan(seed: number, drawn: ClusterSettings): FaultPlan {
   const resources = drawn.resources.slice(0, 2).map((resource) => ({ ...resource, timeoutMs: 2 * SLOW_START_MS }));
@@ -51,7 +49,7 @@ function degradationFor(seed: number, settings: ClusterSettings): readonly Fault
   const resource = pick(primitivesOf(settings.resources), seed, 'degradedResource');
   const forMs = LASTING_MS;
   const stop: Fault = { kind: 'leave', node, forMs };
-  const maintenance = operator({ type: 'maintenance', isOn: true, node });
+  const maintenance = operatorFault({ type: 'maintenance', isOn: true, node });
   const device: Fault = hasArbiter(settings) ? { kind: 'arbiterDown', forMs } : stop;
   const unfenceable = ['fence1', 'fence2'].map((id): Fault => ({
     kind: 'fence',
@@ -63,7 +61,7 @@ function degradationFor(seed: number, settings: ClusterSettings): readonly Fault
     fault: { kind: 'long', ms: SLOW_START_MS, resource, operation: 'start' },
     forMs,
   };
-  const restart = operator({ type: 'parameter', resource, value: 1 });
+  const restart = operatorFault({ type: 'parameter', resource, value: 1 });
   return pick<readonly Fault[]>(
     [
       [],
@@ -79,9 +77,9 @@ function degradationFor(seed: number, settings: ClusterSettings): readonly Fault
       [slowStart, { kind: 'power', node, forMs }, restart],
       [maintenance],
       [maintenance, stop],
-      [operator({ type: 'maintenance', isOn: true }), stop],
-      [operator({ type: 'managed', resource, isOn: false }), stop],
-      [operator({ type: 'standby', node })],
+      [operatorFault({ type: 'maintenance', isOn: true }), stop],
+      [operatorFault({ type: 'managed', resource, isOn: false }), stop],
+      [operatorFault({ type: 'standby', node })],
       [{ kind: 'agent', fault: { kind: 'fails', resource, operation: 'start', machine: node }, forMs }],
     ],
     seed,
@@ -90,22 +88,17 @@ function degradationFor(seed: number, settings: ClusterSettings): readonly Fault
 }
 
 function roundFor(seed: number, settings: ClusterSettings, round: number): readonly PlanEntry[] {
-  const entries = [{ at: 0, fault: operator(commandFor(seed, settings, round, 0)) }];
+  const entries = [{ at: 0, fault: operatorFault(commandFor(seed, settings, round, 0)) }];
   if (share(seed, 'isConcurrent', round) < 0.5)
     entries.push({
       at: pick([0, 0, 30, 300, 900], seed, 'gap', round),
-      fault: operator(commandFor(seed, settings, round, 1)),
+      fault: operatorFault(commandFor(seed, settings, round, 1)),
     });
   if (share(seed, 'troubled') >= FAULT_SHARE) return entries;
   const node = between(1, foundersOf(settings), seed, 'victim', round);
   const forMs = pick([500, 3000], seed, 'troubleFor', round);
   const kind = pick(['crash', 'power', 'pause', 'leave', 'partition', 'arbiterDown'] as const, seed, 'trouble', round);
-  const fault: Fault =
-    kind === 'partition'
-      ? { kind, side: [node], forMs }
-      : kind === 'arbiterDown'
-        ? { kind, forMs }
-        : { kind, node, forMs };
+  const fault: Fault = kind === 'arbiterDown' ? { kind, forMs } : nodeFault(kind, node, forMs);
   return [...entries, { at: between(0, 1500, seed, 'troubleAt', round), fault }];
 }
 

@@ -3,8 +3,8 @@
  * That stop may be slow, be requested twice, or overlap with the shutdown of a single node.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
-import { type FaultPlan, type PlanEntry, withEntries, withPrelude } from './fault-plan.ts';
+import { type Fault, operatorFault } from './fault.ts';
+import { type FaultPlan, withEntries, withPrelude } from './fault-plan.ts';
 import { primitivesOf, startupMs } from './settings.ts';
 
 const PRELUDE_SHARE = 0.7;
@@ -13,7 +13,13 @@ const STOP_MS = 20_000;
 /** Longer than a watchdog waits on a node without quorum. */
 const SLOW_STOP_MS = 8000;
 
-const stop = (downMs: number): Fault => ({ kind: 'operator', command: { type: 'stopCluster', downMs } });
+const stop = (downMs: number): Fault => operatorFault({ type: 'stopCluster', downMs });
+
+const slowStop = (resource: string): Fault => ({
+  kind: 'agent',
+  fault: { kind: 'long', resource, operation: 'stop', ms: SLOW_STOP_MS },
+  forMs: 4000,
+});
 
 export function withClusterStops(plan: FaultPlan): FaultPlan {
   const { seed, settings, faultsMs } = plan;
@@ -23,19 +29,7 @@ export function withClusterStops(plan: FaultPlan): FaultPlan {
 
   const at = startupMs(settings);
   const [resource] = primitivesOf(settings.resources.filter(({ timeoutMs }) => timeoutMs !== undefined));
-  const slow: readonly PlanEntry[] =
-    resource === undefined
-      ? []
-      : [
-          {
-            at,
-            fault: {
-              kind: 'agent',
-              fault: { kind: 'long', resource, operation: 'stop', ms: SLOW_STOP_MS },
-              forMs: 4000,
-            },
-          },
-        ];
+  const slow = resource === undefined ? [] : [{ at, fault: slowStop(resource) }];
   const leave: Fault = { kind: 'leave', node: between(1, settings.nodes, seed, 'stopNode'), forMs: downMs };
   const again = pick([[], [stop(downMs)], [leave]], seed, 'stopAgain');
   const entries = [...slow, { at, fault: stop(downMs) }, ...again.map((fault) => ({ at: at + 15, fault }))];

@@ -3,11 +3,10 @@
  * something else fails.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
+import type { Fault, Timed } from './fault.ts';
 import { type FaultPlan, withPrelude } from './fault-plan.ts';
+import { firstMachines } from './machine-numbers.ts';
 import { type ClusterSettings, hasArbiter } from './settings.ts';
-
-type Timed = readonly [ms: number, fault: Fault];
 
 const PRELUDE_SHARE = 0.2;
 /** Long enough for a name to be resolved again, for a machine to boot, and for another to fail. */
@@ -32,7 +31,7 @@ export function degradedMachine(seed: number, settings: ClusterSettings, index: 
  */
 export function unsavedViews(seed: number, { nodes }: ClusterSettings, index: number): readonly Timed[] {
   if (nodes < 3) return [];
-  const all = Array.from({ length: nodes }, (_, each) => each + 1);
+  const all = firstMachines(nodes);
   const diskless = pick(all, seed, 'unsaved', index);
   const absent = all.filter((node) => node !== diskless).slice(0, Math.floor((nodes - 1) / 2));
   const witnesses = all.filter((node) => node !== diskless && !absent.includes(node));

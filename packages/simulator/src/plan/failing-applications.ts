@@ -3,9 +3,9 @@
  * Failures do not expire, and no operator cleans them up.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
-import type { AgentFault, Fault } from './fault.ts';
+import { type AgentFault, type Fault, nodeFault } from './fault.ts';
 import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
-import { type ClusterSettings, startupMs } from './settings.ts';
+import { type ClusterSettings, plainSettings, startupMs } from './settings.ts';
 
 const FAULTS_MS = 50_000;
 
@@ -26,11 +26,11 @@ function applicationFault(seed: number, nodes: number, index: number, at: number
   return pick(variants, seed, 'failingHow', index).map((fault) => ({ at, fault: { kind: 'agent', fault, forMs } }));
 }
 
-function nodeFault(seed: number, nodes: number, index: number): Fault {
+function machineFault(seed: number, nodes: number, index: number): Fault {
   const node = between(1, nodes, seed, 'failingVictim', index);
   const forMs = pick([300, 3000, 15_000], seed, 'failingVictimMs', index);
   const kind = pick(['power', 'crash', 'leave', 'partition'] as const, seed, 'failingVictimHow', index);
-  return kind === 'partition' ? { kind, side: [node], forMs } : { kind, node, forMs };
+  return nodeFault(kind, node, forMs);
 }
 
 export function failingApplicationsPlan(seed: number): FaultPlan {
@@ -43,12 +43,8 @@ export function failingApplicationsPlan(seed: number): FaultPlan {
     ...(share(seed, 'failingPrefers', id) < 0.5 && { prefers: between(1, nodes, seed, 'failingHome', id) }),
   });
   const settings: ClusterSettings = {
+    ...plainSettings,
     nodes,
-    quorum: 'majority',
-    links: 1,
-    multicast: false,
-    fencing: true,
-    noQuorumPolicy: 'stop',
     selfHealing: true,
     alerts: true,
     resources: [
@@ -59,7 +55,6 @@ export function failingApplicationsPlan(seed: number): FaultPlan {
       { ...tuned('db4'), kind: 'promotable' },
     ],
     loadMs: 5000,
-    isSealed: false,
   };
   const timeOf = (name: string, index: number): number =>
     startupMs(settings) + between(0, FAULTS_MS * 0.7, seed, name, index);
@@ -68,7 +63,7 @@ export function failingApplicationsPlan(seed: number): FaultPlan {
   );
   const machines = Array.from({ length: between(0, 2, seed, 'failingVictims') }, (_, index) => ({
     at: timeOf('failingVictimAt', index),
-    fault: nodeFault(seed, nodes, index),
+    fault: machineFault(seed, nodes, index),
   }));
   const faultsMs = startupMs(settings) + FAULTS_MS;
   return withEntries({ seed, settings, faultsMs, entries: [] }, [...applications.flat(), ...machines]);

@@ -3,13 +3,13 @@
  * lost disks and restores, which needs a certain kind of cluster. Consecutive seeds take turns; the details are random.
  */
 import { between, pick } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
+import { type Fault, operatorFault, type Timed } from './fault.ts';
 import { type FaultPlan, withEntries } from './fault-plan.ts';
-import type { ClusterSettings } from './settings.ts';
+import { type ClusterSettings, plainSettings } from './settings.ts';
 
 interface Failover {
   readonly settings: Partial<ClusterSettings>;
-  readonly faults: readonly (readonly [ms: number, fault: Fault])[];
+  readonly faults: readonly Timed[];
 }
 
 /** Time for the resources to start. */
@@ -50,7 +50,7 @@ const lyingDevice = (seed: number): Failover => ({
   settings: pick([{}, { fenceLevels: 'fallback' }] as const, seed, 'levels'),
   faults: [
     [0, { kind: 'fence', fault: { kind: 'lies', device: 'fence1' }, forMs }],
-    [100, { kind: 'operator', command: { type: 'fence', node: hostOf(seed), action: 'reboot' } }],
+    [100, operatorFault({ type: 'fence', node: hostOf(seed), action: 'reboot' })],
   ],
 });
 
@@ -115,7 +115,7 @@ function lastCopy(seed: number): Failover {
 /** The promoted role must move while the demotion is slow or fails. */
 function switchover(seed: number): Failover {
   const kind = pick(['long', 'long', 'fails'] as const, seed, 'demotion');
-  const standby: Fault = { kind: 'operator', command: { type: 'standby', node: hostOf(seed) } };
+  const standby: Fault = operatorFault({ type: 'standby', node: hostOf(seed) });
   return {
     settings: { noQuorumPolicy: pick(['demote', 'freeze'] as const, seed, 'policy') },
     faults: [
@@ -130,9 +130,7 @@ function restore(seed: number): Failover {
   const old = pick([[hostOf(seed)], [1, 2]], seed, 'old');
   return {
     settings: { nodes: 2 * old.length + 1, spares: 0, careless: true },
-    faults: [
-      [0, { kind: 'operator', command: { type: 'restore', old, oldAfterMs: between(2000, 8000, seed, 'oldAfter') } }],
-    ],
+    faults: [[0, operatorFault({ type: 'restore', old, oldAfterMs: between(2000, 8000, seed, 'oldAfter') })]],
   };
 }
 
@@ -140,7 +138,7 @@ function restore(seed: number): Failover {
 const selfReset = (seed: number): Failover => ({
   settings: pick([{ watchdog: true }, { watchdog: true }, { fenceDisks: 1 }] as const, seed, 'method'),
   faults: [
-    [100, { kind: 'operator', command: { type: 'fence', node: hostOf(seed), action: 'reboot' } }],
+    [100, operatorFault({ type: 'fence', node: hostOf(seed), action: 'reboot' })],
     [pick([100, 103, 3000], seed, 'cutAt'), hostCutOff(seed, pick([1000, 8000], seed, 'cutFor'))],
   ],
 });
@@ -157,7 +155,7 @@ const confirmedManually = (seed: number): Failover => ({
         forMs,
       },
     ],
-    [0, { kind: 'operator', command: { type: 'replaceMember', node: hostOf(seed), exit: 'dead' } }],
+    [0, operatorFault({ type: 'replaceMember', node: hostOf(seed), exit: 'dead' })],
   ],
 });
 
@@ -180,18 +178,13 @@ export function failoverPlan(seed: number): FaultPlan {
   const { settings: special, faults } = (failovers[seed % failovers.length] ?? switchover)(seed);
   const common = { members: [], stickiness: 0, migrationThreshold: 0, prefers: hostOf(seed) };
   const settings: ClusterSettings = {
-    nodes: 3,
-    quorum: 'majority',
-    links: 1,
+    ...plainSettings,
     multicast: pick([true, false], seed, 'multicast'),
-    fencing: true,
-    noQuorumPolicy: 'stop',
     resources: [
       { ...common, id: 'web0', kind: 'primitive' },
       { ...common, id: 'db', kind: 'promotable' },
     ],
     loadMs: 900,
-    isSealed: false,
     ...special,
   };
   const entries = faults.map(([ms, fault]) => ({ at: START_MS + ms, fault }));

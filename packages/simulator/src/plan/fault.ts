@@ -140,6 +140,15 @@ export type Fault =
 
 export type FaultKind = Fault['kind'];
 
+/** A fault with its delay after the first one of a sequence. */
+export type Timed = readonly [ms: number, fault: Fault];
+
+export const operatorFault = (command: OperatorCommand): Fault => ({ kind: 'operator', command });
+
+/** A fault of a single node. A partition separates it from all others. */
+export const nodeFault = (kind: Exclude<AimedFault['action'], 'move'>, node: number, forMs: number): Fault =>
+  kind === 'partition' ? { kind, side: [node], forMs } : { kind, node, forMs };
+
 /** A one-line description for a transcript or scenario. */
 export function describeFault(fault: Fault): string {
   const { kind, ...details } = fault;

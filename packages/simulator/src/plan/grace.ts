@@ -3,9 +3,8 @@
  * power cut, before any other fault, so that law S26 can check exactly what must and must not happen.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
-import { remoteMachines } from './machine-numbers.ts';
 import { type FaultPlan, type PlanEntry, withPrelude } from './fault-plan.ts';
-import { guestMachines, startupMs } from './settings.ts';
+import { outsideMachines, startupMs } from './settings.ts';
 
 const graceShare = 0.15;
 /** Enough time to rejoin after a pause or to recover from a power cut. */
@@ -18,7 +17,7 @@ export function withGrace(plan: FaultPlan, isForced: boolean): FaultPlan {
   const settings = { ...plan.settings, graceMs };
   if (share(seed, 'gracePrologue') < 0.5) return { ...plan, settings };
 
-  const outside = [...remoteMachines(settings.remotes), ...guestMachines(settings)];
+  const outside = outsideMachines(settings);
   const prologue: PlanEntry[] = [];
   let at = startupMs(settings);
   for (let index = 0; index < between(1, 2, seed, 'gracePauses'); index += 1) {

@@ -3,8 +3,7 @@
  * machine may also be moved again.
  */
 import type { ClusterSettings } from './settings.ts';
-import type { OperatorCommand } from './operator-command.ts';
-import type { Fault } from './fault.ts';
+import { type Fault, nodeFault, operatorFault, type Timed } from './fault.ts';
 import { between, pick, share } from '../determinism/random-choices.ts';
 
 /** Delays that fall within the memory copy, at the end of the agent's run, and in the second half of a migration. */
@@ -19,17 +18,16 @@ export function interruptedMigration(
   seed: number,
   { nodes, resources }: ClusterSettings,
   index: number,
-): readonly (readonly [ms: number, fault: Fault])[] {
+): readonly Timed[] {
   const migrating = resources.filter(({ migrates }) => migrates === true);
   if (migrating.length === 0 || nodes < 2) return [];
   const { id: resource } = pick(migrating, seed, 'migrating', index);
   const others = resources.filter(({ id, kind }) => kind === 'primitive' && id !== resource);
-  const operator = (command: OperatorCommand): Fault => ({ kind: 'operator', command });
   const moveTo = (...names: readonly (string | number)[]): Fault =>
-    operator({ type: 'move', resource, node: between(1, nodes, seed, 'migrateTo', index, ...names) });
+    operatorFault({ type: 'move', resource, node: between(1, nodes, seed, 'migrateTo', index, ...names) });
   const count = between(1, 4, seed, 'migrationFaults', index);
   let at = 0;
-  const happens = Array.from({ length: count }, (_, each): readonly [number, Fault] => {
+  const happens = Array.from({ length: count }, (_, each): Timed => {
     at += pick(gapsMs, seed, 'migrationGap', index, each) + between(1, 300, seed, 'migrationGapMore', index, each);
     const node = between(1, nodes, seed, 'migrationNode', index, each);
     const forMs = pick([300, 2000, 8000], seed, 'migrationFor', index, each);
@@ -39,15 +37,14 @@ export function interruptedMigration(
         case 'power':
         case 'crash':
         case 'pause':
-          return { kind: step, node, forMs };
         case 'partition':
-          return { kind: step, side: [node], forMs };
+          return nodeFault(step, node, forMs);
         case 'fence':
-          return operator({ type: step, node, action: 'reboot' });
+          return operatorFault({ type: step, node, action: 'reboot' });
         case 'forget':
-          return operator({ type: 'refresh', resource });
+          return operatorFault({ type: 'refresh', resource });
         case 'forgetHere':
-          return operator({ type: 'refresh', resource, node });
+          return operatorFault({ type: 'refresh', resource, node });
         case 'move':
           return moveTo(each);
         case 'failedStop': {
@@ -55,7 +52,7 @@ export function interruptedMigration(
           if (other === undefined) return moveTo(each);
           return share(seed, 'migrationStop', index, each) < 0.5
             ? { kind: 'agent', fault: { kind: 'fails', resource: other.id, operation: 'stop' }, forMs: 8000 }
-            : operator({ type: 'stop', resource: other.id });
+            : operatorFault({ type: 'stop', resource: other.id });
         }
       }
     };

@@ -3,8 +3,7 @@
  * time. Meanwhile a node or another service fails, or an operator makes a change.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
-import type { OperatorCommand } from './operator-command.ts';
+import { type Fault, operatorFault, type Timed } from './fault.ts';
 import { type ClusterSettings, containersOf, primitivesOf, type ResourceSettings } from './settings.ts';
 
 const seedShare = 0.3;
@@ -21,11 +20,7 @@ export function withLongTimeouts(seed: number, settings: ClusterSettings): Clust
   return { ...settings, resources };
 }
 
-export function longOperation(
-  seed: number,
-  settings: ClusterSettings,
-  index: number,
-): readonly (readonly [ms: number, fault: Fault])[] {
+export function longOperation(seed: number, settings: ClusterSettings, index: number): readonly Timed[] {
   const candidates = settings.resources.filter((one) => one.timeoutMs !== undefined);
   if (candidates.length === 0) return [];
   const slow = pick(candidates, seed, 'longOn', index);
@@ -33,8 +28,8 @@ export function longOperation(
   const operation = pick(operationsOf(slow), seed, 'longOperation', index);
   const ms = pick(durationsMs, seed, 'longMs', index);
   const node = between(1, settings.nodes, seed, 'longNode', index);
-  const restart = operator({ type: 'parameter', resource: slow.id, value: 100 + index });
-  const trigger = operation === 'migrate_to' ? operator({ type: 'move', resource: slow.id, node }) : restart;
+  const restart = operatorFault({ type: 'parameter', resource: slow.id, value: 100 + index });
+  const trigger = operation === 'migrate_to' ? operatorFault({ type: 'move', resource: slow.id, node }) : restart;
   const meanwhile = Array.from(
     { length: between(1, 3, seed, 'longFaults', index) },
     (_, each) =>
@@ -53,8 +48,6 @@ const operationsOf = ({ kind, migrates }: ResourceSettings): readonly string[] =
   ...(kind === 'promotable' ? ['promote', 'promote', 'demote'] : []),
   ...(migrates === true ? ['migrate_to', 'migrate_to'] : []),
 ];
-
-const operator = (command: OperatorCommand): Fault => ({ kind: 'operator', command });
 
 const steps = [
   'power',
@@ -87,16 +80,16 @@ function faultFor(settings: ClusterSettings, slow: ResourceSettings, seed: numbe
       return { kind: 'serviceDies', resource: pick(services, seed, 'longFaultService', ...names) };
     }
     case 'move':
-      return operator({ type: step, resource: id, node });
+      return operatorFault({ type: step, resource: id, node });
     case 'standby':
-      return operator({ type: step, node });
+      return operatorFault({ type: step, node });
     case 'stop':
     case 'start':
-      return operator({ type: step, resource: id });
+      return operatorFault({ type: step, resource: id });
     case 'rename':
     case 'delete':
-      return operator({ type: step, resource: slow.id });
+      return operatorFault({ type: step, resource: slow.id });
     case 'refresh':
-      return operator({ type: step, resource: pick(primitivesOf([slow]), seed, 'longFaultRefresh', ...names) });
+      return operatorFault({ type: step, resource: pick(primitivesOf([slow]), seed, 'longFaultRefresh', ...names) });
   }
 }

@@ -19,3 +19,7 @@ const beforeGuests = firstGuest - firstRemote;
 /** The machine numbers of a cluster's `count` remote nodes. */
 export const remoteMachines = (count = 0): readonly number[] =>
   Array.from({ length: count }, (_, index) => (index < beforeGuests ? firstRemote : furtherRemotes) + 1 + index);
+
+/** The machine numbers from 1 to `count`. */
+export const firstMachines = (count: number): readonly number[] =>
+  Array.from({ length: count }, (_, index) => index + 1);

@@ -4,8 +4,9 @@
  * an interruption, or a node that is offline.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
+import { nodeFault, operatorFault } from './fault.ts';
 import { type FaultPlan, type PlanEntry, withEntries, withPrelude } from './fault-plan.ts';
+import { firstMachines } from './machine-numbers.ts';
 import { type MemberCommand, memberExits } from './operator-command.ts';
 import { type ClusterSettings, foundersOf, hasDevice, startupMs } from './settings.ts';
 
@@ -33,21 +34,19 @@ export function withMemberChanges(plan: FaultPlan): FaultPlan {
   const calmAt = (index: number): number => startupMs(settings) + index * CHANGE_MS;
   const calm = Array.from({ length: calmCount }, (_, index) => ({
     at: calmAt(index),
-    fault: operator(next(false)),
+    fault: operatorFault(next(false)),
   }));
   const withFaults = Array.from({ length: Math.floor(faultsMs / CHANGE_MS) + 1 }, (_, index) => {
     const at = Math.min(faultsMs - 1, index * CHANGE_MS + between(500, 3000, seed, 'memberAt', index));
-    return [...faultsFor(seed, settings, index, at), { at, fault: operator(next(true)) }];
+    return [...faultsFor(seed, settings, index, at), { at, fault: operatorFault(next(true)) }];
   });
   const changed = withEntries(plan, withFaults.flat());
   return calmCount === 0 ? changed : withPrelude(changed, calm, calmAt(calmCount));
 }
 
-const operator = (command: MemberCommand): Fault => ({ kind: 'operator', command });
-
 /** Returns a function that draws the next command, assuming that all earlier ones have succeeded. */
 function commandSequence(seed: number, settings: ClusterSettings): (mayFail: boolean) => MemberCommand {
-  const all = Array.from({ length: settings.nodes }, (_, index) => index + 1);
+  const all = firstMachines(settings.nodes);
   const members = new Set(all.slice(0, foundersOf(settings)));
   const removed = new Set<number>();
   let index = 0;
@@ -105,6 +104,6 @@ function faultsFor(seed: number, { nodes }: ClusterSettings, index: number, at: 
   const afterMs = between(0, pick([20, 700, 2000], seed, 'memberPhase', index), seed, 'memberAfter', index);
   return [
     { at: at - 1, fault: { kind: 'diskSlow', node, flushMs: 150, forMs: 1500 } },
-    { at: at + afterMs, fault: kind === 'partition' ? { kind, side: [node], forMs } : { kind, node, forMs } },
+    { at: at + afterMs, fault: nodeFault(kind, node, forMs) },
   ];
 }

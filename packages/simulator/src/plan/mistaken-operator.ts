@@ -1,5 +1,6 @@
 /** Plans in which nothing fails, but an operator makes a series of configuration mistakes. Law S27 checks them. */
 import { between } from '../determinism/random-choices.ts';
+import { operatorFault } from './fault.ts';
 import { clusterStatements, line } from './mistakes.ts';
 import type { FaultPlan, PlanEntry } from './fault-plan.ts';
 import type { ClusterSettings } from './settings.ts';
@@ -45,7 +46,7 @@ export function mistakenOperatorPlan(seed: number, settings: ClusterSettings): F
   ];
   const entries = Array.from({ length: between(3, 6, seed, 'mistakes') }, (_, index): PlanEntry => ({
     at: startMs + 2 * mistakeLastsMs * index,
-    fault: { kind: 'operator', command: { type: 'mistake', index } },
+    fault: operatorFault({ type: 'mistake', index }),
   }));
   return {
     seed,

@@ -8,8 +8,8 @@ import { fail, ok, type Result } from '@systole/kernel';
 import { diskMessages } from '@systole/stonith';
 import { Ajv } from 'ajv';
 import { type TObject, type TSchema, Type } from 'typebox';
-import { type FaultPlan } from './fault-plan.ts';
-import { type ClusterSettings, fenceDelays, hintKinds } from './settings.ts';
+import type { FaultPlan } from './fault-plan.ts';
+import { type ClusterSettings, fenceDelays, hintKinds, plainSettings } from './settings.ts';
 import {
   cloneKinds,
   memberExits,
@@ -23,17 +23,7 @@ import {
 import { aimedActions, nodeRoles } from './aimed-fault.ts';
 import type { FaultKind } from './fault.ts';
 
-const defaults: ClusterSettings = {
-  nodes: 3,
-  links: 1,
-  multicast: true,
-  fencing: true,
-  noQuorumPolicy: 'stop',
-  quorum: 'majority',
-  resources: [{ id: 'web0', kind: 'primitive', members: [], stickiness: 1, migrationThreshold: 3 }],
-  loadMs: 500,
-  isSealed: false,
-};
+const defaults: ClusterSettings = { ...plainSettings, multicast: true };
 /** The default time between the last fault and the end of the fault phase. */
 const quietMs = 10_000;
 
@@ -84,7 +74,7 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   }),
   renameCluster: Type.Object({}),
   heartbeat: Type.Object({ heartbeatMs: ms }),
-  restore: Type.Object({ old: nodes, oldAfterMs: ms, isDamaged: Type.Optional(Type.Boolean()) }),
+  restore: Type.Object({ old: nodes, oldAfterMs: ms, isDamaged: flag }),
   reboot: Type.Object({
     node,
     updateMs: ms,
@@ -152,7 +142,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
     record: oneOf('cib', 'membership', 'all'),
     loss: oneOf('gone', 'cut', 'old', 'backup'),
   }),
-  rot: Type.Object({ node, record: oneOf('cib', 'membership'), isTotal: Type.Optional(Type.Boolean()) }),
+  rot: Type.Object({ node, record: oneOf('cib', 'membership'), isTotal: flag }),
   diskHung: Type.Object({ node, forMs: ms }),
   diskReadOnly: Type.Object({ node, forMs: ms }),
   dnsDown: Type.Object({ forMs: ms }),
@@ -213,12 +203,12 @@ const settingsShape = Type.Object({
   remotes: Type.Optional(Type.Integer({ minimum: 0, maximum: 250 })),
   links: Type.Integer({ minimum: 1, maximum: 8 }),
   multicast: Type.Boolean(),
-  corosync: Type.Optional(Type.Boolean()),
+  corosync: flag,
   fencing: Type.Boolean(),
-  watchdog: Type.Optional(Type.Boolean()),
+  watchdog: flag,
   fenceDisks: Type.Optional(Type.Enum([1, 3])),
   fenceLevels: Type.Optional(oneOf('fallback', 'twoSupplies')),
-  isMiswired: Type.Optional(Type.Boolean()),
+  isMiswired: flag,
   fenceDevices: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 })),
   fenceDelay: Type.Optional(oneOf(...fenceDelays)),
   graceMs: Type.Optional(ms),
@@ -237,20 +227,20 @@ const settingsShape = Type.Object({
         prefers: Type.Optional(node),
         with: Type.Optional(id),
         timeoutMs: Type.Optional(ms),
-        migrates: Type.Optional(Type.Boolean()),
-        allowsDuplicates: Type.Optional(Type.Boolean()),
+        migrates: flag,
+        allowsDuplicates: flag,
         guest: Type.Optional(Type.Integer({ minimum: 36, maximum: 39 })),
         replicas: Type.Optional(Type.Integer({ minimum: 1, maximum: 32 })),
       },
       closed,
     ),
   ),
-  selfHealing: Type.Optional(Type.Boolean()),
-  duplicatesByDefault: Type.Optional(Type.Boolean()),
-  lossDrill: Type.Optional(Type.Boolean()),
+  selfHealing: flag,
+  duplicatesByDefault: flag,
+  lossDrill: flag,
   spellingSeed: Type.Optional(Type.Integer()),
-  alerts: Type.Optional(Type.Boolean()),
-  locks: Type.Optional(Type.Boolean()),
+  alerts: flag,
+  locks: flag,
   loadMs: ms,
   isSealed: Type.Boolean(),
 } satisfies Readonly<Record<keyof ClusterSettings, TSchema>>);

@@ -2,12 +2,12 @@
  * Generates a plan from a seed before the run starts. This is swarm testing: each seed chooses which kinds of fault
  * occur at all and how often, as well as the cluster's size and resources.
  */
-import { byNumber } from '@systole/kernel';
+import { byNumber, defined } from '@systole/kernel';
 import { between, draw, pick, share } from '../determinism/random-choices.ts';
 import { carelessFoundersFor, carelessPlan } from './careless-operator.ts';
 import { withClusterStops } from './cluster-stops.ts';
 import { leavesNodesAbleToStop } from './harmless-faults.ts';
-import { bundleId, firstGuest, firstRemote, remoteMachines } from './machine-numbers.ts';
+import { bundleId, firstGuest, firstMachines, firstRemote } from './machine-numbers.ts';
 import { foundersFor, withMemberChanges, withSpares } from './member-changes.ts';
 import { withGrace } from './grace.ts';
 import { withLongTimeouts } from './long-operations.ts';
@@ -19,84 +19,24 @@ import { rareFaultsFor } from './rare-faults.ts';
 import { quorumChangePlan } from './quorum-changes.ts';
 import { rebootPlan } from './reboots.ts';
 import { adaptedTo, situationFor, withSituation } from './situations.ts';
-import { type FaultPlan, type PlanEntry } from './fault-plan.ts';
+import type { FaultPlan, PlanEntry } from './fault-plan.ts';
 import {
   type ClusterSettings,
   containersOf,
   fenceDelays,
-  guestMachines,
   hasArbiter,
   hintKinds,
+  outsideMachines,
   primitivesOf,
   type ResourceSettings,
   withFileSystemResource,
-  type WitnessKind,
 } from './settings.ts';
 import type { OperatorCommand } from './operator-command.ts';
 import type { AgentFault, Fault, FaultKind, NetworkConditions } from './fault.ts';
+import type { PlanLimits } from './variations.ts';
 import { withUnconditionalWitness } from './witness-faults.ts';
 import { failoverPlan } from './failovers.ts';
 import { failingApplicationsPlan } from './failing-applications.ts';
-
-export interface PlanLimits {
-  /** Maximum length of the fault phase, in milliseconds. */
-  readonly faultsMs: number;
-  readonly nodesMax: number;
-  /** Every cluster has this kind of witness. */
-  readonly witness?: WitnessKind;
-  /** Every cluster fences through shared disks. */
-  readonly hasFenceDisks?: boolean;
-  /** In every cluster, operators change resources while they are running. */
-  readonly isReconfigured?: boolean;
-  /** In every cluster, a virtual machine's live migration is interrupted. */
-  readonly hasMigrations?: boolean;
-  /** Nothing fails; instead an operator makes configuration mistakes. */
-  readonly hasMistakes?: boolean;
-  /** Every cluster has alerts configured. */
-  readonly hasAlerts?: boolean;
-  /** Every cluster has remote nodes. */
-  readonly hasRemotes?: boolean;
-  /** Every cluster's datagrams go through Corosync. */
-  readonly hasCorosync?: boolean;
-  /** Every cluster has guest nodes. */
-  readonly hasGuests?: boolean;
-  /** Every cluster has a bundle with a primitive inside. */
-  readonly hasBundles?: boolean;
-  /** In every cluster, the kernels share the locks of a cluster file system. */
-  readonly hasLocks?: boolean;
-  /** In every multi-node cluster, a machine is cloned with its disk and the clone is powered on. */
-  readonly hasCopies?: boolean;
-  /** In every cluster, a node misses changes and is the first to boot. */
-  readonly hasOutdated?: boolean;
-  /** No cluster has fencing, and the only faults are those that such a cluster must survive without a second copy. */
-  readonly isUnfenced?: boolean;
-  /** Every cluster has `no-quorum-policy=ignore`. */
-  readonly ignoresQuorum?: boolean;
-  /** Every multi-node cluster has a quorum device, whose vote passes from one partition to another. */
-  readonly hasDevices?: boolean;
-  /** The plan has only interrupted reboots, or a device that switches the wrong machine. */
-  readonly hasPowerFaults?: boolean;
-  /** Every cluster has a fencing grace period. */
-  readonly hasGrace?: boolean;
-  /** Every cluster is stopped with `cluster stop --all`. */
-  readonly isStopped?: boolean;
-  /** In every cluster, operators add, remove and replace nodes, and change the timing. */
-  readonly isResized?: boolean;
-  /** An operator runs procedures at the worst moment. Excludes all other variations. */
-  readonly isCareless?: boolean;
-  /** Every plan changes the votes, the tie-breaking rule or the quorum device. All other limits are ignored. */
-  readonly changesQuorum?: boolean;
-  /** Every plan is a rolling reboot. All other limits are ignored. */
-  readonly hasReboots?: boolean;
-  /** Every plan has self-healing applications that fail. All other limits are ignored. */
-  readonly isSelfHealing?: boolean;
-  /** Every plan is one of `failovers.ts`. All other limits are ignored. */
-  readonly isFailover?: boolean;
-  /** Every cluster of a fixed size goes through one of the `situations.ts` before its other faults. */
-  readonly hasSituation?: boolean;
-  /** Every run tests a prediction of the resilience analysis. */
-  readonly hasLossDrill?: boolean;
-}
 
 const WITNESS_SHARE = 0.06;
 const FENCE_DISKS_SHARE = 0.05;
@@ -107,7 +47,7 @@ export const soakLimits: PlanLimits = { faultsMs: 300_000, nodesMax: 16 };
 export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPlan {
   if (limits.hasMistakes === true) return mistakenOperatorPlan(seed, settingsFor(seed, limits));
   if (limits.isCareless === true) {
-    const witness = limits.witness === undefined ? {} : { witness: limits.witness };
+    const witness = defined({ witness: limits.witness });
     return carelessPlan(seed, settingsFor(seed, { ...quickLimits, ...witness }, carelessFoundersFor(seed)));
   }
   if (limits.hasPowerFaults === true) return powerFaultPlan(seed);
@@ -143,7 +83,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
       ...(limits.hasDevices === true ? ['votePassedOn'] : []),
     ],
   });
-  const outside = [...remoteMachines(settings.remotes), ...guestMachines(settings)];
+  const outside = outsideMachines(settings);
   const ofRemotes = remoteFaultsFor(seed, settings, outside, faultsMs);
   const all = [...entries, ...rare, ...ofRemotes].toSorted((a, b) => byNumber(a.at, b.at));
   const kept = limits.isUnfenced === true ? all.filter(({ fault }) => leavesNodesAbleToStop(fault)) : all;
@@ -165,6 +105,7 @@ function withPreludes(plan: FaultPlan): FaultPlan {
   return degraded === plan ? withUnconditionalWitness(plan) : degraded;
 }
 
+/** The other kinds are generated elsewhere, as rare or remote faults. */
 const faultKinds = [
   'crash',
   'power',
@@ -193,6 +134,7 @@ const faultKinds = [
   'fence',
   'operator',
 ] as const satisfies readonly FaultKind[];
+type RandomFaultKind = (typeof faultKinds)[number];
 
 function sizeFor(seed: number, { nodesMax }: PlanLimits): number {
   const size = share(seed, 'nodes');
@@ -328,8 +270,8 @@ function guestsFor(seed: number, nodes: number, { hasGuests }: PlanLimits): read
   }));
 }
 
-function faultFor(kind: FaultKind, seed: number, index: number, settings: ClusterSettings): Fault | undefined {
-  const all = Array.from({ length: settings.nodes }, (_, each) => each + 1);
+function faultFor(kind: RandomFaultKind, seed: number, index: number, settings: ClusterSettings): Fault | undefined {
+  const all = firstMachines(settings.nodes);
   const node = pick(all, seed, 'node', index);
   const services = [...primitivesOf(settings.resources), ...settings.resources.flatMap(containersOf)];
   const resource = pick(services, seed, 'resource', index);
@@ -344,25 +286,8 @@ function faultFor(kind: FaultKind, seed: number, index: number, settings: Cluste
     case 'crash':
     case 'power':
     case 'leave':
+    case 'diskFull':
       return { kind, node, forMs };
-    case 'attribute':
-    case 'aimed':
-    case 'stun':
-    case 'copy':
-    case 'witness':
-    case 'fenceDisk':
-    case 'slotMessage':
-    case 'slotsAnew':
-    case 'rot':
-    case 'diskLoss':
-    case 'diskHung':
-    case 'diskReadOnly':
-    case 'dnsDown':
-    case 'remoteCut':
-    case 'remoteCrash':
-    case 'remotePause':
-    case 'remotePower':
-      return undefined; // generated elsewhere, as rare or remote faults
     case 'powerAll':
       return share(seed, 'all', index) < 0.3 ? { kind, forMs } : undefined;
     case 'pause':
@@ -402,7 +327,6 @@ function faultFor(kind: FaultKind, seed: number, index: number, settings: Cluste
     case 'clockSkew':
       return { kind, node, ppm: between(-200, 200, seed, 'skew', index) };
     case 'starved':
-    case 'slowSubmissions':
       return { kind, node, lagMs: pick([5, 20, 60, 150], seed, 'lag', index), forMs };
     case 'upgrade':
       return { kind, node, forMs: Math.min(forMs, 5000) };
@@ -410,8 +334,6 @@ function faultFor(kind: FaultKind, seed: number, index: number, settings: Cluste
       return hasArbiter(settings) ? { kind, forMs } : undefined;
     case 'arbiterCut':
       return hasArbiter(settings) ? { kind, side: side(), forMs } : undefined;
-    case 'diskFull':
-      return { kind, node, forMs };
     case 'diskSlow':
       return { kind, node, flushMs: pick([5, 50, 500, 3000], seed, 'flush', index), forMs };
     case 'agent':

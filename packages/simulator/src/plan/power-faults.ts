@@ -1,9 +1,10 @@
 /** Machines that never power on again, and fence devices that switch the wrong machine. */
 import { byNumber } from '@systole/kernel';
 import { between, pick, share } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
+import { type Fault, operatorFault } from './fault.ts';
 import type { FaultPlan, PlanEntry } from './fault-plan.ts';
-import type { ClusterSettings } from './settings.ts';
+import { firstMachines } from './machine-numbers.ts';
+import { type ClusterSettings, plainSettings } from './settings.ts';
 
 /** The share of ordinary seeds in which no fenced machine powers on until the faults end. */
 const STAYS_OFF_SHARE = 0.15;
@@ -26,7 +27,7 @@ export function withDeadMachines(plan: FaultPlan): FaultPlan {
 function incident(seed: number, node: number, round: number): Fault {
   const forMs = between(3000, 8000, seed, 'powerIncidentMs', round);
   const faults: readonly Fault[] = [
-    { kind: 'operator', command: { type: 'fence', node, action: 'reboot' } },
+    operatorFault({ type: 'fence', node, action: 'reboot' }),
     { kind: 'partition', side: [node], forMs },
     { kind: 'pause', node, forMs },
   ];
@@ -65,19 +66,14 @@ function interruptedEntries(seed: number, node: number, others: readonly number[
 export function powerFaultPlan(seed: number): FaultPlan {
   const nodes = pick([3, 4, 5], seed, 'powerNodes');
   const node = between(1, nodes, seed, 'powerVictim');
-  const others = Array.from({ length: nodes }, (_, index) => index + 1).filter((one) => one !== node);
+  const others = firstMachines(nodes).filter((one) => one !== node);
   const isMiswired = seed % 2 === 1;
   const settings: ClusterSettings = {
+    ...plainSettings,
     nodes,
-    quorum: 'majority',
-    links: 1,
-    multicast: false,
-    fencing: true,
     ...(isMiswired ? { isMiswired } : {}),
-    noQuorumPolicy: 'stop',
     resources: [{ id: 'web0', kind: 'primitive', members: [], stickiness: 0, migrationThreshold: 0, prefers: node }],
     loadMs: 0,
-    isSealed: false,
   };
   const entries = (isMiswired ? miswiredEntries : interruptedEntries)(seed, node, others);
   return { seed, settings, faultsMs: 3 * ROUND_MS, entries: entries.toSorted((a, b) => byNumber(a.at, b.at)) };

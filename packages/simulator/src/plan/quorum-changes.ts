@@ -3,10 +3,10 @@
  * crash, a power cut or a partition, and partitions in between test whatever mixture of settings was left behind.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
+import { type Fault, operatorFault } from './fault.ts';
 import type { FaultPlan, PlanEntry } from './fault-plan.ts';
 import type { OperatorCommand } from './operator-command.ts';
-import type { ClusterSettings } from './settings.ts';
+import { type ClusterSettings, plainSettings } from './settings.ts';
 
 const ROUNDS = 5;
 const ROUND_MS = 12_000;
@@ -47,7 +47,7 @@ function roundOf(seed: number, settings: ClusterSettings, round: number): readon
   const afterMs = between(0, pick([8, 300, 1300], seed, 'quorumPhase', round), seed, 'quorumAfter', round);
   return [
     { at: at - 1, fault: { kind: 'diskSlow', node, flushMs: 150, forMs: 1500 } },
-    { at, fault: { kind: 'operator', command: commandFor(seed, settings, round) } },
+    { at, fault: operatorFault(commandFor(seed, settings, round)) },
     ...interruption.map((fault) => ({ at: at + afterMs, fault })),
     { at: at + 4500, fault: { kind: 'partition', side, forMs: PARTITION_MS } },
   ];
@@ -57,14 +57,10 @@ function roundOf(seed: number, settings: ClusterSettings, round: number): readon
 export function quorumChangePlan(seed: number): FaultPlan {
   const cluster = pick(clusters, seed, 'quorumCluster');
   const settings: ClusterSettings = {
+    ...plainSettings,
     ...cluster,
-    links: 1,
-    multicast: false,
     fencing: false,
-    noQuorumPolicy: 'stop',
     resources: [{ id: 'web0', kind: 'primitive', members: [], stickiness: 1, migrationThreshold: 0 }],
-    loadMs: 500,
-    isSealed: false,
   };
   const entries = Array.from({ length: ROUNDS }, (_, round) => roundOf(seed, settings, round)).flat();
   return { seed, settings, faultsMs: ROUNDS * ROUND_MS, entries };

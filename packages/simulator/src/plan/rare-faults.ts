@@ -5,9 +5,10 @@
  */
 import { diskMessages } from '@systole/stonith';
 import { between, pick, share } from '../determinism/random-choices.ts';
-import { type PlanEntry } from './fault-plan.ts';
+import type { PlanEntry } from './fault-plan.ts';
+import { firstMachines } from './machine-numbers.ts';
 import { type ClusterSettings, hasArbiter, primitivesOf } from './settings.ts';
-import type { Fault } from './fault.ts';
+import { type Fault, operatorFault, type Timed } from './fault.ts';
 import { degradedMachine, unsavedViews } from './degraded-machines.ts';
 import { interruptedMigration } from './interrupted-migration.ts';
 import { longOperation } from './long-operations.ts';
@@ -15,11 +16,7 @@ import { reconfiguration } from './reconfiguration.ts';
 import { votePassedOn } from './vote-handover.ts';
 
 /** Generates the faults, each with its delay after the first. */
-type Rare = (
-  seed: number,
-  settings: ClusterSettings,
-  index: number,
-) => readonly (readonly [ms: number, fault: Fault])[];
+type Rare = (seed: number, settings: ClusterSettings, index: number) => readonly Timed[];
 
 /** For each kind, the fraction of seeds that have it, and its generator. */
 const kinds: Readonly<Record<string, { readonly share: number; readonly make: Rare }>> = {
@@ -65,7 +62,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       if (nodes < 2 || !fencing) return [];
       const side = [between(1, nodes, seed, 'hiccup', index)];
       const forMs = between(400, 3000, seed, 'hiccupFor', index);
-      const slow = Array.from({ length: fenceDevices }, (_, device): readonly [number, Fault] => [
+      const slow = Array.from({ length: fenceDevices }, (_, device): Timed => [
         0,
         { kind: 'fence', fault: { kind: 'slow', device: `fence${device + 1}` }, forMs: 10_000 },
       ]);
@@ -81,17 +78,14 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       const fault = { kind: 'misconfigured', resource, operation: 'stop' } as const;
       const type = pick(['stop', 'delete', 'dies'] as const, seed, 'misconfiguredHow', index);
       const cause: Fault =
-        type === 'dies'
-          ? { kind: 'serviceDies', resource }
-          : { kind: 'operator', command: { type, resource: outer.id } };
+        type === 'dies' ? { kind: 'serviceDies', resource } : operatorFault({ type, resource: outer.id });
       return [[0, { kind: 'agent', fault, forMs: 25_000 }], ...[100, 5000, 10_000].map((ms) => [ms, cause] as const)];
     },
   },
   /** The cluster key is rotated, and then the operator updates the arbiter's key. */
   arbiterKey: {
     share: 0.4,
-    make: (_seed, settings) =>
-      hasArbiter(settings) ? [[0, { kind: 'operator', command: { type: 'rotateKey' } }]] : [],
+    make: (_seed, settings) => (hasArbiter(settings) ? [[0, operatorFault({ type: 'rotateKey' })]] : []),
   },
   /** The path to the witness is faulty for all nodes or for some. */
   witness: {
@@ -145,11 +139,11 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
           ? { kind: 'partition', side: [node], forMs: 8000 }
           : { kind: 'pause', node, forMs: 3000 };
       return [
-        ...Array.from({ length: fenceDisks }, (_, each): readonly [number, Fault] => [
+        ...Array.from({ length: fenceDisks }, (_, each): Timed => [
           0,
           { kind: 'fenceDisk', disk: each + 1, fault: { kind, from: [node] }, forMs: 20_000 },
         ]),
-        [fenceAt, { kind: 'operator', command: { type: 'fence', node, action: 'reboot' } }],
+        [fenceAt, operatorFault({ type: 'fence', node, action: 'reboot' })],
         [lostAt, lost],
       ];
     },
@@ -174,7 +168,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
   forgetting: {
     share: 0.15,
     make: (seed, { nodes }, index) => {
-      const all = Array.from({ length: nodes }, (_, each) => each + 1);
+      const all = firstMachines(nodes);
       const away = between(1, nodes, seed, 'forgetfulAway', index);
       const whole = between(1, nodes, seed, 'forgetfulNot'); // the same node for every index, so that it keeps its records
       const isTotal = share(seed, 'forgetfulAll') < 0.25;
@@ -185,11 +179,11 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       const cutAt = pick([0, 3000, 6000], seed, 'forgetfulCut', index);
       return [
         ...(cutAt > 0 ? [[0, { kind: 'power', node: away, forMs: cutAt + 1000 }] as const] : []),
-        ...all.map((node): readonly [number, Fault] => {
+        ...all.map((node): Timed => {
           const forMs = pick([500, 2000, 10_000, 25_000], seed, 'forgetfulFor', index, node);
           return [cutAt, { kind: 'power', node, forMs }];
         }),
-        ...forgetful.map((node): readonly [number, Fault] => {
+        ...forgetful.map((node): Timed => {
           const record = pick(records, seed, 'forgetfulOf', index, node);
           const loss = pick(['gone', 'cut', 'backup', 'old'] as const, seed, 'forgetfulHow', index, node);
           return [cutAt + 100, { kind: 'diskLoss', node, record, loss }];
@@ -205,17 +199,14 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       const whole = between(1, nodes, seed, 'forgetfulNot');
       const away = (whole % nodes) + 1;
       const cutAt = pick([2000, 4000, 8000], seed, 'outdatedFor');
-      const others = Array.from({ length: nodes }, (_, each) => each + 1).filter((node) => node !== whole);
+      const others = firstMachines(nodes).filter((node) => node !== whole);
       return [
         [0, { kind: 'partition', side: [away], forMs: cutAt + 200 }],
         [cutAt, { kind: 'power', node: whole, forMs: 25_000 }],
-        ...others.map((node): readonly [number, Fault] => [cutAt, { kind: 'power', node, forMs: 500 }]),
+        ...others.map((node): Timed => [cutAt, { kind: 'power', node, forMs: 500 }]),
         ...others
           .filter((node) => node !== away)
-          .map((node): readonly [number, Fault] => [
-            cutAt + 100,
-            { kind: 'diskLoss', node, record: 'cib', loss: 'cut' },
-          ]),
+          .map((node): Timed => [cutAt + 100, { kind: 'diskLoss', node, record: 'cib', loss: 'cut' }]),
       ];
     },
   },
@@ -223,14 +214,10 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
   relink: {
     share: 0.12,
     make: (seed, { links }, index) => {
-      const add: Fault = { kind: 'operator', command: { type: 'addLink', link: links } };
-      const remove: Fault = {
-        kind: 'operator',
-        command: { type: 'removeLink', link: pick([0, links], seed, 'unlink', index) },
-      };
+      const removed = pick([0, links], seed, 'unlink', index);
       return [
-        [0, add],
-        [between(1000, 9000, seed, 'unlinkAt', index), remove],
+        [0, operatorFault({ type: 'addLink', link: links })],
+        [between(1000, 9000, seed, 'unlinkAt', index), operatorFault({ type: 'removeLink', link: removed })],
       ];
     },
   },
@@ -249,10 +236,10 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       const apart: Fault = { kind: 'partition', side: [node], forMs };
       const apartAt = leaveAt - pick([10, 200, 3000], seed, 'maintainedApartAt', index);
       return [
-        [0, { kind: 'operator', command: { type: 'maintenance', isOn: true, ...which } }],
+        [0, operatorFault({ type: 'maintenance', isOn: true, ...which })],
         ...(nodes > 1 && share(seed, 'maintainedSeen', index) < 0.4 ? [[Math.max(150, apartAt), apart] as const] : []),
         [leaveAt, { kind: 'leave', node, forMs: pick([3000, 8000], seed, 'maintainedAway', index) }],
-        [offAt, { kind: 'operator', command: { type: 'maintenance', isOn: false, ...which } }],
+        [offAt, operatorFault({ type: 'maintenance', isOn: false, ...which })],
       ];
     },
   },
@@ -267,7 +254,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       const leaving: Fault = { kind: 'leave', node, forMs: pick([100, 3000, 8000], seed, 'forgottenAway', index) };
       return [
         [pick([0, 10, 50], seed, 'forgottenLeave', index), leaving],
-        [pick([0, 20, 60, 400], seed, 'forgottenAt', index), { kind: 'operator', command }],
+        [pick([0, 20, 60, 400], seed, 'forgottenAt', index), operatorFault(command)],
       ];
     },
   },
@@ -278,9 +265,9 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
       if (nodes < 2) return [];
       const leaving = between(1, nodes, seed, 'lateRejection', index);
       const lagMs = pick([20, 60, 200], seed, 'lateRejectionLag', index);
-      const others = Array.from({ length: nodes }, (_, each) => each + 1).filter((node) => node !== leaving);
+      const others = firstMachines(nodes).filter((node) => node !== leaving);
       return [
-        ...others.map((node): readonly [number, Fault] => [0, { kind: 'slowSubmissions', node, lagMs, forMs: 5000 }]),
+        ...others.map((node): Timed => [0, { kind: 'slowSubmissions', node, lagMs, forMs: 5000 }]),
         [10, { kind: 'leave', node: leaving, forMs: 8000 }],
       ];
     },
@@ -310,9 +297,7 @@ const kinds: Readonly<Record<string, { readonly share: number; readonly make: Ra
 
 /** The machines for which a path is faulty. No list means all machines. */
 function fromSome(seed: number, { nodes }: ClusterSettings, name: string, index: number): { from?: readonly number[] } {
-  const from = Array.from({ length: nodes }, (_, each) => each + 1).filter(
-    (node) => share(seed, name, index, node) < 0.5,
-  );
+  const from = firstMachines(nodes).filter((node) => share(seed, name, index, node) < 0.5);
   return from.length === 0 ? {} : { from };
 }
 

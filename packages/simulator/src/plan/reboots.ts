@@ -3,10 +3,10 @@
  * node goes down meanwhile. Most have faults at random points of the rollout.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
+import { type Fault, operatorFault } from './fault.ts';
 import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
 import type { RebootCommand } from './operator-command.ts';
-import { type ClusterSettings, startupMs } from './settings.ts';
+import { type ClusterSettings, plainSettings, startupMs } from './settings.ts';
 
 /** Enough for one node to drain, update, boot and wait for its replica. */
 const NODE_MS = 32_000;
@@ -27,7 +27,7 @@ const clusters = [
 const rebootOf = (seed: number, node: number, more: Partial<RebootCommand> = {}): Fault => {
   const update = pick(['works', 'works', 'works', 'works', 'fails', 'breaks'] as const, seed, 'rebootUpdate');
   const updateMs = between(0, 4000, seed, 'rebootUpdateMs', node);
-  return { kind: 'operator', command: { type: 'reboot', node, updateMs, update, ...more } };
+  return operatorFault({ type: 'reboot', node, updateMs, update, ...more });
 };
 
 function faultOf(seed: number, nodes: number, index: number): Fault {
@@ -62,17 +62,13 @@ function slowUpdate(seed: number, nodes: number, at: number): readonly PlanEntry
 export function rebootPlan(seed: number): FaultPlan {
   const common = { members: [], stickiness: 100, migrationThreshold: 0 };
   const settings: ClusterSettings = {
+    ...plainSettings,
     ...pick(clusters, seed, 'rebootCluster'),
-    links: 1,
-    multicast: false,
-    fencing: true,
-    noQuorumPolicy: 'stop',
     resources: [
       { ...common, id: 'web0', kind: 'primitive' },
       { ...common, id: 'db1', kind: 'promotable' },
     ],
     loadMs: 3000,
-    isSealed: false,
   };
   const { nodes } = settings;
   const at = startupMs(settings);

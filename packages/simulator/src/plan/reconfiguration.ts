@@ -4,8 +4,8 @@
  * and refresh it.
  */
 import { type ClusterSettings, primitivesOf } from './settings.ts';
-import { cloneKinds, type OperatorCommand, simulatedAgents } from './operator-command.ts';
-import type { Fault } from './fault.ts';
+import { cloneKinds, simulatedAgents } from './operator-command.ts';
+import { type Fault, operatorFault, type Timed } from './fault.ts';
 import { between, pick, share } from '../determinism/random-choices.ts';
 
 /** Delays that fall within a start or stop, within a transition, and after it. */
@@ -20,21 +20,16 @@ const steps = [
 const stepsOfClones = [...steps, ...Array.from({ length: 12 }, () => 'cloneKind' as const)];
 
 /** The changes to one resource, each with its delay after the first. */
-export function reconfiguration(
-  seed: number,
-  settings: ClusterSettings,
-  index: number,
-): readonly (readonly [ms: number, fault: Fault])[] {
+export function reconfiguration(seed: number, settings: ClusterSettings, index: number): readonly Timed[] {
   const { nodes, resources } = settings;
   const { id: whole, ...rest } = pick(resources, seed, 'changed', index);
   const resource = pick(primitivesOf([{ id: whole, ...rest }]), seed, 'changedPart', index);
   const count = between(2, 6, seed, 'changes', index);
   const isClone = rest.kind === 'clone' || rest.kind === 'promotable';
   let at = 0;
-  const changes = Array.from({ length: count }, (_, each): readonly [number, Fault] => {
+  const changes = Array.from({ length: count }, (_, each): Timed => {
     const names = [index, each] as const;
     const node = between(1, nodes, seed, 'changeNode', ...names);
-    const operator = (command: OperatorCommand): Fault => ({ kind: 'operator', command });
     const forMs = pick([300, 2000, 8000], seed, 'changeFor', ...names);
     /** A value that is unique within the run. */
     const fresh = 10 * index + each + 1;
@@ -47,38 +42,38 @@ export function reconfiguration(
         case 'address':
         case 'value':
         case 'level':
-          return operator({ type: 'parameter', resource, name: step, value: fresh });
+          return operatorFault({ type: 'parameter', resource, name: step, value: fresh });
         case 'agentType':
-          return operator({ type: step, resource, agent: pick(simulatedAgents, seed, 'changeAgent', ...names) });
+          return operatorFault({ type: step, resource, agent: pick(simulatedAgents, seed, 'changeAgent', ...names) });
         case 'cloneKind':
           if (rest.replicas !== undefined)
-            return operator({
+            return operatorFault({
               type: 'replicas',
               resource: whole,
               count: between(1, rest.replicas, seed, 'changeReplicas', ...names),
             });
-          return operator({ type: step, resource: whole, kind: pick(cloneKinds, seed, 'changeKind', ...names) });
+          return operatorFault({ type: step, resource: whole, kind: pick(cloneKinds, seed, 'changeKind', ...names) });
         case 'rename':
-          return operator({ type: step, resource });
+          return operatorFault({ type: step, resource });
         case 'delete':
-          return operator({ type: step, resource: part });
+          return operatorFault({ type: step, resource: part });
         case 'create':
-          return operator({ type: step, resource: whole, ...address });
+          return operatorFault({ type: step, resource: whole, ...address });
         case 'import':
-          return operator({ type: step, resource: part, ...address });
+          return operatorFault({ type: step, resource: part, ...address });
         case 'unmanage':
         case 'manage':
-          return operator({ type: 'managed', resource, isOn: step === 'manage' });
+          return operatorFault({ type: 'managed', resource, isOn: step === 'manage' });
         case 'refresh':
         case 'cleanUp':
-          return operator({ type: step, resource });
+          return operatorFault({ type: step, resource });
         case 'move':
-          return operator({ type: step, resource: whole, node });
+          return operatorFault({ type: step, resource: whole, node });
         case 'stop':
         case 'start':
-          return operator({ type: step, resource: whole });
+          return operatorFault({ type: step, resource: whole });
         case 'maintenance':
-          return operator({ type: step, isOn: share(seed, 'changeMaintained', ...names) < 0.5 });
+          return operatorFault({ type: step, isOn: share(seed, 'changeMaintained', ...names) < 0.5 });
         case 'crash':
         case 'power':
           return { kind: step, node, forMs };
@@ -100,11 +95,8 @@ export function reconfiguration(
 }
 
 /** Sets a value with which the resource cannot start anywhere, and corrects it later. */
-function mistyped(seed: number, resource: string, index: number, at: number): readonly (readonly [number, Fault])[] {
-  const given = (value: number): Fault => ({
-    kind: 'operator',
-    command: { type: 'parameter', resource, name: 'value', value },
-  });
+function mistyped(seed: number, resource: string, index: number, at: number): readonly Timed[] {
+  const given = (value: number): Fault => operatorFault({ type: 'parameter', resource, name: 'value', value });
   return [
     [at, given(-1)],
     [at + pick(gapsMs, seed, 'mistypedFor', index) + 100, given(10 * index + 10)],

@@ -4,6 +4,7 @@
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
 import type { PlanEntry } from './fault-plan.ts';
+import { firstMachines } from './machine-numbers.ts';
 import type { ClusterSettings } from './settings.ts';
 import type { Fault } from './fault.ts';
 
@@ -27,7 +28,7 @@ export function remoteFaultsFor(
   faultsMs: number,
 ): readonly PlanEntry[] {
   if (machines.length === 0) return [];
-  const members = Array.from({ length: nodes }, (_, index) => index + 1);
+  const members = firstMachines(nodes);
   const count = between(0, 6, seed, 'remoteFaults');
   return Array.from({ length: count }, (_, index): PlanEntry => {
     const at = between(0, faultsMs, seed, 'remoteFaultAt', index);

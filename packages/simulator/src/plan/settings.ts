@@ -1,5 +1,5 @@
 /** The settings of a simulated cluster: nodes, links, quorum, fencing and resources. */
-import { firstReplica } from './machine-numbers.ts';
+import { firstReplica, remoteMachines } from './machine-numbers.ts';
 
 export interface ResourceSettings {
   readonly id: string;
@@ -98,6 +98,19 @@ export type HintKind = (typeof hintKinds)[number];
 
 export type WitnessKind = 'disk' | 'http';
 
+/** The settings from which hand-written plans and the plans for special situations start. */
+export const plainSettings: ClusterSettings = {
+  nodes: 3,
+  links: 1,
+  multicast: false,
+  fencing: true,
+  noQuorumPolicy: 'stop',
+  quorum: 'majority',
+  resources: [{ id: 'web0', kind: 'primitive', members: [], stickiness: 1, migrationThreshold: 3 }],
+  loadMs: 500,
+  isSealed: false,
+};
+
 /** The number of nodes that the cluster starts with. */
 export const foundersOf = ({ nodes, spares = 0 }: ClusterSettings): number => nodes - spares;
 
@@ -123,15 +136,22 @@ export const guestsByResource = ({ resources }: Pick<ClusterSettings, 'resources
     ),
   );
 
-export const guestMachines = (settings: Pick<ClusterSettings, 'resources'>): readonly number[] => [
+/** The machine numbers of the remote and guest nodes. */
+export const outsideMachines = (settings: ClusterSettings): readonly number[] => [
+  ...remoteMachines(settings.remotes),
   ...guestsByResource(settings).values(),
 ];
+
+export const hasOutsideMachines = (settings: ClusterSettings): boolean => outsideMachines(settings).length > 0;
 
 /** The primitive ids that agents see: a group's members, or a clone's primitive. */
 export const primitivesOf = (resources: readonly ResourceSettings[]): readonly string[] =>
   resources.flatMap(({ id, kind, members }) =>
     kind === 'group' ? members : kind === 'primitive' ? [id] : [`${id}-p`],
   );
+
+export const unclonedPrimitivesOf = (resources: readonly ResourceSettings[]): readonly string[] =>
+  primitivesOf(resources.filter(({ kind }) => kind === 'primitive' || kind === 'group'));
 
 /** The clone that mounts the cluster file system. Without it, the machines mount and unmount it on their own. */
 const fileSystemId = 'shared';
@@ -148,5 +168,4 @@ export function withFileSystemResource(settings: ClusterSettings): ClusterSettin
 }
 
 /** Enough time for the initial start of all resources. */
-export const startupMs = (settings: ClusterSettings): number =>
-  (settings.remotes ?? 0) + guestMachines(settings).length === 0 ? 15_000 : 30_000;
+export const startupMs = (settings: ClusterSettings): number => (hasOutsideMachines(settings) ? 30_000 : 15_000);

@@ -18,11 +18,11 @@ export interface ShrinkLimits {
 
 export function shrink(plan: FaultPlan, fails: Fails, { runsMax, isLate }: ShrinkLimits = { runsMax: 150 }): FaultPlan {
   let runs = 0;
-  const tryOut = (candidate: FaultPlan): boolean =>
-    runs < runsMax && isLate?.() !== true && (runs += 1) > 0 && fails(candidate);
   let best = plan;
   const keep = (candidate: FaultPlan): boolean => {
-    if (!tryOut(candidate)) return false;
+    if (runs >= runsMax || isLate?.() === true) return false;
+    runs += 1;
+    if (!fails(candidate)) return false;
     best = candidate;
     return true;
   };
@@ -58,14 +58,8 @@ function withoutEntries(best: () => FaultPlan, keep: (candidate: FaultPlan) => b
   while (best().entries.length > 0) {
     const { entries } = best();
     const size = Math.ceil(entries.length / parts);
-    let hasShrunk = false;
-    for (let from = 0; from < entries.length; from += size) {
-      const rest = entries.filter((_, index) => index < from || index >= from + size);
-      if (keep({ ...best(), entries: rest })) {
-        hasShrunk = true;
-        break;
-      }
-    }
+    const starts = entries.keys().filter((index) => index % size === 0);
+    const hasShrunk = starts.some((from) => keep({ ...best(), entries: entries.toSpliced(from, size) }));
     if (hasShrunk) parts = Math.max(2, parts - 1);
     else if (size === 1) return;
     else parts = Math.min(entries.length, parts * 2);
@@ -79,7 +73,7 @@ function halved({ at, fault }: PlanEntry): PlanEntry | undefined {
 
 const withEntry = (plan: FaultPlan, index: number, entry: PlanEntry): FaultPlan => ({
   ...plan,
-  entries: plan.entries.map((each, at) => (at === index ? entry : each)),
+  entries: plan.entries.with(index, entry),
 });
 
 /** Reduces the number of machines, and drops the faults of the removed ones. */

@@ -5,12 +5,9 @@
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
 import type { AimedAction, NodeRole } from './aimed-fault.ts';
-import type { Fault } from './fault.ts';
+import { type Fault, operatorFault, type Timed } from './fault.ts';
 import { type FaultPlan, withPrelude } from './fault-plan.ts';
-import type { OperatorCommand } from './operator-command.ts';
-import { type ClusterSettings, guestMachines, type ResourceSettings } from './settings.ts';
-
-type Timed = readonly [ms: number, fault: Fault];
+import { type ClusterSettings, hasOutsideMachines, type ResourceSettings } from './settings.ts';
 
 export interface Situation {
   /** Its share of the seeds, relative to the others. */
@@ -53,8 +50,6 @@ const aimed = (action: AimedAction, role: NodeRole, forMs = 0, on?: string): Fau
   ...(on === undefined ? {} : { on }),
 });
 
-const operator = (command: OperatorCommand): Fault => ({ kind: 'operator', command });
-
 const slow = (resource: string, operation: string, ms: number, machine?: number): Fault => ({
   kind: 'agent',
   fault: { kind: 'long', resource, operation, ms, ...(machine === undefined ? {} : { machine }) },
@@ -77,10 +72,10 @@ const situations: Readonly<Record<string, Situation>> = {
           [1500, aimed('move', 'dc')],
         ],
         [
-          [0, operator({ type: 'stop', resource: subject })],
+          [0, operatorFault({ type: 'stop', resource: subject })],
           [700, aimed('move', 'dc')],
           [1500, cut],
-          [1500, operator({ type: 'start', resource: subject })],
+          [1500, operatorFault({ type: 'start', resource: subject })],
         ],
       ];
       return [...pick(starts, seed, 'situationStart'), [3500, aimed('move', 'spare')]];
@@ -101,7 +96,7 @@ const situations: Readonly<Record<string, Situation>> = {
         aimed('partition', pick(['dc', 'bystander'], seed, 'situationRole'), 11_500),
       ],
       [2000, aimed('move', 'spare')],
-      [3500, operator({ type: 'parameter', resource: subject, value: 1 })],
+      [3500, operatorFault({ type: 'parameter', resource: subject, value: 1 })],
     ],
     forMs: 13_000,
   },
@@ -150,15 +145,15 @@ const situations: Readonly<Record<string, Situation>> = {
         resource === subject
           ? [[1000, aimed('move', 'spare')]]
           : [
-              [operation === 'stop' ? 1000 : 0, operator({ type: 'standby', node: first })],
-              [operation === 'stop' ? 6000 : 1500, operator({ type: 'online', node: first })],
+              [operation === 'stop' ? 1000 : 0, operatorFault({ type: 'standby', node: first })],
+              [operation === 'stop' ? 6000 : 1500, operatorFault({ type: 'online', node: first })],
             ];
       return [
         [900, slow(resource, operation, 5000, resource === subject ? undefined : first)],
         ...begins,
         ...(share(seed, 'situationNewDc') < 0.4 ? [[2300, aimed('crash', 'dc', 300)] as const] : []),
-        [3000, resource === subject ? aimed('move', 'spare') : operator({ type: 'standby', node: second })],
-        [5000, operator({ type: 'online', node: second })],
+        [3000, resource === subject ? aimed('move', 'spare') : operatorFault({ type: 'standby', node: second })],
+        [5000, operatorFault({ type: 'online', node: second })],
       ];
     },
     forMs: 7000,
@@ -207,8 +202,8 @@ const situations: Readonly<Record<string, Situation>> = {
     faults: ({ links }, seed) => {
       const absence = pick(['leave', 'crash', 'power', 'partition'] as const, seed, 'situationLoss');
       const timing = (index: number): Fault =>
-        operator({ type: 'timing', suspectMs: pick([250, 400, 500], seed, 'situationTiming', index) });
-      const next = pick([[], [timing(1)], [operator({ type: 'addLink', link: links })]], seed, 'situationNext');
+        operatorFault({ type: 'timing', suspectMs: pick([250, 400, 500], seed, 'situationTiming', index) });
+      const next = pick([[], [timing(1)], [operatorFault({ type: 'addLink', link: links })]], seed, 'situationNext');
       return [
         [0, aimed(absence, pick(['dc', 'follower'], seed, 'situationRole'), 4000)],
         [pick([0, 1500], seed, 'situationChange'), timing(0)],
@@ -238,7 +233,7 @@ export const adaptedTo = ({ adapt, fencing }: Situation, settings: ClusterSettin
 /** Starts a plan with the faults of its situation, as soon as the resources run. */
 export function withSituation(plan: FaultPlan, { faults, forMs }: Situation): FaultPlan {
   const { seed, settings } = plan;
-  const beginAt = (settings.remotes ?? 0) + guestMachines(settings).length === 0 ? 2000 : 7000;
+  const beginAt = hasOutsideMachines(settings) ? 7000 : 2000;
   const entries = faults(settings, seed)
     .map(([ms, fault]) => ({ at: beginAt + ms, fault }))
     .toSorted((a, b) => a.at - b.at);

@@ -1,6 +1,6 @@
 /** Optional plan features, selected by command-line flags, and how `--mixed` combines them. */
 import { share } from '../determinism/random-choices.ts';
-import type { PlanLimits } from './plan-from-seed.ts';
+import type { WitnessKind } from './settings.ts';
 
 /** Features that few or no seeds have by default, and that a flag enables for all seeds. */
 export const variations = [
@@ -50,7 +50,20 @@ export const variations = [
   { flag: 'failovers', limit: 'isFailover', text: 'every plan is one short failover with a complication' },
   { flag: 'situations', limit: 'hasSituation', text: 'every cluster meets a situation that needs a safety mechanism' },
   { flag: 'loss-drill', limit: 'hasLossDrill', text: 'every run tests a prediction of the resilience analysis' },
-] as const satisfies readonly { flag: string; limit: keyof PlanLimits; text: string }[];
+] as const;
+
+/**
+ * Each variation is enabled by its `limit`. `careless` excludes all other variations. The plans of `power-faults`,
+ * `quorum-changes`, `reboots`, `self-healing` and `failovers` ignore all other limits. `copies` and `devices` need several
+ * nodes, and `situations` a cluster of a fixed size.
+ */
+export interface PlanLimits extends Readonly<Partial<Record<(typeof variations)[number]['limit'], boolean>>> {
+  /** Maximum length of the fault phase, in milliseconds. */
+  readonly faultsMs: number;
+  readonly nodesMax: number;
+  /** Every cluster has this kind of witness. */
+  readonly witness?: WitnessKind;
+}
 
 /** The probability of each variation in a mixed seed, which gives about three per seed. */
 const MIXED_SHARE = 0.25;

@@ -3,10 +3,8 @@
  * divided into `one` side and the `others`.
  */
 import { between, pick } from '../determinism/random-choices.ts';
-import type { Fault } from './fault.ts';
+import type { Timed } from './fault.ts';
 import { type ClusterSettings, hasArbiter, hasDevice } from './settings.ts';
-
-type Timed = readonly [ms: number, fault: Fault];
 
 interface Sides {
   readonly one: readonly number[];

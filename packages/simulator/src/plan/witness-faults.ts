@@ -1,6 +1,7 @@
 /** A prelude for clusters with an HTTP witness. It needs a healthy cluster, so it comes before the seed's other faults. */
 import { between, share } from '../determinism/random-choices.ts';
 import { type FaultPlan, type PlanEntry, withPrelude } from './fault-plan.ts';
+import { firstMachines } from './machine-numbers.ts';
 import { startupMs } from './settings.ts';
 
 const PRELUDE_SHARE = 0.3;
@@ -14,7 +15,7 @@ export function withUnconditionalWitness(plan: FaultPlan): FaultPlan {
   const { seed, settings } = plan;
   if (settings.witness !== 'http' || share(seed, 'unconditional') >= PRELUDE_SHARE) return plan;
   const at = startupMs(settings) + between(2000, 4000, seed, 'unconditionalAt');
-  const side = Array.from({ length: Math.floor(settings.nodes / 2) }, (_, index) => index + 1);
+  const side = firstMachines(Math.floor(settings.nodes / 2));
   const entries: readonly PlanEntry[] = [
     { at, fault: { kind: 'witness', fault: { kind: 'unconditional' }, forMs: SPLIT_MS + 1000 } },
     {

@@ -93,10 +93,9 @@ function describeEffect(
     case 'quorum':
       return `quorum ${effect.state.state}: ${effect.state.reason}`;
     case 'report':
-      if (seen.part === 'crm' && seen.effect.type === 'report' && seen.effect.level === 'debug') return undefined;
       if (seen.part === 'messaging' && seen.effect.type === 'report')
         return `${seen.effect.event} ${JSON.stringify(seen.effect.fields)}`;
-      return seen.part === 'crm' && seen.effect.type === 'report'
+      return seen.part === 'crm' && seen.effect.type === 'report' && seen.effect.level !== 'debug'
         ? `${seen.effect.event}: ${seen.effect.text}`
         : undefined;
     case 'fenceEnded':

@@ -2,7 +2,7 @@
 import type { EventQueue } from '../determinism/event-queue.ts';
 import { pick } from '../determinism/random-choices.ts';
 import type { AimedFault } from '../plan/aimed-fault.ts';
-import type { Fault } from '../plan/fault.ts';
+import { type Fault, nodeFault, operatorFault } from '../plan/fault.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import { machineName } from './machines/machine-names.ts';
 
@@ -58,8 +58,6 @@ export class AimedFaults {
     });
     if (candidates.length === 0) return;
     const node = pick(candidates, seed, 'aimed', events.now);
-    if (action === 'move') inject({ kind: 'operator', command: { type: 'move', resource, node } });
-    else if (action === 'partition') inject({ kind: action, side: [node], forMs });
-    else inject({ kind: action, node, forMs });
+    inject(action === 'move' ? operatorFault({ type: 'move', resource, node }) : nodeFault(action, node, forMs));
   }
 }

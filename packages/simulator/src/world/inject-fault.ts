@@ -32,7 +32,7 @@ export interface FaultyParts {
   readonly operator: Operator;
   readonly device: QuorumDevice | undefined;
   readonly fenceDisks: FenceDisks | undefined;
-  /** True once the fault phase is over. All faults have been undone by then, so scheduled undo steps are skipped. */
+  /** True once the fault phase is over. All faults have been undone by then, so scheduled steps are skipped. */
   readonly isQuiet: () => boolean;
 }
 
@@ -41,8 +41,13 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     parts;
   const all = machines.all.map(({ id }) => id);
   const allBut = (side: readonly number[]): readonly number[] => all.filter((node) => !side.includes(node));
-  const undo = (forMs: number, run: () => void): void =>
+  /** Schedules a step of the fault, such as its end. */
+  const later = (forMs: number, run: () => void): void =>
     events.after(forMs, () => (parts.isQuiet() ? undefined : run()));
+  const separate = (one: readonly number[], other: readonly number[], forMs: number): void => {
+    network.cut(one, other, forMs);
+    network.cut(other, one, forMs);
+  };
   /** Pauses a machine together with its guests. */
   const pause = (machine: number, forMs: number): void => {
     for (const id of [machine, ...guests.on(machine)]) if (machines.isOn(id)) machines.get(id).pause(forMs);
@@ -51,7 +56,7 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'crash': {
       const machine = machines.get(fault.node);
       daemons.end(machine, 'killed');
-      undo(fault.forMs, () => daemons.begin(machine));
+      later(fault.forMs, () => daemons.begin(machine));
       break;
     }
     case 'power':
@@ -64,7 +69,7 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
         break;
       }
       for (const { disk } of machines.all) disk.flushMs = 10 * stallMs;
-      undo(stallMs, () => {
+      later(stallMs, () => {
         for (const node of all) machines.losePower(node, fault.forMs);
         for (const { disk } of machines.all) disk.flushMs = 1;
       });
@@ -77,10 +82,9 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
       const node = daemons.dc;
       if (node === undefined) break;
       operator.touch(services.running(node).map(({ instance }) => instance));
-      undo(fault.leadMs, () => {
+      later(fault.leadMs, () => {
         if (!machines.isOn(node)) return;
-        network.cut([node], allBut([node]), fault.forMs + fault.cutMs);
-        network.cut(allBut([node]), [node], fault.forMs + fault.cutMs);
+        separate([node], allBut([node]), fault.forMs + fault.cutMs);
         pause(node, fault.forMs);
       });
       break;
@@ -91,12 +95,9 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'copy':
       machines.switchOnCopy(fault.node, fault.forMs);
       break;
-    case 'partition': {
-      const rest = allBut(fault.side);
-      network.cut(fault.side, rest, fault.forMs);
-      network.cut(rest, fault.side, fault.forMs);
+    case 'partition':
+      separate(fault.side, allBut(fault.side), fault.forMs);
       break;
-    }
     case 'cut':
       network.cut(fault.from, fault.to, fault.forMs);
       break;
@@ -108,20 +109,18 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
       break;
     case 'swizzle':
       for (const [index, node] of fault.nodes.entries())
-        events.after(index * fault.gapMs, () =>
-          parts.isQuiet() ? undefined : network.clog([node], allBut([node]), fault.forMs),
-        );
+        later(index * fault.gapMs, () => network.clog([node], allBut([node]), fault.forMs));
       break;
     case 'weather':
       network.weather(fault.weather);
-      undo(fault.forMs, () => network.weather(calm));
+      later(fault.forMs, () => network.weather(calm));
       break;
     case 'multicastLost':
       network.loseMulticast(fault.node, fault.forMs);
       break;
     case 'mtu':
       network.limit(fault.bytes);
-      undo(fault.forMs, () => network.limit(Infinity));
+      later(fault.forMs, () => network.limit(Infinity));
       break;
     case 'attribute':
       operator.writeAttribute(fault);
@@ -138,13 +137,13 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'starved': {
       const machine = machines.get(fault.node);
       machine.lagMs = fault.lagMs;
-      undo(fault.forMs, () => (machine.lagMs = 0));
+      later(fault.forMs, () => (machine.lagMs = 0));
       break;
     }
     case 'slowSubmissions': {
       const machine = machines.get(fault.node);
       machine.submitDelayMs = fault.lagMs;
-      undo(fault.forMs, () => (machine.submitDelayMs = 0));
+      later(fault.forMs, () => (machine.submitDelayMs = 0));
       break;
     }
     case 'upgrade': {
@@ -155,20 +154,19 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     }
     case 'arbiterDown':
       device?.arbiter?.stop();
-      undo(fault.forMs, () => device?.arbiter?.start());
+      later(fault.forMs, () => device?.arbiter?.start());
       break;
     case 'arbiterCut':
-      network.cut(fault.side, [arbiterAddress], fault.forMs);
-      network.cut([arbiterAddress], fault.side, fault.forMs);
+      separate(fault.side, [arbiterAddress], fault.forMs);
       break;
     case 'witness':
       device?.paths?.add(fault.fault);
-      undo(fault.forMs, () => device?.paths?.remove(fault.fault));
+      later(fault.forMs, () => device?.paths?.remove(fault.fault));
       break;
     case 'fenceDisk': {
       const paths = fenceDisks?.disk(diskName(fault.disk)).paths;
       paths?.add(fault.fault);
-      undo(fault.forMs, () => paths?.remove(fault.fault));
+      later(fault.forMs, () => paths?.remove(fault.fault));
       break;
     }
     case 'slotMessage':
@@ -189,32 +187,32 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'diskFull': {
       const { disk } = machines.get(fault.node);
       disk.isFull = true;
-      undo(fault.forMs, () => (disk.isFull = false));
+      later(fault.forMs, () => (disk.isFull = false));
       break;
     }
     case 'diskReadOnly': {
       const { disk } = machines.get(fault.node);
       disk.isReadOnly = true;
-      undo(fault.forMs, () => (disk.isReadOnly = false));
+      later(fault.forMs, () => (disk.isReadOnly = false));
       break;
     }
     case 'dnsDown': {
       const server = device?.nameServer;
       if (server === undefined) break;
       server.isDown = true;
-      undo(fault.forMs, () => (server.isDown = false));
+      later(fault.forMs, () => (server.isDown = false));
       break;
     }
     case 'diskHung':
     case 'diskSlow': {
       const { disk } = machines.get(fault.node);
       disk.flushMs = fault.kind === 'diskSlow' ? fault.flushMs : HUNG_FLUSH_MS;
-      undo(fault.forMs, () => (disk.flushMs = 1));
+      later(fault.forMs, () => (disk.flushMs = 1));
       break;
     }
     case 'agent':
       agents.add(fault.fault);
-      undo(fault.forMs, () => agents.remove(fault.fault));
+      later(fault.forMs, () => agents.remove(fault.fault));
       break;
     case 'serviceDies': {
       for (const { machine, service } of services.where(fault.resource))
@@ -223,16 +221,15 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     }
     case 'fence':
       fence.add(fault.fault);
-      undo(fault.forMs, () => fence.remove(fault.fault));
+      later(fault.forMs, () => fence.remove(fault.fault));
       break;
     case 'remoteCut':
-      network.cut([fault.remote], fault.members, fault.forMs);
-      network.cut(fault.members, [fault.remote], fault.forMs);
+      separate([fault.remote], fault.members, fault.forMs);
       break;
     case 'remoteCrash': {
       const machine = machines.get(fault.remote);
       remotes.end(machine, 'killed');
-      undo(fault.forMs, () => remotes.begin(machine));
+      later(fault.forMs, () => remotes.begin(machine));
       break;
     }
     case 'remotePause':

@@ -9,6 +9,7 @@ import type { Cib } from '@systole/cib';
 import type { ScheduleOutcome } from '@systole/crm';
 import { type Epoch, nodeIdOf, type QueueUsage } from '@systole/kernel';
 import { cryptoSeal, type KeyRing } from '@systole/messaging';
+import type { ClusterNode } from '@systole/node';
 import { EventQueue } from '../determinism/event-queue.ts';
 import { AimedFaults } from './aimed-faults.ts';
 import { Agents } from './services/agents.ts';
@@ -31,10 +32,10 @@ import { CorosyncNetwork } from './network/corosync.ts';
 import { arbiterAddress, Network } from './network/network.ts';
 import { Operator } from '../operators/operator.ts';
 import { quorumDevice } from './quorum-device/quorum-device.ts';
-import { remoteMachines } from '../plan/machine-numbers.ts';
+import { firstMachines, remoteMachines } from '../plan/machine-numbers.ts';
 import { Guests } from './machines/guests.ts';
-import { type FaultPlan } from '../plan/fault-plan.ts';
-import { foundersOf, hasFileSystemResource, isFileSystem, guestMachines, hasWatchdogs } from '../plan/settings.ts';
+import type { FaultPlan } from '../plan/fault-plan.ts';
+import { foundersOf, hasFileSystemResource, hasWatchdogs, isFileSystem, outsideMachines } from '../plan/settings.ts';
 import type { Fault } from '../plan/fault.ts';
 import { Hints } from './services/hints.ts';
 import { LockKernels } from './locks/lock-kernels.ts';
@@ -86,13 +87,12 @@ export class World {
       this.#aimed.see(event);
     };
     this.#see = see;
-    const ids = Array.from({ length: settings.nodes }, (_, index) => index + 1);
+    const ids = firstMachines(settings.nodes);
     const remoteIds = remoteMachines(settings.remotes);
     const network = new Network(seed, events, ids, (to, datagram) => {
       if (to === arbiterAddress) device?.arbiter?.arrived(datagram.from, datagram.bytes);
       else daemons.arrived(machines.get(to), datagram);
     });
-    const guestIds = guestMachines(settings);
     const guests = new Guests(settings, () => machines);
     const services = new Services((event) => {
       see({ type: 'service', ...event });
@@ -172,7 +172,7 @@ export class World {
     });
     const machines = new MachineControl({
       seed,
-      ids: [...ids, ...remoteIds, ...guestIds],
+      ids: [...ids, ...outsideMachines(settings)],
       spares: ids.slice(foundersOf(settings)),
       events,
       programs: programsWith({ seed, agents, fence, fenceDisks, locks }),
@@ -261,7 +261,7 @@ export class World {
   }
 
   get remoteMachines(): readonly number[] {
-    return [...remoteMachines(this.settings.remotes), ...guestMachines(this.settings)];
+    return outsideMachines(this.settings);
   }
 
   canReach(member: number, remote: number): boolean {
@@ -309,6 +309,11 @@ export class World {
   /** The CIB that a machine's daemon last reported; undefined while the daemon is down. */
   cibOf(machine: number): Cib | undefined {
     return this.#parts.daemons.of(machine)?.cib;
+  }
+
+  /** The production node that a machine's daemon runs; undefined while it is down. */
+  nodeOn(machine: number): ClusterNode | undefined {
+    return this.#parts.daemons.of(machine)?.daemon.node;
   }
 
   /** The link and timing settings that a machine's daemon uses; undefined while it is down. */

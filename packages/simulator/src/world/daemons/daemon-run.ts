@@ -11,7 +11,7 @@ import {
   type NodeStart,
   witnessReleaseMs,
 } from '@systole/node';
-import { type QueueUsage, instant, type Instant } from '@systole/kernel';
+import { epoch, type QueueUsage, instant, type Instant } from '@systole/kernel';
 import type { ClusterKey, Configuration, EngineStatus } from '@systole/messaging';
 import type { DeviceConnection } from '../quorum-device/device-connection.ts';
 
@@ -255,10 +255,7 @@ export class DaemonRun {
     if (jump > 100) this.#step({ type: 'clockStepped', wallAheadMs: jump }, now);
     if (now - this.#wallClockSentAt >= 1000) {
       this.#wallClockSentAt = now;
-      this.#step(
-        { type: 'wallClock', wall: this.#host.wall() as Extract<NodeInput, { type: 'wallClock' }>['wall'] },
-        now,
-      );
+      this.#step({ type: 'wallClock', wall: epoch(this.#host.wall()) }, now);
     }
   }
 

@@ -17,7 +17,6 @@ import {
   noteAfterMs,
 } from '@systole/node';
 import { type Epoch, epoch, seededRandom, type StartProcess } from '@systole/kernel';
-import type { SavedResource } from '@systole/lrm';
 import { canWait, type KeyRing, type Seal } from '@systole/messaging';
 import { targetOf } from '@systole/stonith';
 import { operationIn } from '../services/agents.ts';
@@ -98,7 +97,6 @@ export class Daemons {
   readonly #running = new Map<number, Running>();
   /** The addresses on which each machine's last daemon has listened, by link. */
   readonly #addresses = new Map<number, ReadonlyMap<number, Address>>();
-  readonly #runFiles = new Map<number, Map<string, SavedResource>>();
   readonly #bootOfLastDaemon = new Map<number, number>();
   readonly #requests = new Map<string, (answer: Answer) => void>();
   /** How long each machine's daemon stays down after a graceful stop. */
@@ -274,7 +272,6 @@ export class Daemons {
   poweredOff(machine: Machine): void {
     this.#parts.locks?.poweredOff(machine);
     this.#parts.corosync?.poweredOff(machine.id);
-    this.#runFiles.delete(machine.id);
   }
 
   #beginAgain(machine: Machine, afterMs: number): void {
@@ -336,7 +333,7 @@ export class Daemons {
         ...(cib === undefined ? {} : { cib }),
         hasLostCib,
         isFromElsewhere,
-        resources: copied([...(this.#runFiles.get(machine.id)?.values() ?? [])]),
+        resources: machine.savedResources,
         survivors: machine.processes.filter((id) => id.startsWith('lrm/') || targetOf(id) !== undefined),
         hasRebooted,
         boot: `${machine.id}/${machine.boots}`,
@@ -433,13 +430,9 @@ export class Daemons {
       case 'changeFile':
         this.#changeFile(machine, running, effect);
         break;
-      case 'saveResource': {
-        const files = this.#runFiles.get(machine.id) ?? new Map<string, SavedResource>();
-        this.#runFiles.set(machine.id, files);
-        if (effect.saved === undefined) files.delete(effect.resource);
-        else files.set(effect.resource, effect.saved);
+      case 'saveResource':
+        machine.saveResource(effect.resource, effect.saved);
         break;
-      }
       case 'startProcess':
         this.#startProcess(machine, number, effect);
         break;
@@ -593,9 +586,6 @@ export class Daemons {
     );
   }
 }
-
-/** A deep copy, as read from a disk, that shares nothing with the daemon that wrote it. */
-const copied = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
 
 /** Uses the keys saved by the last rotation or, if there was none, the cluster's initial key. */
 const withSavedKeys = (configuration: NodeConfiguration, ring: KeyRing | undefined): NodeConfiguration =>

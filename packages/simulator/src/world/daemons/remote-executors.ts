@@ -10,7 +10,6 @@ import {
 } from '@systole/remote/remote-node';
 import type { RemoteLinkEffect } from '@systole/remote/remote-link';
 import { epoch, instant, type Instant, type StartProcess } from '@systole/kernel';
-import type { SavedResource } from '@systole/lrm';
 import { installed, places } from '../../configuration/node-configuration.ts';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
@@ -58,7 +57,6 @@ export class RemoteExecutors {
   readonly #parts: ExecutorParts;
   readonly #running = new Map<number, Running>();
   readonly #machines = new Map<string, Machine>();
-  readonly #files = new Map<number, Map<string, SavedResource>>();
   readonly #bootOfLast = new Map<number, number>();
   /** Open connections, keyed by member, daemon number and connection number. */
   readonly #ofMembers = new Map<string, Stream>();
@@ -81,7 +79,6 @@ export class RemoteExecutors {
     const number = FIRST_NUMBER + this.#count;
     const hasRebooted = this.#bootOfLast.get(machine.id) !== machine.boots;
     this.#bootOfLast.set(machine.id, machine.boots);
-    if (hasRebooted) this.#files.delete(machine.id);
     const now = instant(machine.monotonic());
     const remote = this.#parts.makeRemote({
       node: machine.name,
@@ -92,9 +89,7 @@ export class RemoteExecutors {
         wallClock: () => epoch(machine.wall()),
       },
       record: machine.disk.read('remote') as RemoteRecord | undefined,
-      resources: JSON.parse(
-        JSON.stringify([...(this.#files.get(machine.id)?.values() ?? [])]),
-      ) as readonly SavedResource[],
+      resources: machine.savedResources,
       survivors: machine.processes.filter((id) => id.startsWith('lrm/')),
       hasRebooted,
       onLost: 'keep',
@@ -290,13 +285,9 @@ export class RemoteExecutors {
           machine.whenAwake(() => give({ type: 'obeyedSaved', isOk: ok })),
         );
         break;
-      case 'saveResource': {
-        const files = this.#files.get(machine.id) ?? new Map<string, SavedResource>();
-        this.#files.set(machine.id, files);
-        if (effect.saved === undefined) files.delete(effect.resource);
-        else files.set(effect.resource, effect.saved);
+      case 'saveResource':
+        machine.saveResource(effect.resource, effect.saved);
         break;
-      }
       case 'startProcess':
         this.#startProcess(machine, running, effect);
         break;

@@ -55,15 +55,7 @@ export class SelfFencing {
 
   /** Calls `prepared` once all disks have been read, or after a timeout. */
   prepare(prepared: () => void): void {
-    const { events, machine } = this.#parts;
-    const deadline = events.now + firstPollMs;
-    const check = (): void => {
-      if (this.#isDead()) return;
-      if (this.#unseen.size > 0 && events.now < deadline)
-        events.after(POLL_INTERVAL_MS, () => machine.whenAwake(check));
-      else prepared();
-    };
-    check();
+    this.#waitForDisks(this.#unseen, firstPollMs, prepared);
   }
 
   /** Arms the watchdog and records that on the disks. */
@@ -115,20 +107,25 @@ export class SelfFencing {
 
   /** The node has shut down gracefully. The disks must record that the watchdog is disarmed before it actually is. */
   end(ended: () => void): void {
-    const { disks, events, machine } = this.#parts;
+    const { disks, machine } = this.#parts;
     this.#note = { isArmed: false, deathS: 0 };
     machine.watchdog.disarm();
     this.#isDeviceOpen = false;
     for (const name of disks?.names ?? []) this.#unnoted.add(name);
-    const deadline = events.now + DISARM_TIMEOUT_MS;
-    const check = (): void => {
-      if (this.#isDead()) return;
-      if (this.#unnoted.size > 0 && events.now < deadline) {
-        events.after(POLL_INTERVAL_MS, () => machine.whenAwake(check));
-        return;
-      }
+    this.#waitForDisks(this.#unnoted, DISARM_TIMEOUT_MS, () => {
       this.stop();
       ended();
+    });
+  }
+
+  /** Calls `done` once no disk is pending, or after the timeout. */
+  #waitForDisks(pending: ReadonlySet<string>, timeoutMs: number, done: () => void): void {
+    const { events, machine } = this.#parts;
+    const deadline = events.now + timeoutMs;
+    const check = (): void => {
+      if (this.#isDead()) return;
+      if (pending.size > 0 && events.now < deadline) events.after(POLL_INTERVAL_MS, () => machine.whenAwake(check));
+      else done();
     };
     check();
   }

@@ -16,7 +16,6 @@ interface Pending {
   /** Applies part of the write, if it has several steps. */
   readonly interrupt: (() => void) | undefined;
   readonly done: (written: Written) => void;
-  cancelled: boolean;
 }
 
 export class Disk {
@@ -109,7 +108,6 @@ export class Disk {
     const waiting = [...this.#pending];
     const kept = this.#draw('torn') % (waiting.length + 1);
     for (const [index, pending] of waiting.entries()) {
-      pending.cancelled = true;
       if (index < kept) pending.apply();
       if (index === kept) pending.interrupt?.();
     }
@@ -123,7 +121,7 @@ export class Disk {
       this.#events.after(1, () => done({ ok: false }));
       return;
     }
-    const pending: Pending = { apply, interrupt, done, cancelled: false };
+    const pending: Pending = { apply, interrupt, done };
     this.#pending.add(pending);
     const takes =
       this.flushMs <= 1 ? 1 : between(this.flushMs, 2 * this.flushMs, this.#seed, 'flush', this.#machine, this.#writes);
@@ -133,7 +131,7 @@ export class Disk {
 
   #finishAt(at: number, pending: Pending): void {
     this.#events.at(at, () => {
-      if (pending.cancelled || !this.#pending.delete(pending)) return;
+      if (!this.#pending.delete(pending)) return;
       pending.apply();
       pending.done({ ok: true });
     });

@@ -7,6 +7,7 @@
  */
 import type { ProcessEnded, ProcessGone, StartProcess } from '@systole/kernel';
 import { epoch } from '@systole/kernel';
+import type { SavedResource } from '@systole/lrm';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { Disk } from './disk.ts';
 import { WatchdogDevice } from './watchdog-device.ts';
@@ -42,7 +43,6 @@ export type Programs = (machine: Machine, effect: StartProcess) => Program;
 
 interface Process {
   readonly id: string;
-  readonly startedAt: number;
   readonly interrupt: () => void;
   readonly ignoresTerm: boolean;
   readonly isStuck: () => boolean;
@@ -72,6 +72,8 @@ export class Machine {
   readonly #events: EventQueue;
   readonly #programs: Programs;
   readonly #processes = new Map<string, Process>();
+  /** The executor's files in `/run`, by resource. */
+  readonly #runFiles = new Map<string, SavedResource>();
   readonly #whenAwake: (() => void)[] = [];
   #bootedAt = 0;
   #pausedUntil = 0;
@@ -99,8 +101,8 @@ export class Machine {
   /**
    * Milliseconds since the last boot by the machine's own clock. It starts at 1000, so that zero is always in the past.
    */
-  monotonic(): number {
-    const since = this.#events.now - this.#bootedAt;
+  monotonic(trueTime = this.#events.now): number {
+    const since = trueTime - this.#bootedAt;
     return 1000 + since + Math.floor((since * this.#ppm) / 1_000_000);
   }
 
@@ -113,8 +115,7 @@ export class Machine {
     if (at > NEVER_MS) return Infinity;
     const since = at - 1000;
     let time = this.#bootedAt + Math.floor(since / (1 + this.#ppm / 1_000_000));
-    while (1000 + (time - this.#bootedAt) + Math.floor(((time - this.#bootedAt) * this.#ppm) / 1_000_000) < at)
-      time += 1;
+    while (this.monotonic(time) < at) time += 1;
     return time;
   }
 
@@ -155,6 +156,7 @@ export class Machine {
     this.disk.abandon();
     for (const process of this.#processes.values()) process.over = true;
     this.#processes.clear();
+    this.#runFiles.clear();
   }
 
   pause(durationMs: number): void {
@@ -192,6 +194,18 @@ export class Machine {
     else run();
   }
 
+  // --- files in /run ---
+
+  /** A deep copy, as read from a file, that shares nothing with the daemon that wrote it. */
+  get savedResources(): readonly SavedResource[] {
+    return JSON.parse(JSON.stringify([...this.#runFiles.values()])) as readonly SavedResource[];
+  }
+
+  saveResource(resource: string, saved: SavedResource | undefined): void {
+    if (saved === undefined) this.#runFiles.delete(resource);
+    else this.#runFiles.set(resource, saved);
+  }
+
   // --- processes ---
 
   /** The ids of all running processes, including those started by earlier daemons. */
@@ -214,17 +228,7 @@ export class Machine {
     });
     const { ignoresTerm, interrupt, run, isStuck = () => false } = this.#programs(this, effect);
     const { id } = effect;
-    const process: Process = {
-      id,
-      startedAt,
-      interrupt,
-      ignoresTerm,
-      isStuck,
-      report,
-      result,
-      killed: 'no',
-      over: false,
-    };
+    const process: Process = { id, interrupt, ignoresTerm, isStuck, report, result, killed: 'no', over: false };
     this.#processes.set(id, process);
     const later = (delayMs: number, act: () => void): void => this.#later(process, delayMs, act);
     run({

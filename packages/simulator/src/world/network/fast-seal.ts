@@ -4,13 +4,10 @@
  * rejected exactly as by the real seal. One seed in twenty uses the real seal.
  */
 import { headerBytes, type Seal, tagBytes } from '@systole/messaging';
+import { hashText } from '../../determinism/random-choices.ts';
 
 export const fastSeal: Seal = {
-  clusterTag: (name) => {
-    let hash = 0x811c9dc5;
-    for (let at = 0; at < name.length; at += 1) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193) >>> 0;
-    return hash;
-  },
+  clusterTag: hashText,
   cipher: ({ key }, _name, node, [high, low]) => {
     const salt = (((key[0] ?? 0) << 24) ^ ((key[1] ?? 0) << 16) ^ node ^ high ^ Math.imul(low, 31)) >>> 0;
     const tagOf = (counter: number, length: number): number => (Math.imul(salt ^ counter, 0x85ebca6b) ^ length) >>> 0;

@@ -66,9 +66,6 @@ export class Network {
   readonly #recorded: { readonly to: number; readonly datagram: Datagram }[] = [];
   #weather: NetworkConditions = calm;
   #mtu = Infinity;
-  /** The numbers of datagrams sent and delivered. */
-  sent = 0;
-  delivered = 0;
 
   constructor(
     seed: number,
@@ -159,7 +156,6 @@ export class Network {
     const now = this.#events.now;
     const path = pathOf(from, to, link);
     const count = (this.#counters[path] = (this.#counters[path] ?? 0) + 1);
-    this.sent += 1;
     if (this.#cut.size > 0 && (this.#cut.get(path) ?? 0) > now) return;
     if (bytes.byteLength + 28 > this.#mtu) return;
     if (via === 'multicast' && (this.#noMulticast.get(to) ?? 0) > now) return;
@@ -175,10 +171,7 @@ export class Network {
         ? { ...datagram, bytes: this.#flipped(bytes, path, count) }
         : datagram;
     if (chance % 4096 === 1 && this.#recorded.length < RECORDED_MAX) this.#recorded.push({ to, datagram });
-    const deliver = (): void => {
-      this.delivered += 1;
-      this.#arrive(to, arriving);
-    };
+    const deliver = (): void => this.#arrive(to, arriving);
     const clog = this.#clogged.size > 0 ? this.#clogged.get(path) : undefined;
     if (clog !== undefined && clog.until > now) clog.held.push(deliver);
     else this.#events.after(delay, deliver);

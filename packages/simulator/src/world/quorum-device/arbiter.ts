@@ -49,10 +49,6 @@ export class Arbiter {
     return this.#saved?.newestSince ?? 0;
   }
 
-  get isUp(): boolean {
-    return this.#session !== undefined;
-  }
-
   start(): void {
     if (this.#session !== undefined) return;
     const { seed, seal } = this.#parts;

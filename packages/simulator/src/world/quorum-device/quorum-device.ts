@@ -1,14 +1,12 @@
 /** The optional quorum device, which adds a vote: an arbiter, a shared disk or an HTTP object. */
 import type { DiskAnswer, DiskRequest, HttpAnswer, HttpRequest, NodeInput, NodeStart } from '@systole/node';
 import { type Instant, nodeIdOf } from '@systole/kernel';
-import type { Seal } from '@systole/messaging';
 import { type DeviceOptions, DiskWitness, HttpWitness } from '@systole/quorum';
-import type { EventQueue } from '../../determinism/event-queue.ts';
-import { Arbiter } from './arbiter.ts';
+import { Arbiter, type ArbiterParts } from './arbiter.ts';
 import { arbiterResolver, type NameServer } from './arbiter-name.ts';
 import { HttpObject } from './http-object.ts';
 import type { Machine } from '../machines/machine.ts';
-import { arbiterAddress, type Network } from '../network/network.ts';
+import { arbiterAddress } from '../network/network.ts';
 import { WitnessDisk } from './witness-disk.ts';
 import { type DeviceConnection, SimulatedArbiterConnection, SimulatedWitnessConnection } from './device-connection.ts';
 import type { StoragePaths } from '../machines/storage-paths.ts';
@@ -23,7 +21,6 @@ export interface Client {
 }
 
 export interface QuorumDevice {
-  readonly options: DeviceOptions;
   readonly arbiter?: Arbiter;
   /** Resolves the arbiter's name. */
   readonly nameServer?: NameServer;
@@ -34,11 +31,7 @@ export interface QuorumDevice {
   readonly connect: (client: Client) => DeviceConnection;
 }
 
-export interface QuorumDeviceParts {
-  readonly seed: number;
-  readonly events: EventQueue;
-  readonly network: Network;
-  readonly seal: Seal;
+export interface QuorumDeviceParts extends ArbiterParts {
   readonly machines: readonly string[];
 }
 
@@ -49,7 +42,6 @@ export function quorumDevice(device: DeviceOptions, parts: QuorumDeviceParts): Q
       const arbiter = new Arbiter(parts);
       const nameServer = { isDown: false };
       return {
-        options: device,
         arbiter,
         nameServer,
         notedView: () => arbiter.notedView,
@@ -67,7 +59,6 @@ export function quorumDevice(device: DeviceOptions, parts: QuorumDeviceParts): Q
     case 'disk': {
       const disk = new WitnessDisk(seed, events, machines);
       return {
-        options: device,
         paths: disk.paths,
         notedView: () => disk.notedView,
         connect: ({ machine, incarnation, hear }) => {
@@ -83,7 +74,6 @@ export function quorumDevice(device: DeviceOptions, parts: QuorumDeviceParts): Q
     case 'http': {
       const object = new HttpObject(seed, events);
       return {
-        options: device,
         paths: object.paths,
         notedView: () => object.notedView,
         connect: ({ machine, start, incarnation, hear }) => {

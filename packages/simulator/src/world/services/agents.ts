@@ -8,7 +8,7 @@ import { exitCode } from '@systole/ra';
 import type { SimulatedAgent } from '../../plan/operator-command.ts';
 import type { Hypervisors } from './hypervisors.ts';
 import { between, share } from '../../determinism/random-choices.ts';
-import { type Definition, type Parameters, type Service, type Services } from './services.ts';
+import type { Definition, Parameters, Service, Services } from './services.ts';
 import type { AgentFault } from '../../plan/fault.ts';
 import type { AgentProcess } from './agent-process.ts';
 
@@ -90,12 +90,12 @@ export class Agents {
   }
 
   #faultOf(run: Run): AgentFault | undefined {
-    for (const fault of this.#faults) {
-      if (fault.resource !== run.resource) continue;
-      if (fault.operation !== undefined && fault.operation !== run.operation) continue;
-      if (fault.machine === undefined || fault.machine === run.machine) return fault;
-    }
-    return undefined;
+    return this.#faults
+      .values()
+      .find(
+        ({ resource, operation = run.operation, machine = run.machine }) =>
+          resource === run.resource && operation === run.operation && machine === run.machine,
+      );
   }
 
   #durationOf({ machine, definition, operation, count }: Run): number {

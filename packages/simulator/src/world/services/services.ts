@@ -87,13 +87,10 @@ export class Services {
 
   /** A resource's services that are not stopped, in ascending order of machine. */
   where(resource: string): readonly { readonly machine: number; readonly service: Service }[] {
-    const found: { machine: number; service: Service }[] = [];
-    for (const [machine, here] of this.#machines) {
-      for (const service of here.values()) {
-        if (resourceIdOf(service.instance) === resource) found.push({ machine, service });
-      }
-    }
-    return found.toSorted((a, b) => a.machine - b.machine);
+    return [...this.#machines]
+      .toSorted(([a], [b]) => a - b)
+      .flatMap(([machine, here]) => [...here.values()].map((service) => ({ machine, service })))
+      .filter(({ service }) => resourceIdOf(service.instance) === resource);
   }
 
   /** The services that run on a machine, in a deterministic order. */
