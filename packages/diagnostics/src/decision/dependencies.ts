@@ -137,13 +137,8 @@ function order({ orderKind, score }: Order, first: Side, then: Side): Relation {
 function colocation({ score = 0 }: Colocation, primary: Side, dependent: Side): Relation {
   const name = ({ id, role = 'Started' }: Side): string => (role === 'Started' ? id : `${id} (${role.toLowerCase()})`);
   const isMandatory = Math.abs(score) >= INFINITY;
-  const verb = isMandatory
-    ? score < 0
-      ? 'must not run'
-      : 'must run'
-    : score < 0
-      ? 'prefers not to run'
-      : 'prefers to run';
+  const [together, apart] = isMandatory ? ['must run', 'must not run'] : ['prefers to run', 'prefers not to run'];
+  const verb = score < 0 ? apart : together;
   return {
     kind: score < 0 ? 'anti-colocation' : 'colocation',
     isMandatory,

@@ -97,10 +97,8 @@ export function changeText(change: Change, cib?: Cib): string {
 }
 
 function reasonText(change: Change, cib?: Cib): string {
-  const why = cib && whyStopped(change, cib);
-  if (why !== undefined) return `, because ${why}`;
-  if (change.reason === undefined) return '';
-  return `, because ${change.reason}`;
+  const why = (cib && whyStopped(change, cib)) ?? change.reason;
+  return why === undefined ? '' : `, because ${why}`;
 }
 
 /** A plan may stop thousands of resources, and each is looked up. */

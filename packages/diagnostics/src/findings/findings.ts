@@ -110,22 +110,19 @@ function exclusion({ node, nodes }: StatusReport): Pick<StatusFinding, 'cause' |
   };
 }
 
-const corosyncFindings = (
-  { node }: StatusReport,
-  { isWithoutCorosync = false }: FindingFacts,
-): readonly StatusFinding[] =>
-  isWithoutCorosync
-    ? [
-        {
-          code: 'corosync.stopped',
-          level: 'error',
-          text: `Corosync is not running on ${node}, so ${node} cannot communicate with the other nodes`,
-          advice: 'start it on that node: systemctl start corosync',
-          about: { node },
-          cures: [],
-        },
-      ]
-    : [];
+function corosyncFindings({ node }: StatusReport, { isWithoutCorosync }: FindingFacts): readonly StatusFinding[] {
+  if (isWithoutCorosync !== true) return [];
+  return [
+    {
+      code: 'corosync.stopped',
+      level: 'error',
+      text: `Corosync is not running on ${node}, so ${node} cannot communicate with the other nodes`,
+      advice: 'start it on that node: systemctl start corosync',
+      about: { node },
+      cures: [],
+    },
+  ];
+}
 
 function certificateFindings(
   { node }: StatusReport,
@@ -309,20 +306,16 @@ const diskFindings = ({ node, selfFencing }: StatusReport): readonly StatusFindi
  * information.
  */
 const siteFindings = ({ site }: StatusReport): readonly StatusFinding[] =>
-  (site?.tickets ?? []).flatMap(({ id, lentBy: grantedBy, missing }): readonly StatusFinding[] =>
-    missing.length === 0
-      ? []
-      : [
-          {
-            code: 'ticket.voterMissing',
-            level: 'warning',
-            text: `the lease on ticket ${id} is confirmed by ${grantedBy.join(' and ')}, but not by ${missing.join(' and ')}`,
-            advice: `the ticket stays at this site while it has a majority; check that ${missing.join(' and ')} can be reached on port 5416`,
-            about: {},
-            cures: [],
-          },
-        ],
-  );
+  (site?.tickets ?? [])
+    .filter(({ missing }) => missing.length > 0)
+    .map(({ id, lentBy: grantedBy, missing }) => ({
+      code: 'ticket.voterMissing',
+      level: 'warning',
+      text: `the lease on ticket ${id} is confirmed by ${grantedBy.join(' and ')}, but not by ${missing.join(' and ')}`,
+      advice: `the ticket stays at this site while it has a majority; check that ${missing.join(' and ')} can be reached on port 5416`,
+      about: {},
+      cures: [],
+    }));
 
 const alertFindings = ({ node, alertFailures = [] }: StatusReport): readonly StatusFinding[] =>
   alertFailures.map(({ alert, recipient, count, at, problem }) => ({

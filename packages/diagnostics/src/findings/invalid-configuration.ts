@@ -7,25 +7,14 @@ const listedMax = 5;
 
 /** Only warnings, because the cluster runs as it did before these rules existed. */
 export function configurationFindings({ violations = [], cibSize }: FindingFacts): readonly StatusFinding[] {
-  const rest = { level: 'warning', about: {}, cures: [] } as const;
   const more = violations.length - listedMax;
+  const invalid = violations
+    .slice(0, listedMax)
+    .map(({ text, advice }) => ({ text: `invalid configuration: ${text}`, advice }));
+  if (more > 0) invalid.push({ text: `${more} more configuration errors`, advice: 'systole verify' });
+  const rest = { level: 'warning', about: {}, cures: [] } as const;
   return [
-    ...violations.slice(0, listedMax).map(({ text, advice }) => ({
-      ...rest,
-      code: 'configuration.invalid',
-      text: `invalid configuration: ${text}`,
-      advice,
-    })),
-    ...(more > 0
-      ? [
-          {
-            ...rest,
-            code: 'configuration.invalid',
-            text: `${more} more configuration errors`,
-            advice: 'systole verify',
-          },
-        ]
-      : []),
+    ...invalid.map((one) => ({ ...rest, code: 'configuration.invalid', ...one })),
     ...(cibSize === undefined
       ? []
       : [{ ...rest, code: 'configuration.size', text: cibSize.text, advice: cibSize.advice }]),

@@ -5,10 +5,8 @@
 import type { AvailabilityRecord, Failover, FailoverPhase, Outage, ResourceRow, TimelineRow } from '@systole/api';
 import { formatSpan } from '../text/time.ts';
 import { measure } from './availability.ts';
-import { silenceOf } from './logged-outages.ts';
+import { silenceOf, word } from './logged-outages.ts';
 import { withoutOneSidedLosses } from './one-sided-losses.ts';
-
-const word = (value: unknown): string => (typeof value === 'string' ? value : '');
 
 const triggers: ReadonlySet<string> = new Set(['node.lost', 'resource.failed']);
 

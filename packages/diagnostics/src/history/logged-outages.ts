@@ -6,7 +6,7 @@ import type { AvailabilityRecord, EventRow, Outage } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
 import { withoutOneSidedLosses } from './one-sided-losses.ts';
 
-const word = (field: unknown): string => (typeof field === 'string' ? field : '');
+export const word = (field: unknown): string => (typeof field === 'string' ? field : '');
 
 export function recordFromEvents(
   events: readonly EventRow[],
@@ -83,12 +83,8 @@ function withUnreportedLosses(events: readonly EventRow[]): readonly EventRow[] 
 function change(up: Set<string>, row: EventRow): void {
   const { event, fields } = row;
   const node = word(fields['node']);
-  if (isOfNode(row)) {
-    up.delete(node);
-    return;
-  }
   const operation = word(fields['operation']);
-  if (event === 'resource.failed') up.delete(node);
+  if (isOfNode(row) || event === 'resource.failed') up.delete(node);
   else if (event === 'resource.found') up.add(node);
   else if (event === 'operation.done' && Number(fields['exitCode'] ?? 1) === 0) {
     if (operation === 'start' || operation === 'promote' || operation === 'migrate_from') up.add(node);

@@ -5,15 +5,10 @@ import { nodeNames } from './references.ts';
 import { error, warning } from './violation.ts';
 
 export function constraints(configuration: Configuration, now: number, timeZone: string): readonly Finding[] {
-  const found: Finding[] = [];
-  for (const constraint of configuration.constraints) {
-    if (constraint.kind !== 'location') continue;
-    if (isExpired(constraint, now, timeZone))
-      found.push(
-        warning(constraint.id, `${constraint.id} has expired and no longer has any effect`, `delete ${constraint.id}`),
-      );
-  }
-  return [...found, ...unsatisfiable(configuration)];
+  const expired = configuration.constraints
+    .filter((constraint) => isExpired(constraint, now, timeZone))
+    .map(({ id }) => warning(id, `${id} has expired and no longer has any effect`, `delete ${id}`));
+  return [...expired, ...unsatisfiable(configuration)];
 }
 
 /** Constraints that cannot all hold. */

@@ -58,15 +58,12 @@ function likelyAgent({ class: written, provider, type }: AgentName): AgentName |
   const base = type.split('/').at(-1) ?? type;
   const agentClass = nearest(written, agentClasses);
   const asProvider = nearest(written, usualProviders);
-  const candidate: AgentName | undefined =
-    agentClass === 'ocf'
-      ? { class: agentClass, provider: provider ?? 'heartbeat', type: base }
-      : agentClass === undefined
-        ? asProvider === undefined
-          ? undefined
-          : { class: 'ocf', provider: asProvider, type: base }
-        : { class: agentClass, type: base };
-  return candidate !== undefined && checkAgentName(candidate).ok ? candidate : undefined;
+  let candidate: AgentName;
+  if (agentClass === 'ocf') candidate = { class: agentClass, provider: provider ?? 'heartbeat', type: base };
+  else if (agentClass !== undefined) candidate = { class: agentClass, type: base };
+  else if (asProvider !== undefined) candidate = { class: 'ocf', provider: asProvider, type: base };
+  else return undefined;
+  return checkAgentName(candidate).ok ? candidate : undefined;
 }
 
 /** Linux refuses to start a program with an environment variable of 128 KiB; the rest is for the variable's name. */

@@ -38,16 +38,14 @@ export function fencing(items: readonly Item[], devices: readonly Primitive[]): 
 const hasWatchdogs = (items: readonly Item[]): boolean => clusterOptionsOf(items).get('fencing-watchdog-timeout') !== 0;
 
 export function quorum(items: readonly Item[]): readonly Finding[] {
-  const found: Finding[] = [];
-  const policy = clusterOptionsOf(items).get('no-quorum-policy');
-  if (policy === 'ignore') {
-    found.push({
+  if (clusterOptionsOf(items).get('no-quorum-policy') !== 'ignore') return [];
+  return [
+    {
       level: 'error',
       text: 'no-quorum-policy=ignore: after a network partition, both sides keep running resources (split brain)',
       advice: 'remove the property; for a two-node cluster, use two_node with fencing, or an arbiter',
-    });
-  }
-  return found;
+    },
+  ];
 }
 
 /**
