@@ -10,6 +10,7 @@ import { explainResource, renderExplanation } from '@systole/diagnostics/decisio
 import { explainNode } from '@systole/diagnostics/decision/explain-node';
 import { lockingAgents, lockWaits } from '@systole/diagnostics/findings/lock-waits';
 import { table } from '../render/table.ts';
+import { timeArgument } from '../shell/arguments.ts';
 import { liveCib } from '../shell/change.ts';
 import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
@@ -25,9 +26,7 @@ export async function explain(context: Context, args: readonly string[]): Promis
   if (name === undefined) throw new UsageError('explain: missing argument RESOURCE or NODE');
   if (extra !== undefined) throw new UsageError(`explain: unexpected argument "${extra}"`);
   const only = values.node ?? second;
-  const at = values.at === undefined ? undefined : Date.parse(values.at);
-  if (Number.isNaN(at))
-    throw new UsageError(`invalid time "${values.at ?? ''}"; use ISO 8601, for example 2026-07-01T00:00:00Z`);
+  const at = values.at === undefined ? undefined : timeArgument(values.at);
   const { cib, at: then, timeZone, mayBeMasked } = await readInput(context, values);
   const decision = schedule(cib, { now: at ?? then, timeZone, mayBeMasked });
   const nodes = decision.clusterState.nodes.map((each) => each.name);

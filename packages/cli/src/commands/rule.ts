@@ -3,13 +3,13 @@ import { evaluateRule, type Rule } from '@systole/cib';
 import { schedule } from '@systole/pe';
 import { fromConfiguration } from '@systole/language/items';
 import { noSuch } from '@systole/language/suggest';
+import { timeArgument } from '../shell/arguments.ts';
 import { clusterTimeZone } from '../shell/time-zone.ts';
 import { mapRules } from '@systole/language/walk';
 import { table } from '../render/table.ts';
 import { liveCib } from '../shell/change.ts';
 import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
-import { UsageError } from '../shell/failure.ts';
 import { ruleOptions } from '../options/root.ts';
 
 /** Evaluates all rules, or those with or within the given ID, on each node at the given time. */
@@ -17,9 +17,7 @@ export async function checkRules(context: Context, args: readonly string[]): Pro
   const { values, positionals } = readCommandOptions(args, ruleOptions, { allowPositionals: true });
   const words = positionals[0] === 'check' ? positionals.slice(1) : positionals;
   const [wanted] = words;
-  const at = values.at === undefined ? Date.now() : Date.parse(values.at);
-  if (Number.isNaN(at))
-    throw new UsageError(`invalid time "${values.at ?? ''}"; use ISO 8601, for example 2026-07-01T00:00:00Z`);
+  const at = values.at === undefined ? Date.now() : timeArgument(values.at);
   const { clusterState } = schedule(await liveCib(context), { now: at, timeZone: clusterTimeZone() });
   const found: { readonly owner: string; readonly rule: Rule }[] = [];
   for (const item of fromConfiguration(clusterState.cib.configuration)) {

@@ -14,7 +14,7 @@ import { complete } from '../interpreter/complete.ts';
 import { namesOf } from '../interpreter/completion-names.ts';
 import type { Context } from '../shell/context.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import { describeFailure, exitStatus } from '../shell/failure.ts';
+import { exitStatus, expectedFailure } from '../shell/failure.ts';
 import { wantsColours } from '../shell/settings.ts';
 import { interrupt } from '../shell/interrupt.ts';
 import { confirmLeaving } from '../editing/uncommitted.ts';
@@ -147,9 +147,7 @@ async function maySafelyLeave(context: Context): Promise<boolean> {
   try {
     return await confirmLeaving(context);
   } catch (error) {
-    const failure = describeFailure(error);
-    if (failure === undefined) throw error;
-    context.terminal.error(`${failure.text}\n`);
+    context.terminal.error(`${expectedFailure(error).text}\n`);
     return false;
   }
 }
@@ -163,8 +161,7 @@ async function clusterName(context: Context, reportsErrors: boolean): Promise<st
   try {
     return (await context.client.status()).cluster;
   } catch (error) {
-    const failure = describeFailure(error);
-    if (failure === undefined) throw error;
+    const failure = expectedFailure(error);
     if (reportsErrors) context.terminal.error(`${failure.text}\n`);
     return undefined;
   }

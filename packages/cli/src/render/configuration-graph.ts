@@ -134,17 +134,9 @@ function arrowsOf(constraint: Constraint): readonly Arrow[] {
         resource === undefined
           ? []
           : [{ from: self, to: resourceBox(resource), label: words('rule', role), line: 'dotted' }];
+      const details = words(pattern && `/${pattern}/`, scoreOf(score));
       const target: Arrow[] =
-        node === undefined
-          ? []
-          : [
-              {
-                from: self,
-                to: nodeBox(node),
-                label: words(pattern && `/${pattern}/`, scoreOf(score)),
-                line: 'dotted',
-              },
-            ];
+        node === undefined ? [] : [{ from: self, to: nodeBox(node), label: details, line: 'dotted' }];
       return [...subjects, ...named, ...target];
     }
     case 'ticket': {

@@ -14,3 +14,10 @@ export function pairArgument(word: string): readonly [name: string, value: strin
   if (at < 1) throw new UsageError(`expected NAME=VALUE, found "${word}"`);
   return [word.slice(0, at), word.slice(at + 1)];
 }
+
+export function timeArgument(text: string): number {
+  const time = Date.parse(text);
+  if (Number.isNaN(time))
+    throw new UsageError(`invalid time "${text}"; use ISO 8601, for example 2026-07-01T00:00:00Z`);
+  return time;
+}

@@ -71,6 +71,13 @@ export function describeFailure(error: unknown): Failure | undefined {
   return undefined;
 }
 
+/** Like `describeFailure`, but rethrows an internal error. */
+export function expectedFailure(error: unknown): Failure {
+  const failure = describeFailure(error);
+  if (failure === undefined) throw error;
+  return failure;
+}
+
 function describeProblems(error: LanguageProblem | LanguageProblems): Failure {
   const problems = error instanceof LanguageProblem ? [error] : error.problems;
   const isMissing = problems.every((problem) => problem.code === 'notFound');

@@ -115,7 +115,7 @@ async function cutOff(context: Context, word: string | undefined): Promise<Failu
 
 /** Drops incoming cluster traffic with nftables. A detached process removes the rule even if this one dies. */
 async function blockTraffic(context: Context, cutMs: number): Promise<string | void> {
-  const { port } = await linkPort(context);
+  const port = await linkPort(context);
   const table = 'inet systole_crash_test';
   const rules = `add table ${table}; add chain ${table} in { type filter hook input priority -300; }; add rule ${table} in udp dport ${port} drop`;
   const { status, stderr, error } = spawnSync('nft', [rules], { encoding: 'utf8' });
@@ -132,11 +132,11 @@ async function blockTraffic(context: Context, cutMs: number): Promise<string | v
   context.remark('this node has lost quorum and is stopping its resources');
 }
 
-async function linkPort(context: Context): Promise<{ readonly port: number }> {
+async function linkPort(context: Context): Promise<number> {
   const { parse } = await import('yaml');
   const file = nodeFilePath(context);
   const settings = parse(readFileSync(file, 'utf8')) as { readonly links?: readonly { readonly port?: number }[] };
-  return { port: settings.links?.[0]?.port ?? 5405 };
+  return settings.links?.[0]?.port ?? 5405;
 }
 
 function runningResources(report: StatusReport, node: string): string {

@@ -1,8 +1,7 @@
 /** What the operator still has to do after `cluster add`, `replace` and `remove`. */
 import { allPrimitives, clusterOption, type Configuration, isFenceHost } from '@systole/cib';
 import { configuredDevices } from '@systole/diagnostics/lint/configured-fencing';
-import { split } from '@systole/diagnostics/lint/split';
-import { fromConfiguration } from '@systole/language/items';
+import { splitBrainFindings } from '@systole/diagnostics/lint/split';
 import type { ClusterSettings } from '@systole/procedures/host';
 import { secretMark } from '../../shell/secret-files.ts';
 
@@ -103,7 +102,7 @@ function pairSteps({ pair, configuration }: MemberChange): readonly string[] {
     return [
       'In two-node mode, a watchdog does not fence a node, so a failed node blocks recovery. Add an arbiter (systole quorum device add) or fence devices',
     ];
-  return split(configuration, fromConfiguration(configuration), { isTwoNode: true }).map(
+  return splitBrainFindings(configuration).map(
     ({ text, advice }) => `Set a fencing delay, because ${text}. Run: ${advice}`,
   );
 }

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import type { StoredInput } from '@systole/api';
 import { maskSecrets, secretsIn, withoutSecrets } from '@systole/cib';
 import type { Context } from '../../shell/context.ts';
-import { describeFailure } from '../../shell/failure.ts';
+import { expectedFailure } from '../../shell/failure.ts';
 import { savedInputsIn, type SavedInput } from '../history/policy-inputs.ts';
 
 /** Limits on the number and stored size of inputs: enough to find a cause, while keeping the archive small. */
@@ -62,9 +62,7 @@ async function collectInput(
     write(join(basename(node), 'policy-inputs', file), maskedInput(input, known));
     return undefined;
   } catch (error) {
-    const failure = describeFailure(error);
-    if (failure === undefined) throw error;
-    return failure.message;
+    return expectedFailure(error).message;
   }
 }
 

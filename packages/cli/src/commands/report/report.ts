@@ -15,7 +15,7 @@ import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { renderStatus } from '../../render/status.ts';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
-import { describeFailure } from '../../shell/failure.ts';
+import { describeFailure, expectedFailure } from '../../shell/failure.ts';
 import { formatTime } from '@systole/diagnostics/text/time';
 import { liveQuorumFacts } from '../../shell/quorum-facts.ts';
 import { collectInputs } from './inputs.ts';
@@ -102,9 +102,7 @@ async function collect(
     try {
       write(file, await read());
     } catch (error) {
-      const failure = describeFailure(error);
-      if (failure === undefined) throw error;
-      missing.push(`${file}: ${failure.message}`);
+      missing.push(`${file}: ${expectedFailure(error).message}`);
     }
   }
   missing.push(...(await collectNodes(context, write)));
