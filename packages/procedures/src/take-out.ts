@@ -37,8 +37,10 @@ export function stateIn(seen: Observation): ClusterState {
 export const runningOn = ({ status }: Observation, node: string): Observation['status']['resources'] =>
   status.resources.filter(({ role, nodes }) => role !== 'Stopped' && nodes.includes(node));
 
-export const hasPeers = ({ settings }: Observation, node: string): boolean =>
-  settings.members.some((member) => member.name !== node && member.isOnline);
+const peersOf = ({ settings }: Observation, node: string): Observation['settings']['members'] =>
+  settings.members.filter((member) => member.name !== node && member.isOnline);
+
+export const hasPeers = (seen: Observation, node: string): boolean => peersOf(seen, node).length > 0;
 
 /** Takes the turn once it is free. @throws SystoleError `refused`, with the holder in its details, if waiting is futile. */
 export function* waitForTurn(run: Run, claim: Claim): Steps {
@@ -138,7 +140,7 @@ export function* warnOfDeparture(run: Run, node: string, how: 'stop' | 'fence'):
 }
 
 function lackOfTakeover(seen: Observation, node: string): string | undefined {
-  const peers = seen.settings.members.filter((member) => member.name !== node && member.isOnline);
+  const peers = peersOf(seen, node);
   const available = seen.status.nodes.filter(({ standby, maintenance }) => standby !== true && maintenance !== true);
   const hasServices = runningOn(seen, node).some((row) => row.managed && !isFenceDevice(row));
   if (!hasServices || peers.some((peer) => available.some(({ name }) => name === peer.name))) return undefined;
