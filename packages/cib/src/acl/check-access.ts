@@ -9,6 +9,7 @@
  * section.
  */
 import { checkSettings, privilegedMeta } from '../configuration/check-settings.ts';
+import { membersOf } from '../configuration/primitives.ts';
 import type { Cib } from '../model/cib.ts';
 import type { AclPermission, Configuration } from '../model/configuration.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
@@ -341,15 +342,7 @@ function idsWithin(resources: readonly Resource[], id: string): ReadonlySet<stri
   const visit = (resource: Resource, isInside: boolean): void => {
     const isIncluded = isInside || resource.id === id;
     if (isIncluded) found.add(resource.id);
-    const inner =
-      resource.kind === 'group'
-        ? resource.members
-        : resource.kind === 'clone'
-          ? [resource.member]
-          : resource.kind === 'bundle' && resource.primitive !== undefined
-            ? [resource.primitive]
-            : [];
-    for (const each of inner) visit(each, isIncluded);
+    for (const member of membersOf(resource)) visit(member, isIncluded);
   };
   for (const resource of resources) visit(resource, false);
   return found;

@@ -9,7 +9,7 @@ import { defined } from '@systole/kernel';
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration, ConfiguredNode } from '../model/configuration.ts';
-import type { Operation, Primitive, Resource, Template } from '../model/resources.ts';
+import type { Group, Operation, Primitive, Resource, Template } from '../model/resources.ts';
 import type { NodeState } from '../model/status.ts';
 import { treeOf } from '../xml/export.ts';
 import type { Output } from '../xml/writer.ts';
@@ -167,30 +167,19 @@ class View {
       case 'template':
         return [this.#primitive(resource)];
       case 'group':
-        return [
-          { ...this.#frame(resource), kind: 'group', members: resource.members.flatMap((each) => this.#member(each)) },
-        ];
+        return [this.#group(resource)];
       case 'clone': {
         const { member, isLegacyMaster } = resource;
-        return [
-          {
-            ...this.#frame(resource),
-            kind: 'clone',
-            ...defined({ isLegacyMaster }),
-            member:
-              member.kind === 'primitive'
-                ? this.#primitive(member)
-                : {
-                    ...this.#frame(member),
-                    kind: 'group',
-                    members: member.members.flatMap((each) => this.#member(each)),
-                  },
-          },
-        ];
+        const shown = member.kind === 'primitive' ? this.#primitive(member) : this.#group(member);
+        return [{ ...this.#frame(resource), kind: 'clone', ...defined({ isLegacyMaster }), member: shown }];
       }
       case 'bundle':
         return [];
     }
+  }
+
+  #group(group: Group): Group {
+    return { ...this.#frame(group), kind: 'group', members: group.members.flatMap((each) => this.#member(each)) };
   }
 
   #member(primitive: Primitive): readonly Primitive[] {

@@ -7,7 +7,7 @@
  *
  * JSON Patch (RFC 6902) was rejected because it addresses list elements by index and cannot be undone without a copy.
  */
-import { fail, ok, type Result } from '@systole/kernel';
+import { defined, fail, ok, type Result } from '@systole/kernel';
 import type { Cib } from '../model/cib.ts';
 import { afterConfigurationChange, afterStatusChange, type CibVersion } from '../model/version.ts';
 
@@ -86,12 +86,7 @@ const toJson = (value: unknown): Json => value as Json;
 function invertEdit(edit: Edit): Edit {
   switch (edit.type) {
     case 'set':
-      return {
-        type: 'set',
-        path: edit.path,
-        ...(edit.after === undefined ? {} : { before: edit.after }),
-        ...(edit.before === undefined ? {} : { after: edit.before }),
-      };
+      return { type: 'set', path: edit.path, ...defined({ before: edit.after, after: edit.before }) };
     case 'insert':
       return { ...edit, type: 'remove' };
     case 'remove':
@@ -108,12 +103,7 @@ function compare(path: Path, before: Json | undefined, after: Json | undefined, 
     const names = [...new Set([...Object.keys(before), ...Object.keys(after)])];
     for (const name of names) compare([...path, name], before[name], after[name], edits);
   } else if (!isEqual(before, after)) {
-    edits.push({
-      type: 'set',
-      path,
-      ...(before === undefined ? {} : { before }),
-      ...(after === undefined ? {} : { after }),
-    });
+    edits.push({ type: 'set', path, ...defined({ before, after }) });
   }
 }
 

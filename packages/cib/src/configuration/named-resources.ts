@@ -7,12 +7,10 @@ export function namedResources(constraint: Constraint): readonly string[] {
   switch (constraint.kind) {
     case 'location':
     case 'ticket':
-      return [...given(constraint.resource), ...inSets];
+      return [constraint.resource, ...inSets].filter((id) => id !== undefined);
     case 'colocation':
-      return [...given(constraint.dependent), ...given(constraint.primary), ...inSets];
+      return [constraint.dependent, constraint.primary, ...inSets].filter((id) => id !== undefined);
     case 'order':
-      return [...given(constraint.first), ...given(constraint.then), ...inSets];
+      return [constraint.first, constraint.then, ...inSets].filter((id) => id !== undefined);
   }
 }
-
-const given = (id: string | undefined): readonly string[] => (id === undefined ? [] : [id]);

@@ -5,6 +5,9 @@
  */
 import { Temporal } from 'temporal-polyfill';
 
+const calendarDate = ([, year, month, day]: RegExpExecArray): Temporal.PlainDate =>
+  Temporal.PlainDate.from({ year: Number(year), month: Number(month), day: Number(day) }, { overflow: 'reject' });
+
 const dateForms: readonly {
   readonly form: RegExp;
   readonly read: (match: RegExpExecArray) => Temporal.PlainDate;
@@ -23,16 +26,8 @@ const dateForms: readonly {
     read: ([, year, day]) =>
       Temporal.PlainDate.from({ year: Number(year), month: 1, day: 1 }).add({ days: Number(day) - 1 }),
   },
-  {
-    form: /^(\d{1,4})-(\d{1,2})-(\d{1,2})(?=$|[T ])/,
-    read: ([, year, month, day]) =>
-      Temporal.PlainDate.from({ year: Number(year), month: Number(month), day: Number(day) }, { overflow: 'reject' }),
-  },
-  {
-    form: /^(\d{4})(\d{2})(\d{2})(?=$|[T ])/,
-    read: ([, year, month, day]) =>
-      Temporal.PlainDate.from({ year: Number(year), month: Number(month), day: Number(day) }, { overflow: 'reject' }),
-  },
+  { form: /^(\d{1,4})-(\d{1,2})-(\d{1,2})(?=$|[T ])/, read: calendarDate },
+  { form: /^(\d{4})(\d{2})(\d{2})(?=$|[T ])/, read: calendarDate },
 ];
 
 const timeForm = /^(\d{1,2})(?::?(\d{2}))?(?::?(\d{2})(?:[.,]\d+)?)?\s*(Z|[+-]?\d{1,2}(?::?\d{2})?)?$/;
@@ -60,11 +55,7 @@ export function parseDateTime(text: string, timeZone: string): number | undefine
 function withTime(date: Temporal.PlainDate, text: string, timeZone: string): number | undefined {
   const match = text === '' ? undefined : timeForm.exec(text);
   if (match === null) return undefined;
-  const [hour, minute, second] = [match?.[1], match?.[2], match?.[3]].map((part) => Number(part ?? 0)) as [
-    number,
-    number,
-    number,
-  ];
+  const [hour = 0, minute = 0, second = 0] = (match?.slice(1, 4) ?? []).map((part) => Number(part ?? 0));
   if (hour > 24 || minute > 59 || second > 59 || (hour === 24 && minute + second > 0)) return undefined;
   const midnight = date.toZonedDateTime(match?.[4] === undefined ? timeZone : 'UTC');
   const local = midnight.add({ hours: hour, minutes: minute, seconds: second });

@@ -42,8 +42,7 @@ export function references(configuration: Configuration): References {
 function indexById(configuration: Configuration): ReadonlyMap<string, object> {
   const index = new Map<string, object>();
   const waiting: unknown[] = [configuration];
-  for (let at = 0; at < waiting.length; at += 1) {
-    const value = waiting[at];
+  for (const value of waiting) {
     if (typeof value !== 'object' || value === null) continue;
     if (!Array.isArray(value)) {
       const { id, idRef } = value as { readonly id?: unknown; readonly idRef?: unknown };

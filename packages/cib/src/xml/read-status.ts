@@ -2,7 +2,7 @@
 import type { AttributeSet } from '../model/attributes.ts';
 import type { NodeState, OperationRecord, ResourceHistory, Status, TicketState } from '../model/status.ts';
 import { readSet } from './read-attributes.ts';
-import { maybe, otherAttributes, type Reading } from './reading.ts';
+import { maybe, otherAttributes, readEach, type Reading } from './reading.ts';
 import type { Element } from './element.ts';
 
 type HistoryHead = Pick<ResourceHistory, 'id' | 'agent'>;
@@ -19,7 +19,7 @@ export function readStatus(reading: Reading, section: Element): Status {
   const known: KnownResources = new Map();
   for (const child of section.children) {
     if (child.name === 'node_state') nodes.push(readNodeState(reading, child, known));
-    else if (child.name === 'tickets') tickets.push(...readTickets(reading, child));
+    else if (child.name === 'tickets') tickets.push(...readEach(reading, child, { ticket_state: readTicket }));
     else reading.unknownChild(section, child);
   }
   return { nodes, tickets };
@@ -71,18 +71,9 @@ function readNodeState(reading: Reading, element: Element, known: KnownResources
 }
 
 function readHistory(reading: Reading, lrm: Element, known: KnownResources): ResourceHistory[] {
-  const history: ResourceHistory[] = [];
-  for (const list of lrm.children) {
-    if (list.name !== 'lrm_resources') {
-      reading.unknownChild(lrm, list);
-      continue;
-    }
-    for (const child of list.children) {
-      if (child.name === 'lrm_resource') history.push(readResourceHistory(reading, child, known));
-      else reading.unknownChild(list, child);
-    }
-  }
-  return history;
+  const readList = (_: Reading, list: Element): ResourceHistory[] =>
+    readEach(reading, list, { lrm_resource: (__, child) => readResourceHistory(reading, child, known) });
+  return readEach(reading, lrm, { lrm_resources: readList }).flat();
 }
 
 const resourceNames = new Set(['id', 'class', 'provider', 'type', 'container', 'shutdown-lock']);
@@ -90,11 +81,7 @@ const resourceNames = new Set(['id', 'class', 'provider', 'type', 'container', '
 function readResourceHistory(reading: Reading, element: Element, known: KnownResources): ResourceHistory {
   reading.known(element, resourceNames);
   const { container, 'shutdown-lock': shutdownLock } = element.attributes;
-  const operations: OperationRecord[] = [];
-  for (const child of element.children) {
-    if (child.name === 'lrm_rsc_op') operations.push(readOperationRecord(reading, child));
-    else reading.unknownChild(element, child);
-  }
+  const operations = readEach(reading, element, { lrm_rsc_op: readOperationRecord });
   const { id, agent } = readHead(reading, element, known);
   if (container === undefined && shutdownLock === undefined) return { id, agent, operations };
   return { id, agent, ...maybe('container', container), ...maybe('shutdownLock', shutdownLock), operations };
@@ -180,20 +167,10 @@ function readOperationRecord(reading: Reading, element: Element): OperationRecor
 
 const ticketNames = new Set(['id', 'granted', 'standby', 'last-granted']);
 
-function readTickets(reading: Reading, section: Element): TicketState[] {
-  const tickets: TicketState[] = [];
-  for (const element of section.children) {
-    if (element.name !== 'ticket_state') {
-      reading.unknownChild(section, element);
-      continue;
-    }
-    tickets.push({
-      id: reading.required(element, 'id'),
-      ...maybe('isGranted', reading.boolean(element, 'granted')),
-      ...maybe('isStandby', reading.boolean(element, 'standby')),
-      ...maybe('lastGranted', element.attributes['last-granted']),
-      ...otherAttributes(element, ticketNames),
-    });
-  }
-  return tickets;
-}
+const readTicket = (reading: Reading, element: Element): TicketState => ({
+  id: reading.required(element, 'id'),
+  ...maybe('isGranted', reading.boolean(element, 'granted')),
+  ...maybe('isStandby', reading.boolean(element, 'standby')),
+  ...maybe('lastGranted', element.attributes['last-granted']),
+  ...otherAttributes(element, ticketNames),
+});

@@ -178,13 +178,10 @@ const permissionKinds = new Set(['read', 'write', 'deny']);
  * `<read>`, `<write>` and `<deny>` to `<acl_permission>`.
  */
 function upgradeAcls(reading: Reading, acls: Element): void {
-  const result: Element[] = [];
-  for (const element of acls.children) {
-    if (element.name === 'acl_user') result.push(...upgradeUser(reading, element));
-    else if (element.name === 'acl_role') result.push(upgradeRole(reading, element));
-    else result.push(element);
-  }
-  acls.children = result;
+  acls.children = acls.children.flatMap((element) => {
+    if (element.name === 'acl_user') return upgradeUser(reading, element);
+    return element.name === 'acl_role' ? upgradeRole(reading, element) : element;
+  });
 }
 
 function upgradeUser(reading: Reading, user: Element): Element[] {

@@ -9,9 +9,6 @@ export const idOf = (...parts: readonly string[]): string => parts.join('-').rep
 export const optionalScore = (score: number | undefined): string | undefined =>
   score === undefined ? undefined : formatScore(score);
 
-export const optionalBoolean = (value: boolean | undefined): string | undefined =>
-  value === undefined ? undefined : String(value);
-
 export const withComments = (comments: readonly string[] | undefined): { comments?: readonly string[] } =>
   comments === undefined ? {} : { comments: comments.map((text) => `# ${text}`) };
 

@@ -1,6 +1,6 @@
 /** Writes constraints. */
 import type { Constraint, ResourceSet } from '../model/constraints.ts';
-import { idOf, optionalBoolean, optionalScore, withComments, writeRule } from './write-attributes.ts';
+import { idOf, optionalScore, withComments, writeRule } from './write-attributes.ts';
 import type { Output } from './writer.ts';
 
 export function writeConstraint(constraint: Constraint): Output {
@@ -11,22 +11,13 @@ export function writeConstraint(constraint: Constraint): Output {
           writeRule(rule, index === 0 ? idOf(constraint.id, 'rule') : idOf(constraint.id, 'rule', String(index))),
         )
       : [];
-  const lifetime =
-    constraint.lifetime === undefined
-      ? []
-      : [
-          {
-            name: 'lifetime',
-            attributes: {},
-            children: constraint.lifetime.map((rule, index) =>
-              writeRule(rule, idOf(constraint.id, 'lifetime', String(index))),
-            ),
-          },
-        ];
+  const lifetime = constraint.lifetime?.map((rule, index) =>
+    writeRule(rule, idOf(constraint.id, 'lifetime', String(index))),
+  );
   return {
     ...element(constraint),
     ...withComments(constraint.comments),
-    children: [...sets, ...rules, ...lifetime],
+    children: [...sets, ...rules, ...(lifetime ? [{ name: 'lifetime', attributes: {}, children: lifetime }] : [])],
   };
 }
 
@@ -58,7 +49,7 @@ function element(constraint: Constraint): Pick<Output, 'name' | 'attributes'> {
           'with-rsc-role': constraint.primaryRole,
           'with-rsc-instance': constraint.primaryInstance,
           'node-attribute': constraint.nodeAttribute,
-          influence: optionalBoolean(constraint.influence),
+          influence: constraint.influence?.toString(),
         },
       };
     case 'order':
@@ -74,8 +65,8 @@ function element(constraint: Constraint): Pick<Output, 'name' | 'attributes'> {
           then: constraint.then,
           'then-action': constraint.thenAction,
           'then-instance': constraint.thenInstance,
-          symmetrical: optionalBoolean(constraint.symmetrical),
-          'require-all': optionalBoolean(constraint.requireAll),
+          symmetrical: constraint.symmetrical?.toString(),
+          'require-all': constraint.requireAll?.toString(),
         },
       };
     case 'ticket':
@@ -98,8 +89,8 @@ function writeResourceSet(set: ResourceSet, fallbackId: string): Output {
     attributes: {
       id: set.idRef === undefined ? (set.id ?? fallbackId) : set.id,
       'id-ref': set.idRef,
-      sequential: optionalBoolean(set.sequential),
-      'require-all': optionalBoolean(set.requireAll),
+      sequential: set.sequential?.toString(),
+      'require-all': set.requireAll?.toString(),
       ordering: set.ordering,
       action: set.action,
       role: set.role,

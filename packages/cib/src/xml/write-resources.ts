@@ -1,6 +1,6 @@
 /** Writes resources. */
 import type { Bundle, Group, Operation, Operations, Primitive, Resource, Template } from '../model/resources.ts';
-import { idOf, optionalBoolean, withComments, writeSets } from './write-attributes.ts';
+import { idOf, withComments, writeSets } from './write-attributes.ts';
 import type { Output } from './writer.ts';
 
 export function writeResource(resource: Resource): Output {
@@ -10,15 +10,13 @@ export function writeResource(resource: Resource): Output {
       return writePrimitive(resource);
     case 'group':
       return writeGroup(resource);
-    case 'clone': {
-      const member = resource.member.kind === 'group' ? writeGroup(resource.member) : writePrimitive(resource.member);
+    case 'clone':
       return {
         name: resource.isLegacyMaster === true ? 'master' : 'clone',
         attributes: { id: resource.id, description: resource.description },
         ...withComments(resource.comments),
-        children: [...collectionSets(resource), member],
+        children: [...collectionSets(resource), writeResource(resource.member)],
       };
-    }
     case 'bundle':
       return writeBundle(resource);
   }
@@ -79,8 +77,8 @@ function writeOperation(operation: Operation, fallbackId: string): Output {
       'start-delay': operation.startDelay,
       'interval-origin': operation.intervalOrigin,
       'on-fail': operation.onFail,
-      enabled: optionalBoolean(operation.enabled),
-      'record-pending': optionalBoolean(operation.recordPending),
+      enabled: operation.enabled?.toString(),
+      'record-pending': operation.recordPending?.toString(),
       role: operation.role,
       requires: operation.requires,
       description: operation.description,
@@ -102,25 +100,19 @@ function writeGroup(group: Group): Output {
 }
 
 function writeBundle(bundle: Bundle): Output {
-  const mappings = (name: string, list: readonly Readonly<Record<string, string>>[], suffix: string): Output[] =>
+  const mappings = (name: string, list: readonly Readonly<Record<string, string>>[]): Output[] =>
     list.map((mapping, index) => ({
       name,
-      attributes: { id: idOf(bundle.id, suffix, mapping['port'] ?? String(index)), ...mapping },
+      attributes: { id: idOf(bundle.id, name, mapping['port'] ?? String(index)), ...mapping },
     }));
   const network =
     bundle.network === undefined && bundle.ports.length === 0
       ? []
-      : [
-          {
-            name: 'network',
-            attributes: bundle.network ?? {},
-            children: mappings('port-mapping', bundle.ports, 'port-mapping'),
-          },
-        ];
+      : [{ name: 'network', attributes: bundle.network ?? {}, children: mappings('port-mapping', bundle.ports) }];
   const storage =
     bundle.storage.length === 0
       ? []
-      : [{ name: 'storage', attributes: {}, children: mappings('storage-mapping', bundle.storage, 'storage-mapping') }];
+      : [{ name: 'storage', attributes: {}, children: mappings('storage-mapping', bundle.storage) }];
   return {
     name: 'bundle',
     attributes: { id: bundle.id, description: bundle.description },

@@ -1,6 +1,6 @@
 /** Writes the status section as Pacemaker's tools expect it. */
 import type { NodeState, OperationRecord, ResourceHistory, Status, TicketState } from '../model/status.ts';
-import { optionalBoolean, writeSets } from './write-attributes.ts';
+import { writeSets } from './write-attributes.ts';
 import type { Output } from './writer.ts';
 
 export function writeStatus(status: Status): Output {
@@ -25,7 +25,7 @@ function writeNodeState(node: NodeState): Output {
       crmd: node.controller,
       join: node.join,
       expected: node.expected,
-      remote_node: optionalBoolean(node.isRemote),
+      remote_node: node.isRemote?.toString(),
       node_fenced: node.wasFenced,
       node_in_maintenance: node.inMaintenance,
       ...node.other,
@@ -54,9 +54,6 @@ const writeHistory = (history: ResourceHistory): Output => ({
   children: history.operations.map(writeOperationRecord),
 });
 
-const optionalNumber = (value: number | undefined): string | undefined =>
-  value === undefined ? undefined : String(value);
-
 const writeOperationRecord = (record: OperationRecord): Output => ({
   name: 'lrm_rsc_op',
   attributes: {
@@ -73,10 +70,10 @@ const writeOperationRecord = (record: OperationRecord): Output => ({
     'rc-code': String(record.exitCode),
     'op-status': String(record.status),
     interval: String(record.intervalMs),
-    'last-rc-change': optionalNumber(record.lastChange),
-    'last-run': optionalNumber(record.lastRun),
-    'exec-time': optionalNumber(record.execMs),
-    'queue-time': optionalNumber(record.queueMs),
+    'last-rc-change': record.lastChange?.toString(),
+    'last-run': record.lastRun?.toString(),
+    'exec-time': record.execMs?.toString(),
+    'queue-time': record.queueMs?.toString(),
     'op-digest': record.digest,
     'op-force-restart': record.forceRestart,
     'op-restart-digest': record.restartDigest,
@@ -92,8 +89,8 @@ const writeTicket = (ticket: TicketState): Output => ({
   name: 'ticket_state',
   attributes: {
     id: ticket.id,
-    granted: optionalBoolean(ticket.isGranted),
-    standby: optionalBoolean(ticket.isStandby),
+    granted: ticket.isGranted?.toString(),
+    standby: ticket.isStandby?.toString(),
     'last-granted': ticket.lastGranted,
     ...ticket.other,
   },
