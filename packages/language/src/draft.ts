@@ -47,6 +47,15 @@ import { redirect, removeOthers, removeWithContainer } from './removal.ts';
 /** Members are loaded before their containers, and both before anything that refers to them. */
 const loadOrder: readonly ItemKind[] = ['node', 'template', 'primitive', 'group', 'bundle', 'clone'];
 
+/** Kinds that are not in `order` come last. */
+function sortedByKind(items: readonly Item[], order: readonly ItemKind[]): readonly Item[] {
+  const rank = ({ kind }: Item): number => (order.includes(kind) ? order.indexOf(kind) : order.length);
+  return items.toSorted((a, b) => rank(a) - rank(b));
+}
+
+const existsAs = ({ id, place }: Item, kind: ItemKind): LanguageProblem =>
+  new LanguageProblem(`"${id}" already exists as a ${kindWords[kind]}`, { place, code: 'refused' });
+
 export class Draft {
   readonly #base: Configuration;
   readonly #store: ItemStore;
@@ -127,12 +136,8 @@ export class Draft {
   load(items: readonly Item[], method: 'update' | 'replace' | 'push'): void {
     if (method === 'replace') this.erase();
     this.#refuseTwice(items);
-    const rank = (item: Item): number => {
-      const index = loadOrder.indexOf(item.kind);
-      return index === -1 ? loadOrder.length : index;
-    };
     const setsSeen = new Set<string>();
-    for (const item of items.toSorted((a, b) => rank(a) - rank(b))) {
+    for (const item of sortedByKind(items, loadOrder)) {
       const key = keyOf(item.kind, item.id);
       const before = this.#store.get(key);
       if (isOptions(item)) {
@@ -141,7 +146,8 @@ export class Draft {
         this.#mergeOptions(item, item.hasId === true);
       } else if (item.kind === 'node') this.#store.put(this.#asNode(item, before), before);
       else if (before === undefined) this.#addNew(item, false);
-      else this.#replace(before, item);
+      else if (before.kind === item.kind) this.#store.put(item, before);
+      else throw existsAs(item, before.kind);
     }
     if (method === 'push') removeOthers(this.#store, new Set(items.map((item) => keyOf(item.kind, item.id))));
   }
@@ -160,33 +166,20 @@ export class Draft {
     }
   }
 
-  #replace(before: Item, item: Item): void {
-    if (before.kind !== item.kind) {
-      throw new LanguageProblem(`"${item.id}" already exists as a ${kindWords[before.kind]}`, {
-        place: item.place,
-        code: 'refused',
-      });
-    }
-    this.#store.put(item, before);
-  }
-
   /** Adds a new item. A group or clone takes over the constraints of its members. */
   #addNew(item: Item, isTyped: boolean): void {
-    for (const id of membersOf(item)) {
-      const member = this.#store.get(id);
-      if (member === undefined && isTyped) {
+    for (const id of isTyped ? membersOf(item) : []) {
+      const place = item.locate?.(id) ?? item.place;
+      if (this.#store.get(id) === undefined) {
         throw new LanguageProblem(
           `${kindWords[item.kind]} ${item.id} refers to "${id}", which does not exist${didYouMean(id, this.#store.names)}`,
-          {
-            place: item.locate?.(id) ?? item.place,
-            code: 'notFound',
-          },
+          { place, code: 'notFound' },
         );
       }
       const container = this.containerOf(id);
-      if (container !== undefined && isTyped) {
+      if (container !== undefined) {
         throw new LanguageProblem(`"${id}" is already in the ${kindWords[container.kind]} ${container.id}`, {
-          place: item.locate?.(id) ?? item.place,
+          place,
           code: 'refused',
         });
       }
@@ -272,10 +265,7 @@ export class Draft {
     const named = this.#store.get(item.id);
     if (named !== undefined) {
       if (named.kind === item.kind) return named;
-      throw new LanguageProblem(`"${item.id}" already exists as a ${kindWords[named.kind]}`, {
-        place: item.place,
-        code: 'refused',
-      });
+      throw existsAs(item, named.kind);
     }
     if (isExact || item.id !== defaultSetIds[item.kind] || item.value.rule !== undefined) return undefined;
     return this.items.findLast(
@@ -308,9 +298,7 @@ export class Draft {
         );
       }
     }
-    const rank: readonly ItemKind[] = ['constraint', 'tag', 'clone', 'bundle', 'group'];
-    const rankOf = (item: Item): number => (rank.includes(item.kind) ? rank.indexOf(item.kind) : rank.length);
-    for (const item of targets.toSorted((a, b) => rankOf(a) - rankOf(b))) {
+    for (const item of sortedByKind(targets, ['constraint', 'tag', 'clone', 'bundle', 'group'])) {
       if (this.#store.get(keyOf(item.kind, item.id)) !== undefined) removeWithContainer(this.#store, item);
     }
   }
@@ -390,16 +378,12 @@ export class Draft {
   /** Splits a path after its ID. IDs may contain dots, so the longest existing one wins. */
   #splitPath(path: string, place?: Place): { readonly item: Item; readonly rest: readonly string[] } {
     const parts = path.split('.');
-    for (let count = parts.length - 1; count >= 1; count -= 1) {
+    if (parts.length < 2) throw new LanguageProblem(`invalid path "${path}"; use ID.NAME`, { place });
+    for (let count = parts.length - 1; count > 1; count -= 1) {
       const item = this.find(parts.slice(0, count).join('.'));
       if (item !== undefined) return { item, rest: parts.slice(count) };
     }
-    if (parts.length < 2) throw new LanguageProblem(`invalid path "${path}"; use ID.NAME`, { place });
-    const id = parts[0] ?? '';
-    throw new LanguageProblem(`"${id}" does not exist${didYouMean(id, this.#store.names)}`, {
-      place,
-      code: 'notFound',
-    });
+    return { item: this.need(parts[0] ?? '', place), rest: parts.slice(1) };
   }
 
   // --- finishing -----------------------------------------------------------------------------------------------

@@ -219,30 +219,22 @@ function primitiveOf(id: string, byId: ReadonlyMap<string, Item>): Primitive {
   return item.value;
 }
 
+/** The statement keywords that differ from the name of the kind. */
+const keywords: Readonly<Partial<Record<ItemKind, string>>> = {
+  template: 'rsc_template',
+  aclRole: 'role',
+  aclTarget: 'acl_target',
+  aclGroup: 'acl_group',
+  options: 'property',
+  resourceDefaults: 'rsc_defaults',
+  operationDefaults: 'op_defaults',
+  fencing: FENCING,
+};
+
 /** Returns the statement keyword for an item, as used by the `type:` selector. */
 export function wordOf(item: Item): string {
-  switch (item.kind) {
-    case 'template':
-      return 'rsc_template';
-    case 'constraint':
-      return item.value.kind === 'ticket' ? 'rsc_ticket' : item.value.kind;
-    case 'aclRole':
-      return 'role';
-    case 'aclTarget':
-      return 'acl_target';
-    case 'aclGroup':
-      return 'acl_group';
-    case 'options':
-      return 'property';
-    case 'resourceDefaults':
-      return 'rsc_defaults';
-    case 'operationDefaults':
-      return 'op_defaults';
-    case 'fencing':
-      return FENCING;
-    default:
-      return item.kind;
-  }
+  if (item.kind !== 'constraint') return keywords[item.kind] ?? item.kind;
+  return item.value.kind === 'ticket' ? 'rsc_ticket' : item.value.kind;
 }
 
 /** Indexes the templates among the items by ID. */

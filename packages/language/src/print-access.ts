@@ -3,7 +3,7 @@ import type { Alert, AlertRecipient, AttributeSet, FencingLevel } from '@systole
 import { abbreviatePath } from './acl-paths.ts';
 import type { ItemOf } from './items.ts';
 import { descriptionLine, onePair, ruleText, setLines, words, type Referenced } from './print-sets.ts';
-import { quote } from './quote.ts';
+import { inQuotes, quote } from './quote.ts';
 
 export function optionLines(word: string, set: AttributeSet, referenced: Referenced): readonly string[] | undefined {
   if (set.score !== undefined) return undefined;
@@ -38,7 +38,9 @@ export function roleLines({ id, value }: ItemOf<'aclRole'>): readonly string[] {
       words(
         permission.kind,
         ...descriptionLine(permission),
-        permission.xpath === undefined ? undefined : (abbreviatePath(permission.xpath) ?? xpathText(permission.xpath)),
+        permission.xpath === undefined
+          ? undefined
+          : (abbreviatePath(permission.xpath) ?? `xpath:${inQuotes(permission.xpath)}`),
         permission.reference === undefined ? undefined : `ref:${permission.reference}`,
         permission.attribute === undefined ? undefined : `attr:${permission.attribute}`,
         permission.objectType === undefined ? undefined : `type:${permission.objectType}`,
@@ -46,8 +48,6 @@ export function roleLines({ id, value }: ItemOf<'aclRole'>): readonly string[] {
     ),
   ];
 }
-
-const xpathText = (xpath: string): string => `xpath:"${xpath.replace(/["\\]/g, (character) => `\\${character}`)}"`;
 
 export function alertLines(alert: Alert, referenced: Referenced): readonly string[] {
   const { select } = alert;

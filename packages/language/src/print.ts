@@ -43,19 +43,14 @@ export function printItems(items: readonly Item[], all: readonly Item[] = items,
   const chosen = options.showsChosenIds === true ? items.flatMap(chosenIds) : [];
   const { ids, byId } = indexOf(all);
   const referenced = chosen.length === 0 ? ids : new Set([...ids, ...chosen]);
-  const inXml = new Set<string>();
-  const statements: string[] = [];
   const sorted = items.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
   const printed = sorted.map((item) => ({ item, text: printItem(item, referenced) }));
-  for (const { item, text } of printed) {
-    if (text === undefined) for (const id of withInner(item, byId)) inXml.add(id);
-  }
-  for (const { item, text } of printed) {
-    if (text !== undefined) {
-      if (!inXml.has(item.id) || item.kind === 'node') statements.push(text);
-    } else if (!isInsideXml(item, printed, byId)) statements.push(printXml(item, byId));
-  }
-  return statements.map((text) => `${text}\n`).join('');
+  // An `xml` statement includes the members of its item.
+  const inXml = new Set(printed.flatMap(({ item, text }) => (text === undefined ? withInner(item, byId) : [])));
+  return printed
+    .filter(({ item, text }) => !inXml.has(item.id) || (item.kind === 'node' && text !== undefined))
+    .map(({ item, text }) => `${text ?? printXml(item, byId)}\n`)
+    .join('');
 }
 
 interface Index {
@@ -161,26 +156,19 @@ function normal(value: object): object {
   return value;
 }
 
+const defaultValues = new Map<string, readonly unknown[]>([
+  ['booleanOp', ['and']],
+  ['sequential', [true]],
+  ['requireAll', [true]],
+  ['interval', ['0', '0s']],
+  ['type', ['member']],
+  ['discovery', ['always']],
+  ['valueSource', ['literal']],
+]);
+
 /** Whether a field has its default value. */
-function isEmptyValue(key: string, value: unknown): boolean {
-  switch (key) {
-    case 'booleanOp':
-      return value === 'and';
-    case 'sequential':
-    case 'requireAll':
-      return value === true;
-    case 'interval':
-      return value === '0' || value === '0s';
-    case 'type':
-      return value === 'member';
-    case 'discovery':
-      return value === 'always';
-    case 'valueSource':
-      return value === 'literal';
-    default:
-      return Array.isArray(value) && value.length === 0;
-  }
-}
+const isEmptyValue = (key: string, value: unknown): boolean =>
+  defaultValues.get(key)?.includes(value) ?? (Array.isArray(value) && value.length === 0);
 
 function withInner(item: Item, byId: ReadonlyMap<string, Item>): readonly string[] {
   return membersOf(item).flatMap((id) => {
@@ -188,15 +176,6 @@ function withInner(item: Item, byId: ReadonlyMap<string, Item>): readonly string
     return inner === undefined ? [id] : [id, ...withInner(inner, byId)];
   });
 }
-
-const isInsideXml = (
-  item: Item,
-  printed: readonly { readonly item: Item; readonly text: string | undefined }[],
-  byId: ReadonlyMap<string, Item>,
-): boolean =>
-  printed.some(
-    (other) => other.text === undefined && other.item !== item && withInner(other.item, byId).includes(item.id),
-  );
 
 /** Prints an item as an `xml` statement, without the enclosing section element. */
 function printXml(item: Item, byId: ReadonlyMap<string, Item>): string {

@@ -10,7 +10,7 @@ const wantsQuotes = /[;/*?<>|&$!~#]/;
 /** Quotes a single word if necessary. */
 export const quote = (text: string): string => (safe.test(text) && !wantsQuotes.test(text) ? text : inQuotes(text));
 
-const inQuotes = (text: string): string => `"${text.replace(/["\\]/g, (character) => `\\${character}`)}"`;
+export const inQuotes = (text: string): string => `"${text.replace(/["\\]/g, (character) => `\\${character}`)}"`;
 
 /** `name=value` */
 export const pairText = (name: string, value: string): string =>

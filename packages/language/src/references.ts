@@ -3,11 +3,10 @@ import { type Colocation, type Constraint, namedResources, type Order, type Reso
 
 /** Replaces `from` with `to`. If that creates a duplicate in a resource set, only one is kept. */
 export function renameIn<C extends Constraint>(constraint: C, from: string, to: string): C {
-  const swap = (name: string | undefined): string | undefined => (name === from ? to : name);
   const fields: Record<string, unknown> = {};
   for (const key of ['resource', 'dependent', 'primary', 'first', 'then'] as const) {
     const name = (constraint as Partial<Record<typeof key, string>>)[key];
-    if (name === from) fields[key] = swap(name);
+    if (name === from) fields[key] = to;
   }
   if (constraint.sets?.some((set) => set.members.includes(from)) === true)
     fields['sets'] = replaceInSets(constraint, from, [to]).sets;

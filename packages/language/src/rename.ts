@@ -11,8 +11,9 @@ export function followRename(item: Item, from: string, to: string): Item | undef
     case 'primitive':
       return item.value.template === from ? { ...item, value: { ...item.value, template: to } } : undefined;
     case 'group':
+    case 'tag':
       return item.value.members.includes(from)
-        ? { ...item, value: { ...item.value, members: item.value.members.map(swap) } }
+        ? ({ ...item, value: { ...item.value, members: item.value.members.map(swap) } } as Item)
         : undefined;
     case 'clone':
       return item.value.member === from ? { ...item, value: { ...item.value, member: to } } : undefined;
@@ -21,10 +22,6 @@ export function followRename(item: Item, from: string, to: string): Item | undef
     case 'constraint':
       return namedResources(item.value).includes(from)
         ? withFenceIdsRenamed({ ...item, value: renameIn(item.value, from, to) }, from, to)
-        : undefined;
-    case 'tag':
-      return item.value.members.includes(from)
-        ? { ...item, value: { ...item.value, members: item.value.members.map(swap) } }
         : undefined;
     case 'fencing':
       if (!item.value.some((level) => level.devices.includes(from))) return undefined;

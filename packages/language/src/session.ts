@@ -88,12 +88,10 @@ export class Session {
   }
 
   #dispatch(given: Statement): void {
-    const [first] = given.words;
+    const statement = expandWord(given, allWords);
+    const [first] = statement.words;
     if (first === undefined) return;
-    const word = completeWord(first.text);
-    if (word === undefined) throw unknownWord(given, allWords);
-    const statement: Statement = { ...given, words: [{ ...first, text: word }, ...given.words.slice(1)] };
-    if (edits.has(word)) return this.#apply(parseEdit(statement), placeOf(statement.source, first));
+    if (edits.has(first.text)) return this.#apply(parseEdit(statement), placeOf(statement.source, first));
     for (const item of parseDefinition(statement, { mode: 'typed', nodes: () => this.#draft.nodeNames }))
       this.#draft.add(item);
   }
@@ -249,7 +247,7 @@ function itemsOfText(text: string, name: string, nodes: readonly string[]): read
       const statement = withoutPrefix(given);
       if (statement.words.length === 0) continue;
       items.push(
-        ...parseDefinition(expandWord(statement), {
+        ...parseDefinition(expandWord(statement, definitionWords), {
           mode: 'loaded',
           nodes: () => [...new Set([...nodes, ...own])],
         }),
@@ -271,11 +269,11 @@ const nodeName = (words: Statement['words']): string =>
     '',
   );
 
-function expandWord(statement: Statement): Statement {
+function expandWord(statement: Statement, words: readonly string[]): Statement {
   const [first, ...rest] = statement.words;
   if (first === undefined) return statement;
-  const word = completeWord(first.text, definitionWords);
-  if (word === undefined) throw unknownWord(statement, definitionWords);
+  const word = completeWord(first.text, words);
+  if (word === undefined) throw unknownWord(statement, words);
   return { ...statement, words: [{ ...first, text: word }, ...rest] };
 }
 

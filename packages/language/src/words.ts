@@ -172,13 +172,8 @@ class Reader {
   }
 
   #skipContinuation(): void {
-    const end = this.#text.indexOf('\n', this.#at);
-    if (end === -1) {
-      this.#at = this.#text.length;
-      return;
-    }
-    this.#at = end;
-    this.#newLine();
+    this.#restOfLine();
+    if (this.#at < this.#text.length) this.#newLine();
   }
 
   #restOfLine(): string {
