@@ -17,7 +17,6 @@ const options = {
   week: ['flag', '-W', '--week'],
 } as const;
 
-const invalidParameter = 2;
 /** Seconds from 0001-01-01, where `--seconds` starts counting, to the Unix epoch. */
 const epochSeconds = 62_135_596_800;
 
@@ -33,7 +32,7 @@ function run({ args }: Call<keyof typeof options>, context: CommandContext): Com
   const now = { at: Math.floor(context.wall / 1000), zone: context.timeZone };
   const style = styleOf(args);
   const invalid = (what: string, text: string): CommandOutput =>
-    failure(invalidParameter, `invalid ISO 8601 ${what}: "${text}"`);
+    failure(exitCodes.invalidArgument, `invalid ISO 8601 ${what}: "${text}"`);
   const lines: string[] = [];
 
   const dateText = args.last(['now', 'date']) === 'now' ? 'now' : args.value('date');

@@ -108,7 +108,7 @@ function answer(
   if (query === 'get') {
     const name = args.value('get') ?? '';
     if (id === undefined) return failure(exitCodes.noSuch, 'specify the ticket with --ticket');
-    const value = attributeOf(known[0], name) ?? args.value('default');
+    const value = (known[0] && ticketAttributes(known[0]).get(name)) ?? args.value('default');
     return value === undefined ? failure(exitCodes.noSuch, `ticket ${id} has no attribute ${name}`) : success(value);
   }
   if (query === 'state') return known.length === 0 ? unknown : stateXml(known, id !== undefined);
@@ -120,9 +120,6 @@ function answer(
   if (all.length === 0 && id !== undefined) return unknown;
   return success(...all.map((ticket) => (query === 'raw' ? ticket.id : line(context, ticket, query === 'details'))));
 }
-
-const attributeOf = (ticket: TicketState | undefined, name: string): string | undefined =>
-  ticket === undefined ? undefined : ticketAttributes(ticket).get(name);
 
 function line({ wall, timeZone }: CommandContext, ticket: TicketState, isDetailed: boolean): string {
   const state = isTicketHeld(ticket, Math.floor(wall / 1000)) ? 'granted' : 'revoked';

@@ -77,7 +77,7 @@ const withTable = <Address extends PairAddress>(place: Place, address: Address):
 export const findAt = (cib: Cib, place: Place, address: PairAddress): readonly FoundPair[] =>
   findPairs(setsAt(cib, place), withTable(place, address));
 
-/** Sets a value, or deletes it if `value` is undefined. */
+/** Sets a value, or deletes it if `value` is undefined. For the running cluster's status, use `writeTransient`. */
 export async function writeAt(
   context: CommandContext,
   place: Place,
@@ -85,8 +85,6 @@ export async function writeAt(
   value: string | undefined,
 ): Promise<CommandOutput> {
   const { name } = address;
-  if (place.section === 'status' && context.saveFile === undefined)
-    return writeTransient(context, place.node, [name], value);
   const [found, ...others] = findAt(context.cib, place, address);
   // Agents write the same value at every monitor. Other sets may hold an option under another name, so those are always written.
   const isUnchanged =

@@ -13,6 +13,7 @@ import {
 } from '@systole/cib';
 import { type Call, defineProgram } from './program.ts';
 import { type CommandOutput, exitCodes, failure, likeVersion, success } from './command-context.ts';
+import { element } from './result-xml.ts';
 
 interface Described extends OptionDefinition {
   readonly name: string;
@@ -58,13 +59,8 @@ const contentTypes = {
 
 function content({ type, default: value }: Described): XmlOutput {
   const attributes = { type: contentTypes[type.kind], ...(value === undefined ? {} : { default: value }) };
-  if (type.kind !== 'choice') return { name: 'content', attributes };
-  const words = [...(type.choices ?? []), ...Object.keys(type.aliases ?? {})];
-  return {
-    name: 'content',
-    attributes,
-    children: words.map((word) => ({ name: 'option', attributes: { value: word } })),
-  };
+  const words = type.kind === 'choice' ? [...(type.choices ?? []), ...Object.keys(type.aliases ?? {})] : [];
+  return { name: 'content', attributes, children: words.map((word) => element('option', { value: word })) };
 }
 
 function describeOptions({ program, args }: Call<never>): CommandOutput {
@@ -72,17 +68,14 @@ function describeOptions({ program, args }: Call<never>): CommandOutput {
   if (about === undefined || args.operands().join() !== 'metadata') {
     return failure(exitCodes.usage, 'only the command "metadata" is supported; the cluster\'s daemon is systoled');
   }
-  return success(
-    ...writeXml(metadata(program, about, () => ({})))
-      .trimEnd()
-      .split('\n'),
-  );
+  const xml = writeXml(metadata(program, about));
+  return success(...xml.trimEnd().split('\n'));
 }
 
-function metadata(name: string, about: OptionList, more: (option: Described) => XmlOutput['attributes']): XmlOutput {
+function metadata(name: string, about: OptionList, more?: (option: Described) => XmlOutput['attributes']): XmlOutput {
   const parameters = about.parameters.map((option) => ({
     name: 'parameter',
-    attributes: { name: option.name, ...more(option) },
+    attributes: { name: option.name, ...more?.(option) },
     children: [textElement('longdesc', option.help), textElement('shortdesc', option.help), content(option)],
   }));
   return {

@@ -62,6 +62,13 @@ export const textElement = (name: string, content: string, attributes: XmlOutput
   content,
 });
 
+/** A list element, omitted if it is empty. */
+export const listed = (
+  name: string,
+  children: readonly XmlOutput[],
+  attributes: XmlOutput['attributes'] = {},
+): readonly XmlOutput[] => (children.length === 0 ? [] : [element(name, attributes, children)]);
+
 /** `request` is the command line. */
 export function resultElement(
   request: string,
@@ -73,7 +80,7 @@ export function resultElement(
   const status = element(
     'status',
     { code: String(code), message: describeExitCode(code) ?? 'Unknown exit status' },
-    details.length === 0 ? [] : [element('errors', {}, details)],
+    listed('errors', details),
   );
   return element('pacemaker-result', { 'api-version': '2.25', request }, [...children, status]);
 }

@@ -29,21 +29,20 @@ export function latestEvents(rows: readonly FencingRow[]): readonly FencingRow[]
 
 const actionNames: Readonly<Record<string, string>> = { on: 'unfencing', off: 'turning off' };
 
-/** `latest` marks an event that stands for all earlier ones of its kind. */
-type Outcome = (row: FencingRow) => { word: string; latest?: string; delegate?: string; reason?: string };
+const delegateOf = (row: FencingRow): string | undefined => (row.state === 'pending' ? undefined : row.originator);
 
-const outcomes: Readonly<Record<ReturnType<typeof eventStatus>, Outcome>> = {
-  pending: () => ({ word: 'pending' }),
-  success: (row) => ({ word: 'successful', latest: 'last', delegate: row.originator }),
-  failed: (row) => ({ word: 'failed', latest: 'last', delegate: row.originator, reason: row.outcome ?? row.reason }),
-};
+const failureOf = (row: FencingRow): string | undefined =>
+  eventStatus(row) === 'failed' ? (row.outcome ?? row.reason) : undefined;
 
 export function eventText(row: FencingRow, { timeZone, isDetailed, isFullHistory }: EventStyle): string {
-  const { word, latest, delegate, reason } = outcomes[eventStatus(row)](row);
+  const word = row.state === 'ok' ? 'successful' : eventStatus(row);
+  const delegate = delegateOf(row);
   const subject = `${actionNames[row.action] ?? row.action} of ${row.target}`;
-  const result = word + optional` (${reason})`;
+  const result = word + optional` (${failureOf(row)})`;
   const time = completedAt(row, timeZone);
-  const [qualifier, timeField] = isFullHistory ? ['', 'completed'] : [optional`${latest} `, `last-${word}`];
+  // `last` marks an event that stands for all earlier ones of its kind.
+  const qualifier = isFullHistory || row.state === 'pending' ? '' : 'last ';
+  const timeField = isFullHistory ? 'completed' : `last-${word}`;
   const parts = isDetailed
     ? [
         ` ${result}: `,
@@ -63,10 +62,10 @@ export function eventElement(row: FencingRow, timeZone: string): XmlOutput {
     client: row.client,
     origin: row.originator,
     status,
-    'exit-reason': status === 'failed' ? (row.outcome ?? row.reason) : undefined,
+    'exit-reason': failureOf(row),
     // ocf:pacemaker:controld searches for this word.
     'extended-status': status === 'pending' ? 'pending' : undefined,
-    delegate: status === 'pending' ? undefined : row.originator,
+    delegate: delegateOf(row),
     completed: completedAt(row, timeZone),
   });
 }

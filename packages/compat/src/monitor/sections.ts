@@ -47,7 +47,7 @@ export interface Selection {
 /** Section options are applied first, then `--include` and `--exclude` from left to right. */
 export function chooseSections(args: Arguments, format: Format): Result<Selection, string> {
   const sections = new Set<Section>(defaultSectionsOf(format));
-  let banPrefix = '';
+  let banPrefix = args.value('bans') ?? '';
   const change = (names: readonly Section[], isWanted: boolean): void => {
     for (const name of names) {
       if (isWanted) sections.add(name);
@@ -65,8 +65,6 @@ export function chooseSections(args: Arguments, format: Format): Result<Selectio
   ] as const) {
     if (args.has(option)) change([section], true);
   }
-  const bans = args.value('bans');
-  if (typeof bans === 'string') banPrefix = bans;
   if (args.has('noHeaders')) change(summary, false);
   const level = args.value('fencing');
   if (args.has('fencing')) {

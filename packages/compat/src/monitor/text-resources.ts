@@ -1,4 +1,5 @@
 /** Resources in `crm_mon`'s text. Healthy clone instances are summarized in one line for each role. */
+import { counted } from '@systole/kernel';
 import {
   type BundleInstance,
   type CloneInstance,
@@ -8,11 +9,13 @@ import {
   isActive,
   type Node,
   type PrimitiveInstance,
+  primitivesOf,
 } from '@systole/pe';
 import { agentOf, isDisabled, type MonitorFacts, printedId, roleOf, type Scope, targetRole } from './facts.ts';
 import { failedProbe } from './histories.ts';
 import { heading, type Item, item, labelsOf, optional } from './list.ts';
 import { exitLabel } from './labels.ts';
+import { isElsewhere } from './xml-resources.ts';
 
 export interface ListOptions {
   readonly scope: Scope;
@@ -104,21 +107,16 @@ function group(facts: MonitorFacts, instance: GroupInstance, options: ListOption
     instance.parent === undefined && options.scope.isWhole(member) && !options.scope.isWhole(instance);
   const members = instance.children.filter((member) => hasInactive || isActive(member, false) || isSelected(member));
   const inactive = instance.children.filter((member) => !isActive(member, true)).length;
-  const marks = [
-    ...(inactive > 0 && isActive(instance, false) && !hasInactive
-      ? [`${inactive} member${inactive === 1 ? '' : 's'} inactive`]
-      : []),
-    ...(instance.isManaged ? [] : ['unmanaged']),
-    ...(isDisabled(instance) ? ['disabled'] : []),
-  ];
+  const marks = labelsOf({
+    [`${counted(inactive, 'member')} inactive`]: inactive > 0 && isActive(instance, false) && !hasInactive,
+    unmanaged: !instance.isManaged,
+    disabled: isDisabled(instance),
+  });
   const items = isBrief
     ? briefItems(instance.children, { ...options, hasInactive: true })
     : members.flatMap((member) => resourceItems(facts, member, options));
   return items.length === 0 ? [] : [heading(`Resource Group: ${instance.id}${inBrackets(marks)}`, items)];
 }
-
-const primitivesOf = (instance: PrimitiveInstance | GroupInstance): readonly PrimitiveInstance[] =>
-  instance.kind === 'group' ? instance.children : [instance];
 
 type CloneMember = CloneInstance['children'][number];
 
@@ -177,10 +175,10 @@ function stoppedNodes({ state }: MonitorFacts, instance: CloneInstance): readonl
 function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOptions): readonly Item[] {
   const { scope } = options;
   const isItemized = options.isDetailed || instance.isUnique;
-  const isInScope = ({ activeNodes }: CloneMember): boolean =>
-    activeNodes.length === 0 || activeNodes.some(scope.isNode);
   // In a summary, an instance that needs attention is listed whichever node it is on.
-  const members = instance.children.filter((member) => scope.isResource(member) && (!isItemized || isInScope(member)));
+  const members = instance.children.filter(
+    (member) => scope.isResource(member) && !(isItemized && isElsewhere(member, scope)),
+  );
   const { separate = [], summarized = [] } = Object.groupBy(members, (member) => presentationOf(member, isItemized));
   const running = summarized.flatMap((member) =>
     member.activeNodes
@@ -209,9 +207,7 @@ function clone(facts: MonitorFacts, instance: CloneInstance, options: ListOption
 function bundle(facts: MonitorFacts, instance: BundleInstance, { scope, isDetailed }: ListOptions): readonly Item[] {
   const configured = facts.state.cib.configuration.resources.find(({ id }) => id === instance.configId);
   const image = configured?.kind === 'bundle' ? (configured.container['image'] ?? '') : '';
-  const replicas = instance.replicas.filter(
-    ({ container }) => container.activeNodes.length === 0 || container.activeNodes.some(scope.isNode),
-  );
+  const replicas = instance.replicas.filter(({ container }) => !isElsewhere(container, scope));
   const items = replicas.flatMap(({ number, ip, child, container, remote, ipAddress }) => {
     if (isDetailed || !scope.isWhole(instance)) {
       const parts = [ip, child, container, remote].flatMap((part) =>

@@ -91,7 +91,7 @@ function summaryItems(
       ? [
           item(`Last updated: ${calendarDate(now, timeZone)}`),
           item(
-            `Last change:  ${lastChange.time}${phrase('by', lastChange.user)}${phrase('via', lastChange.client)}${phrase('on', lastChange.origin)}`,
+            `Last change:  ${lastChange.time}${optional` by ${lastChange.user}`}${optional` via ${lastChange.client}`}${optional` on ${lastChange.origin}`}`,
           ),
         ]
       : []),
@@ -110,8 +110,6 @@ function summaryItems(
       : []),
   ];
 }
-
-const phrase = (word: string, value: string): string => (value === '' ? '' : ` ${word} ${value}`);
 
 const policies = {
   stop: 'Stop ALL resources',

@@ -8,6 +8,7 @@ import {
   isActive,
   type PrimitiveInstance,
 } from '@systole/pe';
+import { listed } from '../call/result-xml.ts';
 import { agentOf, idOf, isDisabled, type MonitorFacts, printedId, roleOf, type Scope, targetRole } from './facts.ts';
 
 export const yes = (flag: boolean): string => String(flag);
@@ -26,6 +27,12 @@ export function resourceElement(facts: MonitorFacts, instance: Instance, scope: 
       return bundle(facts, instance, scope);
   }
 }
+
+export const resourcesElement = (facts: MonitorFacts, roots: readonly Instance[], scope: Scope): XmlOutput => ({
+  name: 'resources',
+  attributes: {},
+  children: roots.flatMap((root) => resourceElement(facts, root, scope)),
+});
 
 function primitive(facts: MonitorFacts, instance: PrimitiveInstance): XmlOutput {
   return {
@@ -64,30 +71,23 @@ const group = (facts: MonitorFacts, instance: GroupInstance, scope: Scope): XmlO
 });
 
 /** Whether the instance is active only on nodes that are not selected. Inactive instances are always shown. */
-const isElsewhere = (instance: Instance, { isNode }: Scope): boolean =>
+export const isElsewhere = (instance: Instance, { isNode }: Scope): boolean =>
   instance.activeNodes.length > 0 && !instance.activeNodes.some(isNode);
 
 function clone(facts: MonitorFacts, instance: CloneInstance, scope: Scope): readonly XmlOutput[] {
   const children = instance.children
     .filter((child) => !isElsewhere(child, scope))
     .flatMap((child) => resourceElement(facts, child, scope));
-  if (children.length === 0) return [];
-  return [
-    {
-      name: 'clone',
-      attributes: {
-        id: instance.id,
-        multi_state: yes(instance.isPromotable),
-        unique: yes(instance.isUnique),
-        managed: yes(instance.isManaged),
-        disabled: yes(isDisabled(instance)),
-        failed: yes(instance.isFailed),
-        failure_ignored: yes(instance.hasIgnoredFailure),
-        target_role: targetRole(instance),
-      },
-      children,
-    },
-  ];
+  return listed('clone', children, {
+    id: instance.id,
+    multi_state: yes(instance.isPromotable),
+    unique: yes(instance.isUnique),
+    managed: yes(instance.isManaged),
+    disabled: yes(isDisabled(instance)),
+    failed: yes(instance.isFailed),
+    failure_ignored: yes(instance.hasIgnoredFailure),
+    target_role: targetRole(instance),
+  });
 }
 
 function bundle(facts: MonitorFacts, instance: BundleInstance, scope: Scope): readonly XmlOutput[] {
@@ -95,27 +95,16 @@ function bundle(facts: MonitorFacts, instance: BundleInstance, scope: Scope): re
   const { containerType = '', container = {} } = configured?.kind === 'bundle' ? configured : {};
   const replicas = instance.replicas
     .filter((replica) => !isElsewhere(replica.container, scope))
-    .map(({ number, ip, child, container: outer, remote }) => ({
-      name: 'replica',
-      attributes: { id: String(number) },
-      children: [ip, child, outer, remote]
-        .filter((part) => part !== undefined)
-        .flatMap((part) => resourceElement(facts, part, scope)),
-    }))
-    .filter(({ children }) => children.length > 0);
-  if (replicas.length === 0) return [];
-  return [
-    {
-      name: 'bundle',
-      attributes: {
-        id: instance.id,
-        type: containerType,
-        image: container['image'] ?? '',
-        unique: yes(instance.isUnique),
-        managed: yes(instance.isManaged),
-        failed: yes(instance.isFailed),
-      },
-      children: replicas,
-    },
-  ];
+    .flatMap(({ number, ip, child, container: outer, remote }) => {
+      const parts = [ip, child, outer, remote].flatMap((part) => (part ? resourceElement(facts, part, scope) : []));
+      return listed('replica', parts, { id: String(number) });
+    });
+  return listed('bundle', replicas, {
+    id: instance.id,
+    type: containerType,
+    image: container['image'] ?? '',
+    unique: yes(instance.isUnique),
+    managed: yes(instance.isManaged),
+    failed: yes(instance.isFailed),
+  });
 }

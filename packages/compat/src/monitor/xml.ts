@@ -5,7 +5,7 @@
 import { type OperationRecord, writeXml, type XmlOutput } from '@systole/cib';
 import { isActive } from '@systole/pe';
 import { likeVersion } from '../call/command-context.ts';
-import { element, resultElement } from '../call/result-xml.ts';
+import { element, listed, resultElement } from '../call/result-xml.ts';
 import { calendarDate, dateWithOffset } from '../call/dates.ts';
 import {
   bansIn,
@@ -26,7 +26,7 @@ import { eventElement } from './fence-events.ts';
 import { failedRecords, histories, type HistoryOfResource, isProbe } from './histories.ts';
 import { exitLabel, statusLabel } from './labels.ts';
 import type { Section, Selection } from './sections.ts';
-import { resourceElement, yes } from './xml-resources.ts';
+import { resourceElement, resourcesElement, yes } from './xml-resources.ts';
 
 /** The root element: `crm_mon` for `-X`, otherwise `pacemaker-result`. */
 type XmlStyle = 'crm_mon' | 'pacemaker-result';
@@ -72,13 +72,6 @@ export function statusElements(facts: MonitorFacts, request: StatusRequest): rea
     ...(isShown('bans') ? listed('bans', banElements(facts, request)) : []),
   ];
 }
-
-/** A list element, omitted if it is empty. */
-const listed = (
-  name: string,
-  children: readonly XmlOutput[],
-  attributes: XmlOutput['attributes'] = {},
-): readonly XmlOutput[] => (children.length === 0 ? [] : [element(name, attributes, children)]);
 
 function summaryElements(
   facts: MonitorFacts,
@@ -178,13 +171,7 @@ function resourceList(facts: MonitorFacts, { scope, isByNode }: StatusRequest): 
     if (isByNode) return !isWhole;
     return !isActive(root, false) || runsOn(root, scope);
   });
-  return [
-    element(
-      'resources',
-      {},
-      roots.flatMap((root) => resourceElement(facts, root, scope)),
-    ),
-  ];
+  return [resourcesElement(facts, roots, scope)];
 }
 
 const attributeElements = ({ state }: MonitorFacts, scope: Scope): readonly XmlOutput[] =>
@@ -220,7 +207,7 @@ function historyElements(
   const all = histories(state, scope);
   const nodes = all.flatMap(({ node, resources }) => {
     const shown = resources.filter((one) => (withOperations ? one.operations.length > 0 : one.failures > 0));
-    return shown.length === 0 ? [] : [element('node', { name: node.name }, shown.map(resource))];
+    return listed('node', shown.map(resource), { name: node.name });
   });
   return all.length === 0 ? [] : [element('node_history', {}, nodes)];
 }

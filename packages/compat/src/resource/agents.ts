@@ -4,7 +4,7 @@ import { defined } from '@systole/kernel';
 import { operationTimeoutMs, topOf } from '@systole/pe';
 import { type CommandOutput, exitCodes, failure } from '../call/command-context.ts';
 import type { ManualOperation } from '../call/local-agents.ts';
-import { element, textElement } from '../call/result-xml.ts';
+import { element, listed, textElement } from '../call/result-xml.ts';
 import { agentOf } from '../monitor/facts.ts';
 import { exitLabel, statusLabel } from '../monitor/labels.ts';
 import { activeNodesOf, assignmentsIn, commandOptions, type ResourceCall, timeoutOf } from './call.ts';
@@ -106,6 +106,7 @@ export function runAgent(call: ResourceCall): CommandOutput {
     status === 0 ? `returned ${exitCode} (${exitLabel(exitCode)}` : `could not be executed (${statusLabel(status)}`;
   const summary = `Operation ${action}${resource === undefined ? '' : ` for ${resource}`} (${agentOf({ agent })}) ${outcome}${exitReason === undefined ? '' : `: ${exitReason}`})`;
   const streams = Object.entries({ stdout, stderr }).filter(([, text]) => text !== '');
+  const outputs = streams.map(([source, text]) => textElement('output', text, { source }));
   const overriding = [...overrides].map(
     ([name, value]) =>
       `Using ${name}=${value}${resource === undefined ? '' : ` for ${resource}`} instead of the configured value`,
@@ -123,15 +124,7 @@ export function runAgent(call: ResourceCall): CommandOutput {
       execution_message: statusLabel(status),
       reason: exitReason,
     }),
-    ...(streams.length === 0
-      ? []
-      : [
-          element(
-            'command',
-            { code: String(exitCode) },
-            streams.map(([source, text]) => textElement('output', text, { source })),
-          ),
-        ]),
+    ...listed('command', outputs, { code: String(exitCode) }),
   ];
   return {
     code: exitCode,

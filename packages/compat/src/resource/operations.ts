@@ -2,7 +2,7 @@
 import type { OperationRecord } from '@systole/cib';
 import { type CommandOutput, success } from '../call/command-context.ts';
 import { calendarDate } from '../call/dates.ts';
-import { element } from '../call/result-xml.ts';
+import { element, listed } from '../call/result-xml.ts';
 import { monitorFacts, printedId } from '../monitor/facts.ts';
 import { statusLabel } from '../monitor/labels.ts';
 import { resourceLine } from '../monitor/text-resources.ts';
@@ -71,17 +71,6 @@ export function listOperations({ command, context, name, node }: ResourceCall): 
       }),
     };
   });
-  return {
-    ...success(...described.map(({ text }) => text)),
-    xml:
-      described.length === 0
-        ? []
-        : [
-            element(
-              'operations',
-              {},
-              described.map(({ xml }) => xml),
-            ),
-          ],
-  };
+  const elements = described.map(({ xml }) => xml);
+  return { ...success(...described.map(({ text }) => text)), xml: listed('operations', elements) };
 }

@@ -6,24 +6,14 @@ import { element, textElement } from '../call/result-xml.ts';
 import { monitorFacts, scopeOf } from '../monitor/facts.ts';
 import { section } from '../monitor/list.ts';
 import { resourceItems } from '../monitor/text-resources.ts';
-import { resourceElement } from '../monitor/xml-resources.ts';
+import { resourcesElement } from '../monitor/xml-resources.ts';
 import { activeNodesOf, type CallAbout, isPromoted, type ResourceCall } from './call.ts';
 
 export function listResources({ context, format }: ResourceCall): CommandOutput {
   const facts = monitorFacts(context);
   const scope = scopeOf(facts.state, {});
   const roots = facts.state.roots.filter((root) => !root.isRemoved || isActive(root, true));
-  if (format === 'xml')
-    return {
-      ...success(),
-      xml: [
-        element(
-          'resources',
-          {},
-          roots.flatMap((root) => resourceElement(facts, root, scope)),
-        ),
-      ],
-    };
+  if (format === 'xml') return { ...success(), xml: [resourcesElement(facts, roots, scope)] };
   const options = { scope, hasInactive: true, isDetailed: false, isBrief: false };
   const items = roots.flatMap((root) => resourceItems(facts, root, options));
   return success(...section('Full List of Resources', items.length === 0 ? [{ text: 'No resources' }] : items));

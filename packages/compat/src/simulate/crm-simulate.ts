@@ -128,13 +128,12 @@ function report(args: Options, outcome: Outcome): CommandOutput {
   }
   if (scores) parts.push(scoreSection(simulation.decision, { hasScores, hasUtilization }));
   if (simulation !== undefined && !isQuiet) parts.push(summarySection(simulation.decision));
-  const revised: ReportSection[] = [];
   if (simulation !== undefined && isApplied && !isQuiet) {
     const after = readClusterState(forPlanning(resultingCib(outcome), input.isLive), now, { timeZone });
     parts.push(executionSection(simulation), statusSection('revised_cluster_status', after, style));
-    if (input.isLive && args.has('saveOutput') && args.has('grant')) revised.push(boothStatus(after));
+    if (input.isLive && args.has('saveOutput') && args.has('grant')) parts.push(boothStatus(after));
   }
-  const shown = [...parts.filter((part) => part !== undefined), ...revised];
+  const shown = parts.filter((part) => part !== undefined);
   const lines = shown.flatMap((part, index) => (index === 0 ? part.lines : ['', ...part.lines]));
   // Azure's agents search the output of `crm_simulate -Ls` for the title of the summary.
   const text = scores ? flattened(lines, hasScores ? `${summaryTitle}:` : undefined) : lines;

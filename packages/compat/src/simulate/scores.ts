@@ -1,7 +1,7 @@
 /** `crm_simulate --show-scores` and `--show-utilization`. Each line starts with the name of a Pacemaker function, which scripts match. */
 import { formatScore } from '@systole/cib';
 import { type Decision, scoreRows } from '@systole/pe';
-import { element } from '../call/result-xml.ts';
+import { element, textElement } from '../call/result-xml.ts';
 import { type Entry, listSection, type ReportSection } from './section.ts';
 
 const functionNames = {
@@ -42,11 +42,9 @@ const scoreEntries = (decision: Decision): readonly Entry[] =>
 
 /** Pacemaker prints each amount as an element named after the attribute. */
 function withAmounts([text, xml]: Entry, amounts: ReadonlyMap<string, number>): Entry {
-  const children = [...amounts].map(([name, amount]) => ({
-    name: name.replace(/^(?![A-Za-z_])|[^\w.-]/g, '_'),
-    attributes: {},
-    content: String(amount),
-  }));
+  const children = [...amounts].map(([name, amount]) =>
+    textElement(name.replace(/^(?![A-Za-z_])|[^\w.-]/g, '_'), String(amount)),
+  );
   return [[text, ...[...amounts].map(([name, amount]) => `${name}=${amount}`)].join(' '), { ...xml, children }];
 }
 
