@@ -50,14 +50,11 @@ export async function availability(context: Context, args: readonly string[]): P
       resource === wanted ||
       services.get(resource)?.rows.some(({ id, within }) => id === wanted || within === wanted),
   );
-  if (rows.length === 0 && wanted !== undefined)
-    throw new SystoleError(
-      'notFound',
-      `there is no resource "${wanted}"${month === undefined ? '' : ' that ran in that month'}${didYouMean(
-        wanted,
-        measured.map(({ resource }) => resource),
-      )}`,
-    );
+  if (rows.length === 0 && wanted !== undefined) {
+    const names = measured.map(({ resource }) => resource);
+    const when = month === undefined ? '' : ' that ran in that month';
+    throw new SystoleError('notFound', `there is no resource "${wanted}"${when}${didYouMean(wanted, names)}`);
+  }
   const verdicts = target === undefined ? [] : rows.map((row) => verdictOn(row, target, since ?? month?.since));
   const gaps = new Set(
     rows.flatMap((row) => row.gaps ?? []).map(({ from, to }) => `${formatSpan(to - from)} from ${formatTime(from)}`),

@@ -20,7 +20,8 @@ export function generateKey(context: Context, args: readonly string[], where = '
 }
 
 export async function rotateKey(context: Context, args: readonly string[]): Promise<void> {
-  const without = readWithout(args);
+  const { without: lists = [] } = readCommandOptions(args, rotateKeyOptions).values;
+  const without = lists.flatMap((names) => names.split(',')).filter((name) => name !== '');
   const { to } = await context.client.rotateKey(without);
   context.remark(`rotating to key ${to}: all members accept it, switch to it, and then discard the old key`);
   const wait = { what: 'the key rotation', timeoutMs: TIMEOUT_MS, pollMs: POLL_INTERVAL_MS };
@@ -39,11 +40,6 @@ export async function rotateKey(context: Context, args: readonly string[]): Prom
   const left =
     without.length === 0 ? '' : `\nCopy the key file to ${without.join(', ')} before starting systoled there.`;
   context.answer(report, () => `all members now use key ${to}${left}`);
-}
-
-function readWithout(args: readonly string[]): readonly string[] {
-  const { without = [] } = readCommandOptions(args, rotateKeyOptions).values;
-  return without.flatMap((names) => names.split(',')).filter((name) => name !== '');
 }
 
 export async function keyStatus(context: Context): Promise<void> {

@@ -12,17 +12,17 @@ export async function showNetwork(context: Context): Promise<void> {
   context.answer(facts, () => renderNetwork(facts));
 }
 
+const noLink = (link: string | number, ids: readonly number[]): SystoleError =>
+  new SystoleError('notFound', `link ${link} does not exist; configured links: ${ids.join(', ')}`);
+
 export async function showLinks(context: Context, args: readonly string[]): Promise<void> {
   const facts = await context.client.messaging();
   const { linksOf, renderLinks } = await import('../render/network.ts');
   const all = linksOf(facts);
   const [wanted] = args;
   const shown = wanted === undefined ? all : all.filter(({ link }) => String(link) === wanted);
-  if (wanted !== undefined && shown.length === 0)
-    throw new SystoleError(
-      'notFound',
-      `link ${wanted} does not exist; configured links: ${all.map(({ link }) => link).join(', ')}`,
-    );
+  const ids = all.map(({ link }) => link);
+  if (wanted !== undefined && shown.length === 0) throw noLink(wanted, ids);
   context.answer(shown, () => renderLinks(shown));
 }
 
@@ -62,13 +62,8 @@ export async function updateLink(context: Context, [word = '', ...args]: readonl
 
 export async function removeLink(context: Context, [word = '']: readonly string[]): Promise<void> {
   const link = readLink(word);
-  const { links } = await context.client.network();
-  if (!links.some(({ id }) => id === link)) {
-    throw new SystoleError(
-      'notFound',
-      `link ${link} does not exist; configured links: ${links.map(({ id }) => id).join(', ')}`,
-    );
-  }
+  const ids = (await context.client.network()).links.map(({ id }) => id);
+  if (!ids.includes(link)) throw noLink(link, ids);
   if (!(await changeOnAllNodes(context, { type: 'removeLink', link }, `remove link ${link}`))) return;
   context.answer({ link }, `link ${link} was removed from all nodes`);
 }

@@ -176,10 +176,8 @@ function saveFiles(values: Values, input: Cib, simulation: Simulation): void {
   const { transition } = simulation.decision;
   const graph = values['save-graph'];
   if (graph !== undefined) {
-    writePrivateFile(
-      graph,
-      graph.endsWith('.dot') ? graphAsDot(transition) : `${JSON.stringify(transition, undefined, 2)}\n`,
-    );
+    const text = graph.endsWith('.dot') ? graphAsDot(transition) : `${JSON.stringify(transition, undefined, 2)}\n`;
+    writePrivateFile(graph, text);
   }
   if (values['save-input'] !== undefined) writePrivateFile(values['save-input'], exportCib(input));
   if (values['save-output'] !== undefined) writePrivateFile(values['save-output'], exportCib(simulation.applied.cib));
@@ -202,9 +200,8 @@ async function runBatch(context: Context): Promise<void> {
       const result = resultOf(simulateCluster(cib, { now, timeZone, mayBeMasked }));
       context.terminal.out(`${JSON.stringify({ name, result })}\n`);
     } catch (error) {
-      context.terminal.out(
-        `${JSON.stringify({ name, error: error instanceof Wrong ? error.message : stackOf(error) })}\n`,
-      );
+      const text = error instanceof Wrong ? error.message : stackOf(error);
+      context.terminal.out(`${JSON.stringify({ name, error: text })}\n`);
     }
   }
 }

@@ -103,14 +103,10 @@ export async function showTickets(context: Context, [id]: readonly string[]): Pr
   context.answer(shown, () => (rows.length === 0 ? 'there are no tickets' : table(rows)));
 }
 
-const unknown = (id: string, all: readonly Ticket[]): SystoleError =>
-  new SystoleError(
-    'notFound',
-    `no rsc_ticket constraint refers to ticket "${id}"${didYouMean(
-      id,
-      all.map((ticket) => ticket.id),
-    )}`,
-  );
+function unknown(id: string, all: readonly Ticket[]): SystoleError {
+  const ids = all.map((ticket) => ticket.id);
+  return new SystoleError('notFound', `no rsc_ticket constraint refers to ticket "${id}"${didYouMean(id, ids)}`);
+}
 
 /** The multi-site status; undefined if no other sites are configured or the command is not using a daemon. */
 const siteOf = async (context: Context) => (await statusNow(context))?.site;

@@ -101,7 +101,7 @@ export async function step(
   }
   // Top-level commands work at every level, but the current level's commands take precedence.
   const own = findEntry(position.level, first);
-  const from = own === undefined || own === 'ambiguous' ? chooseRoot(position, first) : position;
+  const from = typeof own !== 'object' && typeof findEntry(root, first) === 'object' ? topOf(root) : position;
   const entry = findEntry(from.level, first);
   if (words.length === 1 && entry !== undefined && entry !== 'ambiguous' && isLevel(entry))
     return await change(context, position, from, first);
@@ -111,13 +111,7 @@ export async function step(
     if (await executeStatement(context, edit)) return position;
   }
   // In a script, commands of other levels must see the edits made before them. In the interactive shell the user decides.
-  if (
-    !context.isShell &&
-    from.level.word !== 'configure' &&
-    entry !== undefined &&
-    entry !== 'ambiguous' &&
-    entry.word !== 'configure'
-  )
+  if (!context.isShell && from.level.word !== 'configure' && typeof entry === 'object' && entry.word !== 'configure')
     await leaveConfigure(context);
   const status = await runWords(context, from, words);
   if (status === exitStatus.done) return position;
@@ -153,11 +147,6 @@ function editIn({ root, level }: Position, statement: Statement | undefined): St
   const isConfigure = typeof entry === 'object' && entry.word === 'configure';
   return isConfigure ? { ...statement, words: statement.words.slice(1) } : undefined;
 }
-
-const chooseRoot = (position: Position, word: string): Position => {
-  const entry = findEntry(position.root, word);
-  return entry === undefined || entry === 'ambiguous' ? position : topOf(position.root);
-};
 
 function enter(from: Position, word: string): Position {
   const entry = findEntry(from.level, word);

@@ -93,10 +93,7 @@ export class Keyboard extends Readable {
 
   /** Discards the buffered keys. @returns the number of lines discarded. */
   forget(): number {
-    const lines = this.#held.reduce(
-      (sum, key) => sum + (typeof key === 'string' ? (/[\r\n]/.test(key) ? 1 : 0) : 1),
-      0,
-    );
+    const lines = this.#held.filter((key) => typeof key !== 'string' || /[\r\n]/.test(key)).length;
     this.#held = [];
     return lines;
   }

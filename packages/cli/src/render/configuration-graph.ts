@@ -9,6 +9,7 @@
  */
 import { type Constraint, formatScore, type ResourceSet } from '@systole/cib';
 import { isResource, type Item, membersOf } from '@systole/language/items';
+import { words } from '@systole/language/print-sets';
 
 interface Box {
   readonly name: string;
@@ -80,9 +81,6 @@ function labelOf(item: Item): string {
   if (agent === undefined) return `${item.id}\n@${template ?? ''}`;
   return `${item.id}\n${[agent.class, agent.provider, agent.type].filter((part) => part !== undefined).join(':')}`;
 }
-
-const words = (...parts: readonly (string | undefined)[]): string =>
-  parts.filter((part) => part !== undefined && part !== '').join(' ');
 
 /** Puts the ID on its own line, because long labels make the diagram wide. */
 const titled = (id: string, ...parts: readonly (string | undefined)[]): string => {

@@ -193,20 +193,16 @@ const notes = (resource: ResourceRow, paint: Paint): string =>
   ].join(', ');
 
 function byNode(report: StatusReport, view: StatusView, paint: Paint): string {
+  const block = (title: string, resources: readonly ResourceRow[]): string => {
+    const rows = resources.map((resource) => [resource.id, roleText(resource, paint), notes(resource, paint)]);
+    return rows.length === 0 ? title : `${title}\n${table(rows, '  ')}`;
+  };
   const blocks = report.nodes.map((node) => {
-    const rows = report.resources
-      .filter((resource) => resource.nodes.includes(node.name))
-      .map((resource) => [resource.id, roleText(resource, paint), notes(resource, paint)]);
-    return `${paint('bold', node.name)} ${nodeState(node, paint)}${rows.length === 0 ? '' : `\n${table(rows, '  ')}`}`;
+    const running = report.resources.filter((resource) => resource.nodes.includes(node.name));
+    return block(`${paint('bold', node.name)} ${nodeState(node, paint)}`, running);
   });
   const nowhere = report.resources.filter((resource) => resource.nodes.length === 0 && !isHidden(resource, view));
-  if (nowhere.length > 0)
-    blocks.push(
-      `${paint('bold', 'not running')}\n${table(
-        nowhere.map((resource) => [resource.id, roleText(resource, paint), notes(resource, paint)]),
-        '  ',
-      )}`,
-    );
+  if (nowhere.length > 0) blocks.push(block(paint('bold', 'not running'), nowhere));
   return blocks.join('\n');
 }
 

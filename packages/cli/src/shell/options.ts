@@ -67,10 +67,7 @@ export function readOptions(
   const words: string[] = [];
   const values: { -readonly [Name in 'socket' | 'config' | 'format' | 'file' | 'cib' | 'display']?: string } = {};
   let waitMs: number | undefined = defaults.waits === true ? WAIT_MS : undefined;
-  let isForced = false;
-  let isDryRun = false;
-  let wantsHelp = false;
-  let wantsVersion = false;
+  const flags = { isForced: false, isDryRun: false, wantsHelp: false, wantsVersion: false };
   for (let at = 0; at < args.length; at += 1) {
     const arg = args[at] ?? '';
     const equals = arg.startsWith('--') ? arg.indexOf('=') : -1;
@@ -88,10 +85,10 @@ export function readOptions(
     } else if (name === '--wait' || arg === '-w')
       waitMs = equals === -1 ? WAIT_MS : durationArgument(arg.slice(equals + 1), '--wait');
     else if (arg === '--json') values.format = 'json';
-    else if (arg === '--force' || arg === '-F') isForced = true;
-    else if (arg === '--dry-run' || arg === '-n') isDryRun = true;
-    else if (arg === '--help' || arg === '-h') wantsHelp = true;
-    else if (arg === '--version') wantsVersion = true;
+    else if (arg === '--force' || arg === '-F') flags.isForced = true;
+    else if (arg === '--dry-run' || arg === '-n') flags.isDryRun = true;
+    else if (arg === '--help' || arg === '-h') flags.wantsHelp = true;
+    else if (arg === '--version') flags.wantsVersion = true;
     else words.push(arg);
   }
   const { format = defaults.format ?? 'text', ...others } = values;
@@ -99,14 +96,5 @@ export function readOptions(
   const { display = 'color' } = values;
   if (!/^(?:plain|color|color-always)$/.test(display))
     throw new UsageError(`--display must be plain or color, not "${display}"`);
-  const options: GlobalOptions = {
-    ...others,
-    format,
-    ...defined({ waitMs }),
-    isForced,
-    isDryRun,
-    wantsHelp,
-    wantsVersion,
-  };
-  return { options, words };
+  return { options: { ...others, format, ...defined({ waitMs }), ...flags }, words };
 }

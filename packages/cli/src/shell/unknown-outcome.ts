@@ -10,6 +10,7 @@
 import { formatVersion } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
+import { ignoreRequestError } from './failure.ts';
 import { until } from './until.ts';
 
 /** Usually long enough to detect a lost node, agree on a new view and fence the node. */
@@ -30,41 +31,35 @@ interface Unknown {
 export async function findOut(context: Context, { command, since, cause }: Unknown): Promise<string> {
   context.remark(`${cause.message}; checking whether the change was applied`);
   const wait = { what: 'the outcome of the change', timeoutMs: TIMEOUT_MS };
-  const known = await until<string | typeof absent>(wait, () => queryOutcome(context, command, since));
-  if (known === absent) {
-    throw new SystoleError('refused', `the change was not applied: ${cause.message.replace(/;.*$/, '')}; try again`, {
-      cause,
-    });
-  }
+  const probe = () => queryOutcome(context, command, since).catch(ignoreRequestError);
+  const known = await until<string | typeof absent>(wait, probe);
+  const reason = cause.message.replace(/;.*$/, '');
+  if (known === absent)
+    throw new SystoleError('refused', `the change was not applied: ${reason}; try again`, { cause });
   if (known !== undefined) {
     context.remark('the change was applied');
     return known;
   }
   throw new SystoleError(
     'timedOut',
-    `${cause.message.replace(/;.*$/, '')}; it is unknown whether the change was applied. When quorum returns, check with: systole history changes`,
+    `${reason}; it is unknown whether the change was applied. When quorum returns, check with: systole history changes`,
     { cause },
   );
 }
 
 const absent = Symbol('not in the history');
 
-/** Looks the change up in the history. Returns undefined while the daemon is unreachable or has no quorum. */
+/** Looks the change up in the history. Returns undefined while the cluster has no quorum or no DC. */
 async function queryOutcome(
   context: Context,
   command: string,
   since: number,
 ): Promise<string | typeof absent | undefined> {
-  try {
-    const { quorate, dc } = await context.client.status();
-    if (!quorate || dc === undefined) return undefined;
-    const { version } = await context.client.cib();
-    await context.client.change({ base: version, edits: [] });
-    const rows = await context.client.configurations();
-    const row = rows.findLast((each) => each.version.epoch > since && each.command === command);
-    return row === undefined ? absent : formatVersion(row.version);
-  } catch (error) {
-    if (error instanceof SystoleError) return undefined;
-    throw error;
-  }
+  const { quorate, dc } = await context.client.status();
+  if (!quorate || dc === undefined) return undefined;
+  const { version } = await context.client.cib();
+  await context.client.change({ base: version, edits: [] });
+  const rows = await context.client.configurations();
+  const row = rows.findLast((each) => each.version.epoch > since && each.command === command);
+  return row === undefined ? absent : formatVersion(row.version);
 }

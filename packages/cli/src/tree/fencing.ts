@@ -1,7 +1,7 @@
 /** The `stonith` level. */
 import { type Level, one, optional } from '../interpreter/command-tree.ts';
+import { confirmDown, fenceNode } from './node.ts';
 
-const nodeCommands = () => import('../commands/node/node.ts');
 const fencingCommands = () => import('../commands/stonith/stonith.ts');
 
 export const fence: Level = {
@@ -78,22 +78,7 @@ export const fence: Level = {
       needsCluster: true,
       run: async (context, args) => (await fencingCommands()).trustDevice(context, args),
     },
-    {
-      word: 'fence',
-      summary: 'fence a node immediately',
-      arguments: [one('NODE', 'node'), optional('reboot|off|on', ['reboot', 'off', 'on'])],
-      needsCluster: true,
-      run: async (context, args) => (await nodeCommands()).fence(context, args),
-    },
-    {
-      word: 'confirm',
-      summary: 'confirm manually that a node is down',
-      details:
-        'Make sure that the node is powered off. If it is still running resources, they will run twice and may ' +
-        'corrupt data.',
-      arguments: [one('NODE', 'node')],
-      needsCluster: true,
-      run: async (context, args) => (await nodeCommands()).clearState(context, args),
-    },
+    fenceNode,
+    { word: 'confirm', summary: 'confirm manually that a node is down', ...confirmDown },
   ],
 };

@@ -1,9 +1,25 @@
 /** The `node` level. */
-import { any, type Level, one, optional, valueCommand } from '../interpreter/command-tree.ts';
+import { any, type Command, type Level, one, optional, valueCommand } from '../interpreter/command-tree.ts';
 import { rebootOptions } from '../options/node-reboot.ts';
 
 const nodeCommands = () => import('../commands/node/node.ts');
 const valueCommands = () => import('../commands/resource/values.ts');
+
+export const fenceNode: Command = {
+  word: 'fence',
+  summary: 'fence a node immediately',
+  arguments: [one('NODE', 'node'), optional('reboot|off|on', ['reboot', 'off', 'on'])],
+  needsCluster: true,
+  run: async (context, args) => (await nodeCommands()).fence(context, args),
+};
+
+export const confirmDown: Omit<Command, 'word' | 'summary'> = {
+  details:
+    'Make sure that the node is powered off. If it is still running resources, they will run twice and may corrupt data.',
+  arguments: [one('NODE', 'node')],
+  needsCluster: true,
+  run: async (context, args) => (await nodeCommands()).clearState(context, args),
+};
 
 export const node: Level = {
   word: 'node',
@@ -61,13 +77,7 @@ export const node: Level = {
       needsCluster: true,
       run: async (context, args) => (await import('../commands/node/reboot.ts')).reboot(context, args),
     },
-    {
-      word: 'fence',
-      summary: 'fence a node immediately',
-      arguments: [one('NODE', 'node'), optional('reboot|off|on', ['reboot', 'off', 'on'])],
-      needsCluster: true,
-      run: async (context, args) => (await nodeCommands()).fence(context, args),
-    },
+    fenceNode,
     {
       word: 'power',
       summary: 'power a node on or off through its fence device, or show its power state',
@@ -80,12 +90,7 @@ export const node: Level = {
       word: 'clearstate',
       aliases: ['confirm-down'],
       summary: 'confirm manually that a node is down when fencing has failed',
-      details:
-        'Make sure that the node is powered off. If it is still running resources, they will run twice and may ' +
-        'corrupt data.',
-      arguments: [one('NODE', 'node')],
-      needsCluster: true,
-      run: async (context, args) => (await nodeCommands()).clearState(context, args),
+      ...confirmDown,
     },
     {
       word: 'readmit',

@@ -5,6 +5,12 @@ const resourceCommands = () => import('../commands/resource/resource.ts');
 const moveCommands = () => import('../commands/resource/move.ts');
 const valueCommands = () => import('../commands/resource/values.ts');
 
+const traceArguments = [
+  one('RESOURCE', 'primitive'),
+  optional('OPERATION', ['start', 'stop', 'monitor', 'promote', 'demote']),
+  optional('INTERVAL', 'text'),
+];
+
 export const resource: Level = {
   word: 'resource',
   // Not a unique prefix, because of `resilience`, but common in scripts.
@@ -201,21 +207,13 @@ export const resource: Level = {
     {
       word: 'trace',
       summary: 'enable agent tracing for one or all operations of a resource',
-      arguments: [
-        one('RESOURCE', 'primitive'),
-        optional('OPERATION', ['start', 'stop', 'monitor', 'promote', 'demote']),
-        optional('INTERVAL', 'text'),
-      ],
+      arguments: traceArguments,
       run: async (context, args) => (await import('../commands/resource/trace.ts')).trace(context, args),
     },
     {
       word: 'untrace',
       summary: 'disable agent tracing',
-      arguments: [
-        one('RESOURCE', 'primitive'),
-        optional('OPERATION', ['start', 'stop', 'monitor', 'promote', 'demote']),
-        optional('INTERVAL', 'text'),
-      ],
+      arguments: traceArguments,
       run: async (context, args) => (await import('../commands/resource/trace.ts')).untrace(context, args),
     },
   ],

@@ -95,7 +95,7 @@ export async function commitShadow(context: Context, args: readonly string[]): P
   const cluster = context.withoutShadow();
   const [base, edited, live] = [readShadowBase(name), readShadow(name), await liveCib(cluster)];
   const change = diff(base, { ...base, configuration: edited.configuration });
-  const merged = applyChange({ ...live, status: live.status }, change);
+  const merged = applyChange(live, change);
   if (!merged.ok) {
     const [first] = merged.error;
     throw new SystoleError(

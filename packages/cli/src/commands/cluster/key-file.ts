@@ -25,11 +25,8 @@ export function tokenKey(content: string): string {
       'refused',
       'a key rotation is in progress; try again when systole key status shows only one key',
     );
-  const [first = ''] = content.split('\n').flatMap((line) => {
-    const key = line.replace(/#.*/, '').trim();
-    return key === '' ? [] : [key];
-  });
-  return first;
+  const lines = content.split('\n').map((line) => line.replace(/#.*/, '').trim());
+  return lines.find((line) => line !== '') ?? '';
 }
 
 /** Whether the text has the key format of key files and join tokens: 64 hex digits, optionally prefixed with `ID:`. */

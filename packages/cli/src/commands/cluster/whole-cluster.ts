@@ -14,12 +14,8 @@ const members = ({ nodes }: StatusReport): StatusReport['nodes'] => nodes.filter
 export async function stopAll(context: Context): Promise<void> {
   await clusterSettings(context); // refuses a daemon of an earlier release, which would ignore the request
   const report = await context.client.status();
-  const online = members(report)
-    .filter(({ state }) => state === 'online')
-    .map(({ name }) => name);
-  const absent = members(report)
-    .filter(({ state }) => state !== 'online')
-    .map(({ name }) => name);
+  const online = members(report).flatMap(({ name, state }) => (state === 'online' ? name : []));
+  const absent = members(report).flatMap(({ name, state }) => (state === 'online' ? [] : name));
   if (absent.length > 0)
     context.remark(
       `warning: not online, and therefore not stopped: ${absent.join(', ')}. Unless they start with the others, they must be fenced before any resource starts`,

@@ -24,7 +24,7 @@ import { selectItems } from '@systole/language/select';
 import { Session } from '@systole/language/session';
 import { writePrivateFile } from '../../shell/private-file.ts';
 import type { Context } from '../../shell/context.ts';
-import { UsageError } from '../../shell/failure.ts';
+import { describeFailure, UsageError } from '../../shell/failure.ts';
 import { readSettings } from '../../shell/settings.ts';
 import { commitSession } from '../../editing/commit.ts';
 import { readCibFile } from './files.ts';
@@ -139,7 +139,6 @@ export async function edit(context: Context, args: readonly string[]): Promise<v
 }
 
 async function editAgain(context: Context, error: unknown): Promise<boolean> {
-  const { describeFailure } = await import('../../shell/failure.ts');
   const failure = describeFailure(error);
   if (failure === undefined || !context.terminal.isInteractive) throw error;
   context.terminal.error(`${failure.text}\n`);

@@ -41,20 +41,7 @@ function readWords([first, second, ...rest]: readonly string[]): readonly [Actio
 /** `[show|log|graph|save|diff|tags] [NUMBER|ID|-N|last|FILE] …`; the first two arguments may be swapped. */
 export async function transition(context: Context, args: readonly string[]): Promise<number | void> {
   const [action, words] = readWords(args);
-  switch (action) {
-    case 'show':
-      return await show(context, words);
-    case 'log':
-      return await log(context, words);
-    case 'tags':
-      return await tags(context, words);
-    case 'graph':
-      return await graph(context, words);
-    case 'save':
-      return await save(context, words);
-    case 'diff':
-      return await compare(context, words);
-  }
+  return await { show, log, tags, graph, save, diff: compare }[action](context, words);
 }
 
 export const latest = (context: Context): Promise<void> => show(context, []);
@@ -147,14 +134,8 @@ const originOf = ({ cib, at, origin }: StoredDecision): string => {
 
 /** Lists the warnings and errors logged during the transition, and points to the full log. */
 function findingIn(during: readonly TimelineRow[], all: number, { number }: TransitionRecord): string {
-  const problems = during.filter(({ level }) => level !== 'info');
-  const lines =
-    problems.length === 0
-      ? ''
-      : `Warnings and errors:\n${table(
-          problems.map((row) => eventCells(row, all)),
-          '  ',
-        )}\n`;
+  const rows = during.filter(({ level }) => level !== 'info').map((row) => eventCells(row, all));
+  const lines = rows.length === 0 ? '' : `Warnings and errors:\n${table(rows, '  ')}\n`;
   return `${lines}To see all ${during.length} events: systole history transition log ${number}`;
 }
 

@@ -82,12 +82,8 @@ export function runScript(
           .at(-1) ?? '',
       );
       if (status === null) resolve({ failure: `the command was killed by ${signal}` });
-      else
-        resolve(
-          status === 0
-            ? { status }
-            : { status, failure: `the command exited with status ${status}${line && `: ${line}`}` },
-        );
+      else if (status === 0) resolve({ status });
+      else resolve({ status, failure: `the command exited with status ${status}${line && `: ${line}`}` });
     });
   });
 }

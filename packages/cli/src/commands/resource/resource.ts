@@ -139,15 +139,8 @@ async function changeRole(context: Context, word: string, ids: readonly string[]
     if (role === 'Stopped') return stopped(subjects);
     return role === 'Started' ? started(subjects, before) : promoted(subjects, role === 'Promoted');
   };
-  await changeConfiguration(
-    context,
-    `resource ${word} ${ids.join(' ')}`,
-    (draft) => {
-      setRole(draft, ids, role);
-    },
-    ids,
-    wants,
-  );
+  const command = `resource ${word} ${ids.join(' ')}`;
+  await changeConfiguration(context, command, (draft) => setRole(draft, ids, role), ids, wants);
 }
 
 /** Stops the resources only if no other resource would be affected. */

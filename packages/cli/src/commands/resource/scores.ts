@@ -13,14 +13,10 @@ export async function scores(context: Context, args: readonly string[]): Promise
   const cib = withClusterFacts(await liveCib(context));
   const all = scoreRows(schedule(cib, { now: Date.now(), timeZone: clusterTimeZone() }));
   const rows = all.filter(({ rsc }) => wanted === undefined || rsc === wanted || resourceIdOf(rsc) === wanted);
-  if (rows.length === 0 && wanted !== undefined)
-    throw new SystoleError(
-      'notFound',
-      `there are no scores for "${wanted}"${didYouMean(
-        wanted,
-        all.map(({ rsc }) => rsc),
-      )}`,
-    );
+  if (rows.length === 0 && wanted !== undefined) {
+    const names = all.map(({ rsc }) => rsc);
+    throw new SystoleError('notFound', `there are no scores for "${wanted}"${didYouMean(wanted, names)}`);
+  }
   context.answer(rows, () =>
     table(rows.map(({ stage, rsc, node, score }) => [rsc, node ?? '(nowhere)', formatScore(score), stage])),
   );

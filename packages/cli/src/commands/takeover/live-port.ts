@@ -10,6 +10,7 @@ import { type Cib, diff, emptyConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
+import { ignoreRequestError } from '../../shell/failure.ts';
 import { onInterrupt } from '../../shell/interrupt.ts';
 import { waitUntilIdle } from '../../shell/wait.ts';
 import { type Adoption, adoptionOf, withMaintenance, withoutAttributes } from '@systole/takeover/adoption';
@@ -65,7 +66,7 @@ export class LivePort implements Port {
     const machines = new Map<string, TakeoverFacts | undefined>(status.nodes.map(({ name }) => [name, undefined]));
     for (const { node, takeover } of gathered.parts) machines.set(node, takeover);
     const running = [...machines].filter(([, facts]) => facts?.units.pacemaker === 'running').map(([name]) => name);
-    const old = running.includes(status.node) ? await inspectOldCluster(running) : undefined;
+    const old = running.includes(status.node) ? await inspectOldCluster(running).catch(ignoreRequestError) : undefined;
     // After a start or stop command, Corosync may be unresponsive even though its unit is active.
     this.#hasChangedCorosync ||= orders.some(({ act }) => act.type === 'unit' && act.unit === 'corosync');
     const isStopped = [...machines.values()].every((facts) => (facts?.units.pacemaker ?? 'stopped') === 'stopped');

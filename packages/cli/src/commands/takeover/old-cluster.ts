@@ -33,21 +33,16 @@ export const freezeOld = async (isOn: boolean): Promise<void> => {
 };
 
 /**
- * Returns Pacemaker's state, or undefined if it does not respond, for example during startup.
+ * Returns Pacemaker's state. @throws SystoleError if it does not respond, for example during startup.
  *
  * @param members The nodes on which Pacemaker is running.
  */
-export async function inspectOldCluster(members: readonly string[]): Promise<OldCluster | undefined> {
-  try {
-    const [cib, dc] = await Promise.all([oldCib(), pacemakers('crmadmin', '--quiet', '--dc_lookup')]);
-    // Query this last: a DC that is idle after all nodes have joined has finished probing them.
-    const state = await pacemakers('crmadmin', '--quiet', '--status', dc.trim().split(/\s+/).at(-1) ?? '');
-    const waitsFor = openWork(cib, members) ?? (state.includes('S_IDLE') ? undefined : 'its controller is busy');
-    return { isInMaintenance: isInMaintenance(cib), ...(waitsFor === undefined ? {} : { waitsFor }) };
-  } catch (error) {
-    if (error instanceof SystoleError) return undefined;
-    throw error;
-  }
+export async function inspectOldCluster(members: readonly string[]): Promise<OldCluster> {
+  const [cib, dc] = await Promise.all([oldCib(), pacemakers('crmadmin', '--quiet', '--dc_lookup')]);
+  // Query this last: a DC that is idle after all nodes have joined has finished probing them.
+  const state = await pacemakers('crmadmin', '--quiet', '--status', dc.trim().split(/\s+/).at(-1) ?? '');
+  const waitsFor = openWork(cib, members) ?? (state.includes('S_IDLE') ? undefined : 'its controller is busy');
+  return { isInMaintenance: isInMaintenance(cib), ...(waitsFor === undefined ? {} : { waitsFor }) };
 }
 
 /** Whether a Pacemaker controller is running on any node that the local Corosync can reach. */
@@ -62,10 +57,9 @@ function openWork(cib: Cib, members: readonly string[]): string | undefined {
   const missing = members.filter((name) => !joined.some((state) => stateName(state) === name));
   if (missing.length > 0) return `waiting for ${missing.join(', ')} to join the Pacemaker cluster`;
   for (const state of joined) {
-    const pending = state.history.find(({ operations }) => operations.some((one) => one.status === -1));
-    if (pending !== undefined) {
-      const operation = pending.operations.find((one) => one.status === -1)?.operation ?? 'an operation';
-      return `${operation} of ${pending.id} on ${stateName(state)} is still in progress`;
+    for (const { id, operations } of state.history) {
+      const pending = operations.find((one) => one.status === -1);
+      if (pending !== undefined) return `${pending.operation} of ${id} on ${stateName(state)} is still in progress`;
     }
   }
   return undefined;
