@@ -23,17 +23,12 @@ const haveSameNames = <Row>(before: readonly Row[], after: readonly Row[], nameO
 const isEqual = (a: unknown, b: unknown): boolean => a === b || JSON.stringify(a) === JSON.stringify(b);
 
 const changedPlaces = <Row>(before: readonly Row[], after: readonly Row[]): readonly (readonly [number, Row])[] =>
-  before === after
-    ? []
-    : after.flatMap((row, place): readonly (readonly [number, Row])[] =>
-        isEqual(before[place], row) ? [] : [[place, row]],
-      );
+  before === after ? [] : [...after.entries()].filter(([place, row]) => !isEqual(before[place], row));
+
+const headOf = ({ nodes: _nodes, resources: _resources, ...head }: ConsoleStatus): Record<string, unknown> => head;
 
 function changedFields(before: ConsoleStatus, after: ConsoleStatus): Readonly<Record<string, unknown>> {
-  const [old, now] = [before, after].map((status): Record<string, unknown> => {
-    const { nodes: _nodes, resources: _resources, ...head } = status;
-    return head;
-  }) as [Record<string, unknown>, Record<string, unknown>];
+  const [old, now] = [headOf(before), headOf(after)];
   const gone = Object.keys(old).filter((name) => old[name] !== undefined && now[name] === undefined);
   const changed = Object.entries(now).filter(([name, value]) => value !== undefined && !isEqual(old[name], value));
   return { ...Object.fromEntries(changed), ...Object.fromEntries(gone.map((name) => [name, null])) };

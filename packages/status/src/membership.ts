@@ -68,13 +68,9 @@ export function membershipOf({ node, now, ownAddress }: MembershipSources): Memb
         ...defined({ address }),
         mtu,
         peers: peers.map(({ node: id, links: reached }) => {
-          const heard = reached.find((one) => one.link === link)?.address;
-          const known = written.find((peer) => peer.node === id)?.address.host ?? heard;
-          return {
-            node: nameOf(id),
-            ...defined({ address: known }),
-            isUp: reached.find((one) => one.link === link)?.up === true,
-          };
+          const path = reached.find((one) => one.link === link);
+          const known = written.find((peer) => peer.node === id)?.address.host ?? path?.address;
+          return { node: nameOf(id), ...defined({ address: known }), isUp: path?.up === true };
         }),
       };
     }),

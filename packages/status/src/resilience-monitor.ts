@@ -22,11 +22,10 @@ import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
 import { withQuorumSettings } from './resilience/planned-settings.ts';
 import { readinessIn } from './resilience/readiness.ts';
-import { risksOf } from './resilience/risks.ts';
+import { enableSelfHealing, risksOf } from './resilience/risks.ts';
 import { summarizeLosses, unknownResilience } from './resilience/summary.ts';
 import { publishedProblems, standbyProblems } from './standby/published-problems.ts';
 import type { StatusSources } from './status-sources.ts';
-import { enableSelfHealing } from './resilience/risks.ts';
 
 const nextTurn = (): Promise<void> =>
   new Promise((resolve) => {

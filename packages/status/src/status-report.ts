@@ -4,6 +4,7 @@ import {
   type Cib,
   connectedNodes,
   describeLinkProblem,
+  formatVersion,
   isHarmlessTwice,
   linkProblemPrefix,
   parseBoolean,
@@ -61,28 +62,28 @@ export function readCib(
 ): CibReading {
   const cib = withQuorum(given, isQuorate);
   const clusterState = readClusterState(withClusterFacts(cib), at, { timeZone });
-  const { adminEpoch, epoch, updates } = cib.version;
   const moving = movingResources(cib);
   const { isMaintenance, stopsAll } = clusterState.options;
   const readiness = readinessIn(cib);
   const rows = asObserved(
     { clusterState, cib, at },
     nodeRows(clusterState, dc, (name) => {
-      const [disk, watchdog] = [diskProblemOf(cib, name), watchdogProblemOf(cib, name)];
-      const [health, dns] = [diskHealthOf(cib, name), nameProblemOf(cib, name)];
-      const pendingRestart = pendingRestartOf(cib, name);
       const { outdatedUnits, isRebootRequired } = readiness.get(name) ?? {};
-      return {
-        ...defined({ outdatedUnits, isRebootRequired }),
-        ...defined({ diskProblem: disk, disk: health }),
+      return defined({
+        outdatedUnits,
+        isRebootRequired,
+        diskProblem: diskProblemOf(cib, name),
+        disk: diskHealthOf(cib, name),
         ...machineWarningsOf(cib, name),
-        ...defined({ dnsProblem: dns, pendingRestart, watchdogProblem: watchdog }),
-      };
+        dnsProblem: nameProblemOf(cib, name),
+        pendingRestart: pendingRestartOf(cib, name),
+        watchdogProblem: watchdogProblemOf(cib, name),
+      });
     }),
   );
   return {
     cib,
-    cibVersion: `${adminEpoch}.${epoch}.${updates}`,
+    cibVersion: formatVersion(cib.version),
     ...rows,
     ...degradedResources(cib, rows.resources),
     ranTwice: splitBrains(cib, at).filter(({ resource }) => isConfigured(clusterState, resource)),

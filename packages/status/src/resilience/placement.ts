@@ -134,10 +134,11 @@ function obstacleFix(
   { node, type, constraint = '' }: Obstacle,
 ): string | undefined {
   const edit = `change or delete the constraint ${constraint}: ${sh`systole configure edit ${constraint}`}`;
+  const cleanUp = (id: string): string => `fix the failure on ${node}, then run: ${sh`systole resource cleanup ${id}`}`;
   switch (type) {
     case 'failures':
     case 'selfHealing':
-      return `fix the failure on ${node}, then run: ${sh`systole resource cleanup ${resource}`}`;
+      return cleanUp(resource);
     case 'utilization':
       return 'add capacity or a node, or lower the utilization of the resources';
     case 'health':
@@ -154,9 +155,7 @@ function obstacleFix(
     default: {
       const isStandby = report.nodes.some(({ name, standbyByFailure }) => name === node && standbyByFailure === true);
       const failed = isStandby ? report.failures.find((failure) => failure.node === node)?.resource : undefined;
-      return failed === undefined
-        ? undefined
-        : `fix the failure on ${node}, then run: ${sh`systole resource cleanup ${failed}`}`;
+      return failed === undefined ? undefined : cleanUp(failed);
     }
   }
 }

@@ -34,11 +34,8 @@ function fencingDisabled(facts: LossFacts): readonly WeakPoint[] {
   if (clusterOption(facts.cib.configuration, 'fencing-enabled') || membersIn(facts, 'online').length < 2) return [];
   const text =
     'fencing is disabled, so a node that hangs or is cut off may run a second copy of its resources (split brain)';
-  const waits = unfencedWait(facts.cib.configuration, quorumFacts(facts.report)).map((wait) => ({
-    text: wait.text,
-    fix: wait.advice,
-  }));
-  return [{ text, fix: enableFencing }, ...waits];
+  const waits = unfencedWait(facts.cib.configuration, quorumFacts(facts.report));
+  return [{ text, fix: enableFencing }, ...waits.map((wait) => ({ text: wait.text, fix: wait.advice }))];
 }
 
 function riskyFenceDevices({ cib: { configuration } }: LossFacts): readonly WeakPoint[] {
