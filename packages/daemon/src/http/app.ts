@@ -3,12 +3,11 @@
  * no decisions: they validate the request, pass it to the node and return the result. All access to the CIB goes
  * through `request/caller-access.ts`, which enforces permissions.
  */
-import { Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import { printable } from '@systole/kernel';
 import type { Backend } from './request/backend.ts';
 import { CallerAccess } from './request/caller-access.ts';
-import { type App, type Environment, invalid, refuse, refuseError } from './request/respond.ts';
+import { type App, type Environment, invalid, newApp, refuse } from './request/respond.ts';
 import { agentRoutes } from './routes/agents.ts';
 import { cibRoutes } from './routes/cib.ts';
 import { clusterRoutes } from './routes/cluster.ts';
@@ -22,16 +21,12 @@ import { takeoverRoutes } from './routes/takeover.ts';
 const bodyBytesMax = 32 * 1024 * 1024;
 
 export function createApp(backend: Backend): App {
-  const app: App = new Hono<Environment>();
+  const app = newApp();
   app.use(
     bodyLimit({
       maxSize: bodyBytesMax,
       onError: (context) => refuse(context, invalid(`the request exceeds the limit of ${bodyBytesMax} bytes`)),
     }),
-  );
-  app.onError(refuseError);
-  app.notFound((context) =>
-    refuse(context, { ok: false, code: 'notFound', message: `unknown path ${context.req.path}` }),
   );
   app.use(async (context, next) => {
     const claimed = printable(context.req.header('x-systole-user') ?? '').slice(0, 64);

@@ -2,19 +2,14 @@
  * The API that `systole-console` reaches on its own socket. It is a separate application, not a filter over the main
  * API, so even a compromised console process can reach only these routes.
  */
-import { Hono } from 'hono';
 import type { Backend } from './request/backend.ts';
-import { type App, type Environment, refuse, refuseError } from './request/respond.ts';
+import { type App, newApp } from './request/respond.ts';
 import { monitoringRoutes } from './routes/monitoring.ts';
 import { pageRoutes } from './routes/pages.ts';
 import { type ConsoleFacts, draftPermissions, signInRoutes } from './routes/sign-in.ts';
 
 export function createConsoleApp(backend: Backend, facts: ConsoleFacts): App {
-  const app: App = new Hono<Environment>();
-  app.onError(refuseError);
-  app.notFound((context) =>
-    refuse(context, { ok: false, code: 'notFound', message: `unknown path ${context.req.path}` }),
-  );
+  const app = newApp();
   monitoringRoutes(app, backend);
   // Must come first: it installs the session check for all other routes under /v1/console/.
   signInRoutes(app, backend, facts);

@@ -101,9 +101,7 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
     const { highest, stable } = messaging().order;
     one.set(highest - stable);
   });
-  gauge('messaging_log_entries', 'messages retained for retransmission', [], (one) =>
-    one.set(messaging().order.logEntries),
-  );
+  simple('messaging_log_entries', 'messages retained for retransmission', () => messaging().order.logEntries);
   duration('messaging_stall', 'longest stall of the messaging thread in the last minute', [], (set) =>
     set({}, messaging().stallMs),
   );

@@ -6,7 +6,7 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, unlinkSync }
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
 import { createAdaptorServer, type ServerType } from '@hono/node-server';
-import { SystoleError } from '@systole/kernel';
+import { ignoringCodes, SystoleError } from '@systole/kernel';
 import type { App } from './request/respond.ts';
 import { clusterUserIds } from '@systole/linux/system/cluster-user';
 
@@ -41,13 +41,8 @@ export async function serve(app: App, { path, group }: SocketOptions): Promise<S
 function giveToClusterUser(path: string): void {
   const user = clusterUserIds();
   if (user === undefined) return;
-  try {
-    chownSync(path, user.uid, 0);
-  } catch (error) {
-    // In a container the user may be unmapped, or root may lack CAP_CHOWN. Alert agents then run without the name.
-    const { code = '' } = error as NodeJS.ErrnoException;
-    if (!['EPERM', 'EINVAL'].includes(code)) throw error;
-  }
+  // In a container the user may be unmapped, or root may lack CAP_CHOWN. Alert agents then run without the name.
+  ignoringCodes(['EPERM', 'EINVAL'], () => chownSync(path, user.uid, 0));
 }
 
 const answers = (path: string): Promise<boolean> =>

@@ -121,7 +121,7 @@ export class Answers {
       const end = (outcome: QuestionOutcome): void => {
         clearTimeout(late);
         child.off('message', newer);
-        child.off('exit', died);
+        child.off('exit', giveUp);
         if (shell !== '') this.#neededUntil = performance.now() + operatorIdleMs;
         const idleMs = Math.max(backgroundIdleMs, this.#neededUntil - performance.now());
         this.#idle = setTimeout(() => this.close(), idleMs).unref();
@@ -139,10 +139,9 @@ export class Answers {
         const { id: of, outcome } = answer as AnswerMessage;
         if (of === id) end(outcome);
       };
-      const died = (): void => giveUp();
       const late = setTimeout(giveUp, answerMs);
       child.on('message', newer);
-      child.once('exit', died);
+      child.once('exit', giveUp);
       const begin = process.threadCpuUsage();
       child.send(message, (error) => {
         if (error !== null) giveUp();

@@ -174,7 +174,8 @@ export class DraftActions {
     );
     if (!outcome.ok) return outcome;
     const planned = outcome.value;
-    const byRoles = this.#refusedByRoles(draft, planned, access);
+    const needed = this.#accessNeeded(draft, planned.change);
+    const byRoles = needed === undefined ? undefined : access.whyNot(needed);
     const why =
       beyondCeiling(draft, planned, may) ??
       (report.quorate ? undefined : 'nothing can be changed from this node without quorum') ??
@@ -211,11 +212,6 @@ export class DraftActions {
         ? requestsOf(draft, access.caller.user, report.resources)
         : planned.attributes.map((update) => ({ type: 'setAttributes', ...update }) as const);
     return { ok: true, planned, plan, requests };
-  }
-
-  #refusedByRoles(draft: Draft, { change }: DraftPlan, access: CallerAccess): string | undefined {
-    const needed = this.#accessNeeded(draft, change);
-    return needed === undefined ? undefined : access.whyNot(needed);
   }
 
   #accessNeeded(draft: Draft, change: DraftPlan['change']): AccessRequest | undefined {

@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import { checkRequest, type ErrorBody, type RequestKind, statusOfCode } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import { SystoleError } from '@systole/kernel';
-import type { Context, Hono } from 'hono';
+import { type Context, Hono } from 'hono';
 import type { SessionToken } from '../sessions/session-token.ts';
 import type { CallerAccess } from './caller-access.ts';
 
@@ -88,3 +88,13 @@ export const refuseError = (error: Error, context: AppContext): Response =>
   );
 
 export const invalid = (message: string): Refusal => ({ ok: false, code: 'invalid', message });
+
+/** An application without routes, which reports errors and unknown paths in the API's format. */
+export function newApp(): App {
+  const app: App = new Hono<Environment>();
+  app.onError(refuseError);
+  app.notFound((context) =>
+    refuse(context, { ok: false, code: 'notFound', message: `unknown path ${context.req.path}` }),
+  );
+  return app;
+}
