@@ -48,7 +48,7 @@ export function printItems(items: readonly Item[], all: readonly Item[] = items,
   // An `xml` statement includes the members of its item.
   const inXml = new Set(printed.flatMap(({ item, text }) => (text === undefined ? withInner(item, byId) : [])));
   return printed
-    .filter(({ item, text }) => !inXml.has(item.id) || (item.kind === 'node' && text !== undefined))
+    .filter(({ item }) => item.kind === 'node' || !inXml.has(item.id))
     .map(({ item, text }) => `${text ?? printXml(item, byId)}\n`)
     .join('');
 }

@@ -291,6 +291,14 @@ describe('configuration that the language cannot express', () => {
     expect(configured('load replace f', abc, filesOf({ f: text }))).toEqual(configuration);
   });
 
+  test('includes a node that has the name of a member of such a resource', () => {
+    const rule = `<rule id="r" boolean-op="or"><rule id="r1"><expression id="e1" attribute="x" operation="defined"/></rule><expression id="e2" attribute="y" operation="defined"/></rule>`;
+    const group = `<group id="g"><meta_attributes id="m">${rule}<nvpair id="p" name="priority" value="1"/></meta_attributes><primitive id="db" class="lsb" type="db"/></group>`;
+    const text = printConfiguration(configured(`xml '${group}'\nxml '<node id="1" uname="db" score="5"/>'`));
+    expect(text).toContain('xml <group id="g"');
+    expect(text).toContain('xml <node id="1" uname="db"');
+  });
+
   test('is rejected if the XML has unknown content', () => {
     expect(problemsOf(`xml '<primitive id="x" class="ocf" type="y" colour="red"/>'`)).toEqual([
       '1:5 <primitive id="x">: attribute colour="red" is not known here',
