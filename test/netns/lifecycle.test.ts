@@ -245,8 +245,11 @@ describe("the README's cluster", skipIf(tooSlow, notHere, needs(...required).unm
     // A device that still controls a retired machine is noticed.
     await administrator.run('n1', 'systole --wait quorum device remove');
     await administrator.lab.powerOff('n3');
-    const verify = 'systole --wait resource param power2 set ip 10.0.1.3\nsystole stonith verify';
-    expect(await administrator.run('n1', verify)).toContain('power2 reports n2 as off');
+    await administrator.run('n1', 'systole --wait resource param power2 set ip 10.0.1.3');
+    const verify = () => administrator.machines.sh('n1', 'systole stonith verify');
+    expect((await verify()).stdout).toContain('power2 reports n2 as off');
+    // The warning becomes an error once the members have queried the device themselves.
+    await eventually(async () => expect((await verify()).code).toBe(1));
     process.stdout.write(`\narbiter\n${administrator.figures.join('\n')}\n`);
   });
 });
