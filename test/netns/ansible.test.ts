@@ -1,6 +1,6 @@
 /** The Ansible role, run by Debian's Ansible against machines with systemd. */
-import { chmod, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { chmod, copyFile, rm } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import process from 'node:process';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
@@ -30,9 +30,12 @@ describe('the Ansible role', skipIf(reason), () => {
     'forms a pair of the latest release, upgrades it, forms no second cluster, and adds a node',
     { timeout: 900_000 },
     async () => {
-      const debianPackage = await buildDebianPackage();
+      const built = await buildDebianPackage();
       const released = await buildReleased();
       await using folder = await machineFolder();
+      // Other test files build the package again, which Ansible would count as a change.
+      const debianPackage = join(folder.path, basename(built));
+      await copyFile(built, debianPackage);
       const lab = await Lab.open({
         nodes: machines,
         within: join(folder.path, 'shared'),
