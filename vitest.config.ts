@@ -76,6 +76,7 @@ const alone = [
   'examples-storage',
   'director-pair',
   'ipvs',
+  'pacemaker-parity',
   'scsi-fencing',
   'self-fencing',
   'shared-volume-group',

@@ -288,7 +288,8 @@ export class ExampleCluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const running = this.#options.nodes.filter((node) => this.lab.machine(node).isOn);
-    await Promise.all(running.map((node) => this.trySh(node, 'journalctl --no-pager -q -n 80; systole status full')));
+    const report = 'journalctl --no-pager -q -n 80; ps -ef --forest | cut -c-200; systole status full';
+    await Promise.all(running.map((node) => this.trySh(node, report)));
     await this.boards.close();
     await this.machines[Symbol.asyncDispose]();
   }
