@@ -5,7 +5,6 @@
 import type { Cib } from '@systole/cib';
 import { type Epoch, epoch } from '@systole/kernel';
 import { schedule, type TransitionAction } from '@systole/pe';
-import { describeAction } from '../plan-check/action-graph.ts';
 import type { Law } from './law.ts';
 
 interface IdleState {
@@ -55,6 +54,8 @@ const isRepeatedStop = ({ operation, resource }: TransitionAction, { status }: C
     ),
   );
 
+const nameOf = ({ key, node }: TransitionAction): string => `${key} on ${node}`;
+
 export function idleOnlyWhenDone(): Law {
   const states = new Map<number, IdleState>();
   return {
@@ -72,9 +73,7 @@ export function idleOnlyWhenDone(): Law {
           state.isRechecking && !state.isRetrying
             ? schedule(effect.cib, { now: state.askedAt }).transition.actions
             : [];
-        state.left = actions
-          .filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib))
-          .map(describeAction);
+        state.left = actions.filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib)).map(nameOf);
         state.askedAt = effect.at;
         state.isHoldingBack = state.inGrace.size > 0;
         state.isRechecking = false;
@@ -83,7 +82,7 @@ export function idleOnlyWhenDone(): Law {
       const late = (actions: readonly string[]): string =>
         `${world.nameOf(event.machine)} became idle with work left: ${actions.slice(0, 8).join(', ')}`;
       if (effect.type === 'send' && effect.message.type === 'perform') {
-        const action = describeAction(effect.message.action);
+        const action = nameOf(effect.message.action);
         return state.left.includes(action) ? late([action]) : undefined;
       }
       if (effect.type !== 'report') return undefined;
