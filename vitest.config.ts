@@ -70,10 +70,13 @@ const project = (name: string, include: readonly string[], testTimeout = 30 * se
 
 /** Tests that use all CPUs or boot a guest kernel run alone. The others mostly wait, so three run concurrently. */
 const alone = [
+  'ansible',
   'booth',
   'cluster-file-system',
   'drbd',
+  'examples-lvs-pair',
   'examples-storage',
+  'examples-virtual-machines',
   'director-pair',
   'ipvs',
   'pacemaker-parity',
