@@ -115,7 +115,11 @@ export default defineConfig({
       project('tidy', ['test/tidy/**/*.test.ts'], 60 * seconds),
       project('released', ['test/released/**/*.test.ts'], 60 * seconds),
       rootProject('netns', ['test/netns/**/*.test.ts'], { exclude: alone, maxWorkers: 3, sequence: { groupOrder: 1 } }),
-      rootProject('netns-alone', alone, { maxWorkers: 1, sequence: { groupOrder: 2 } }),
+      rootProject('netns-alone', alone, {
+        maxWorkers: 1,
+        maxConcurrency: availableParallelism(),
+        sequence: { groupOrder: 2 },
+      }),
     ],
   },
 });
