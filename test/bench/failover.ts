@@ -1,11 +1,11 @@
 /**
  * Measures the downtime after a machine failure, compared with Pacemaker: `npm run bench -- failover [--trials 10]
  * [--only crash,hang,partition] [--profile lan] [--heartbeat MS] [--suspect MS] [--agent ocf:heartbeat:IPaddr2]
- * [--alone] [--steps]`, as root.
+ * [--nodes 3] [--services 0] [--alone] [--steps]`, as root.
  *
- * Three built daemons run in namespaces and fence through the lab's power switch. The service is an IP address that a
- * client pings every 5 ms. Downtime runs from the fault until another machine responds. `--steps` breaks it down into
- * phases.
+ * Built daemons run in namespaces and fence through the lab's power switch. The measured service is an IP address that
+ * a client pings every 5 ms. Downtime runs from the fault until another machine responds. `--steps` breaks it down into
+ * phases. `--services` adds that many `ocf:heartbeat:Dummy` resources, which the cluster spreads over the nodes.
  */
 import os from 'node:os';
 import { parseArgs } from 'node:util';
@@ -13,19 +13,21 @@ import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
 import { chosen, sideBySide } from '../lab/figures.ts';
 import { hasAddress, Pings } from '../lab/floating-address.ts';
-import { type Manager, managers, prepareForBoth } from '../lab/managers.ts';
+import { type Manager, managers, nodesOf, prepareForBoth } from '../lab/managers.ts';
 import { stepsBetween } from '../lab/steps.ts';
 import { timingFlags, timingOf } from '../lab/timing.ts';
 import { buildPrograms } from '../support/build.ts';
 
-const NODES = ['n1', 'n2', 'n3'];
 const ADDRESS = '10.77.0.100';
 const FENCED_MAX_MS = 60_000;
 
-const configuration = (socket: string, agent: string): string => `
-primitive power stonith:fence_netns params socket=${socket} pcmk_host_list="${NODES.join(' ')}" op monitor interval=60s
+const dummy = (index: number): string => `primitive r${index} ocf:heartbeat:Dummy op monitor interval=10s`;
+
+const configuration = (lab: Lab, agent: string, services: number): string => `
+primitive power stonith:fence_netns params socket=${lab.power.socketPath} pcmk_host_list="${nodesOf(lab).join(' ')}" op monitor interval=60s
 primitive address ${agent} params ip=${ADDRESS} cidr_netmask=24 op monitor interval=10s timeout=20s meta resource-stickiness=100
 property stonith-enabled=true stonith-action=off
+${Array.from({ length: services }, (_, index) => dummy(index)).join('\n')}
 `;
 
 /** Injects the fault, and returns the time at which it took effect. */
@@ -52,6 +54,8 @@ export async function run(args: readonly string[]): Promise<void> {
       only: { type: 'string' },
       ...timingFlags,
       agent: { type: 'string' },
+      nodes: { type: 'string', default: '3' },
+      services: { type: 'string', default: '0' },
       alone: { type: 'boolean', default: false },
       steps: { type: 'boolean', default: false },
     },
@@ -60,14 +64,14 @@ export async function run(args: readonly string[]): Promise<void> {
   const programs = await buildPrograms();
   const measure = async (manager: Manager, fault: Fault): Promise<readonly number[]> => {
     const lab = await Lab.open({
-      nodes: NODES,
+      nodes: Array.from({ length: Number(values.nodes) }, (_, index) => `n${index + 1}`),
       programs,
       prepare: prepareForBoth,
       timing: timingOf(values),
     });
     try {
       await manager.start(lab);
-      await manager.load(lab, configuration(lab.power.socketPath, values.agent ?? manager.addressAgent));
+      await manager.load(lab, configuration(lab, values.agent ?? manager.addressAgent, Number(values.services)));
       const pings = new Pings(lab, ADDRESS);
       const times: number[] = [];
       for (let trial = 0; trial < Number(values.trials); trial += 1) {
@@ -94,14 +98,14 @@ export async function run(args: readonly string[]): Promise<void> {
 }
 
 const holder = (lab: Lab): Promise<string> =>
-  until('a node has the address', () => NODES.find((node) => hasAddress(lab, node, ADDRESS)));
+  until('a node has the address', () => nodesOf(lab).find((node) => hasAddress(lab, node, ADDRESS)));
 
 /**
  * Returns when another machine was seen with the address. Pings are not enough, because a hung machine responds until
  * it is off.
  */
 async function takenOver(lab: Lab, victim: string): Promise<number> {
-  const isElsewhere = (): boolean => NODES.some((node) => node !== victim && hasAddress(lab, node, ADDRESS));
+  const isElsewhere = (): boolean => nodesOf(lab).some((node) => node !== victim && hasAddress(lab, node, ADDRESS));
   await lab.until('another node has the address', isElsewhere, FENCED_MAX_MS, 3);
   return Date.now();
 }

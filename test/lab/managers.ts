@@ -40,7 +40,7 @@ export interface Manager {
 /** Enough to probe and start thousands of resources. */
 const loadTimeoutMs = 600_000;
 
-const nodesOf = (lab: Lab): readonly string[] => [...lab.machines.keys()];
+export const nodesOf = (lab: Lab): readonly string[] => [...lab.machines.keys()];
 
 export const systole: Manager = {
   name: 'Systole',
