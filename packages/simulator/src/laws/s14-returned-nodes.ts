@@ -19,6 +19,8 @@ export function sparesReturnedNodes(): Law {
    * The cluster's last fencing request for each node, and the node's incarnation if it was a full member at that time.
    */
   const orders = new Map<string, { readonly at: number; readonly whileMember: string | undefined }>();
+  /** Unfinished requests to fence a full member, by machine and request ID. A later request does not replace them. */
+  const unfinished = new Map<string, string>();
   const askedAt = new Map<string, number>();
   const running = new Set<number>();
   const hasBroken = new Set<string>();
@@ -45,14 +47,19 @@ export function sparesReturnedNodes(): Law {
         if (effect.type === 'fence' && effect.client === 'te') {
           const whileMember = memberSince.get(`${event.machine}/${effect.target}`)?.incarnation;
           orders.set(effect.target, { at: world.now, whileMember });
+          if (whileMember !== undefined)
+            unfinished.set(`${event.machine}/${effect.requestId}`, `${effect.target}/${whileMember}`);
         } else if (effect.type === 'fence') askedAt.set(effect.target, world.now);
         if (effect.type === 'memberJoined' && !effect.isConflictFree)
           hasBroken.add(`${effect.node}/${effect.incarnation}`);
       }
+      if (event.type === 'seen' && event.seen.part === 'stonith' && event.seen.effect.type === 'fenceEnded')
+        unfinished.delete(`${event.machine}/${event.seen.effect.requestId}`);
       if (event.type !== 'power' || event.isOn || event.fencedBy === undefined) return undefined;
       const target = world.nameOf(event.machine);
       const member = memberSince.get(`${event.fencedBy}/${target}`);
       if (member === undefined || hasBroken.has(`${target}/${member.incarnation}`)) return undefined;
+      if ([...unfinished.values()].includes(`${target}/${member.incarnation}`)) return undefined;
       const isByHand = world.now - (askedAt.get(target) ?? -Infinity) < manualRequestMs;
       const order = orders.get(target);
       const isUnwell = order !== undefined && (order.at >= member.at || order.whileMember === member.incarnation);
