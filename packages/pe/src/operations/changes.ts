@@ -1,5 +1,5 @@
 /** Detects that a running copy no longer matches the resource's definition. */
-import { operationDigest, type OperationRecord } from '@systole/cib';
+import type { OperationRecord } from '@systole/cib';
 import { type History, isActiveRole, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import { isFailureRecord } from '../observe/records.ts';
 import { type Outlook, resourceParameters } from './agent-action.ts';
@@ -63,10 +63,4 @@ export function definitionChange(
     .filter((record) => !isFailureRecord(record) || records.every(({ callId }) => callId <= record.callId))
     .map((record) => changeOf(context, instance, node, record));
   return changes.includes('restart') ? 'restart' : changes.find((change) => change !== undefined);
-}
-
-/** The digest that a start would record; undefined if there are no parameters by which to identify the service. */
-export function startDigest(outlook: Outlook, instance: PrimitiveInstance, node: Node): string | undefined {
-  const parameters = resourceParameters(outlook, instance, node);
-  return Object.keys(parameters).length === 0 ? undefined : operationDigest(parameters);
 }

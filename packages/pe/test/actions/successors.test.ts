@@ -89,6 +89,20 @@ describe('a resource that was renamed while active', () => {
     expect(decidedAfter(failed, parts).actions).toEqual(['monitor new b']);
   });
 
+  test.for([
+    ['only a reloadable parameter differs', ' ip ', { ip: '10.0.0.1' }, true],
+    ['a parameter that forces a restart differs', ' ip ', { ip: '10.0.0.2' }, false],
+    ['all parameters are reloadable', '', {}, false],
+  ] as const)(
+    'is recognized or not by the parameters that force a restart: %s',
+    ([, forceRestart, fixed, isRecognized]) => {
+      const digests = `op-digest="${digestOf({ ...fixed, level: '1' })}" op-force-restart="${forceRestart}" op-restart-digest="${digestOf(fixed)}"`;
+      const parts = { nodes, resources: dummy('new', withIp('10.0.0.1')), running: ['old@a'] };
+      const { isBefore } = decidedAfter((xml) => xml.replaceAll(/op-digest="[^"]*"/g, digests), parts);
+      expect(isBefore('stop old a', 'start new a')).toBe(isRecognized);
+    },
+  );
+
   test('is not recognized if its parameters differ or it has none', () => {
     const parts = { nodes, resources: dummy('new', withIp('10.0.0.2')), running: ['old@a'] };
     expect(decide(parts, '10.0.0.1').isBefore('stop old a', 'start new a')).toBe(false);
