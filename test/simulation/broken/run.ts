@@ -9,13 +9,10 @@ import { type Variant, variants } from './variants.ts';
 
 const FIRST_SEED = 100_001;
 
-/** The law that caught the variant and the number of seeds needed; undefined if the variant survived. */
-function caught({ first = FIRST_SEED, seeds, with: having = [], scenario }: Variant, copy: string): string | undefined {
-  const words =
-    scenario === undefined
-      ? ['--first', String(first), '--seeds', String(seeds), '--jobs', '1', '--no-shrink', ...having]
-      : ['--plan', join(import.meta.dirname, '../scenarios', scenario), '--quiet', '--no-shrink'];
-  const { status, stdout } = spawnSync(process.execPath, [join(copy, 'packages/simulator/src/main.ts'), ...words], {
+/** Runs the simulator of the copy, and returns the first violation. */
+function simulate(copy: string, words: readonly string[]): { readonly seed: number; readonly law: string } | undefined {
+  const program = join(copy, 'packages/simulator/src/main.ts');
+  const { status, stdout } = spawnSync(process.execPath, [program, ...words, '--no-shrink'], {
     encoding: 'utf8',
     cwd: copy,
     maxBuffer: 1e8,
@@ -23,7 +20,19 @@ function caught({ first = FIRST_SEED, seeds, with: having = [], scenario }: Vari
   if (status === 0) return undefined;
   const [, seed, law] = /^seed (\d+): law (\S+) broken/m.exec(stdout) ?? [];
   if (seed === undefined || law === undefined) throw new Error(stdout.slice(-2000));
-  return `${law} after ${scenario === undefined ? Number(seed) - first + 1 : 1} seeds`;
+  return { seed: Number(seed), law };
+}
+
+/** The law that caught the variant and the position of its seed; undefined if the variant survived. */
+function caught(variant: Variant, copy: string): string | undefined {
+  const { first = FIRST_SEED, seeds, took, with: having = [], scenario } = variant;
+  if (scenario !== undefined)
+    return simulate(copy, ['--plan', join(import.meta.dirname, '../scenarios', scenario), '--quiet'])?.law;
+  const search = (from: number, count: number) =>
+    simulate(copy, ['--first', String(from), '--seeds', String(count), '--jobs', '1', ...having]);
+  // The seed that caught the variant last time usually does so again, which saves the search.
+  const found = search(first + took - 1, 1) ?? search(first, seeds);
+  return found && `${found.law} after ${found.seed - first + 1} seeds`;
 }
 
 const chosen = variants.filter(({ name }) => name.includes(process.argv[2] ?? ''));
