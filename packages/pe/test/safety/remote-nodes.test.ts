@@ -141,6 +141,15 @@ describe('a guest node', () => {
     expect(next(cluster).isBefore('stop vm n1', 'start web n3')).toBe(true);
   });
 
+  test('that cannot be fenced does not prevent the connection to another guest', () => {
+    const cluster = guest('op monitor interval=10s op stop on-fail=block').inject({
+      results: ['vm_monitor_10000@n1=7'],
+    });
+    execute(cluster, 'stop g1 n1').complete(next(cluster).find('stop vm n1'), 1);
+    cluster.configure('primitive vm2 ocf:test:vm meta remote-node=g2 requires=nothing\nlocation outside vm2 5: n3');
+    expect(next(cluster).changes).toEqual(expect.arrayContaining(['start vm2 n3', 'start g2 n3']));
+  });
+
   test('that is being fenced does not delay the connection to a remote node', () => {
     const cluster = guest()
       .inject({ results: ['g1_monitor_30000@n1=1'] })

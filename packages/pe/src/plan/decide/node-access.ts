@@ -100,10 +100,10 @@ export const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>
 export function awaitsFencingOf({ state, placement }: Situation, instance: PrimitiveInstance, node: Node): boolean {
   const { requires, probedNodes, replica, connectedNode } = instance;
   if (requires !== 'quorum' || probedNodes.has(node) || !placement.isAllowed(instance, node)) return false;
-  // No machine runs in its own guest, and fencing a guest on a remote node needs the connection to that node.
+  // No machine runs in its own guest, and no connection in any guest. Fencing one may even need that connection.
   const ignoresGuests =
     (node.connection?.launcher === instance && replica === undefined) ||
-    (state.options.isLive && connectedNode?.kind === 'remote');
+    (state.options.isLive && connectedNode !== undefined && connectedNode !== node);
   return node.kind !== 'guest' || !ignoresGuests;
 }
 
