@@ -25,7 +25,8 @@ const dummy = (index: number): string => `primitive r${index} ocf:heartbeat:Dumm
 
 const configuration = (lab: Lab, agent: string, services: number): string => `
 primitive power stonith:fence_netns params socket=${lab.power.socketPath} pcmk_host_list="${nodesOf(lab).join(' ')}" op monitor interval=60s
-primitive address ${agent} params ip=${ADDRESS} cidr_netmask=24 op monitor interval=10s timeout=20s meta resource-stickiness=100
+primitive address ${agent} params ip=${ADDRESS} cidr_netmask=24 op monitor interval=10s timeout=20s
+rsc_defaults resource-stickiness=100
 property stonith-enabled=true stonith-action=off
 ${Array.from({ length: services }, (_, index) => dummy(index)).join('\n')}
 `;
