@@ -27,6 +27,15 @@ test('changed parameters are reloaded before the migration', () => {
   expect(next(cluster).isBefore('reload-agent vm n1', 'migrate_to vm n1')).toBe(true);
 });
 
+test('parameters that change during a migration are reloaded on its target', () => {
+  const cluster = execute(running(vm).configure(toN2), 'migrate_to vm n1');
+  for (const node of ['n1', 'n2'])
+    cluster.editRecords(node, 'vm', () => ({ forceRestart: ' disk ', restartDigest: digestOf({}) }));
+  const { actions, isBefore } = next(cluster.replace(basics + vm.replace('size=1', 'size=2')).configure(toN2));
+  expect(actions).not.toContain('reload-agent vm n1');
+  expect(isBefore('migrate_from vm n2', 'reload-agent vm n2')).toBe(true);
+});
+
 test.for([
   ['restarted', {}, 'stop vm n1'],
   ['reloaded', { forceRestart: ' disk ', restartDigest: digestOf({}) }, 'reload-agent vm n1'],

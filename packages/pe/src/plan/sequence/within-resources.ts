@@ -9,6 +9,7 @@ const onNodeOf = ({ node }: ResourceStep, steps: readonly ResourceStep[]): reado
   steps.filter((step) => step.node === node);
 
 const lifecycle = ['reload-agent', 'migrate_to', 'migrate_from', ...verbs] as const;
+const restOfMigration = ['migrate_from', 'reload-agent', ...verbs] as const;
 
 /** An instance gives up all its old roles and locations before it takes the new one. */
 export const orderLifecycle: Rule = (sequencer, steps) => {
@@ -16,7 +17,10 @@ export const orderLifecycle: Rule = (sequencer, steps) => {
   for (const { task, instance } of steps.ofResources)
     if (task !== 'probe' && task !== 'monitor') changing.add(instance);
   const tasks = lifecycle.filter(steps.has);
-  for (const instance of changing) sequencer.chain(tasks.map((task) => steps.of(instance, task)));
+  for (const instance of changing) {
+    const isHalfway = instance.kind === 'primitive' && instance.migration !== undefined;
+    sequencer.chain((isHalfway ? restOfMigration : tasks).map((task) => steps.of(instance, task)));
+  }
 };
 
 /** A monitor expects one role, so it must not run while the instance has another. */

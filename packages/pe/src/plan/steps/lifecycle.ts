@@ -53,7 +53,9 @@ function arrivingSteps({ accessOf, manages }: Decisions, outcome: Outcome): read
   const add = (task: Task, node: Node, reason: string, isImplied = false): void => {
     steps.push({ task, instance, node, reason, isImplied });
   };
-  if (outcome.reloads) add('reload-agent', migratesFrom ?? target, describeCause({ type: 'definition' }));
+  // Halfway through a migration, the resource has already left its source.
+  const host = instance.migration === undefined ? (migratesFrom ?? target) : target;
+  if (outcome.reloads) add('reload-agent', host, describeCause({ type: 'definition' }));
   if (migratesFrom !== undefined) {
     const reason = `live migration from ${migratesFrom.name} to ${target.name}`;
     if (instance.migration === undefined) add('migrate_to', migratesFrom, reason);
