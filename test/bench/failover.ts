@@ -1,11 +1,12 @@
 /**
  * Measures the downtime after a machine failure, compared with Pacemaker: `npm run bench -- failover [--trials 10]
  * [--only crash,hang,partition] [--profile lan] [--heartbeat MS] [--suspect MS] [--agent ocf:heartbeat:IPaddr2]
- * [--nodes 3] [--services 0] [--alone] [--steps]`, as root.
+ * [--nodes 3] [--services 0] [--alone] [--against FOLDER] [--steps]`, as root.
  *
  * Built daemons run in namespaces and fence through the lab's power switch. The measured service is an IP address that
  * a client pings every 5 ms. Downtime runs from the fault until another machine responds. `--steps` breaks it down into
  * phases. `--services` adds that many `ocf:heartbeat:Dummy` resources, which the cluster spreads over the nodes.
+ * `--against` adds the programs of another `dist/bin` directory as a contender.
  */
 import os from 'node:os';
 import { parseArgs } from 'node:util';
@@ -13,7 +14,7 @@ import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
 import { chosen, sideBySide } from '../lab/figures.ts';
 import { hasAddress, Pings } from '../lab/floating-address.ts';
-import { type Manager, managers, nodesOf, prepareForBoth } from '../lab/managers.ts';
+import { type Manager, managers, nodesOf, prepareForBoth, systole } from '../lab/managers.ts';
 import { stepsBetween } from '../lab/steps.ts';
 import { timingFlags, timingOf } from '../lab/timing.ts';
 import { buildPrograms } from '../support/build.ts';
@@ -58,12 +59,13 @@ export async function run(args: readonly string[]): Promise<void> {
       nodes: { type: 'string', default: '3' },
       services: { type: 'string', default: '0' },
       alone: { type: 'boolean', default: false },
+      against: { type: 'string' },
       steps: { type: 'boolean', default: false },
     },
   });
   const wanted = chosen(faults, values.only);
-  const programs = await buildPrograms();
-  const measure = async (manager: Manager, fault: Fault): Promise<readonly number[]> => {
+  const built = await buildPrograms();
+  const measure = async (manager: Manager, fault: Fault, programs = built): Promise<readonly number[]> => {
     const lab = await Lab.open({
       nodes: Array.from({ length: Number(values.nodes) }, (_, index) => `n${index + 1}`),
       programs,
@@ -94,6 +96,7 @@ export async function run(args: readonly string[]): Promise<void> {
   for (const [name, fault] of wanted) {
     const found: [string, readonly number[]][] = [];
     for (const manager of managers(values.alone)) found.push([manager.name, await measure(manager, fault)]);
+    if (values.against !== undefined) found.push([values.against, await measure(systole, fault, values.against)]);
     console.log(`${name}: ${sideBySide(found)}; load ${os.loadavg()[0]?.toFixed(1)}`);
   }
 }

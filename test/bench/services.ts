@@ -132,7 +132,7 @@ async function compareCrashes(plan: Plan, isAlone: boolean): Promise<void> {
     const its = found.map(([who, deaths]) => [who, deaths.filter(({ service }) => service === name)] as const);
     console.log(`${name}: ${sideBySide(its.map(([who, deaths]) => [who, deaths.map(({ away }) => away)]))}`);
     const unnoticed = its.flatMap(([, deaths]) => deaths.flatMap((death) => death.unnoticed ?? []));
-    console.log(`  until our monitor begins: ${spread(unnoticed)}`);
+    if (unnoticed.length > 0) console.log(`  until our monitor begins: ${spread(unnoticed)}`);
   }
 }
 
