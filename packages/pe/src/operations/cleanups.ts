@@ -115,7 +115,7 @@ function whyDelete(instance: PrimitiveInstance, history: History): string | unde
   // Maintenance protects what is running, not the records of a resource that is stopped.
   const isInactive =
     node.isMaintenance && node.connection?.isMaintenance !== true && !instance.activeNodes.includes(node);
-  if (instance.isFailed || !(isInactive || isInService(node))) return undefined;
+  if (!isInactive && !isInService(node)) return undefined;
   return instance.isRemoved ? 'it is no longer configured' : 'its agent has changed';
 }
 

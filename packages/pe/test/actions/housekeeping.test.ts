@@ -48,6 +48,13 @@ test('the history of a removed resource is deleted on a standby node that is in 
   expect(next(cluster.setAttribute('n2', 'maintenance', 'true')).actions).toContain('delete web n2');
 });
 
+test('the history of a removed resource that has failed is deleted after its stop, and kept if it cannot stop', () => {
+  const failed = () => running(monitored).inject({ results: ['web_monitor_10000@n1=1'] });
+  expect(next(failed().replace(basics)).isBefore('stop web n1', 'delete web n2')).toBe(true);
+  const frozen = failed().replace(basics).setAttribute('n1', 'maintenance', 'true');
+  expect(next(frozen).actions.filter((one) => one.startsWith('delete'))).toEqual([]);
+});
+
 test('a removed resource that once migrated is not stopped again after its history on the target is deleted', () => {
   const cluster = running(`${web} meta allow-migrate=true`).setAttribute('n1', 'standby', 'on').settle();
   expect(next(execute(cluster.replace(basics), 'stop web n2', 'delete web n2', 'delete web n3')).actions).toEqual([]);

@@ -54,7 +54,9 @@ function cleanupSteps(decisions: Decisions, probes: readonly ResourceStep[]): re
       return false;
     if (task === 'delete' && !decisions.manages(instance)) return false;
     const isProbed = probesOf.get(instance)?.some((probe) => probe.node === node) === true;
-    return !isProbed && !(instance.activeNodes.includes(node) && !runs(decisions.outcomeOf(instance).stop));
+    // After a failure, any history may be the only evidence of a copy, such as one on the target of a migration.
+    const isEvidence = instance.activeNodes.includes(node) || (task === 'delete' && instance.isFailed);
+    return !isProbed && (!isEvidence || runs(decisions.outcomeOf(instance).stop));
   });
 }
 
