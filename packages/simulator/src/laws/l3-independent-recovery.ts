@@ -141,6 +141,7 @@ function check(dc: Dc, world: TrueWorld): string | undefined {
     const instances = instancesOf(action, cib, transition);
     if (graces.isRunning && !graces.isDue(action, transition)) return false;
     if (action.operation === 'start' && inFlight.some((one) => isUnidentified(one, cib, world.settings))) return false;
+    if (inFlight.some((one) => restartsWithItsNode(action, one, transition))) return false;
     return inFlight.every((one) => isIndependent(action, instances, one, world.settings));
   });
   dc.due = new Map(
@@ -214,6 +215,21 @@ function instancesOf(action: TransitionAction, { status }: Cib, { actions }: Tra
       .map(() => ({ operation: 'start', resource, node })),
   );
   return [...actions.filter((other) => other.resource === resource), ...active];
+}
+
+/**
+ * A remote or guest node restarts only after all resources on it have stopped. If one of those stops has to wait,
+ * stopping the others early would prolong their outage.
+ */
+function restartsWithItsNode(action: TransitionAction, running: Operation, { actions }: Transition): boolean {
+  const isPlanned = (operation: string, resource?: string, node?: string): boolean =>
+    actions.some((one) => one.operation === operation && one.resource === resource && (node ?? one.node) === one.node);
+  return (
+    action.operation === 'stop' &&
+    isPlanned('start', action.resource, action.node) &&
+    isPlanned('stop', action.node) &&
+    isPlanned('stop', running.resource, action.node)
+  );
 }
 
 function isIndependent(
