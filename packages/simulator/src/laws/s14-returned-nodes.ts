@@ -12,6 +12,10 @@ const cancelWithinMs = 5;
 /** Manual fencing can take this long to complete. */
 const manualRequestMs = 120_000;
 
+function forget(byMachine: Map<string, unknown>, machine: number): void {
+  for (const key of byMachine.keys()) if (key.startsWith(`${machine}/`)) byMachine.delete(key);
+}
+
 export function sparesReturnedNodes(): Law {
   /** Since when each machine's CIB has listed a node as a full member, keyed by machine and node name. */
   const memberSince = new Map<string, { readonly at: number; readonly incarnation: string }>();
@@ -39,9 +43,12 @@ export function sparesReturnedNodes(): Law {
       if (event.type === 'cib') note(event.machine, event.cib, world.now);
       if (event.type === 'daemonStarted') {
         running.add(event.machine);
-        for (const key of memberSince.keys()) if (key.startsWith(`${event.machine}/`)) memberSince.delete(key);
+        forget(memberSince, event.machine);
       }
-      if (event.type === 'daemonEnded') running.delete(event.machine);
+      if (event.type === 'daemonEnded') {
+        running.delete(event.machine);
+        forget(unfinished, event.machine);
+      }
       if (event.type === 'seen' && event.seen.part === 'crm') {
         const { effect } = event.seen;
         if (effect.type === 'fence' && effect.client === 'te') {
