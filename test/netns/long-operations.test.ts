@@ -72,6 +72,65 @@ describe('operations that take very long', skipIf(notHere), () => {
   });
 });
 
+describe('a change of the configuration during an operation', skipIf(notHere), () => {
+  const [, power] = configuration.split('\n');
+  const service = (name: string, level: number): string =>
+    `primitive ${name} ocf:trial:gated params folder=FOLDER level=${level} meta allow-migrate=true`;
+
+  async function openWithService() {
+    const cluster = await openCluster(`${power}\n${service('vm', 1)}\nlocation l vm 100: n1\n`, { agents });
+    const logFile = join(cluster.lab.folder, 'log');
+    const begun = (): readonly string[] =>
+      readFileSync(logFile, 'utf8')
+        .split('\n')
+        .filter((line) => line.startsWith('begin '))
+        .map((line) => line.slice('begin '.length));
+    const hold = (operation: string): (() => void) => {
+      const gate = join(cluster.lab.folder, operation);
+      writeFileSync(gate, '');
+      return () => rmSync(gate);
+    };
+    return Object.assign(cluster, { begun, hold });
+  }
+
+  test('is reloaded on the target of a live migration', async () => {
+    await using cluster = await openWithService();
+    const { lab, begun, hold } = cluster;
+    expect(await cluster.runsOn('vm')).toBe('n1');
+    const release = hold('vm.migrate_to');
+    await lab.systole('n1', 'configure', 'location', 'moved', 'vm', '1000:', 'n2');
+    await until('the migration has begun', () => begun().includes('migrate_to vm n1'), 30_000);
+    await lab.systole('n1', 'resource', 'param', 'vm', 'set', 'level', '2');
+    release();
+    expect(await cluster.runsOn('vm', 'n1', 'n1')).toBe('n2');
+    expect(begun().toSorted()).toEqual(
+      ['start vm n1', 'migrate_to vm n1', 'migrate_from vm n2', 'reload-agent vm n2', 'stop vm n1'].toSorted(),
+    );
+  });
+
+  test('does not start a renamed service with a new reloadable parameter until its old name has stopped', async () => {
+    await using cluster = await openWithService();
+    const { lab, begun, hold } = cluster;
+    expect(await cluster.runsOn('vm')).toBe('n1');
+    const release = hold('vm.stop');
+    const renamed = (await lab.systole('n1', 'configure', 'show'))
+      .replaceAll(/\bvm\b/g, 'renamed')
+      .replace('level=1', 'level=2')
+      .replace('100: n1', '100: n2');
+    await lab.systole('n1', '--force', 'configure', 'load', 'replace', await lab.file('renamed.crm', renamed));
+    const note = 'waiting for the stop of vm on n1';
+    await until('the old name is being stopped', () => begun().includes('stop vm n1'), 30_000);
+    // A later, independent start shows that the cluster had the opportunity to start the new name. The differently
+    // spelled folder keeps this service from looking like the same one.
+    await lab.systole('n1', 'configure', 'primitive', 'other', 'ocf:trial:gated', 'params', `folder=${lab.folder}/.`);
+    await until('an independent service starts', () => begun().some((line) => line.startsWith('start other')), 30_000);
+    expect((await lab.trySystole('n1', ['status'])).stdout).toContain(note);
+    expect(begun()).not.toContain('start renamed n2');
+    release();
+    expect(await cluster.runsOn('renamed')).toBe('n2');
+  });
+});
+
 describe('transition-delay', skipIf(notHere), () => {
   test('postpones the reaction to a change, but not fencing', async () => {
     const [, power] = configuration.split('\n');
