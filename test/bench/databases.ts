@@ -92,7 +92,7 @@ async function failOver(
       const since = Date.now();
       if (fault === 'power cut') await lab.powerOff(from);
       else if (fault === 'server killed') await lab.machine(from).run('pkill', '-KILL', '-x', contender.server);
-      else await move?.(from, [...lab.machines.keys()].find((node) => node !== from) ?? '');
+      else await move?.(from, lab.nodes.find((node) => node !== from) ?? '');
       await writer.steady();
       seconds.push(writer.longestGapMs(since) / 1000);
       if (showsSteps) console.log(stepsBetween(lab, since, Date.now()).join('\n'));

@@ -14,7 +14,7 @@ import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
 import { chosen, sideBySide } from '../lab/figures.ts';
 import { hasAddress, Pings } from '../lab/floating-address.ts';
-import { type Manager, managers, nodesOf, prepareForBoth, systole } from '../lab/managers.ts';
+import { type Manager, managers, prepareForBoth, systole } from '../lab/managers.ts';
 import { stepsBetween } from '../lab/steps.ts';
 import { timingFlags, timingOf } from '../lab/timing.ts';
 import { buildPrograms } from '../support/build.ts';
@@ -25,7 +25,7 @@ const FENCED_MAX_MS = 60_000;
 const dummy = (index: number): string => `primitive r${index} ocf:heartbeat:Dummy op monitor interval=10s`;
 
 const configuration = (lab: Lab, agent: string, services: number): string => `
-primitive power stonith:fence_netns params socket=${lab.power.socketPath} pcmk_host_list="${nodesOf(lab).join(' ')}" op monitor interval=60s
+primitive power stonith:fence_netns params socket=${lab.power.socketPath} pcmk_host_list="${lab.nodes.join(' ')}" op monitor interval=60s
 primitive address ${agent} params ip=${ADDRESS} cidr_netmask=24 op monitor interval=10s timeout=20s
 rsc_defaults resource-stickiness=100
 property stonith-enabled=true stonith-action=off
@@ -102,14 +102,14 @@ export async function run(args: readonly string[]): Promise<void> {
 }
 
 const holder = (lab: Lab): Promise<string> =>
-  until('a node has the address', () => nodesOf(lab).find((node) => hasAddress(lab, node, ADDRESS)));
+  until('a node has the address', () => lab.nodes.find((node) => hasAddress(lab, node, ADDRESS)));
 
 /**
  * Returns when another machine was seen with the address. Pings are not enough, because a hung machine responds until
  * it is off.
  */
 async function takenOver(lab: Lab, victim: string): Promise<number> {
-  const isElsewhere = (): boolean => nodesOf(lab).some((node) => node !== victim && hasAddress(lab, node, ADDRESS));
+  const isElsewhere = (): boolean => lab.nodes.some((node) => node !== victim && hasAddress(lab, node, ADDRESS));
   await lab.until('another node has the address', isElsewhere, FENCED_MAX_MS, 3);
   return Date.now();
 }

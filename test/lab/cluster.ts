@@ -139,9 +139,13 @@ export class Lab {
     return machine;
   }
 
+  get nodes(): readonly string[] {
+    return [...this.machines.keys()];
+  }
+
   /** The machine's number: 1, 2, … in the order of the nodes. */
   number(node: string): number {
-    return [...this.machines.keys()].indexOf(node) + 1;
+    return this.nodes.indexOf(node) + 1;
   }
 
   /** The node's IP address: 10.77.0.1, 10.77.0.2, … in the order of the nodes, unless it has been changed. */
@@ -338,7 +342,7 @@ export class Lab {
     return {
       cluster: 'lab',
       node,
-      nodes: [...this.machines.keys()],
+      nodes: this.nodes,
       state: join(own, 'state'),
       run: '/run/systole', // private to the machine, and erased when it loses power
       key: join(own, 'key'),

@@ -15,7 +15,7 @@ export const prepareCorosync = [
 ].join(' && ');
 
 const configuration = (lab: Lab, totem: Readonly<Record<string, number>>): string => {
-  const nodes = [...lab.machines.keys()].map(
+  const nodes = lab.nodes.map(
     (name, index) => `  node {\n    name: ${name}\n    nodeid: ${index + 1}\n    ring0_addr: ${lab.address(name)}\n  }`,
   );
   const more = Object.entries(totem).map(([name, value]) => `  ${name}: ${value}\n`);

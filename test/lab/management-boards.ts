@@ -104,7 +104,7 @@ export class ManagementBoards {
 
   async open(): Promise<void> {
     const boards = [
-      ...[...this.#lab.machines.keys()].map((node) => ({ node, address: this.address(node) })),
+      ...this.#lab.nodes.map((node) => ({ node, address: this.address(node) })),
       { node: undefined, address: this.spareAddress },
     ];
     await this.machine.boot();

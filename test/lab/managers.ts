@@ -40,16 +40,14 @@ export interface Manager {
 /** Enough to probe and start thousands of resources. */
 const loadTimeoutMs = 600_000;
 
-export const nodesOf = (lab: Lab): readonly string[] => [...lab.machines.keys()];
-
 export const systole: Manager = {
   name: 'Systole',
   addressAgent: 'ocf:systole:vip',
   processes: /systoled|answers-process/u,
   tools: join(root, 'packages', 'ra', 'helpers'),
   start: async (lab) => {
-    await Promise.all(nodesOf(lab).map((node) => lab.startDaemon(node)));
-    await lab.settled(nodesOf(lab));
+    await Promise.all(lab.nodes.map((node) => lab.startDaemon(node)));
+    await lab.settled(lab.nodes);
   },
   stopNodes: async (lab, nodes) => {
     for (const pid of nodes.flatMap((node) => childrenOf(lab.daemon(node).process.pid))) sendSignal(pid, 'SIGTERM');
@@ -57,22 +55,22 @@ export const systole: Manager = {
   },
   startNode: async (lab, node) => {
     await lab.startDaemon(node);
-    await lab.settled(nodesOf(lab));
+    await lab.settled(lab.nodes);
   },
   load: async (lab, text) => {
-    const [first = ''] = nodesOf(lab);
+    const [first = ''] = lab.nodes;
     await lab.systole(first, 'configure', 'load', 'update', await lab.file('cluster.crm', text));
-    await lab.settled(nodesOf(lab), loadTimeoutMs);
+    await lab.settled(lab.nodes, loadTimeoutMs);
   },
-  dc: async (lab) => (await lab.settled(nodesOf(lab))).dc ?? '',
+  dc: async (lab) => (await lab.settled(lab.nodes)).dc ?? '',
   setParameter: async (lab, node, { resource, name, value }) => {
     await lab.systole(node, '--wait', 'resource', 'param', resource, 'set', name, value);
   },
   bringBack: async (lab, node) => {
     // Clear flap damping, which the benchmark's repeated failures would trigger.
-    for (const other of nodesOf(lab)) if (other !== node) await lab.trySystole(other, ['node', 'readmit', node]);
+    for (const other of lab.nodes) if (other !== node) await lab.trySystole(other, ['node', 'readmit', node]);
     await lab.boot(node);
-    await lab.settled(nodesOf(lab));
+    await lab.settled(lab.nodes);
   },
 };
 
@@ -93,13 +91,13 @@ export const pacemaker: Manager = {
   },
   load: async (lab, text) => {
     const cluster = new PacemakerCluster(lab);
-    const cib = await lab.file('cluster.xml', await cluster.run(nodesOf(lab)[0] ?? '', 'cibadmin', '--query'));
+    const cib = await lab.file('cluster.xml', await cluster.run(lab.nodes[0] ?? '', 'cibadmin', '--query'));
     const shell = join(programs, 'systole');
     await run(['env', `CIB_file=${cib}`, shell, 'configure', 'load', 'update', await lab.file('cluster.crm', text)]);
     const [configuration = ''] = /<configuration>.*<\/configuration>/su.exec(await readFile(cib, 'utf8')) ?? [];
     await cluster.configure({ configuration });
   },
-  dc: async (lab) => (await lab.machine(nodesOf(lab)[0] ?? '').run('crmadmin', '--dc_lookup', '--quiet')).trim(),
+  dc: async (lab) => (await lab.machine(lab.nodes[0] ?? '').run('crmadmin', '--dc_lookup', '--quiet')).trim(),
   setParameter: async (lab, node, { resource, name, value }) => {
     await lab.machine(node).run('crm_resource', '-r', resource, '-p', name, '-v', value);
     await lab.machine(node).run('crm_resource', '--wait');

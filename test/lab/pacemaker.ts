@@ -68,7 +68,7 @@ export const installPacemaker = (): string =>
   ].join(' && ');
 
 export const corosyncConf = (lab: Lab, cluster = 'shop', isTwoNode = false): string => {
-  const nodes = [...lab.machines.keys()].map(
+  const nodes = lab.nodes.map(
     (name, index) => `  node {\n    name: ${name}\n    nodeid: ${index + 1}\n    ring0_addr: ${lab.address(name)}\n  }`,
   );
   return `totem {
@@ -112,7 +112,7 @@ export class PacemakerCluster {
   }
 
   get #nodes(): readonly string[] {
-    return [...this.#lab.machines.keys()];
+    return this.#lab.nodes;
   }
 
   /** Starts Pacemaker on all machines, and resolves when all are online. */

@@ -7,7 +7,7 @@ import type { InstalledMachines } from './installed-machines.ts';
 /** Runs a script on all machines. @throws Error if it fails on one. */
 export async function onAll(machines: InstalledMachines, script: string): Promise<void> {
   await Promise.all(
-    [...machines.lab.machines.keys()].map(async (node) => {
+    machines.lab.nodes.map(async (node) => {
       const { code, stdout } = await machines.sh(node, script);
       if (code !== 0) throw new Error(`${node}: ${script}\n${stdout}`);
     }),

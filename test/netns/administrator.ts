@@ -60,7 +60,7 @@ export class Administrator implements AsyncDisposable {
     const { machines, lab } = this;
     await this.#boards.open();
     await writeFile(join(machines.shared, 'starts'), '');
-    await Promise.all([...lab.machines.keys()].map((node) => this.run(node, prepare(machines.shared))));
+    await Promise.all(lab.nodes.map((node) => this.run(node, prepare(machines.shared))));
     await follow('README.md', machines, (script) => script.replace('--two-node', `--two-node ${initOptions}`));
     const probe = [process.execPath, join(root, 'test', 'lab', 'probe.ts'), `http://${address}/`, '10'];
     lab.client.start(probe, (line, stream) => {

@@ -103,8 +103,7 @@ export async function follow(
   const steps = stepsOf(read(page));
   expect(steps.length).toBeGreaterThanOrEqual(3);
   await perform(steps, {
-    machinesAt: (place) =>
-      place === 'every node' ? [...machines.lab.machines.keys()] : [place === 'a client' ? 'client' : place],
+    machinesAt: (place) => (place === 'every node' ? machines.lab.nodes : [place === 'a client' ? 'client' : place]),
     sh: (node, script) => machines.sh(node, withLabAddresses(adapt(script))),
     eventually,
   });

@@ -103,7 +103,7 @@ const restart = (node: string, edit: string) => async (lab: Lab) => {
   await lab.systole(node, '--wait', 'cluster', 'stop');
   await on(node, `sed -i '${edit}' ${join(lab.folder, node, 'systole.yaml')}`)(lab);
   lab.restartDaemon(node);
-  await lab.settled([...lab.machines.keys()]);
+  await lab.settled(lab.nodes);
 };
 
 const weakPoints: readonly WeakPoint[] = [

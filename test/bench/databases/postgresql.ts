@@ -41,7 +41,7 @@ async function recopy({ lab }: TestCluster, disks: Disks, node: string): Promise
 }
 
 const otherThan = (cluster: TestCluster, node: string): string =>
-  [...cluster.lab.machines.keys()].find((name) => name !== node && cluster.lab.machine(name).isOn) ?? '';
+  cluster.lab.nodes.find((name) => name !== node && cluster.lab.machine(name).isOn) ?? '';
 
 /** Copies the primary's data to a node that is online, whether or not its server is running. */
 async function copyInPlace(cluster: TestCluster, disks: Disks, node: string): Promise<void> {
