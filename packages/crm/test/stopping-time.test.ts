@@ -10,7 +10,7 @@ import {
 } from '@systole/cib';
 import { instant } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
-import { PlanningReadiness } from '../src/dc/planning-readiness.ts';
+import { exclusivityBarrier, PlanningReadiness } from '../src/dc/planning-readiness.ts';
 import { stoppingTime } from '../src/status/stopping-time.ts';
 
 const agent = { class: 'ocf', provider: 'systole', type: 'dummy' } as const;
@@ -106,5 +106,19 @@ describe('without fencing', () => {
       });
     expect(ask(2500)).toMatchObject({ type: 'wait', delayMs: 5500, reason: expect.stringContaining('stopping web') });
     expect(ask(8000)).toEqual({ type: 'clear' });
+  });
+
+  test("the DC waits for another partition's lease only while a node has not joined", () => {
+    const joined = (name: string): NodeState => ({ ...lost(name), inCluster: 'true', join: 'member' });
+    const nodes = ['n1', 'n2'].map((name) => ({ id: name, name, attributes: [], utilization: [] }));
+    const waitMs = (...states: readonly NodeState[]): number | undefined => {
+      const base = cib([primitive('web')], [joined('n1'), ...states]);
+      const withNodes = { ...base, configuration: { ...base.configuration, nodes } };
+      return exclusivityBarrier({ cib: withNodes, exclusiveAt: instant(6000), now: instant(1000) })?.delayMs;
+    };
+    expect(waitMs()).toBe(5000);
+    expect(waitMs(lost('n2'))).toBe(5000);
+    expect(waitMs({ ...joined('n2'), join: 'pending' })).toBe(5000);
+    expect(waitMs(joined('n2'))).toBeUndefined();
   });
 });

@@ -164,6 +164,9 @@ const fencesUnseenNodes = ({ configuration }: Cib): boolean =>
 
 const namesIn = ({ members }: View): readonly string[] => members.map(({ name }) => name);
 
+const memberNames = ({ configuration }: Cib): readonly string[] =>
+  configuration.nodes.filter(({ type }) => type !== 'remote' && type !== 'ping').map(({ name }) => name);
+
 /** The distinct names that are not in the configuration. */
 function unknownOf({ configuration }: Cib, names: readonly string[]): readonly string[] {
   const known = new Set(configuration.nodes.map(({ name }) => name));
@@ -176,14 +179,11 @@ function unknownOf({ configuration }: Cib, names: readonly string[]): readonly s
  * seen.
  */
 function unseenNodesBarrier({ cib, firstQuorateAt, now }: PartitionState): PlanningBarrier | undefined {
-  const unseen = cib.configuration.nodes.filter(
-    ({ name, type }) => type !== 'remote' && type !== 'ping' && nodeState(cib, name)?.inCluster === undefined,
-  );
+  const unseen = memberNames(cib).filter((name) => nodeState(cib, name)?.inCluster === undefined);
   if (unseen.length === 0 || firstQuorateAt === undefined) return undefined;
   const delayMs = clusterOption(cib.configuration, 'dc-deadtime') - elapsed(firstQuorateAt, now);
   if (delayMs <= 0) return undefined;
-  const names = unseen.map(({ name }) => name).join(', ');
-  return { type: 'wait', delayMs, reason: `${names} may still be booting (dc-deadtime)` };
+  return { type: 'wait', delayMs, reason: `${unseen.join(', ')} may still be booting (dc-deadtime)` };
 }
 
 /** Without fencing, waits until a lost node must have noticed its loss of quorum and stopped its resources. */
@@ -195,6 +195,8 @@ export function exclusivityBarrier({
   if (exclusiveAt === undefined || clusterOption(cib.configuration, 'fencing-enabled')) return undefined;
   if (allAllowDuplicates(cib.configuration)) return undefined;
   const last = stoppingTime(cib);
+  // If every node has joined, there is no other partition to wait for.
+  if (last === undefined && memberNames(cib).every((name) => nodeState(cib, name)?.join === 'member')) return undefined;
   const delayMs = elapsed(now, exclusiveAt) + (last?.ms ?? 0);
   if (delayMs <= 0) return undefined;
   const what = last === undefined ? 'a disconnected node may still be running resources' : describeStopping(last);
