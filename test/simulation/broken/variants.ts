@@ -244,7 +244,7 @@ export const variants: readonly Variant[] = [
     file: 'crm/src/member/local-executor.ts',
     find: 'if (allowsDuplicates(cib.configuration, resource)) return undefined;',
     replace: '',
-    ...inMixedSeeds(37),
+    ...inMixedSeeds(30),
   },
   {
     name: 'resilience: quorum is assumed to hold',

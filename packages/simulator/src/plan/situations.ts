@@ -124,8 +124,12 @@ const situations: Readonly<Record<string, Situation>> = {
       const base = share(seed, 'situationAddress') < 0.6 ? withSubject(settings, harmless) : settings;
       return withSubject({ ...base, noQuorumPolicy: 'stop', graceMs: pick([8000, 20_000], seed, 'situationGrace') });
     },
-    faults: () => [[0, aimed('partition', 'host', 10_000)]],
-    forMs: 11_000,
+    faults: () => [
+      [0, aimed('partition', 'host', 10_000)],
+      // This node has to start the resource that allows duplicates, although it has no quorum.
+      [15_000, aimed('partition', 'spare', 6000)],
+    ],
+    forMs: 22_000,
   },
   /** While an operation is in flight on one node, the resource needs another one elsewhere, possibly from a new DC. */
   overlappingOperations: {
