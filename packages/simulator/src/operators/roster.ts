@@ -95,10 +95,11 @@ export class Roster {
     const { events, daemons, see } = this.#parts;
     const stuckMs = events.now - this.quietAt;
     if (stuckMs < PROCEED_AFTER_MS || ![...this.members].every((id) => daemons.of(id)?.quorum === 'lost')) return;
-    see({ type: 'roster', machine: absent, step: 'abandoned' });
+    const isForced = stuckMs >= FORCE_AFTER_MS;
+    see({ type: 'roster', machine: absent, step: 'abandoned', isForced });
     this.overriddenOn.add(terminal.machine);
-    if (stuckMs < FORCE_AFTER_MS) yield* terminal.request('quorum proceed', { type: 'quorumProceed' });
-    else yield* terminal.request('quorum force', { type: 'quorumForce' });
+    if (isForced) yield* terminal.request('quorum force', { type: 'quorumForce' });
+    else yield* terminal.request('quorum proceed', { type: 'quorumProceed' });
     yield* sleep(events, 3000);
   }
 }

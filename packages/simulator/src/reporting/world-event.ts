@@ -90,6 +90,8 @@ export type WorldEvent =
       readonly type: 'roster';
       readonly machine: number;
       readonly step: 'retiring' | 'abandoned' | 'removed' | 'adding' | 'joined';
+      /** With `abandoned`: the operator is about to run `quorum force`. */
+      readonly isForced?: boolean;
     }
   /** A client writes a transient attribute of its own node. */
   | {
