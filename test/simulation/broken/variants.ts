@@ -578,8 +578,9 @@ export const variants: readonly Variant[] = [
     file: 'messaging/src/frame-dispatch.ts',
     find: '!sameTag(frame.view, membership.view.tag) ||',
     replace: '',
-    seeds: 500,
-    took: 206,
+    scenario: 'S5-frames-of-an-earlier-view.json',
+    seeds: 1,
+    took: 1,
   },
   {
     // Treating a member's earlier incarnation as the current one would not be a defect: its departure removes it from
@@ -787,7 +788,7 @@ export const variants: readonly Variant[] = [
     file: 'quorum/src/base/newest-on.ts',
     find: 'lineage >= newestSince ||',
     replace: 'true ||',
-    first: 1_003_033,
+    scenario: 'S6-1003033.json',
     seeds: 1,
     took: 1,
   },
