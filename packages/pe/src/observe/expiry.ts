@@ -30,9 +30,28 @@ export function expiryOf(
   records: readonly OperationRecord[],
 ): Expiry {
   const expiry = expiryByTime(observer, subject, node, records);
-  return expiry.clearReason === undefined && records.some((record) => isOutdated(observer, subject, node, record))
+  const isWorthClearing = (record: OperationRecord): boolean =>
+    isOutdated(observer, subject, node, record) && isClearable(observer, subject, node, record, records);
+  return expiry.clearReason === undefined && records.some(isWorthClearing)
     ? { ...expiry, isCountVoid: true, clearReason: 'its parameters have changed since it failed' }
     : expiry;
+}
+
+/**
+ * Clearing removes the fail count, and the record only if a successful operation has followed it. If it would remove
+ * neither, it would be repeated at every recheck.
+ */
+function isClearable(
+  { options }: Observer,
+  { name, definition, isBundled }: Subject,
+  node: Node,
+  failure: OperationRecord,
+  records: readonly OperationRecord[],
+): boolean {
+  if (failCountsOf(node, name, definition.settings.isUnique).length > 0) return true;
+  const supersedes = ({ id, exitCode, callId }: OperationRecord): boolean =>
+    id.endsWith('_last_0') && exitCode === exit.ok && callId > failure.callId;
+  return !isBundled && (!options.isLive || records.some(supersedes));
 }
 
 function expiryByTime(observer: Observer, subject: Subject, node: Node, records: readonly OperationRecord[]): Expiry {
@@ -90,10 +109,6 @@ function isOutdated(observer: Observer, subject: Subject, node: Node, record: Op
   if (subject.isRemoved || !isFailureRecord(record) || record.digest === undefined) return false;
   if (record.operation !== 'start' && record.operation !== 'monitor') return false;
   const { definition } = subject;
-  // Clearing leaves a failed probe's record, so without a fail count it would repeat at every recheck.
-  const isLiveProbe = observer.options.isLive && record.operation === 'monitor' && record.intervalMs === 0;
-  if ((subject.isBundled || isLiveProbe) && failCountsOf(node, subject.name, definition.settings.isUnique).length === 0)
-    return false;
   const parameters = Object.fromEntries(parametersOn(observer, subject, node));
   // This address is only known after placement.
   if (definition.isConnection && parameters['addr'] === containerHost) return false;
