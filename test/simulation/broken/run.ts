@@ -4,6 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { root } from '../../support/repository.ts';
 import { tryDefects } from './copy.ts';
 import { type Variant, variants } from './variants.ts';
 
@@ -28,11 +29,14 @@ function caught(variant: Variant, copy: string): string | undefined {
   const { first = FIRST_SEED, seeds, took, with: having = [], scenario } = variant;
   if (scenario !== undefined)
     return simulate(copy, ['--plan', join(import.meta.dirname, '../scenarios', scenario), '--quiet'])?.law;
-  const search = (from: number, count: number) =>
-    simulate(copy, ['--first', String(from), '--seeds', String(count), '--jobs', '1', ...having]);
+  const search = (from: number, count: number, code = copy) =>
+    simulate(code, ['--first', String(from), '--seeds', String(count), '--jobs', '1', ...having]);
   // The seed that caught the variant last time usually does so again, which saves the search.
   const found = search(first + took - 1, 1) ?? search(first, seeds);
-  return found && `${found.law} after ${found.seed - first + 1} seeds`;
+  if (found === undefined) return undefined;
+  if (search(found.seed, 1, root) !== undefined)
+    throw new Error(`"${variant.name}": seed ${[found.seed, ...having].join(' ')} also fails without the defect`);
+  return `${found.law} after ${found.seed - first + 1} seeds`;
 }
 
 const chosen = variants.filter(({ name }) => name.includes(process.argv[2] ?? ''));

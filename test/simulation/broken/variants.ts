@@ -160,28 +160,28 @@ export const variants: readonly Variant[] = [
     file: 'crm/src/dc/grace-plan.ts',
     find: '(needsAbsent(one) || isUnsafe(one))',
     replace: 'needsAbsent(one)',
-    ...inMixedSeeds(21),
+    ...inMixedSeeds(24),
   },
   {
     name: 'grace period: it also applies without fencing',
     file: 'cib/src/options/fencing-grace.ts',
     find: "if (!clusterOption(configuration, 'fencing-enabled')) return 'fencingDisabled';",
     replace: '',
-    ...inMixedSeeds(7),
+    ...inMixedSeeds(8),
   },
   {
     name: 'grace period: a new DC assumes that it knows all commands',
     file: 'crm/src/member/start-permits.ts',
     find: 'if (!knowsAllCommands || hasRival) return;',
     replace: 'if (hasRival) return;',
-    ...inMixedSeeds(10),
+    ...inMixedSeeds(24),
   },
   {
     name: 'grace period: a resource with a pending stop counts as active',
     file: 'crm/src/member/start-permits.ts',
     find: 'if (!isEnding && entry.operations.some(isPending)) continue;',
     replace: '',
-    ...inMixedSeeds(21),
+    ...inMixedSeeds(24),
   },
   {
     name: 'grace period: a start needs a stop in the same plan',
@@ -195,7 +195,7 @@ export const variants: readonly Variant[] = [
     file: 'crm/src/member/fencing-grace.ts',
     find: 'until: later(since, graceMs), isRemote',
     replace: 'until: later(since, graceMs / 10), isRemote',
-    ...inMixedSeeds(9),
+    ...inMixedSeeds(3),
   },
   {
     name: 'pending operations: those on different nodes never conflict',
@@ -216,14 +216,14 @@ export const variants: readonly Variant[] = [
     file: 'node/src/network/settings-replica.ts',
     find: 'this.#newest = announcement;',
     replace: '',
-    ...inMixedSeeds(9),
+    ...inMixedSeeds(26),
   },
   {
     name: 'replicated settings: a changed timing is saved but not applied',
     file: 'node/src/network/network.ts',
     find: 'this.#settings = messaging ?? this.#settings;',
     replace: 'this.#settings = { ...this.#settings, links: (messaging ?? this.#settings).links };',
-    ...inMixedSeeds(9),
+    ...inMixedSeeds(26),
   },
   {
     name: 'allow-duplicates: as a default, it disables dc-deadtime',
@@ -237,7 +237,7 @@ export const variants: readonly Variant[] = [
     file: 'cib/src/configuration/duplicates.ts',
     find: "resources.every(({ kind, id }) => kind === 'template' || allowsDuplicates(configuration, id))",
     replace: 'resources.some(({ id }) => allowsDuplicates(configuration, id))',
-    ...inMixedSeeds(29),
+    ...inMixedSeeds(30),
   },
   {
     name: 'allow-duplicates: a node without quorum refuses the start',
@@ -333,7 +333,7 @@ export const variants: readonly Variant[] = [
     find: "enqueue({ for: 'crm', input: effect });",
     replace: '',
     seeds: 100,
-    took: 1,
+    took: 11,
     with: members,
   },
   {
@@ -351,7 +351,7 @@ export const variants: readonly Variant[] = [
     find: 'withNewNodes(this.#cib, before)',
     replace: 'this.#cib',
     seeds: 100,
-    took: 10,
+    took: 11,
     with: members,
   },
   {
@@ -450,7 +450,7 @@ export const variants: readonly Variant[] = [
     find: 'const wasSent = this.#context.wasSent(messageId);',
     replace: 'const wasSent = false;',
     seeds: 300,
-    took: 33,
+    took: 116,
   },
   {
     name: 'an operation starts alongside an agent that cannot be killed',
@@ -536,7 +536,7 @@ export const variants: readonly Variant[] = [
     find: "message.type === 'gaveWay' || message.type === 'change') return 'durable'",
     replace: "message.type === 'gaveWay') return 'durable'",
     seeds: 300,
-    took: 2,
+    took: 5,
   },
   {
     name: 'a durable message does not wait for the disks',
@@ -544,7 +544,7 @@ export const variants: readonly Variant[] = [
     find: 'order.durable = Math.max(order.durable, this.#durableMark());',
     replace: 'order.durable = Math.max(order.stable, this.#durableMark());',
     seeds: 300,
-    took: 40,
+    took: 9,
   },
   {
     name: 'a start does not require quorum',
@@ -560,7 +560,7 @@ export const variants: readonly Variant[] = [
     find: 'if (!this.#context.policy.enough(nodes, this.memory, this.#deviceGranted, decision)) {',
     replace: 'if (nodes.length === 0) {',
     seeds: 600,
-    took: 67,
+    took: 44,
   },
   {
     // Counting confirmations from the previous view would not be a defect: each member of the new view confirmed before
@@ -571,7 +571,7 @@ export const variants: readonly Variant[] = [
     replace:
       'if (this.#context.now - at > 10 * this.#context.timing.leaseMs) continue;\n      nodes.push(node);\n      if (at !== forever) this.#leaseEnds = Math.min(this.#leaseEnds, at + 10 * this.#context.timing.leaseMs + 1);',
     seeds: 600,
-    took: 67,
+    took: 44,
   },
   {
     name: 'ordering frames from another view are accepted',
@@ -591,7 +591,7 @@ export const variants: readonly Variant[] = [
     replace:
       '    transientAttributes: attributeSet(id, kept(before, attributes)),\n    history: [...history, ...(nodeState(cib, name)?.history ?? [])].filter((each, at, all) => all.findLast(({ id }) => id === each.id) === each || at < 0),\n',
     seeds: 300,
-    took: 5,
+    took: 68,
   },
   {
     name: 'the watchdog is always fed',
@@ -599,7 +599,7 @@ export const variants: readonly Variant[] = [
     find: 'return this.#isQuorate || (!isLost && this.#hasHeldLately);',
     replace: 'return true;',
     seeds: 600,
-    took: 120,
+    took: 387,
   },
   {
     name: 'watchdog fencing is confirmed without waiting for the timeout',
@@ -634,7 +634,7 @@ export const variants: readonly Variant[] = [
     find: "down('down', mayRun)",
     replace: "down('down', () => false)",
     seeds: 1000,
-    took: 15,
+    took: 165,
   },
   {
     name: 'a join erases a failure that was reported before it',
@@ -772,7 +772,7 @@ export const variants: readonly Variant[] = [
     find: 'memory.hasForgotten === true || (hasHistory && memory.lineage === 0)',
     replace: 'false',
     seeds: 600,
-    took: 38,
+    took: 140,
   },
   {
     name: 'a quorum device votes for nodes without the newest configuration',
@@ -780,7 +780,7 @@ export const variants: readonly Variant[] = [
     find: 'if (newestOn === undefined || goesOnWithout) return true;',
     replace: 'return true;',
     seeds: 600,
-    took: 9,
+    took: 24,
     with: outdated,
   },
   {
