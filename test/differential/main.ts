@@ -10,8 +10,8 @@ import { actionFacts, aspects, compare, type Difference } from './compare.ts';
 import { describeCib, shrink } from './shrink.ts';
 import { situationsOf, type Source, sources } from './situations.ts';
 
-/** The corrections in `packages/pe/DIFFERENCES.md` account for 3.5%. The margin allows for changes of the simulator. */
-const differingMaxPercent = 4;
+/** The corrections in `packages/pe/DIFFERENCES.md` account for 5.4%. The margin allows for changes of the simulator. */
+const differingMaxPercent = 6;
 
 const usage = `Usage: npm run differential -- [OPTION...] [SITUATION...]
 

@@ -659,7 +659,7 @@ export const variants: readonly Variant[] = [
     find: 'const deviceWaitMs = 2000;',
     replace: 'const deviceWaitMs = 0;',
     seeds: 1000,
-    took: 170,
+    took: 5,
   },
   {
     name: 'the checksum of a record is not verified',
@@ -667,7 +667,7 @@ export const variants: readonly Variant[] = [
     find: 'Number(length) === content.length && checksum === crc32(content).toString(16);',
     replace: 'Number(length) === content.length && checksum !== undefined;',
     seeds: 300,
-    took: 5,
+    took: 48,
   },
   {
     name: 'a result is recorded for the node that receives it',
@@ -826,7 +826,7 @@ export const variants: readonly Variant[] = [
     find: 'if (arrivals.length === 0) return { cib: after, arrivals };',
     replace: 'return { cib: after, arrivals: [] };',
     seeds: 300,
-    took: 147,
+    took: 170,
     with: ['--migrations'],
   },
   {
