@@ -12,10 +12,6 @@ const cancelWithinMs = 5;
 /** Manual fencing can take this long to complete. */
 const manualRequestMs = 120_000;
 
-function forget(byMachine: Map<string, unknown>, machine: number): void {
-  for (const key of byMachine.keys()) if (key.startsWith(`${machine}/`)) byMachine.delete(key);
-}
-
 export function sparesReturnedNodes(): Law {
   /** Since when each machine's CIB has listed a node as a full member, keyed by machine and node name. */
   const memberSince = new Map<string, { readonly at: number; readonly incarnation: string }>();
@@ -43,11 +39,14 @@ export function sparesReturnedNodes(): Law {
       if (event.type === 'cib') note(event.machine, event.cib, world.now);
       if (event.type === 'daemonStarted') {
         running.add(event.machine);
-        forget(memberSince, event.machine);
+        for (const key of memberSince.keys()) if (key.startsWith(`${event.machine}/`)) memberSince.delete(key);
       }
       if (event.type === 'daemonEnded') {
         running.delete(event.machine);
-        forget(unfinished, event.machine);
+        // Requests end with their daemon, except one for the node's own fencing, which may be what has ended it.
+        const self = `${world.nameOf(event.machine)}/`;
+        for (const [key, target] of unfinished)
+          if (key.startsWith(`${event.machine}/`) && !target.startsWith(self)) unfinished.delete(key);
       }
       if (event.type === 'seen' && event.seen.part === 'crm') {
         const { effect } = event.seen;
