@@ -83,6 +83,7 @@ const launchers: Readonly<Record<string, string>> = {
 /** Files that are copied unchanged. */
 const copied = [
   'packages/ra/agents',
+  'packages/ra/checks',
   'packages/ra/drivers',
   'packages/ra/helpers',
   'packages/ra/templates',

@@ -9,7 +9,7 @@ import { allPrimitives } from '@systole/cib';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { imported } from '../../packages/takeover/test/import/support.ts';
 import { configured } from '../../packages/cli/test/support.ts';
-import { targetOf } from '../../packages/ra/agents/ipvs/checker/checks.ts';
+import { targetOf } from '../../packages/ra/checks/perform.ts';
 import { checksOf, parseRules } from '../../packages/ra/agents/ipvs/checker/rules.ts';
 import { startGuest } from '../lab/guest/guest.ts';
 import { needs, skipIf } from '../support/needs.ts';

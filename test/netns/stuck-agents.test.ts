@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ProcessEnded } from '@systole/kernel';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ProcessRunner, stuckRunsMax } from '../../packages/linux/src/processes/process-runner.ts';
-import { perform } from '../../packages/ra/agents/ipvs/checker/checks.ts';
+import { perform } from '../../packages/ra/checks/perform.ts';
 import { parseRules } from '../../packages/ra/agents/ipvs/checker/rules.ts';
 import { describeLocated } from '../../packages/ra/src/installed.ts';
 import { standardPlaces } from '../../packages/ra/src/places.ts';

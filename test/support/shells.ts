@@ -7,7 +7,7 @@ import { filesBelow, root } from './repository.ts';
 
 export const shells = (['dash', 'bash', 'busybox'] as const).map((name) => ({ name, ...needs(name) }));
 
-const directories = ['ra/agents', 'ra/drivers', 'ra/helpers', 'stonith/agents'];
+const directories = ['ra/agents', 'ra/checks', 'ra/drivers', 'ra/helpers', 'stonith/agents'];
 
 /** The shell scripts of the agents and their helpers, relative to `packages`. Links to other programs are left out. */
 export const shellScripts = (): readonly string[] =>

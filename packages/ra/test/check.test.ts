@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { Condition } from '../agents/check/condition.ts';
 import { readSettings, type Settings } from '../agents/check/settings.ts';
 import { checkSubject } from '../agents/check/subjects.ts';
-import { bad, good } from '../agents/ipvs/checker/result.ts';
+import { bad, good } from '../checks/result.ts';
 
 const settings = (parameters: Readonly<Record<string, string>>): Settings =>
   readSettings(Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value])));

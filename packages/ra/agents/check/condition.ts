@@ -1,6 +1,6 @@
 /** Turns a series of check results into the line for the agent's state file. A state machine without I/O. */
-import type { CheckResult } from '../ipvs/checker/result.ts';
-import { afterResult, type Streak, type Thresholds } from '../ipvs/checker/streak.ts';
+import type { CheckResult } from '../../checks/result.ts';
+import { afterResult, type Streak, type Thresholds } from '../../checks/streak.ts';
 
 export interface Timing extends Thresholds {
   readonly isDownAtFirst: boolean;

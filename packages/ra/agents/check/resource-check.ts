@@ -6,10 +6,10 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HealthCheckJob, unhealthyExitCode } from '../../src/health-check.ts';
-import { perform } from '../ipvs/checker/checks.ts';
-import { runProgram } from '../ipvs/checker/program.ts';
-import { bad, type CheckResult, good } from '../ipvs/checker/result.ts';
-import { RulesError } from '../ipvs/checker/words.ts';
+import { perform } from '../../checks/perform.ts';
+import { runProgram } from '../../checks/program.ts';
+import { bad, type CheckResult, good } from '../../checks/result.ts';
+import { RulesError } from '../../checks/words.ts';
 import { networkSubject } from './settings.ts';
 
 const unhealthy: typeof unhealthyExitCode = 100;

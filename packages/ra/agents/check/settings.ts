@@ -1,6 +1,6 @@
 /** Reads and validates the parameters of `ocf:systole:check`. */
-import { type Check, parseCheck } from '../ipvs/checker/check-line.ts';
-import { milliseconds, RulesError } from '../ipvs/checker/words.ts';
+import { type Check, parseCheck } from '../../checks/check-line.ts';
+import { milliseconds, RulesError } from '../../checks/words.ts';
 import type { Timing } from './condition.ts';
 
 type Subject =

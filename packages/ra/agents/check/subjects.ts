@@ -1,8 +1,8 @@
 /** Runs one check of `ocf:systole:check`. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { perform } from '../ipvs/checker/checks.ts';
-import { runCommandLine } from '../ipvs/checker/program.ts';
-import { bad, type CheckResult, good } from '../ipvs/checker/result.ts';
+import { perform } from '../../checks/perform.ts';
+import { runCommandLine } from '../../checks/program.ts';
+import { bad, type CheckResult, good } from '../../checks/result.ts';
 import type { Settings } from './settings.ts';
 
 /** The kernel truncates process names to this many characters. */

@@ -9,7 +9,7 @@
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { killPrograms, runProgram } from '../ipvs/checker/program.ts';
+import { killPrograms, runProgram } from '../../checks/program.ts';
 import { Condition } from './condition.ts';
 import { readSettings, type Settings } from './settings.ts';
 import { checkSubject } from './subjects.ts';

@@ -2,8 +2,8 @@ import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { afterEach, describe, expect, test } from 'vitest';
-import { perform } from '../../agents/ipvs/checker/checks.ts';
-import type { Check } from '../../agents/ipvs/checker/check-line.ts';
+import { perform } from '../../checks/perform.ts';
+import type { Check } from '../../checks/check-line.ts';
 import { parseRules } from '../../agents/ipvs/checker/rules.ts';
 
 const open: Server[] = [];

@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { needs, skipIf } from '../../../../test/support/needs.ts';
-import type { Check } from '../../agents/ipvs/checker/check-line.ts';
-import { perform } from '../../agents/ipvs/checker/checks.ts';
+import type { Check } from '../../checks/check-line.ts';
+import { perform } from '../../checks/perform.ts';
 import { parseRules } from '../../agents/ipvs/checker/rules.ts';
 
 const open: { close(): void }[] = [];

@@ -9,7 +9,8 @@ const folder = mkdtempSync(join(tmpdir(), 'systole-installed-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test("health checks use the daemon's Node.js, not the system's", () => {
-  cpSync(join(import.meta.dirname, '../../agents'), join(folder, 'agents'), { recursive: true });
+  for (const name of ['agents', 'checks'])
+    cpSync(join(import.meta.dirname, '../..', name), join(folder, name), { recursive: true });
   writeFileSync(join(folder, 'node'), '#!/bin/sh\necho "Unknown file extension .ts" >&2\nexit 1\n', { mode: 0o755 });
   const validate = (environment: Readonly<Record<string, string>>): string =>
     execFileSync(join(folder, 'agents/ipvs/ipvs'), ['validate-all'], {

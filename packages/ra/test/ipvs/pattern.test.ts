@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 // In a process of its own, because the module sets a flag of V8.
 test('a pattern with nested repetition does not hang the checker', () => {
-  const module = new URL('../../agents/ipvs/checker/pattern.ts', import.meta.url).href;
+  const module = new URL('../../checks/pattern.ts', import.meta.url).href;
   const script = `
     const { compilePattern } = await import(${JSON.stringify(module)});
     console.log(compilePattern('^([a-z]+-?)+-ok$').test('a'.repeat(500)), compilePattern('\\\\p{Lu}').test('Ä'));`;

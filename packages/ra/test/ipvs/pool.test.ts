@@ -3,7 +3,7 @@ import { changes, readHealth } from '../../agents/ipvs/checker/changes.ts';
 import { commands, Pool } from '../../agents/ipvs/checker/pool.ts';
 import { parseRules } from '../../agents/ipvs/checker/rules.ts';
 import { parseTable } from '../../agents/ipvs/checker/table.ts';
-import { RulesError } from '../../agents/ipvs/checker/words.ts';
+import { RulesError } from '../../checks/words.ts';
 
 const service = (directives = '') =>
   parseRules(`

@@ -1,11 +1,11 @@
 /**
  * Tracks the health of a service's real servers, its quorum, and the resulting weights. A state machine without I/O.
  */
-import type { Check } from './check-line.ts';
+import type { Check } from '../../../checks/check-line.ts';
 import { kernelAddress } from './kernel-names.ts';
-import type { CheckResult } from './result.ts';
+import type { CheckResult } from '../../../checks/result.ts';
 import { checksOf, isNamedIn, type RealServer, type SorryServer, type VirtualService } from './rules.ts';
-import { afterResult, type Streak } from './streak.ts';
+import { afterResult, type Streak } from '../../../checks/streak.ts';
 
 interface CheckState {
   readonly check: Check;

@@ -1,6 +1,6 @@
 /** Groups equal health checks, so that a host that serves many services is asked only once. */
-import type { Check } from './check-line.ts';
-import { targetOf } from './checks.ts';
+import type { Check } from '../../../checks/check-line.ts';
+import { targetOf } from '../../../checks/perform.ts';
 import type { Pool } from './pool.ts';
 import { checksOf } from './rules.ts';
 

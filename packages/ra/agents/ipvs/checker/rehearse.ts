@@ -1,7 +1,7 @@
 /** Predicts the kernel's table for a ruleset, without changing the real table. */
 import { execFileSync } from 'node:child_process';
 import { changes } from './changes.ts';
-import { perform } from './checks.ts';
+import { perform } from '../../../checks/perform.ts';
 import { applyCommands, describeRefusal, readTable, Restorer } from './ipvsadm.ts';
 import { Pool } from './pool.ts';
 import { probesOf } from './probes.ts';

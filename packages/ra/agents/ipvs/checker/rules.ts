@@ -9,9 +9,9 @@
  *   -a -t 10.0.0.100:80 -r 10.0.0.12:80 -g -w 1
  *   check tcp port=8443
  */
-import { type Check, parseCheck } from './check-line.ts';
+import { type Check, parseCheck } from '../../../checks/check-line.ts';
 import { canonicalEndpoint, kernelAddress } from './kernel-names.ts';
-import { milliseconds, RulesError, splitStatements, splitWords, wholeNumber } from './words.ts';
+import { milliseconds, RulesError, splitStatements, splitWords, wholeNumber } from '../../../checks/words.ts';
 
 export interface Rules {
   readonly services: readonly VirtualService[];

@@ -2,13 +2,13 @@
 import { execFile } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
 import { readHealth } from './changes.ts';
-import { perform, targetOf } from './checks.ts';
-import { withDeadline } from './deadline.ts';
+import { perform, targetOf } from '../../../checks/perform.ts';
+import { withDeadline } from '../../../checks/deadline.ts';
 import { readTable } from './ipvsadm.ts';
 import { IpvsSocket } from './netlink.ts';
 import { Pool, type PoolEvent, wantedAs, type WantedServer } from './pool.ts';
 import { type Probe, probesOf } from './probes.ts';
-import { killPrograms } from './program.ts';
+import { killPrograms } from '../../../checks/program.ts';
 import { isNamedIn, notifyCommands, type Rules } from './rules.ts';
 import { after } from './slots.ts';
 import type { StateFiles } from './state-files.ts';

@@ -1,4 +1,4 @@
-/** Runs one health check against a real server, and returns the result with a reason. Never throws. */
+/** Runs one health check and returns the result with a reason. Never throws. */
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
