@@ -29,7 +29,6 @@ const knownDifferences: Readonly<Record<string, string>> = {
   'bundle-order-partial-start': 'B',
   'bundle-order-partial-start-2': 'B',
   'bundle-order-partial-stop': 'B',
-  'cancel-behind-moving-remote': 'B',
   // Pacemaker migrates a group before its mandatory prerequisite has moved. Systole stops and starts the group.
   'group-dependents': 'A B S',
   // Systole does not notify a clone of stops on nodes that cannot be fenced, because they do not happen.
@@ -44,6 +43,23 @@ const knownDifferences: Readonly<Record<string, string>> = {
   'order-expired-failure': 'T',
   'year-2038': 'T',
   'bug-cl-5247': 'T',
+  // Connections, guests and bundles are placed as in a running cluster.
+  'colocation-influence': 'S',
+  'notifs-for-unrunnable': 'S',
+  'route-remote-notify': 'A B S T',
+  'notify-behind-stopping-remote': 'A B S',
+  'utilization-complex': 'A B S T',
+  'bundle-nested-colocation': 'A B S T',
+  'bundle-probe-remotes': 'A B S T',
+  'bundle-connection-with-container': 'A B S T',
+  'nested-remote-recovery': 'A B S T',
+  'whitebox-unexpectedly-running': 'B',
+  'remote-startup': 'A B S T',
+  'remote-fence-unclean': 'A B S T',
+  'remote-move': 'A B S T',
+  'remote-partial-migrate': 'A B S T',
+  'cancel-behind-moving-remote': 'A B S T',
+  'rsc-discovery-per-node': 'A B S T',
 };
 
 interface Case {

@@ -50,10 +50,10 @@ export class Board {
   constructor({ nodes, instances, options }: ClusterState, loss: TicketLoss) {
     // Until its connection has a place, a node that has never reported may still have to be fenced.
     const hasReported = ({ kind, status }: Node): boolean =>
-      !options.isFencingEnabled || (options.isLive && kind === 'remote' ? status?.inCluster : status) !== undefined;
+      !options.isFencingEnabled || (kind === 'remote' ? status?.inCluster : status) !== undefined;
     this.#lacksFencing = options.isFencingEnabled && !options.hasFencing;
     this.#loss = loss;
-    this.movableConnections = options.isLive ? nodes.filter(({ kind }) => kind === 'remote').length : 0;
+    this.movableConnections = nodes.filter(({ kind }) => kind === 'remote').length;
     this.places = instances.map(() => undefined);
     this.hasHeardDependents = instances.map(() => false);
     this.slots = nodes.map((node) => ({

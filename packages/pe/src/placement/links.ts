@@ -78,10 +78,7 @@ export class Links {
   readonly #fromDependents = new Map<Instance, Link[]>();
 
   constructor(state: ClusterState, configured: readonly Link[]) {
-    for (const link of [
-      ...configured.toReversed(),
-      ...state.instances.flatMap((instance) => impliedBy(instance, state.options.isLive)),
-    ]) {
+    for (const link of [...configured.toReversed(), ...state.instances.flatMap(impliedBy)]) {
       for (const member of boundBy(link)) append(this.#toPrimaries, member, link);
       for (const member of drawnBy(link)) append(this.#fromDependents, member, link);
     }
@@ -128,10 +125,7 @@ function boundBy(link: Link): readonly Instance[] {
   );
 }
 
-/** In a Pacemaker CIB, a replica's connection only prefers the container's host. Systole always connects locally. */
-const replicaConnectionScore = 10_000;
-
-function impliedBy(instance: Instance, isLive: boolean): readonly Link[] {
+function impliedBy(instance: Instance): readonly Link[] {
   if (instance.kind === 'group') return instance.isColocated ? memberChain(instance) : none;
   if (instance.kind !== 'primitive') return none;
   const { replica, launcher } = instance;
@@ -143,9 +137,7 @@ function impliedBy(instance: Instance, isLive: boolean): readonly Link[] {
     enclosingNode(instance) !== undefined
   )
     return none;
-  return [
-    implied('#launcher', instance, launcher, replica === undefined || isLive ? INFINITY : replicaConnectionScore),
-  ];
+  return [implied('#launcher', instance, launcher, INFINITY)];
 }
 
 const memberChain = ({ children }: GroupInstance): readonly Link[] =>

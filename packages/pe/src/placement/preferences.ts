@@ -176,10 +176,10 @@ function promotability(scores: ScoreSheet, instance: PrimitiveInstance, { state,
 }
 
 /** Only cluster members can fence and can connect to other nodes. */
-function nodeKinds(scores: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
+function nodeKinds(scores: ScoreSheet, instance: PrimitiveInstance): ScoreSheet {
   if (!instance.isManaged) return scores;
-  const { isConnection, isFenceDevice, launched, replica } = instance;
-  const hostsGuest = launched.some((inner) => inner.isConnection) && (replica === undefined || state.options.isLive);
+  const { isConnection, isFenceDevice, launched } = instance;
+  const hostsGuest = launched.some((inner) => inner.isConnection);
   if (isConnection || isFenceDevice || hostsGuest)
     return scores.banning({ type: 'remote' }, ({ kind }) => kind !== 'member');
   const home = enclosingNode(instance);

@@ -58,7 +58,7 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   });
   const ranked = order.filter((one) => !isPinned(one) && scoreOf(one) >= 0);
   // An instance that has failed and cannot be demoted prevents new promotions, but is no reason to demote a healthy one.
-  const failed = context.state.options.isLive ? pinned.filter(({ instance }) => instance.isFailed).length : 0;
+  const failed = pinned.filter(({ instance }) => instance.isFailed).length;
   for (const candidate of ranked) {
     const limit = clone.promotedMax + (isIncumbent(candidate) ? failed : 0);
     if (chosen.length >= limit) continue;
@@ -126,15 +126,14 @@ function scoreCandidates(
 const unpublishedScore = -1;
 
 function fitnessOf(context: Context, candidate: Candidate, primaries: readonly Link[]): Score {
-  const { state, constraints, board } = context;
+  const { constraints, board } = context;
   const { instance, node, host } = candidate;
   if (board.isPinned(leadOf(instance)) && instance.role === 'Promoted') return INFINITY;
 
   let score = (mayPredateCrash(candidate) ? undefined : agentScore(context, instance, node)) ?? unpublishedScore;
   for (const location of inherited(constraints.locationsOf, instance)) {
     if (location.role !== 'Promoted') continue;
-    const onHost = state.options.isLive ? locationScore(location, host) : undefined;
-    score = addScores(score, locationScore(location, node) ?? onHost ?? 0);
+    score = addScores(score, locationScore(location, node) ?? locationScore(location, host) ?? 0);
   }
   const colocated = primaries.flatMap((link) => linkEffects(context, link, candidate)).reduce(addScores, 0);
   score = addScores(score, colocated);

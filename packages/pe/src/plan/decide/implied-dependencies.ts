@@ -122,7 +122,7 @@ function ofUnknownGuest(survey: Survey, node: Node, connection: PrimitiveInstanc
   const unprobed = representedBy(survey.unknowns.get(node) ?? []);
   // Replacing a copy that is active or promoted adds none.
   const held = {
-    start: unprobed.filter((one) => one.copies.length === 0 && (survey.state.options.isLive || isSingleton(one))),
+    start: unprobed.filter((one) => one.copies.length === 0),
     promote: unprobed.filter((one) => cloneOf(one)?.role !== 'Promoted'),
   };
   const explanation = { type: 'unprobed', node } as const;
@@ -134,10 +134,6 @@ function ofUnknownGuest(survey: Survey, node: Node, connection: PrimitiveInstanc
   }));
 }
 
-/** In an imported CIB, a missing status entry is weak evidence, so it holds back only what must not run twice. */
-const isSingleton = ({ isUnique, replica, requires }: PrimitiveInstance): boolean =>
-  isUnique && replica === undefined && requires !== 'nothing';
-
 /** The operation without which the cluster cannot rule out that a disconnected guest runs an unprobed resource. */
 function proofOfAbsence(
   survey: Survey,
@@ -148,7 +144,7 @@ function proofOfAbsence(
   const { launcher } = connection;
   if (type === 'ready' || type === 'fenced' || launcher === undefined) return undefined;
   // Fencing accounts for a guest that was connected earlier, but an unmanaged machine cannot be fenced.
-  const isUnfenceable = survey.state.options.isLive && !survey.manages(launcher);
+  const isUnfenceable = !survey.manages(launcher);
   if (node.whyUnsupported !== undefined || (node.status?.inCluster !== undefined && !isUnfenceable)) return undefined;
   // A managed machine that a probe finds running aborts the transition before anything starts.
   if (launcher.copies.length === 0) return undefined;

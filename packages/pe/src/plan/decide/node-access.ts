@@ -41,14 +41,11 @@ function isForeign(situation: Situation, node: Node): boolean {
   return isUnreached && !hasQuorum && options.noQuorumPolicy !== 'ignore' && !willConnect(situation, node);
 }
 
-function isConnected(
-  { state, placement, targetOf }: Situation,
-  { isOnline, isPending, connection, status }: Node,
-): boolean {
+function isConnected({ placement, targetOf }: Situation, { isOnline, isPending, connection, status }: Node): boolean {
   if (!isOnline || isPending) return false;
   if (connection === undefined) return true;
   // The source of a migration stays connected until the target takes over. If that is called off, it can still empty the node.
-  const isKept = state.options.isLive && status?.inCluster === 'true' && targetOf(connection) === undefined;
+  const isKept = status?.inCluster === 'true' && targetOf(connection) === undefined;
   return (
     (connection.migration === undefined || isKept) &&
     connection.activeNodes.some((host) => host.isOnline && !host.isUnclean && !placement.ticketFencing.has(host))
@@ -80,10 +77,9 @@ function whyFence(situation: Situation, node: Node, unknowns: Unknowns): string 
     return unclean;
   // Reconnecting reveals the node's state, and is less disruptive than fencing it.
   if (isConnected(situation, node) || willConnect(situation, node)) return undefined;
-  const { options, nodes } = situation.state;
+  const { nodes } = situation.state;
   // Without a member that could try to connect, nothing is known to be wrong with the node itself.
-  if (node.kind === 'remote' && options.isLive && !nodes.some((one) => one.kind === 'member' && isInService(one)))
-    return undefined;
+  if (node.kind === 'remote' && !nodes.some((one) => one.kind === 'member' && isInService(one))) return undefined;
   if (node.isUnclean) return unclean;
   const { kind, connection, status } = node;
   const wasConnected = kind === 'remote' && connection !== undefined && connection.copies.length > 0;
@@ -97,13 +93,13 @@ export const requiresFencing = ({ requires }: PrimitiveInstance): boolean =>
   requires === 'fencing' || requires === 'unfencing';
 
 /** With `requires=quorum`, a start waits only for the fencing of the nodes on which the resource's state is unknown. */
-export function awaitsFencingOf({ state, placement }: Situation, instance: PrimitiveInstance, node: Node): boolean {
+export function awaitsFencingOf({ placement }: Situation, instance: PrimitiveInstance, node: Node): boolean {
   const { requires, probedNodes, replica, connectedNode } = instance;
   if (requires !== 'quorum' || probedNodes.has(node) || !placement.isAllowed(instance, node)) return false;
   // No machine runs in its own guest, and no connection in any guest. Fencing one may even need that connection.
   const ignoresGuests =
     (node.connection?.launcher === instance && replica === undefined) ||
-    (state.options.isLive && connectedNode !== undefined && connectedNode !== node);
+    (connectedNode !== undefined && connectedNode !== node);
   return node.kind !== 'guest' || !ignoresGuests;
 }
 
