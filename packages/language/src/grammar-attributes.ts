@@ -5,25 +5,16 @@ import { compact } from './compact.ts';
 import { ruleClause } from './grammar-rules.ts';
 import { after, type Candidates, choice, map, optional, repeated, sequence, type Syntax, terminal } from './syntax.ts';
 import { asScore, idReference, keyword, matching, mistake, ownId } from './grammar-terminals.ts';
+import { readPairReference, readPairWithId } from './tokens.ts';
 
 /** `NAME=VALUE`, `$[ID:]NAME=VALUE` or `@ID[:NAME]`. */
 export const pair = (candidates: Candidates = () => []): Syntax<Pair> =>
   terminal({ label: 'NAME=VALUE', candidates }, (text) => {
-    if (text.startsWith('@')) return referenceToPair(text);
-    if (text.startsWith('$')) return pairWithId(text);
+    if (text.startsWith('@')) return readPairReference(text);
+    if (text.startsWith('$')) return readPairWithId(text);
     const equals = text.indexOf('=');
     return equals < 1 ? undefined : { name: text.slice(0, equals), value: text.slice(equals + 1) };
   });
-
-function referenceToPair(text: string): Pair | undefined {
-  const [, idRef, name] = /^@([^:]+)(?::(.+))?$/.exec(text) ?? [];
-  return idRef === undefined ? undefined : compact<Pair>({ idRef, name });
-}
-
-function pairWithId(text: string): Pair | undefined {
-  const [, id, name = id, value] = /^\$(?!(?:id|id-ref|role)=)([^:=]+)(?::([^=]+))?=(.*)$/is.exec(text) ?? [];
-  return id === undefined ? undefined : compact<Pair>({ id, name, value });
-}
 
 /** These keywords are long enough that a similar word is a typo, and not a name. */
 const longKeywords = ['params', 'utilization', 'operations', 'attributes'];

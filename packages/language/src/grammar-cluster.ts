@@ -13,6 +13,7 @@ import { defaultSetIds, FENCING, type Item, type OptionsKind } from './items.ts'
 import { attributeSet, bareName, optionalRule, pair, section, withLeading } from './grammar-attributes.ts';
 import { clusterOptionNames, commonMeta, idsOf, optionsOf } from './candidates.ts';
 import { compact } from './compact.ts';
+import { readTagMember, readTagName } from './tokens.ts';
 import {
   type Candidates,
   choice,
@@ -105,12 +106,9 @@ const invalidId = mistake(/^/, (text) => `"${text}" is not a valid id`);
 
 export const tag = map(
   sequence(
-    choice(matching({ label: 'the name of the tag' }, /^([\p{L}_][^\s:=]*):?$/u, asText), invalidId),
+    choice(terminal({ label: 'the name of the tag' }, readTagName), invalidId),
     repeated(
-      choice(
-        matching({ label: "the ids of the tag's members", candidates: idsOf('all') }, /^[\p{L}_][^=]*$/u, asText),
-        invalidId,
-      ),
+      choice(terminal({ label: "the ids of the tag's members", candidates: idsOf('all') }, readTagMember), invalidId),
       1,
     ),
   ),

@@ -4,22 +4,21 @@ import { compact } from './compact.ts';
 import { after, choice, located, map, optional, repeated, sequence, type Syntax, terminal } from './syntax.ts';
 import {
   anyWord,
-  asText,
   compound,
   idReference,
   keyword,
   keywords,
-  matching,
   ownId,
   roleSetting,
   usualScores,
   withColon,
   withoutScoreName,
 } from './grammar-terminals.ts';
+import { readAttributeName } from './tokens.ts';
 
 type Comparison = Extract<Expression, { type: 'attribute' }>;
 
-const attributeName = matching({ label: 'a node attribute', words: ['#uname'] }, /^[\p{L}\p{N}_#$.-][^=]*$/u, asText);
+const attributeName = terminal({ label: 'a node attribute', words: ['#uname'] }, readAttributeName);
 
 const operators = ['lt', 'gt', 'lte', 'gte', 'eq', 'ne'] as const;
 const valueTypes = ['string', 'integer', 'number', 'version'] as const;

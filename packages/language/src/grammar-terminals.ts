@@ -3,6 +3,7 @@ import { parseBoolean, parseRole, parseScore, type Role, type Score } from '@sys
 import { idPattern } from './items.ts';
 import { didYouMean } from './suggest.ts';
 import { choice, type Expectation, type Input, optional, type Syntax, terminal } from './syntax.ts';
+import { readResourceName } from './tokens.ts';
 
 /** Converts the text of the word at `position`, or rejects it. */
 export type Convert<T> = (text: string, input: Input, position?: number) => T;
@@ -86,8 +87,7 @@ export function asOneOf<const V extends string>(name: string, values: readonly V
 export const newId = (what: string): Syntax<string> => terminal({ label: `the id of the ${what}` }, asId);
 
 /** Looser than an ID, because an imported resource may have any name. The draft checks that it exists. */
-export const resourceName = (expectation: Expectation): Syntax<string> =>
-  matching(expectation, /^[\p{L}_#$][^=]*$/u, asText);
+export const resourceName = (expectation: Expectation): Syntax<string> => terminal(expectation, readResourceName);
 
 export const ownId = (expectation: Expectation = {}): Syntax<string> => matching(expectation, /^\$id=(.+)$/i, asText);
 
