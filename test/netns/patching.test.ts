@@ -133,11 +133,17 @@ describe('patching', skipIf(tooSlow, notHere, needs(...required, paf).unmet), ()
     );
     await cluster.untilStatus(healthy);
 
-    const failed = await cluster.machines.sh(broken, 'systole node reboot --run false');
+    // A package script starts its service on the drained node, and the update then fails.
+    const failed = await cluster.machines.sh(broken, "systole node reboot --run 'systemctl start nginx; false'");
     expect(failed).toMatchObject({
       code: 1,
       stdout: expect.stringContaining('the command exited with status 1') as string,
     });
+    await eventually(async () =>
+      expect(
+        (await cluster.onAll('systemctl is-active nginx || true')).filter((state) => state.trim() === 'active'),
+      ).toHaveLength(1),
+    );
     await cluster.machines.sh(broken, "systole node reboot --run 'kill -9 $PPID'");
     await cluster.untilStatus(/the command was killed/);
     await cluster.run(broken, 'systole node reboot --if-needed --run true');

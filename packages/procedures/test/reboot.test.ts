@@ -10,7 +10,7 @@ import { advanceReboot, factsNeeded, type MachineFacts } from '../src/reboot/reb
 import { type RebootRequest, startReboot } from '../src/reboot/start.ts';
 import { failProcedure } from '../src/record.ts';
 import { stateOf } from '../src/services.ts';
-import { runsReplacedCode } from '../src/reboot/replaced-code.ts';
+import { runsReplacedCode } from '../src/reboot/pending-restart.ts';
 import { TurnWaiter } from '../src/reboot/turn-waiter.ts';
 
 const base = [...web, 'property fencing-enabled=false', 'rsc_defaults resource-stickiness=1000'];

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import type { StandbyProblem, StandbyReport } from '@systole/api';
 import { diff, type Procedure, withQuorum } from '@systole/cib';
 import type { ClusterFacts } from '@systole/procedures/obstacles';
+import { phaseOf } from '@systole/procedures/reboot/phases';
 import { advanceReboot, factsNeeded } from '@systole/procedures/reboot/reboot';
 import { bootId } from '@systole/linux/system/boot';
 import type { Logger } from '@systole/linux/system/log';
@@ -71,6 +72,9 @@ async function step(
   spent(performance.now() - begin);
   if (next === undefined) return;
   const after = next.status.procedure;
+  // The command probes the node after its update, but cannot if it was killed.
+  if (phaseOf(procedure) === 'updating' && isOwn && !machine.isClientAlive && procedure.failure === undefined)
+    await request({ type: 'cleanUp', node: node.self, isWhole: true });
   const command = `${procedure.command}: ${after?.failure ?? after?.step ?? 'finished'}`.slice(0, 4000);
   const answer = await request({ type: 'change', change: diff(facts.cib, next), user: procedure.user, command });
   // The next tick tries again.

@@ -1,11 +1,16 @@
 /** What `node reboot` asks of and does to this machine. */
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import process from 'node:process';
 import type { ResourceRow } from '@systole/api';
 import { unitsOf } from '@systole/diagnostics/findings/service-units';
 import type { Restart } from '@systole/procedures/reboot/phases';
-import { rebootRequiredFiles, runsReplacedCode } from '@systole/procedures/reboot/replaced-code';
+import {
+  isDaemonRestartRequired,
+  isRebootRequired,
+  type MachineFiles,
+} from '@systole/procedures/reboot/pending-restart';
 import { sh } from '@systole/kernel';
 
 const DAEMON_UNIT = 'systoled.service';
@@ -37,19 +42,29 @@ export function machineProblem(resources: readonly ResourceRow[]): string | unde
   );
 }
 
+const files: MachineFiles = {
+  read: (path) => readFile(path, 'latin1').catch(() => ''),
+  list: (directory) => readdir(directory).catch(() => []),
+  changedAt: (path) =>
+    stat(path).then(
+      ({ ctimeMs }) => ctimeMs,
+      () => undefined,
+    ),
+};
+
 /** What the installed updates require. Services need no restart of their own, because the drain stops them. */
-export function neededRestart(): Restart {
+export async function neededRestart(): Promise<Restart> {
   const isRebootNeeded =
-    rebootRequiredFiles.some((path) => existsSync(path)) ||
+    (await isRebootRequired(files, Date.now())) ||
     // RHEL. dnf also exits with 1 if it lacks the plugin.
     [query('needs-restarting', '-r'), query('dnf', 'needs-restarting', '-r')].some(
       ({ status, stdout }) => status === 1 && /reboot is (?:probably )?required/i.test(stdout),
     ) ||
-    // On Debian, a new kernel creates no file unless unattended-upgrades is installed.
+    // needrestart also finds kernels outside /boot, and those with other file names.
     /^NEEDRESTART-KSTA: [23]$/m.test(query('needrestart', '-b', '-k').stdout ?? '');
   if (isRebootNeeded) return 'machine';
-  const maps = `/proc/${unitProperty(DAEMON_UNIT, 'MainPID')}/maps`;
-  return !existsSync(maps) || runsReplacedCode(readFileSync(maps, 'latin1')) ? 'daemon' : 'nothing';
+  const pid = unitProperty(DAEMON_UNIT, 'MainPID');
+  return !existsSync(`/proc/${pid}/maps`) || (await isDaemonRestartRequired(files, pid)) ? 'daemon' : 'nothing';
 }
 
 /** Starts a graceful reboot. Returns why it failed. */

@@ -11,7 +11,7 @@ const UP_TO_DATE = 64;
 
 interface PackageManager {
   readonly program: string;
-  /** Runs while the node is still in service, so that a slow mirror does not prolong its turn. */
+  /** Runs while the node is still in service, so that a slow mirror does not prolong its turn. Fails if a mirror is unreachable. */
   readonly download: string;
   /** Asks no questions, and keeps edited configuration files. */
   readonly install: string;
@@ -26,7 +26,7 @@ const packageManagers: readonly PackageManager[] = [
   {
     program: '/usr/bin/apt-get',
     download: `set -e
-apt-get -q update
+apt-get -q -o APT::Update::Error-Mode=any update
 if ${isDpkgInterrupted}; then exit 0; fi
 plan=$(${aptUpgrade} --fix-broken --simulate)
 echo "$plan" | grep -qE '^(Inst|Conf) ' || exit ${UP_TO_DATE}
@@ -38,7 +38,7 @@ ${aptUpgrade} --fix-broken --no-remove -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--f
   },
   {
     program: '/usr/bin/dnf',
-    download: `dnf -q --refresh check-update
+    download: `dnf -q --refresh --setopt='*.skip_if_unavailable=False' check-update
 case $? in 0) exit ${UP_TO_DATE} ;; 100) dnf -y upgrade --downloadonly ;; *) exit 1 ;; esac`,
     install: 'dnf -y upgrade </dev/null',
   },

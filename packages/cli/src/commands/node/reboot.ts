@@ -97,7 +97,7 @@ async function perform(context: Context, options: Options, session: Session): Pr
   const downloads = isUpgrade && !isDryRun && problem === undefined;
   const update = downloads ? await downloadUpdates((text) => session.send({ type: 'output', text })) : options.update;
   const isKnown = isIfNeeded && options.update === undefined && downloads === isUpgrade;
-  const isNeeded = isKnown ? update !== undefined || isRestartPending(report) : undefined;
+  const isNeeded = isKnown ? update !== undefined || (await isRestartPending(report)) : undefined;
   const isResuming = phaseOf(report.procedure) !== undefined && report.procedure?.node === node;
   if (isNeeded === false && !isResuming) return finish('unchanged', `${node} needs no restart`);
   const request = {
@@ -139,10 +139,10 @@ function warnOfLockFile({ say }: Reboot, { node, resources }: StatusReport): voi
       );
 }
 
-const isRestartPending = ({ node, nodes }: StatusReport): boolean =>
+const isRestartPending = async ({ node, nodes }: StatusReport): Promise<boolean> =>
   nodes.some(
     ({ name, outdatedUnits, pendingRestart }) => name === node && (outdatedUnits ?? pendingRestart) !== undefined,
-  ) || neededRestart() !== 'nothing';
+  ) || (await neededRestart()) !== 'nothing';
 
 async function factsOf({ context, request }: Reboot, needsAnalysis: (cib: Cib) => boolean): Promise<ClusterFacts> {
   const { client } = context;
@@ -259,10 +259,12 @@ async function act(run: Reboot, procedure: Procedure): Promise<Outcome> {
     if (postponed !== undefined && update !== undefined) return { failure: postponed };
     const { resources } = await patiently(run, () => context.client.status());
     const ran = update === undefined ? {} : await runScript(update, (text) => session.send({ type: 'output', text }));
-    // Package scripts sometimes enable their units.
+    // Package scripts sometimes start or enable their units, even if the update then fails.
+    if (update !== undefined)
+      await patiently(run, () => context.client.cleanUp({ node: procedure.node, isWhole: true }));
     const failure = ran.failure ?? machineProblem(resources);
     if (failure !== undefined) return { failure };
-    const restart = isIfNeeded ? neededRestart() : 'machine';
+    const restart = isIfNeeded ? await neededRestart() : 'machine';
     if (restart === 'nothing') return { restart };
     const [obstacle] = await patiently(run, async () =>
       execute(context, testWitness(startRun(context), await clusterSettings(context), procedure.node)),

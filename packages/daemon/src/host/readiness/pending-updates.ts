@@ -4,7 +4,13 @@
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { rebootRequiredFiles, runsReplacedCode } from '@systole/procedures/reboot/replaced-code';
+import process from 'node:process';
+import {
+  isDaemonRestartRequired,
+  isRebootRequired,
+  type MachineFiles,
+  runsReplacedCode,
+} from '@systole/procedures/reboot/pending-restart';
 import { printable } from '@systole/kernel';
 import { statOf } from '@systole/linux/processes/process-stat';
 import { replaceFile } from '@systole/linux/system/replace-file';
@@ -14,9 +20,20 @@ import type { Readiness } from '@systole/status/resilience/readiness';
 const packageDatabases = ['/var/lib/dpkg/status', '/var/lib/rpm/rpmdb.sqlite', '/etc/ld.so.cache'];
 /** The services that agents start directly. */
 const resourcesUnit = 'systole-resources.service';
+const daemonUnit = 'systoled.service';
 const rescanMs = 600_000;
 /** While a restart is pending. */
 const confirmMs = 15_000;
+
+const files: MachineFiles = {
+  read: (path) => readFile(path, 'latin1').catch(() => ''),
+  list: (directory) => readdir(directory).catch(() => []),
+  changedAt: (path) =>
+    stat(path).then(
+      ({ ctimeMs }) => ctimeMs,
+      () => undefined,
+    ),
+};
 
 export class PendingUpdates {
   readonly #runDirectory: string;
@@ -34,35 +51,22 @@ export class PendingUpdates {
     const listed = names.map((unit) => `${unit}\n`).join('');
     if (listed !== this.#listed) await replaceFile(join(this.#runDirectory, 'managed-units'), listed, 0o644);
     this.#listed = listed;
-    const stamp = (await modificationTimes(packageDatabases)).join();
+    const stamp = (await Promise.all(packageDatabases.map(files.changedAt))).join();
     if (stamp !== this.#stamp || now >= this.#validUntil) {
       this.#outdated = await outdatedAmong([...names, resourcesUnit]);
       this.#stamp = stamp;
       this.#validUntil = now + (this.#outdated.length === 0 ? rescanMs : confirmMs);
     }
-    const isRebootRequired = (await modificationTimes(rebootRequiredFiles)).some((time) => time > 0);
-    return { outdatedUnits: this.#outdated, ...(isRebootRequired ? { isRebootRequired } : {}) };
+    const needsReboot = await isRebootRequired(files, Date.now());
+    return { outdatedUnits: this.#outdated, ...(needsReboot ? { isRebootRequired: true } : {}) };
   }
-}
-
-/** 0 for a file that does not exist. */
-async function modificationTimes(paths: readonly string[]): Promise<readonly number[]> {
-  const times: number[] = [];
-  for (const path of paths)
-    times.push(
-      await stat(path).then(
-        ({ mtimeMs }) => mtimeMs,
-        () => 0,
-      ),
-    );
-  return times;
 }
 
 const isPlaceholder = (commandLine: string): boolean =>
   /(?:^|\/)sleep infinity $/.test(commandLine.replaceAll('\0', ' '));
 
 /** A process may exit at any moment. */
-const read = (pid: string, name: string): Promise<string> => readFile(`/proc/${pid}/${name}`, 'latin1').catch(() => '');
+const read = (pid: string, name: string): Promise<string> => files.read(`/proc/${pid}/${name}`);
 
 /** A service inherits its resource's name from the agent. If even its main process has lost that, the program's name has to do. */
 async function serviceName(pid: string): Promise<string> {
@@ -74,9 +78,10 @@ async function serviceName(pid: string): Promise<string> {
 
 async function outdatedAmong(units: readonly string[]): Promise<readonly string[]> {
   const outdated = new Set<string>();
+  if (await isDaemonRestartRequired(files, process.pid)) outdated.add(daemonUnit);
   for (const pid of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
     const groups = (await read(pid, 'cgroup')).split(/[/\n]/);
-    const unit = units.find((name) => !outdated.has(name) && groups.includes(name));
+    const unit = units.find((name) => name !== daemonUnit && !outdated.has(name) && groups.includes(name));
     // This process only keeps the unit's cgroup alive, and no restart of a service replaces it.
     if (unit === resourcesUnit && isPlaceholder(await read(pid, 'cmdline'))) continue;
     if (unit === undefined || !runsReplacedCode(await read(pid, 'maps'))) continue;
