@@ -1,6 +1,7 @@
 /** The decisions of a takeover from keepalived: whether it is safe, what is on hold meanwhile, and which roles are adopted. */
 import type { KeepalivedFacts, VrrpInstance } from '@systole/api';
-import { type Cib, type Configuration, isAddressAgent } from '@systole/cib';
+import { type Cib, clusterOption, type Configuration, isAddressAgent } from '@systole/cib';
+import { configuredDevices } from '@systole/diagnostics/lint/configured-fencing';
 import { readDuration } from '@systole/kernel';
 import { type Instance, parametersOn, readClusterState } from '@systole/pe';
 import { attributesOf, stateName } from './adoption.ts';
@@ -133,4 +134,21 @@ export function adoptedRoles(
       return agent === 'notify' && instance !== undefined ? [[`adopt-${id}`, instance.state]] : [];
     }),
   );
+}
+
+/** Whether fencing is enabled and has a fence device or a watchdog. */
+export const isFenced = (configuration: Configuration): boolean =>
+  clusterOption(configuration, 'fencing-enabled') &&
+  (configuredDevices(configuration).length > 0 || clusterOption(configuration, 'fencing-watchdog-timeout') !== 0);
+
+/** An imported file disables fencing, because a keepalived pair usually has none. That must not apply to a fenced cluster. */
+export function withFencingKept(before: Configuration, after: Configuration): Configuration {
+  if (!isFenced(before)) return after;
+  const options = after.options.map((set) => ({
+    ...set,
+    pairs: set.pairs.map((pair) =>
+      pair.name === 'fencing-enabled' || pair.name === 'stonith-enabled' ? { ...pair, value: 'true' } : pair,
+    ),
+  }));
+  return { ...after, options };
 }

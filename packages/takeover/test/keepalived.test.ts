@@ -1,8 +1,15 @@
 import type { KeepalivedFacts, RehearsedResource } from '@systole/api';
-import { type Cib, importCib } from '@systole/cib';
+import { type Cib, clusterOption, type Configuration, importCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { differencesOn, losses } from '../src/keepalived-differences.ts';
-import { adoptedRoles, coverageProblems, hasHolds, resourcesOn, withHolds } from '../src/keepalived.ts';
+import {
+  adoptedRoles,
+  coverageProblems,
+  hasHolds,
+  resourcesOn,
+  withFencingKept,
+  withHolds,
+} from '../src/keepalived.ts';
 
 const primitive = (id: string, type: string, parameters: Readonly<Record<string, string>>): string => {
   const pairs = Object.entries(parameters).map(
@@ -116,4 +123,20 @@ describe('the rehearsal', () => {
     const after = new Map([['n1', facts([service, server(21, 2), server(22, 0)], [])]]);
     expect(losses(before, after).map(({ subject }) => subject.slice(-5))).toEqual(['22:80', '23:80']);
   });
+});
+
+test.each([
+  ['a fence device', '<primitive id="power" class="stonith" type="fence_ipmilan"/>', '0', true],
+  ['a watchdog', '', '10s', true],
+  ['no means of fencing', '', '0', false],
+])('a takeover keeps fencing enabled only if it works: %s', (_, resources, watchdog, isKept) => {
+  const configured = (isEnabled: boolean): Configuration => {
+    const pairs = [
+      { name: 'fencing-watchdog-timeout', value: watchdog },
+      { name: 'fencing-enabled', value: String(isEnabled) },
+    ];
+    return { ...cibOf(resources).configuration, options: [{ id: 'options', pairs }] };
+  };
+  expect(clusterOption(withFencingKept(configured(true), configured(false)), 'fencing-enabled')).toBe(isKept);
+  expect(clusterOption(withFencingKept(configured(false), configured(false)), 'fencing-enabled')).toBe(false);
 });

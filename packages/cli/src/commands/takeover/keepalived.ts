@@ -2,7 +2,7 @@
  * `systole takeover keepalived`. It derives its remaining work from the state of the nodes, so it can be repeated after an
  * interruption.
  */
-import { type Cib, type Configuration, resourceIdOf } from '@systole/cib';
+import { type Cib, clusterOption, type Configuration, resourceIdOf } from '@systole/cib';
 import { describeChange, plannedChanges } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
 import { Session } from '@systole/language/session';
@@ -11,9 +11,11 @@ import {
   coverageProblems,
   hasHolds,
   instancesOf,
+  isFenced,
   type KeepalivedNodes,
   managedAddresses,
   resourcesOn,
+  withFencingKept,
   withHolds,
 } from '@systole/takeover/keepalived';
 import type { Difference } from '@systole/takeover/keepalived-differences';
@@ -40,12 +42,14 @@ export function takeOver(context: Context, args: readonly string[]): Promise<num
   return alone(context, () => takeOverAlone(context, file, watchMs));
 }
 
+const hasFencingEnabled = ({ configuration }: Cib): boolean => clusterOption(configuration, 'fencing-enabled');
+
 async function takeOverAlone(context: Context, file: string, watchMs: number): Promise<number> {
   const text = host(context).readFile(file);
   const load = (configuration: Configuration): Configuration => {
     const session = new Session(configuration, host(context));
     session.load(text, file, 'update');
-    return session.draft.finish();
+    return withFencingKept(configuration, session.draft.finish());
   };
   const [nodes, live] = [await perform(context, 'inspect'), await liveCib(context)];
   const running = namesWhere(nodes, (facts) => facts.running !== undefined);
@@ -74,6 +78,10 @@ async function takeOverAlone(context: Context, file: string, watchMs: number): P
   const resources = load({ ...live.configuration, resources: [], constraints: [], tags: [] }).resources.map(
     ({ id }) => id,
   );
+  const others = live.configuration.resources.map(({ id }) => id).filter((id) => !resources.includes(id));
+  if (isFenced(live.configuration)) context.remark('this cluster has fencing, which stays enabled');
+  else if (others.length > 0 && hasFencingEnabled(live) && !hasFencingEnabled(loaded))
+    context.remark(`warning: ${file} disables fencing, which also affects ${others.join(', ')}`);
   // The checks start first: a location rule treats a check without a result as failed, and would stop the address.
   const held = resourcesOn(loaded, running[0] ?? '', Date.now())
     .filter(({ root, agent }) => resources.includes(root) && agent !== 'check')
