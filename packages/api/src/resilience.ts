@@ -80,6 +80,8 @@ export interface LossProblem extends WeakPoint {
   readonly resources?: readonly string[];
   /** Set if a graceful shutdown of the node does not have this problem. */
   readonly isFailureOnly?: true;
+  /** Set if only a drain of the node has this problem, and its failure does not. */
+  readonly isDrainOnly?: true;
 }
 
 /** `POST /v1/resilience/preview`: a planned operation. Nothing is changed. */

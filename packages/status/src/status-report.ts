@@ -14,6 +14,7 @@ import {
   withClusterFacts,
   withQuorum,
 } from '@systole/cib';
+import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
 import { movingResources, notedCopies, lastSuperseded } from '@systole/crm';
 import { type ClusterState, readClusterState } from '@systole/pe';
 import { defined, printable, sh } from '@systole/kernel';
@@ -128,12 +129,16 @@ const linkProblems = ({ nodes }: ClusterState): StatusReport['messages'] =>
     });
   });
 
-const failedChecks = ({ nodes }: ClusterState): StatusReport['messages'] =>
-  nodes.flatMap(({ name, isOnline, attributes }) =>
-    unmetChecks(attributes)
-      .filter(({ hasFailed }) => isOnline && hasFailed)
-      .map(({ text }) => ({ level: 'warning', text: printable(`on ${name}, ${text}`) }) as const),
+/** A role check is meant to fail on all nodes but one. */
+function failedChecks(state: ClusterState): StatusReport['messages'] {
+  const failed = state.nodes.flatMap(({ name, isOnline, attributes }) =>
+    unmetChecks(attributes).flatMap((check) => (isOnline && check.hasFailed ? { name, ...check } : [])),
   );
+  const roles = failed.length === 0 ? [] : nodeChecks(state).filter(({ roleHolder }) => roleHolder !== undefined);
+  return failed
+    .filter(({ attribute }) => !roles.some((role) => role.attribute === attribute))
+    .map(({ name, text }) => ({ level: 'warning', text: printable(`on ${name}, ${text}`) }));
+}
 
 /** Warns if all fence devices are stopped. Stopped devices are not used, so a lost node would block all recovery. */
 function stoppedDevices({ options, instances }: ClusterState): StatusReport['messages'] {

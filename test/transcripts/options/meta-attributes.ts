@@ -49,6 +49,7 @@ const dialled =
 export const resourceMetaEffects: Effects = {
   'health-check': { shownIn: 'test/netns/own-application.test.ts', by: 'health-check=' },
   'health-check-timeout': { shownIn: 'test/netns/own-application.test.ts', by: 'health-check-timeout=' },
+  'role-check': { shownIn: 'packages/status/test/role-checks.test.ts', by: 'role-check=' },
   'standby-check': { shownIn: 'packages/daemon/test/host/readiness/standby-checks.test.ts', by: 'standby-check=' },
   'standby-files': { shownIn: 'packages/daemon/test/host/readiness/standby-checks.test.ts', by: 'standby-files=' },
   'target-role': effect('Stopped', ['n3'], [], whereIsWeb),

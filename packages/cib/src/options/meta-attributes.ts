@@ -126,6 +126,11 @@ export const resourceMeta = {
     help: 'HTTP, HTTPS or TCP URL, or shell command, that must succeed for a start to complete and at every monitor',
   },
   'health-check-timeout': { type: duration, default: '5s', help: 'Timeout for one attempt of the health check' },
+  'role-check': {
+    type: boolean,
+    default: 'false',
+    help: 'This ocf:systole:check passes on only one node by design, such as the primary of a database that fails over by itself',
+  },
   'standby-check': {
     type: text,
     help: 'Shell command that tests whether the resource could start, run periodically on the nodes where it is stopped',

@@ -1,7 +1,17 @@
 /** Predicts which running services the policy engine could not recover after the loss of a node. */
 import { type Cib, type Location, withClusterFacts } from '@systole/cib';
 import { defined, invariant } from '@systole/kernel';
-import { applyTransition, type Decision, explain, inject, readClusterState, schedule, servicesIn } from '@systole/pe';
+import {
+  applyTransition,
+  type ClusterState,
+  type Decision,
+  explain,
+  inject,
+  readClusterState,
+  schedule,
+  servicesIn,
+} from '@systole/pe';
+import { checkTestedBy, nodeChecks, withPassingChecks } from './node-checks.ts';
 import type { Present } from './plan.ts';
 
 export interface StrandedServices {
@@ -9,6 +19,8 @@ export interface StrandedServices {
   readonly resources: readonly string[];
   /** For the first few of them. */
   readonly causes: readonly StrandedCause[];
+  /** Resources that follow a role check. The role moves if its node fails, but not if the node is drained. */
+  readonly followingRole?: { readonly check: string; readonly resources: readonly string[] };
 }
 
 export interface StrandedCause {
@@ -27,6 +39,8 @@ export interface Obstacle {
   /** The source of the negative score, if there is one. */
   readonly type?: string;
   readonly constraint?: string;
+  /** The node check that the constraint tests. */
+  readonly check?: string;
 }
 
 export const noneStranded: StrandedServices = { resources: [], causes: [] };
@@ -40,6 +54,22 @@ const banScore = -1_000_000;
 export function strandedServices(given: Cib, lostNode: string, present: Present): StrandedServices {
   const cib = withClusterFacts(given);
   const state = readClusterState(cib, present.now, present);
+  const stranded = strandedIn(state, lostNode, present);
+  const roles = stranded.resources.length === 0 ? [] : nodeChecks(state).filter((one) => one.roleHolder === lostNode);
+  if (roles[0] === undefined) return stranded;
+  let best = stranded;
+  for (const { name, isOnline } of state.nodes) {
+    if (name === lostNode || !isOnline || best.resources.length === 0) continue;
+    const promoted = readClusterState(withPassingChecks(cib, roles, name), present.now, present);
+    const after = strandedIn(promoted, lostNode, present);
+    if (after.resources.length <= best.resources.length) best = after;
+  }
+  const resources = stranded.resources.filter((id) => !best.resources.includes(id));
+  return resources.length === 0 ? best : { ...best, followingRole: { check: roles[0].resource, resources } };
+}
+
+function strandedIn(state: ClusterState, lostNode: string, present: Present): StrandedServices {
+  const { cib } = state;
   // A remote node's connection has the node's name, and is not a service that could run elsewhere.
   let services = servicesIn(state);
   const before = [...services.values()]
@@ -119,7 +149,9 @@ function causeOf(decision: Decision, resource: string, lostNode: string): Pick<S
       const [worst] = contributions.filter(({ score }) => score < 0).toSorted((a, b) => a.score - b.score);
       if (worst?.type === 'limit') return [];
       const text = reason.split(' ').includes(node) ? reason : `${node}: ${reason}`;
-      return [{ node, text, ...defined({ type: worst?.type, constraint: worst?.constraint }) }];
+      const { type, constraint } = worst ?? {};
+      const check = checkTestedBy(decision.clusterState, constraint ?? '', node)?.resource;
+      return [{ node, text, ...defined({ type, constraint, check }) }];
     },
   );
   return { held, obstacles };

@@ -5,7 +5,7 @@ import { noneStranded, type StrandedServices } from '@systole/diagnostics/decisi
 import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
 import { type Missing, missingSoftware } from './missing-software.ts';
-import { placementProblems, predictionInput } from './placement.ts';
+import { drainProblems, placementProblems, predictionInput } from './placement.ts';
 import { deviceLoss, linkLoss, quorumProblems } from './quorum.ts';
 
 /** Asks the policy engine; it may answer from another process. */
@@ -41,7 +41,12 @@ export class NodeLosses {
       if (coverage.isEnabled && !coverage.canFence(name)) problems.push(coverage.problemOf(name));
       problems.push(...placementProblems(facts, name, stranded, this.#missing));
     }
-    return { kind: 'node', name, isSurvived: problems.length === 0, problems };
+    return {
+      kind: 'node',
+      name,
+      isSurvived: problems.length === 0,
+      problems: [...problems, ...drainProblems(stranded)],
+    };
   }
 
   #others(name: string): readonly string[] {

@@ -66,6 +66,14 @@ export function placementProblems(
   });
 }
 
+export function drainProblems({ followingRole }: StrandedServices): readonly LossProblem[] {
+  if (followingRole === undefined) return [];
+  const { check, resources } = followingRole;
+  const text = `${listed(resources)} would move only when the role check ${check} passes on another node`;
+  const fix = 'before planned maintenance, switch the role to another node';
+  return [{ kind: 'placement', text, fix, resources, isDrainOnly: true }];
+}
+
 function reasonsFor({ held, obstacles }: StrandedCause, absent: readonly Missing[]): readonly string[] {
   if (absent.length === 0 && obstacles.length === 0) return held;
   const checks = absent.flatMap(({ failedCheck }) => failedCheck?.text ?? []);
@@ -131,7 +139,7 @@ function unmanagedFix({ cib, report }: LossFacts, lost: string, resource: string
 function obstacleFix(
   { cib, report }: LossFacts,
   resource: string,
-  { node, type, constraint = '' }: Obstacle,
+  { node, type, constraint = '', check }: Obstacle,
 ): string | undefined {
   const edit = `change or delete the constraint ${constraint}: ${sh`systole configure edit ${constraint}`}`;
   const cleanUp = (id: string): string => `fix the failure on ${node}, then run: ${sh`systole resource cleanup ${id}`}`;
@@ -145,6 +153,9 @@ function obstacleFix(
       return `restore the health of ${node}; for details, run: ${sh`systole node show ${node}`}`;
     case 'location': {
       if (!cib.configuration.constraints.some(({ id }) => id === constraint)) return undefined;
+      // The constraint keeps the resource off nodes that cannot serve it, so removing it is never the fix.
+      if (check !== undefined)
+        return `make the check ${check} pass on ${node}; if it passes on only one node by design, run: ${sh`systole resource meta ${check} set role-check true`}`;
       const left = temporaryConstraint(constraint);
       return left === undefined ? edit : `remove the ban: ${sh`systole resource clear ${left.resource}`}`;
     }

@@ -15,7 +15,9 @@ export const unknownResilience = (reason: string): Resilience => ({
 export function summarizeLosses(losses: readonly Loss[], risks: readonly WeakPoint[]): Resilience {
   const problems = losses
     .filter(({ kind, isSurvived }) => kind === 'node' && !isSurvived)
-    .flatMap(({ name, problems: own }) => own.map((problem) => ({ name, ...problem })))
+    .flatMap(({ name, problems: own }) =>
+      own.filter(({ isDrainOnly }) => isDrainOnly !== true).map((problem) => ({ name, ...problem })),
+    )
     // Lost quorum and blocked fencing affect every service.
     .toSorted(
       (a, b) => (b.resources?.length ?? Number.MAX_SAFE_INTEGER) - (a.resources?.length ?? Number.MAX_SAFE_INTEGER),

@@ -85,13 +85,16 @@ export class Output {
   }
 
   /** Adds a primitive that runs on each node in `parameters`. @returns the id of its clone. */
-  cloned(id: string, agent: string, parameters: NodeParameters, isPromotable = false): string {
+  cloned(id: string, agent: string, parameters: NodeParameters, kind?: 'promotable' | 'role-check'): string {
+    const isPromotable = kind === 'promotable';
     const monitors = isPromotable
       ? ['op monitor interval=10s role=Promoted', 'op monitor interval=11s role=Unpromoted']
       : ['op monitor interval=10s'];
     this.#primitive(id, agent, parameters, ...monitors);
     const clone = this.id(`${id}-clone`);
-    this.statement(`clone ${clone} ${id} meta ${isPromotable ? 'promotable=true ' : ''}interleave=true ${selfHealing}`);
+    this.statement(
+      `clone ${clone} ${id} meta ${kind === undefined ? '' : `${kind}=true `}interleave=true ${selfHealing}`,
+    );
     this.restrict(clone, [...parameters.keys()]);
     return clone;
   }

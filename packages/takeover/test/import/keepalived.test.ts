@@ -219,3 +219,12 @@ describe('virtual servers', () => {
     ]);
   });
 });
+
+test.each([
+  ['/usr/bin/curl -f http://localhost:8008/primary', true],
+  ['/usr/local/bin/is_leader.sh', true],
+  ['/usr/local/bin/nginx-master-alive', false],
+])('the script %s is a role check: %s', (command, isRoleCheck) => {
+  const file = `vrrp_script chk {\nscript "${command}"\n}\n${instance('track_script {\nchk\n}')}`;
+  expect(imported({ a: file }).configuration.includes('role-check=true')).toBe(isRoleCheck);
+});

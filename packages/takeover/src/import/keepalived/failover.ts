@@ -48,9 +48,17 @@ export function writeFailover(
   };
   const resources = units.flatMap((unit) => writeUnit(candidatesOf(unit), isAlone, attributeOf, output));
   if (checks.size > 0) output.section('Health checks. Each sets the node attribute of its own name to 1 or 0.');
-  for (const { id, parameters } of checks.values()) output.cloned(id, 'check', parameters);
+  for (const { id, parameters } of checks.values()) {
+    const isRoleCheck = [...parameters.values()].every(
+      ({ run }) => run !== undefined && asksForRole.test(`${id} ${run}`),
+    );
+    output.cloned(id, 'check', parameters, isRoleCheck ? 'role-check' : undefined);
+  }
   return resources;
 }
+
+/** The name or command of a script that asks whether this node is a database's primary, as with Patroni's REST API. */
+const asksForRole = /(?<![a-z])(?:primary|leader|read-write|is[-_]?master|pg_is_in_recovery)(?![a-z])|:8008\/master\b/i;
 
 function writeUnit(
   candidates: readonly Candidate[],
@@ -159,7 +167,7 @@ function writeNotify(
   }
   for (const parameters of byOwner.values()) {
     const id = output.id(`${[...parameters.values()][0]?.['name']}-notify`);
-    const clone = output.cloned(id, 'notify', parameters, true);
+    const clone = output.cloned(id, 'notify', parameters, 'promotable');
     output.statement(`colocation ${output.id(`${id}-with-address`)} inf: ${clone}:Promoted ${resource}`);
     output.statement(
       `order ${output.id(`${id}-after-address`)} Optional: ${resource}:start ${clone}:promote symmetrical=false`,
