@@ -3,7 +3,7 @@ const core = ['kernel', 'cib', 'messaging', 'quorum', 'ra', 'pe', 'te', 'lrm', '
 /** The allowed dependencies of each package. `docs/architecture.md` has a diagram; `imports.test.ts` enforces them. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
   kernel: [],
-  cib: ['kernel'],
+  cib: ['kernel', 'ra'], // validates health checks with the checker's parser
   messaging: ['kernel'],
   quorum: ['kernel'],
   ra: ['kernel'],

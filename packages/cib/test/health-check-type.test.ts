@@ -10,3 +10,13 @@ test.each(['8080', 'localhost:8080/health', 'htp://a/', 'http:/a', 'tcp://a', 't
   'the health check "%s" is an error, and is not run as a command',
   (value) => expect(healthCheck.parse(value).problem?.level).toBe('error'),
 );
+
+test.each([
+  ['http://a/ contains=[OK', 'searches for the literal text "[OK"'],
+  ['tcp://a:1 b:2', 'checks only its first address'],
+])('the health check "%s" is accepted with a warning', (value, reason) => {
+  expect(healthCheck.parse(value)).toMatchObject({
+    value,
+    problem: { level: 'warning', reason: expect.stringContaining(reason) as string },
+  });
+});

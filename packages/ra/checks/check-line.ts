@@ -1,4 +1,5 @@
 /** Parses a health check statement: `check http path=/health every=5s down=3`. */
+import { patternProblem } from './pattern-syntax.ts';
 import { milliseconds, RulesError, wholeNumber } from './words.ts';
 
 export interface Check {
@@ -123,16 +124,10 @@ function validateOptions(options: Readonly<Record<string, string>>, line: number
     throw new RulesError(line, `"${status}" is not a list of status codes; write 200-299,304`);
   }
   for (const pattern of [expect, contains, lacks]) {
-    try {
-      compile(pattern);
-    } catch (error) {
-      throw new RulesError(line, `"${pattern}" is not a valid regular expression: ${(error as Error).message}`);
-    }
+    const problem = patternProblem(pattern ?? '');
+    if (problem !== undefined) throw new RulesError(line, `"${pattern}" is not a valid regular expression: ${problem}`);
   }
   for (const word of [tls, verify, options['weighted'], options['arguments']]) {
     if (word !== undefined && word !== 'yes' && word !== 'no') throw new RulesError(line, `"${word}" is not yes or no`);
   }
 }
-
-const compile = (pattern: string | undefined): RegExp | undefined =>
-  pattern === undefined ? undefined : new RegExp(pattern, 'u');

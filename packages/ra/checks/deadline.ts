@@ -28,8 +28,8 @@ export function withDeadline<T>(key: string, timeoutMs: number, late: T, work: (
   });
 }
 
-/** Resolves when no member of a killed process group is in uninterruptible sleep any more. */
-export async function groupGone(group: number): Promise<void> {
+/** Whether a member of a process group is in uninterruptible sleep, where it cannot be killed. */
+export function isGroupStuck(group: number): boolean {
   const member = new RegExp(`\\) D \\d+ ${group} [^)]*$`, 'u');
   const isStuck = (pid: string): boolean => {
     try {
@@ -38,5 +38,10 @@ export async function groupGone(group: number): Promise<void> {
       return false; // it has just exited
     }
   };
-  while (readdirSync('/proc').some((name) => /^\d+$/u.test(name) && isStuck(name))) await sleep(pollMs);
+  return readdirSync('/proc').some((name) => /^\d+$/u.test(name) && isStuck(name));
+}
+
+/** Resolves when no member of a killed process group is stuck any more. */
+export async function groupGone(group: number): Promise<void> {
+  while (isGroupStuck(group)) await sleep(pollMs);
 }

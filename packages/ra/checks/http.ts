@@ -13,17 +13,27 @@ import { bad, connectionFailure, good, tlsOptions, type CheckResult, type Target
 /** Any part of the response beyond this size is ignored. */
 const responseBytesMax = 16 * 1024 * 1024;
 
+/**
+ * How long a body that does not affect the result is still read. Closing the connection in the middle of an ordinary
+ * response would make the server log an error for every check.
+ */
+const drainMs = 100;
+
 /** All plain connections read into this buffer, which avoids the cost of a stream for each check. */
 const buffer = Buffer.allocUnsafe(65_536);
 
 const isKeepalived = ({ options }: Check): boolean => options['client'] === 'keepalived';
 
+const needsBody = (check: Check): boolean =>
+  isKeepalived(check) || ['contains', 'lacks', 'md5'].some((name) => check.options[name] !== undefined);
+
 function requestOf(check: Check, { host: address, port }: Target): string {
   const { path = '/', method = 'GET', host, user, password = '', version } = check.options;
   const name = address.includes(':') ? `[${address}]` : address;
+  const authority = port === (check.kind === 'https' ? 443 : 80) ? name : `${name}:${port}`;
   const head = isKeepalived(check)
     ? `HTTP/${version ?? '1.0'}\r\nUser-Agent: KeepAliveClient\r\nHost: ${host ?? `${name}:${port}`}`
-    : `HTTP/${version ?? '1.1'}\r\nUser-Agent: systole-ipvs\r\nHost: ${host ?? name}`;
+    : `HTTP/${version ?? '1.1'}\r\nUser-Agent: systole-ipvs\r\nHost: ${host ?? authority}\r\nAccept: */*`;
   const close = isKeepalived(check) && version === undefined ? '' : 'Connection: close\r\n';
   const length = /^(?:POST|PUT|PATCH)$/iu.test(method) ? 'Content-Length: 0\r\n' : '';
   const login =
@@ -41,7 +51,7 @@ function open(check: Check, { host, port }: Target, receive: (text: string) => v
     };
     return connectTcp({ ...where, onread: { buffer, callback } });
   }
-  const serverName = (name ?? host).replace(/:\d+$/u, '');
+  const serverName = (name ?? host).replace(/:\d+$/u, '').replace(/^\[(.*)\]$/u, '$1');
   const defaults = isKeepalived(check)
     ? ({ minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const)
     : isIP(name ?? host) === 0 && isIP(serverName) === 0 && { servername: serverName };
@@ -54,15 +64,22 @@ export function checkHttp(check: Check, target: Target): Promise<CheckResult> {
   return new Promise((resolve) => {
     let received = '';
     let head: Head | undefined;
+    let drainTimer: NodeJS.Timeout | undefined;
     const done = (result: CheckResult): void => {
       clearTimeout(timer);
+      clearTimeout(drainTimer);
       socket.destroy();
       resolve(result);
     };
     const socket = open(check, target, (text) => {
       if (received.length < responseBytesMax) received += text;
       head ??= readHead(received);
-      if (head !== undefined && isComplete(check, head, received, text)) done(judge(check, head, received));
+      if (head === undefined) return;
+      if (isComplete(check, head, received, text)) done(judge(check, head, received));
+      else if (drainTimer === undefined && !(needsBody(check) && hasGoodStatus(check, head))) {
+        clearTimeout(timer);
+        drainTimer = setTimeout(done, drainMs, judge(check, head, received));
+      }
     });
     const timer = setTimeout(() => done(bad(`no answer in ${check.timeoutMs} ms`)), check.timeoutMs);
     // A server that does not read the request resets the connection after its response.
@@ -86,8 +103,9 @@ function isComplete(check: Check, head: Head, received: string, latest: string):
 }
 
 function judge(check: Check, head: Head, received: string): CheckResult {
-  const { status = '200-299', contains, lacks, md5 } = check.options;
-  if (!isInRanges(head.status, status)) return bad(`status ${head.status}`);
+  const { contains, lacks, md5 } = check.options;
+  if (!hasGoodStatus(check, head)) return bad(`status ${head.status}`);
+  if (!needsBody(check)) return good;
   let page = received.slice(head.end);
   if (!isKeepalived(check) && !hasNoBody(check, head)) {
     const { body, isComplete: isWhole } = head.isChunked
@@ -104,9 +122,9 @@ function judge(check: Check, head: Head, received: string): CheckResult {
   return digest === md5.toLowerCase() ? good : bad('the body has a different MD5 digest');
 }
 
-/** Whether `code` is in `200-299,304`. */
-const isInRanges = (code: number, ranges: string): boolean =>
-  ranges.split(',').some((range) => {
+/** Whether the status is in a list such as `200-299,304`. */
+const hasGoodStatus = ({ options }: Check, { status }: Head): boolean =>
+  (options['status'] ?? '200-299').split(',').some((range) => {
     const [low = '', high = low] = range.split('-');
-    return code >= Number(low) && code <= Number(high);
+    return status >= Number(low) && status <= Number(high);
   });

@@ -1,6 +1,6 @@
 /** Runs the external programs of health checks, with a timeout. */
 import { spawn } from 'node:child_process';
-import { groupGone, withDeadline } from './deadline.ts';
+import { groupGone, isGroupStuck, withDeadline } from './deadline.ts';
 
 export interface Exit {
   /** Undefined if the program could not be started, timed out or was killed. */
@@ -9,7 +9,7 @@ export interface Exit {
   readonly why: string;
 }
 
-/** How long a killed program has to exit before it is reported as stuck. */
+/** How long a killed program has to exit before its timeout is reported without its output. */
 export const killGraceMs = 250;
 /** How long to wait for the remaining output after a failure. A child of the program may keep the pipes open. */
 const drainMs = 50;
@@ -19,6 +19,8 @@ const lineMax = 200;
 
 /** The process groups of the running programs. */
 const running = new Set<number>();
+/** The process group of each command, until all of its members have exited. */
+const groups = new Map<string, number>();
 
 /** Kills all running programs and their children. */
 export function killPrograms(): void {
@@ -55,18 +57,28 @@ export const stuckReason = (timeoutMs: number): string =>
   `no answer in ${timeoutMs} ms; the check is stuck (check storage)`;
 
 /** Runs a program in its own process group, so that a timeout also kills its children. */
-export function runProgram(
+export async function runProgram(
   argv: readonly string[],
   timeoutMs: number,
   environment: NodeJS.ProcessEnv = {},
 ): Promise<Exit> {
-  const stuck: Exit = { code: undefined, why: stuckReason(timeoutMs) };
-  return withDeadline(JSON.stringify([argv, environment]), timeoutMs + killGraceMs, stuck, () =>
-    run(argv, timeoutMs, environment),
+  const key = JSON.stringify([argv, environment]);
+  const exit = await withDeadline(key, timeoutMs + killGraceMs, undefined, () =>
+    run(argv, timeoutMs, environment, (pid) => groups.set(key, pid)).finally(() => groups.delete(key)),
   );
+  if (exit !== undefined) return exit;
+  // On a busy machine, an ordinary program can also be slow to exit.
+  const group = groups.get(key);
+  const isStuck = group !== undefined && isGroupStuck(group);
+  return { code: undefined, why: isStuck ? stuckReason(timeoutMs) : `no answer in ${timeoutMs} ms` };
 }
 
-function run(argv: readonly string[], timeoutMs: number, environment: NodeJS.ProcessEnv): Promise<Exit> {
+function run(
+  argv: readonly string[],
+  timeoutMs: number,
+  environment: NodeJS.ProcessEnv,
+  started: (pid: number) => void,
+): Promise<Exit> {
   const [program = '', ...rest] = argv;
   return new Promise((resolve) => {
     const child = spawn(program, rest, {
@@ -75,7 +87,10 @@ function run(argv: readonly string[], timeoutMs: number, environment: NodeJS.Pro
       env: { ...process.env, ...environment },
     });
     const { pid } = child;
-    if (pid !== undefined) running.add(pid);
+    if (pid !== undefined) {
+      running.add(pid);
+      started(pid);
+    }
     let isLate = false;
     const output = { stdout: '', stderr: '' };
     for (const name of ['stdout', 'stderr'] as const)

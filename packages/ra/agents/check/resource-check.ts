@@ -6,11 +6,10 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HealthCheckJob, unhealthyExitCode } from '../../src/health-check.ts';
+import { parseHealthCheck } from '../../checks/attribute.ts';
 import { perform } from '../../checks/perform.ts';
 import { runProgram } from '../../checks/program.ts';
 import { bad, type CheckResult, good } from '../../checks/result.ts';
-import { RulesError } from '../../checks/words.ts';
-import { networkSubject } from './settings.ts';
 
 const unhealthy: typeof unhealthyExitCode = 100;
 /** The OCF exit codes of a running resource: plain or promoted, and their degraded forms. */
@@ -22,6 +21,7 @@ const pauseMaxMs = 1000;
 const reserveMaxMs = 1000;
 
 const job = JSON.parse(readFileSync(0, 'utf8')) as HealthCheckJob;
+const parsed = parseHealthCheck(job.target);
 const deadline = job.remainingMs - Math.min(reserveMaxMs, job.remainingMs / 10);
 const leftMs = (): number => Math.max(1, Math.floor(deadline - performance.now()));
 
@@ -40,15 +40,10 @@ async function checkCommand(timeoutMs: number): Promise<CheckResult> {
 
 async function attempt(): Promise<CheckResult> {
   const timeoutMs = Math.min(job.timeoutMs || Infinity, leftMs());
-  const [url = '', ...written] = job.target.split(/\s+/u);
-  if (!/^\w+:\/\//u.test(url)) return checkCommand(timeoutMs);
-  const options = [...written, `timeout=${timeoutMs}ms`];
-  const { check, address } = url.startsWith('tcp://')
-    ? networkSubject('tcp', url.slice('tcp://'.length), options)
-    : networkSubject('http', url, ['status=200-399', ...options]);
-  const result = await perform(check, address);
-  // The login and the query may contain secrets.
-  return result.ok ? result : bad(`${url.replace(/(?<=\/\/)[^/]*@/u, '').replace(/\?.*/u, '')}: ${result.reason}`);
+  if (parsed.kind === 'invalid') exit(1, parsed.problem);
+  if (parsed.kind === 'command') return checkCommand(timeoutMs);
+  const result = await perform({ ...parsed.check, timeoutMs }, parsed.address);
+  return result.ok ? result : bad(`${parsed.label}: ${result.reason}`);
 }
 
 /** Without this, a service that crashes during its startup would be awaited for the whole start timeout. */
@@ -74,4 +69,4 @@ async function run(): Promise<never> {
 
 // A check such as `pgrep node` must not find this process.
 process.title = 'systole-check';
-run().catch((error: unknown) => exit(1, error instanceof RulesError ? error.problem : String(error)));
+run().catch((error: unknown) => exit(1, String(error)));

@@ -1,12 +1,13 @@
 /** Reads and validates the parameters of `ocf:systole:check`. */
-import { type Check, parseCheck } from '../../checks/check-line.ts';
+import { parseCheck } from '../../checks/check-line.ts';
+import { httpCheck, type NetworkCheck, tcpCheck } from '../../checks/endpoint.ts';
 import { milliseconds, RulesError } from '../../checks/words.ts';
 import type { Timing } from './condition.ts';
 
 type Subject =
   | { readonly kind: 'run'; readonly commandLine: string; readonly user: string | undefined }
   | { readonly kind: 'process' | 'link'; readonly name: string }
-  | { readonly kind: 'network'; readonly check: Check; readonly address: string }
+  | NetworkCheck
   | { readonly kind: 'timer' };
 
 export interface Settings extends Timing {
@@ -70,32 +71,8 @@ function readSubject(kind: (typeof subjects)[number], get: Parameters, options: 
       if (!/^[^\s/]{1,15}$/u.test(value)) throw new RulesError(0, `"${value}" is not an interface name`);
       return { kind, name: value };
     case 'tcp':
+      return tcpCheck(value, options);
     case 'http':
-      return networkSubject(kind, value, options);
-  }
-}
-
-/** `value` is HOST:PORT or a URL. @throws RulesError if it or an option is invalid. */
-export function networkSubject(
-  kind: 'tcp' | 'http',
-  value: string,
-  options: readonly string[],
-): Extract<Subject, { readonly kind: 'network' }> {
-  switch (kind) {
-    case 'tcp': {
-      const port = /^(?:\[[^\s]+\]|[^\s:/]+):([1-9]\d*)$/u.exec(value)?.[1];
-      if (port === undefined) throw new RulesError(0, `"${value}" must have the form HOST:PORT`);
-      return { kind: 'network', check: parseCheck(['tcp', `port=${port}`, ...options], 0), address: value };
-    }
-    case 'http': {
-      const url = URL.parse(value);
-      if (url === null || !/^https?:$/u.test(url.protocol))
-        throw new RulesError(0, 'the URL must begin with http:// or https://');
-      const { protocol, host, hostname, pathname, search, username, password } = url;
-      const login = [`user=${decodeURIComponent(username)}`, `password=${decodeURIComponent(password)}`];
-      const name = /^\[|^[\d.]+$/u.test(hostname) ? [] : [`host=${hostname}`];
-      const words = [protocol.slice(0, -1), `path=${pathname}${search}`, ...name, ...(username === '' ? [] : login)];
-      return { kind: 'network', check: parseCheck([...words, ...options], 0), address: host };
-    }
+      return httpCheck(value, options);
   }
 }
