@@ -15,20 +15,53 @@ const missing = sharedMissing('scheduler-suite/cases.json');
 /** The suite's levels: status before, real actions, their order, summary, status after. */
 const levels = ['U', 'A', 'B', 'S', 'T'] as const;
 
-/** Level D compares every field of an action. These fields reach neither agents nor operators. */
-const internalField = /: (?:priority|instance_key) /u;
+/**
+ * Level D compares every field of an action. These fields mean nothing to agents or operators. `systole_replica` tells
+ * the executor which replica a container belongs to.
+ */
+const internalField = /: (?:priority|instance_key|meta\.systole_replica) /u;
 
 /** Every case that differs, with the levels at which it does. `inputs` stands for what agents receive. */
 const knownDifferences: Readonly<Record<string, string>> = {
-  // The actions are the same, but Pacemaker's simulation then shows two moved instances on both nodes.
-  inc6: 'T',
-  // Systole also probes a guest that migrates live, because its resources keep running.
-  'whitebox-migrate1': 'A B',
+  // A running resource never moves merely because connections to remote nodes have changed the load of the members.
+  'remote-startup': 'A B S T',
+  'remote-fence-unclean': 'A B S T',
+  'remote-move': 'A B S T',
+  'remote-partial-migrate': 'A B S T',
+  'rsc-discovery-per-node': 'A B S T',
+  // The same, and also the next two reasons.
+  'cancel-behind-moving-remote': 'A B S T',
   // Pacemaker does not enforce a configured order on a bundle that contains a primitive. Systole does.
   'bundle-order-startup': 'B',
   'bundle-order-partial-start': 'B',
   'bundle-order-partial-start-2': 'B',
   'bundle-order-partial-stop': 'B',
+  // A replica is reached through a socket on its host, so its connection gets no node unless its container does. No start
+  // is then listed as blocked, no monitor is cancelled for it, and it adds no load that would decide other ties.
+  'colocation-influence': 'S',
+  'notifs-for-unrunnable': 'S',
+  'notify-behind-stopping-remote': 'A B S',
+  'route-remote-notify': 'A B S T',
+  'utilization-complex': 'A B S T',
+  // For the same reason, a bundle that contains a primitive runs only on members, not on remote nodes.
+  'bundle-nested-colocation': 'A B S T',
+  'bundle-probe-remotes': 'A B S T',
+  'bundle-connection-with-container': 'A B S T',
+  'nested-remote-recovery': 'A B S T',
+  // A node whose connection is about to be restarted is probed first, so that whatever runs there is stopped gracefully.
+  'bundle-replicas-change': 'B',
+  // A connection does not wait for the fencing of another guest, which may itself need that connection.
+  'whitebox-unexpectedly-running': 'B',
+  // Systole also probes a guest that migrates live, because its resources keep running.
+  'whitebox-migrate1': 'A B',
+  // A promotion waits for all probes of its clone, because any of them may find a promoted instance.
+  'promoted-4': 'B',
+  // A monitor for the promoted role is cancelled on an unpromoted instance, whatever result it expects.
+  on_fail_demote4: 'A B',
+  // Changed parameters are compared with the result of a start, not while the start is still in progress.
+  'params-3': 'A B S',
+  // An expired shutdown lock is ignored instead of deleted. The history is replaced when the node returns.
+  'shutdown-lock-expiration': 'A B',
   // Pacemaker migrates a group before its mandatory prerequisite has moved. Systole stops and starts the group.
   'group-dependents': 'A B S',
   // Systole does not notify a clone of stops on nodes that cannot be fenced, because they do not happen.
@@ -37,29 +70,14 @@ const knownDifferences: Readonly<Record<string, string>> = {
   'load-stopped-loop-2': 'B',
   // Systole also stops the target of a failed migration.
   'migrate-fail-7': 'U A B S',
+  // The actions are the same, but Pacemaker's simulation then shows two moved instances on both nodes.
+  inc6: 'T',
   // Only the display differs: a second failed stop on a node that is being fenced is shown as failed.
   'stonith-0': 'U S',
   // Only the display afterwards differs: a fenced remote node is clean, and a stopped machine is not failed.
   'order-expired-failure': 'T',
   'year-2038': 'T',
   'bug-cl-5247': 'T',
-  // Connections, guests and bundles are placed as in a running cluster.
-  'colocation-influence': 'S',
-  'notifs-for-unrunnable': 'S',
-  'route-remote-notify': 'A B S T',
-  'notify-behind-stopping-remote': 'A B S',
-  'utilization-complex': 'A B S T',
-  'bundle-nested-colocation': 'A B S T',
-  'bundle-probe-remotes': 'A B S T',
-  'bundle-connection-with-container': 'A B S T',
-  'nested-remote-recovery': 'A B S T',
-  'whitebox-unexpectedly-running': 'B',
-  'remote-startup': 'A B S T',
-  'remote-fence-unclean': 'A B S T',
-  'remote-move': 'A B S T',
-  'remote-partial-migrate': 'A B S T',
-  'cancel-behind-moving-remote': 'A B S T',
-  'rsc-discovery-per-node': 'A B S T',
 };
 
 interface Case {
@@ -85,7 +103,7 @@ function readCib(name: string): Cib {
 }
 
 describe("Pacemaker's 600 cases", skipIf(missing), () => {
-  it('are decided safely, and as Pacemaker decides them', async () => {
+  it('are decided safely, and as Pacemaker decides them except for the listed differences', async () => {
     const { compare } = (await import(pathToFileURL(join(suite, 'score.mjs')).href)) as Scorer;
     const differences: Record<string, string> = {};
     for (const { name, at } of readCases()) {

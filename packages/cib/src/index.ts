@@ -72,6 +72,7 @@ export type {
   Tag,
 } from './model/configuration.ts';
 export type * from './model/constraints.ts';
+export { followsDeparture, isSimulated, transitionsBetween } from './model/record-order.ts';
 export * from './model/resources.ts';
 export { addScores, formatScore, INFINITY, parseScore, type Score } from './model/score.ts';
 export {

@@ -40,3 +40,4 @@ export { type Simulation, simulate, timeFor } from './simulate/simulate.ts';
 export { contributionText } from './explain/contribution-text.ts';
 export { scoreRows } from './explain/scores.ts';
 export { activeElsewhereAttribute } from './constraints/locations.ts';
+export { byImportance } from './placement/links.ts';

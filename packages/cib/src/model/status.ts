@@ -118,7 +118,7 @@ export interface OperationRecord {
   readonly secureParameters?: string;
   readonly migrateSource?: string;
   readonly migrateTarget?: string;
-  /** On a `migrate_to` record: the target has since reported the resource's state. Not exported. */
+  /** On a `migrate_to` record: the target has since reported the resource's state. */
   readonly isClosed?: true;
   readonly reportedBy?: string;
   /** All other attributes of the element, by their XML names. Kept for export. */

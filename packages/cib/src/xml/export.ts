@@ -1,6 +1,7 @@
 /** Exports a CIB as Pacemaker XML. Whatever `importCib` reads is exported with the same meaning. */
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
+import { toXmlStatus } from './convert-status.ts';
 import { writeConfiguration } from './write-configuration.ts';
 import { writeStatus } from './write-status.ts';
 import { type Output, writeXml } from './writer.ts';
@@ -32,7 +33,7 @@ export function treeOf(cib: Cib): Output {
       'update-user': header.updateUser,
       ...header.other,
     },
-    children: [writeConfiguration(cib.configuration), writeStatus(cib.status)],
+    children: [writeConfiguration(cib.configuration), writeStatus(toXmlStatus(cib.status))],
   };
 }
 

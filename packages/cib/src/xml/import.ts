@@ -9,6 +9,7 @@ import { emptyCib } from '../configuration/empty.ts';
 import type { Cib, CibHeader } from '../model/cib.ts';
 import type { CibVersion } from '../model/version.ts';
 import { withoutFencingAlias } from '../options/fencing-alias.ts';
+import { fromXmlStatus } from './convert-status.ts';
 import { readConfiguration } from './read-configuration.ts';
 import { readStatus } from './read-status.ts';
 import { maybe, type Mistake, type Note, otherAttributes, Reading, ImportError } from './reading.ts';
@@ -48,7 +49,7 @@ function readCib(reading: Reading, root: Element): Cib {
   let { configuration, status } = emptyCib;
   for (const section of root.children) {
     if (section.name === 'configuration') configuration = withoutFencingAlias(readConfiguration(reading, section));
-    else if (section.name === 'status') status = readStatus(reading, section);
+    else if (section.name === 'status') status = fromXmlStatus(readStatus(reading, section));
     else reading.unknownChild(root, section);
   }
   return { version: readVersion(reading, root), header: readHeader(reading, root), configuration, status };

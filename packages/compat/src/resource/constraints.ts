@@ -1,7 +1,6 @@
 /** `crm_resource --constraints` and `--stack`: the location and colocation constraints that apply to a resource. */
 import { formatScore, type XmlOutput } from '@systole/cib';
-import { byCodeUnit } from '@systole/kernel';
-import { type Instance, readConstraints, topOf } from '@systole/pe';
+import { byImportance, type Instance, readConstraints, topOf } from '@systole/pe';
 import { type CommandOutput, success } from '../call/command-context.ts';
 import { element } from '../call/result-xml.ts';
 import { type Item, optional, section } from '../monitor/list.ts';
@@ -57,10 +56,6 @@ function locationTree({ locationsOf }: Constraints, resource: Instance): readonl
   );
 }
 
-/** Among resources of equal priority, the more complex ones are listed first. */
-const complexityOf = ({ kind, isPromotable }: Instance): number =>
-  ({ primitive: 0, group: 1, clone: isPromotable ? 3 : 2, bundle: 4 })[kind];
-
 /** Follows colocations in one direction for at most `depth` steps. Each resource is expanded once. */
 function colocationTree(
   constraints: Constraints,
@@ -68,10 +63,7 @@ function colocationTree(
   { from, to, roleWord, title }: (typeof directions)[number],
   depth: number,
 ): readonly Branch[] {
-  const sorted = constraints.colocations.toSorted(
-    (a, b) =>
-      b[to].priority - a[to].priority || complexityOf(b[to]) - complexityOf(a[to]) || byCodeUnit(a[to].id, b[to].id),
-  );
+  const sorted = constraints.colocations.toSorted((a, b) => byImportance(a[to], b[to]));
   const edges = Map.groupBy(sorted, (colocation) => colocation[from]);
   const expanded = new Set<Instance>();
   const expand = (resource: Instance, steps: number): readonly Branch[] => {

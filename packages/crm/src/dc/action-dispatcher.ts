@@ -53,7 +53,7 @@ export class ActionDispatcher {
       this.#context.post({ type: 'attributes', node, values, operationId, failuresOf });
       return sent;
     }
-    if (action.kind === 'cluster' && action.operation !== 'do_shutdown' && action.operation !== 'lrm_delete') {
+    if (action.kind === 'cluster' && action.operation !== 'do_shutdown') {
       // Actions such as `maintenance_nodes` concern remote nodes, which learn of them with their next operation.
       return done;
     }

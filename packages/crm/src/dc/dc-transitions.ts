@@ -473,4 +473,4 @@ export class DcTransitions {
 }
 
 /** Operations that are reported by `cancelled` or `forgotten` instead of a result. */
-const endsOthers: ReadonlySet<string> = new Set(['cancel', 'delete', 'lrm_delete']);
+const endsOthers: ReadonlySet<string> = new Set(['cancel', 'delete']);

@@ -68,11 +68,6 @@ export interface Options {
   readonly migrationLimit: number;
   /** The kinds of non-member nodes that the cluster can connect to. */
   readonly connections: ReadonlySet<ConnectionKind>;
-  /**
-   * The CIB belongs to a running Systole cluster rather than a Pacemaker file. Members of such a cluster try to reach a
-   * remote node before it is fenced, and record when a migration's target has reported its state.
-   */
-  readonly isLive: boolean;
 }
 
 export function readOptions(cib: Cib, context: RuleContext): Options {
@@ -117,7 +112,6 @@ export function readOptions(cib: Cib, context: RuleContext): Options {
     nodeActionLimit: options.get('node-action-limit'),
     migrationLimit: options.get('migration-limit'),
     connections: readConnections(connections),
-    isLive: connections !== undefined,
   };
 }
 

@@ -87,7 +87,6 @@ function sentenceOf({ task, node: { name }, reason, recurring }: ResourceStep, o
     case 'clear_failcount':
       return `its failures on ${name} no longer count`;
     case 'delete':
-    case 'lrm_delete':
       return `its operation history on ${name} is no longer needed`;
   }
 }

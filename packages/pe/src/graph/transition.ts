@@ -9,7 +9,7 @@ export interface Transition {
   readonly actions: readonly TransitionAction[];
   /** Pairs of indexes into `actions`: the first must complete before the second may start. Acyclic. */
   readonly orderings: readonly (readonly [number, number])[];
-  /** Only in a running cluster, and only while operations are pending. */
+  /** Only while operations are pending. */
   readonly pending?: readonly PendingDependents[];
 }
 
@@ -45,7 +45,7 @@ type ActionKind =
   | 'rsc'
   /** Fencing or unfencing a node. */
   | 'fence'
-  /** An action of the cluster manager itself: `do_shutdown`, `clear_failcount` or `lrm_delete`. */
+  /** An action of the cluster manager itself: `do_shutdown` or `clear_failcount`. */
   | 'cluster'
   /** Executes nothing and only orders other actions. */
   | 'pseudo';
@@ -77,6 +77,7 @@ export interface TransitionAction {
   /** The exit code that means success: 0, 7 (not running) for probes, or 8 for monitors of the promoted role. */
   readonly expectedExitCode?: number;
   readonly role?: string;
+  /** Only in commands from a DC of an earlier release. */
   readonly mode?: string;
   /** When a limit makes actions wait, higher priorities run first. */
   readonly priority?: number;

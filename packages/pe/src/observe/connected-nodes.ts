@@ -1,7 +1,7 @@
 /** Derives the condition of a remote or guest node from the observations of its connection and its launcher. */
 import { type History, isActiveRole, type Node } from './cluster-state.ts';
 import { withMigrations } from './migrations.ts';
-import { mayFence, wasFenced } from './node-conditions.ts';
+import { isInService, mayFence, wasFenced } from './node-conditions.ts';
 import type { Observer } from './observer.ts';
 import type { Subject } from './subjects.ts';
 
@@ -55,7 +55,7 @@ function remoteLink(observer: Observer, node: Node, connection: Subject | undefi
   const state = isLost || copies.some(hasFailed) ? 'broken' : copies.length > 0 ? 'connected' : 'detached';
   // An absent member may be connected to the node from another partition.
   const isOwn = options.fencesRemoteWithoutQuorum || members.every(({ isOnline }) => isOnline);
-  const canBeTried = state !== 'detached' || !options.isLive || members.some(canConnect);
+  const canBeTried = state !== 'detached' || members.some(isInService);
   const mustReset = isLost && options.isFencingEnabled && !wasFenced(node.status);
   return {
     state,
@@ -63,9 +63,6 @@ function remoteLink(observer: Observer, node: Node, connection: Subject | undefi
     isFenceable: canBeTried && mayFence(observer, isOwn && copies.length > 0),
   };
 }
-
-const canConnect = (node: Node): boolean =>
-  node.isOnline && !node.isUnclean && !node.isStandby && !node.isShutdown && !node.isMaintenance;
 
 /** A guest is fenced by stopping its machine, which needs no fence device. */
 function guestLink(observer: Observer, connection: Subject | undefined, launcher: Subject | undefined): Assessment {

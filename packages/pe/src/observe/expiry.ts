@@ -31,7 +31,7 @@ export function expiryOf(
 ): Expiry {
   const expiry = expiryByTime(observer, subject, node, records);
   const isWorthClearing = (record: OperationRecord): boolean =>
-    isOutdated(observer, subject, node, record) && isClearable(observer, subject, node, record, records);
+    isOutdated(observer, subject, node, record) && isClearable(subject, node, record, records);
   return expiry.clearReason === undefined && records.some(isWorthClearing)
     ? { ...expiry, isCountVoid: true, clearReason: 'its parameters have changed since it failed' }
     : expiry;
@@ -42,7 +42,6 @@ export function expiryOf(
  * neither, it would be repeated at every recheck.
  */
 function isClearable(
-  { options }: Observer,
   { name, definition, isBundled }: Subject,
   node: Node,
   failure: OperationRecord,
@@ -51,7 +50,7 @@ function isClearable(
   if (failCountsOf(node, name, definition.settings.isUnique).length > 0) return true;
   const supersedes = ({ id, exitCode, callId }: OperationRecord): boolean =>
     id.endsWith('_last_0') && exitCode === exit.ok && callId > failure.callId;
-  return !isBundled && (!options.isLive || records.some(supersedes));
+  return !isBundled && records.some(supersedes);
 }
 
 function expiryByTime(observer: Observer, subject: Subject, node: Node, records: readonly OperationRecord[]): Expiry {
@@ -70,9 +69,7 @@ function expiryByTime(observer: Observer, subject: Subject, node: Node, records:
     lastChange !== undefined &&
     observer.now >= Math.min(lastChange, lastFailure || Infinity) + timeout;
   const hasExpired = (record: OperationRecord): boolean =>
-    isOld(record) &&
-    !awaitsFencing(observer, subject, record) &&
-    !(observer.options.isLive && isStillDown(record, records));
+    isOld(record) && !awaitsFencing(observer, subject, record) && !isStillDown(record, records);
   // Clearing a lost connection also removes the record that delays its reconnection.
   const isDue =
     count > 0

@@ -107,7 +107,7 @@ function willBeChecked(observer: Observer, subject: Subject, node: Node, record:
   const { operation, intervalMs, isClosed } = record;
   const isReachable = node.isOnline && !node.isUnclean;
   if (intervalMs > 0) return isReachable;
-  if (operation === 'migrate_to') return isClosed === true || !observer.options.isLive;
+  if (operation === 'migrate_to') return isClosed === true;
   if (operation !== 'start' && operation !== 'stop' && operation !== 'migrate_from') return true;
   const isProbed = !subject.isRemoved && subject.definition.launcherId === undefined && !observer.restrictsProbes;
   return isProbed && isReachable && node.allowsProbes && !node.isShutdown && node.kind !== 'guest';

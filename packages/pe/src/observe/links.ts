@@ -67,12 +67,7 @@ function linkLauncher(observer: Observer, instance: Draft<PrimitiveInstance>, by
   instance.launcher = launcher;
   launcher.launched = [...launcher.launched, instance];
   // The resource cannot leave a node on its own, so its failures must move its launcher.
-  if (
-    instance.failCounts.size === 0 ||
-    instance.isRemoved ||
-    (instance.replica !== undefined && !observer.options.isLive)
-  )
-    return;
+  if (instance.failCounts.size === 0 || instance.isRemoved) return;
   const counts = new Map(launcher.failCounts);
   for (const [node, count] of instance.failCounts) counts.set(node, addScores(counts.get(node) ?? 0, count));
   launcher.failCounts = counts;

@@ -2,12 +2,12 @@
  * A live migration is the one operation that changes a resource's state on a node other than the one that records it.
  * This module corrects the observations of both nodes. Whatever a node has reported since takes precedence.
  */
-import type { OperationRecord } from '@systole/cib';
+import { followsDeparture, isSimulated, type OperationRecord, transitionsBetween } from '@systole/cib';
 import { exitCode as exit } from '@systole/kernel';
 import { type History, isActiveRole, type Node, none, type Observation } from './cluster-state.ts';
 import { unknown } from './history.ts';
 import type { Observer } from './observer.ts';
-import { chronological, hasSucceeded, isPending, isProbe, isSimulated, transitionsBetween } from './records.ts';
+import { chronological, hasSucceeded, isPending, isProbe } from './records.ts';
 import type { Subject } from './subjects.ts';
 
 type Correction = 'unchanged' | 'active' | 'failed' | 'leftover' | 'departing';
@@ -82,8 +82,7 @@ function migrationsFrom(observer: Observer, subject: Subject, source: History): 
     const since = here.slice(index + 1).filter(settles);
     const known = subject.histories.find(({ node }) => node === target);
     const there = chronological(known?.source.operations ?? none);
-    const isTracked = observer.options.isLive && !isSimulated(departure);
-    const newer = isTracked ? newerByOrder(departure, since, there) : newerByClock(departure, there);
+    const newer = newerRecords(departure, since, there);
     const arrival = newer.findLast((one) => one.operation === 'migrate_from' && one.migrateSource === source.node.name);
     return {
       source,
@@ -106,21 +105,17 @@ function migrationsFrom(observer: Observer, subject: Subject, source: History): 
 
 const isSameTransition = (a: OperationRecord, b: OperationRecord): boolean => transitionsBetween(a, b) === 0;
 
-/** The target's records that follow a departure, in a CIB from a file. */
-const newerByClock = (departure: OperationRecord, there: readonly OperationRecord[]): readonly OperationRecord[] =>
-  there.filter((record) => {
-    const seconds = (record.lastChange ?? Number.NaN) - (departure.lastChange ?? Number.NaN);
-    // The clocks of two nodes may differ, so transition numbers are better evidence.
-    const distance = transitionsBetween(record, departure) ?? (seconds || 0);
-    return record.operation === 'migrate_from' ? distance >= 0 || isPending(record) : distance > 0;
-  });
-
-/** The same in a running cluster, whose members close a departure when the target's next result is delivered. */
-function newerByOrder(
+/** The target's records that follow a departure. Members close a departure when the target's next result is delivered. */
+function newerRecords(
   departure: OperationRecord,
   since: readonly OperationRecord[],
   there: readonly OperationRecord[],
 ): readonly OperationRecord[] {
+  // Simulated results have no transition by which an arrival could be recognized, but their times are exact.
+  if (isSimulated(departure))
+    return there.filter(
+      (one) => followsDeparture(one, departure) || (one.operation === 'migrate_from' && isPending(one)),
+    );
   // An interrupted migration is resumed in a later transition, together with the stop on the source.
   const belongs = (one: OperationRecord): boolean =>
     (transitionsBetween(one, departure) ?? -1) >= 0 || since.some((later) => isSameTransition(one, later));
@@ -143,15 +138,14 @@ function progressOf(observer: Observer, { definition }: Subject, migration: Migr
   if (!hasSucceeded(departure)) return 'broken';
   if (arrival !== undefined && !isPending(arrival)) return hasSucceeded(arrival) ? 'complete' : 'broken';
   const canContinue = mayHold(observer, target) && !migration.isTargetSettled;
-  if (definition.isConnection && observer.options.isLive && (!canContinue || migration.isSourceSettled))
-    return 'abandoned';
+  if (definition.isConnection && (!canContinue || migration.isSourceSettled)) return 'abandoned';
   if (!canContinue) return 'broken';
   return migration.isTargetKnown ? 'halfway' : 'unverified';
 }
 
 /** A node that is known to be down has not received anything. */
 function mayHold({ options }: Observer, { isOnline, kind, status }: Node): boolean {
-  if (isOnline || kind === 'member' || !options.isLive) return isOnline;
+  if (isOnline || kind === 'member') return isOnline;
   return status?.inCluster === 'true' || (status?.expected === 'member' && options.isFencingEnabled);
 }
 

@@ -100,3 +100,7 @@ function isOverdue({ options, now, recheckAt }: Setting, memberSince: number): b
 /** Without quorum, a partition may fence only its own nodes. The others may be the ones that have quorum. */
 export const mayFence = ({ options, hasQuorum }: Setting, isOwn: boolean): boolean =>
   options.isFencingEnabled && options.hasFencing && (hasQuorum || isOwn || options.noQuorumPolicy === 'ignore');
+
+/** Nothing is compared on other nodes, because their resources are about to stop or cannot be touched. */
+export const isInService = ({ isOnline, isUnclean, isStandby, isShutdown, isMaintenance }: Node): boolean =>
+  isOnline && !isUnclean && !isStandby && !isShutdown && !isMaintenance;

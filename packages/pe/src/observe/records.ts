@@ -1,5 +1,5 @@
 /** Interprets single operation records, and puts the records of one node in order. */
-import type { OperationRecord } from '@systole/cib';
+import { type OperationRecord, transitionsBetween } from '@systole/cib';
 import { executionStatus, exitCode as exit } from '@systole/kernel';
 import type { InstanceRole } from './cluster-state.ts';
 
@@ -58,18 +58,6 @@ export const roleAfter: ReadonlyMap<string, InstanceRole> = new Map([
 export const describesState = ({ operation, status }: OperationRecord): boolean =>
   status !== executionStatus.cancelled &&
   (operation === 'monitor' || operation === 'asyncmon' || roleAfter.has(operation));
-
-/** A simulated result belongs to no transition. */
-export const isSimulated = ({ transitionKey }: OperationRecord): boolean => transitionKey?.split(':')[1] === '-1';
-
-/** How many transitions after `b`'s was `a` requested? Undefined unless the same DC requested both. */
-export function transitionsBetween(a: OperationRecord, b: OperationRecord): number | undefined {
-  const [, later, , dc] = a.transitionKey?.split(':') ?? [];
-  const [, earlier, , otherDc] = b.transitionKey?.split(':') ?? [];
-  return dc !== undefined && dc === otherDc && !isSimulated(a) && !isSimulated(b)
-    ? Number(later) - Number(earlier)
-    : undefined;
-}
 
 /** All runs of a recurring operation share a call id. If their times are equal too, the failure is assumed to be last. */
 const byCompletion = (a: OperationRecord, b: OperationRecord): number =>

@@ -98,7 +98,7 @@ function isUnseen({ options, subjects }: Observer, { kind, name, status, isOnlin
   if (kind !== 'remote' || isOnline || !options.isFencingEnabled || !options.isStartupFencing) return false;
   const isRetired = subjects.named(name)?.isRemoved !== false && link.state === 'detached';
   if (isRetired || wasFenced(status)) return false;
-  return status === undefined || (options.isLive && status.inCluster === undefined);
+  return status?.inCluster === undefined;
 }
 
 /** Marks the copies of a resource as failed because of something that depends on it. */

@@ -83,7 +83,7 @@ export function agentAction(
     parameters: passable(resourceParameters(outlook, instance, node)),
     meta: operationMeta(state, attributes, intervalMs),
   };
-  addResourceMeta(state, instance, action.meta);
+  addResourceMeta(instance, action.meta);
   if (checked.has(name)) Object.assign(action.meta, instance.definition.healthCheck);
   if (!isUnique || historyId !== id) action.instance = historyId === action.resource ? id : historyId;
   if (historyId !== id) action.instanceKey = id + suffix;
@@ -137,7 +137,7 @@ function delayFromOrigin(
 }
 
 /** Agents receive only these few of the resource's own meta attributes. */
-function addResourceMeta({ options }: ClusterState, instance: PrimitiveInstance, meta: Record<string, string>): void {
+function addResourceMeta(instance: PrimitiveInstance, meta: Record<string, string>): void {
   const { agent, launcher, replica } = instance;
   const guest = instance.meta.get('remote-node');
   if (guest !== undefined) meta['remote_node'] = guest;
@@ -145,7 +145,7 @@ function addResourceMeta({ options }: ClusterState, instance: PrimitiveInstance,
   if (launcher !== undefined) meta['container'] = launcher.id;
   if (agent.provider === 'systole' && agent.type === 'notify')
     meta['allow_duplicates'] = String(instance.allowsDuplicates);
-  if (options.isLive && replica?.node !== undefined && (instance === replica.container || instance === replica.remote))
+  if (replica?.node !== undefined && (instance === replica.container || instance === replica.remote))
     meta[replicaMeta] = replica.node.name;
   const clone = cloneOf(instance);
   if (clone === undefined) return;

@@ -9,10 +9,6 @@ export interface ChangeContext extends Outlook {
   readonly mayBeMasked: boolean;
 }
 
-/** Nothing is compared on other nodes, because their resources are about to stop or cannot be touched. */
-export const isInService = ({ isOnline, isUnclean, isStandby, isShutdown, isMaintenance }: Node): boolean =>
-  isOnline && !isUnclean && !isStandby && !isShutdown && !isMaintenance;
-
 /** In old status sections, an anonymous clone has several histories on a node. The active one counts. */
 export const historyOn = ({ histories }: PrimitiveInstance, node: Node): History | undefined =>
   histories.find((one) => one.node === node && isActiveRole(one.observation.role)) ??
@@ -52,11 +48,10 @@ export function definitionChange(
   // It could not be started again until standby ends.
   if (node.isStandby && instance.replica?.child === instance) return undefined;
   if (hasOtherAgent(instance, history)) return 'restart';
-  const { isLive } = context.state.options;
   // The result of a demotion that is in progress will carry the digest to compare.
-  if (isLive && history.observation.pending.some(({ operation }) => operation === 'demote')) return undefined;
+  if (history.observation.pending.some(({ operation }) => operation === 'demote')) return undefined;
   const records = history.observation.current.filter(
-    ({ intervalMs, operation, callId }) => intervalMs === 0 && configuring.has(operation) && (callId >= 0 || !isLive),
+    ({ intervalMs, operation, callId }) => intervalMs === 0 && configuring.has(operation) && callId >= 0,
   );
   // A failure record is kept after later successes, which supersede its digest.
   const changes = records

@@ -2,19 +2,19 @@
 import type { OperationRecord } from '@systole/cib';
 
 import { stopped } from '../observe/history.ts';
+import { isInService } from '../observe/node-conditions.ts';
 import { isFailureRecord, isSameOperation } from '../observe/records.ts';
-import { lockEnd, lockTime } from '../observe/shutdown-locks.ts';
-import type { ClusterState, History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import type { History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { findOperation } from '../configuration/operations.ts';
 
 import { failCount } from '../observe/fail-counts.ts';
-import { type ChangeContext, changeOf, definitionChange, hasOtherAgent, isInService } from './changes.ts';
+import { type ChangeContext, changeOf, definitionChange, hasOtherAgent } from './changes.ts';
 
 import { runningRecords } from './monitors.ts';
 
 export interface Cleanup {
-  /** `delete` makes the node forget the resource. `lrm_delete` only erases its history in the CIB. */
-  readonly task: 'clear_failcount' | 'delete' | 'lrm_delete';
+  /** `delete` makes the node forget the resource. */
+  readonly task: 'clear_failcount' | 'delete';
   readonly instance: PrimitiveInstance;
   readonly node: Node;
   readonly reason: string;
@@ -46,7 +46,6 @@ export function cleanups(context: CleanupContext): readonly Cleanup[] {
       if (observation !== stopped && mayClear && !(isGone && hasOwnFailures(instance, node)))
         add('clear_failcount', node, whyClear(context, instance, history));
       add('delete', node, whyDelete(instance, history));
-      if (hasExpiredLock(state, history)) add('lrm_delete', node, 'its shutdown lock has expired');
     }
   }
   return found;
@@ -118,10 +117,3 @@ function whyDelete(instance: PrimitiveInstance, history: History): string | unde
   if (!isInactive && !isInService(node)) return undefined;
   return instance.isRemoved ? 'it is no longer configured' : 'its agent has changed';
 }
-
-/** A running cluster ignores an expired lock, and replaces the history when the node returns. */
-const hasExpiredLock = (state: ClusterState, history: History): boolean =>
-  state.options.hasShutdownLock &&
-  !state.options.isLive &&
-  lockTime(history) > 0 &&
-  lockEnd(state.options, lockTime(history)) <= state.now;

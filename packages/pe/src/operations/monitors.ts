@@ -1,11 +1,12 @@
 /** Compares the recurring operations that are running with those that should be. */
 import type { OperationRecord } from '@systole/cib';
-import { executionStatus, exitCode as exit } from '@systole/kernel';
+import { executionStatus } from '@systole/kernel';
 import type { ConfiguredOperation } from '../configuration/definition.ts';
 import type { History, InstanceRole, Node, Observation, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { expectedExitCode, isFailureRecord, isSameOperation } from '../observe/records.ts';
+import { isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { findOperation, type OperationName } from '../configuration/operations.ts';
-import { type ChangeContext, changeOf, historyOn, isInService } from './changes.ts';
+import { isInService } from '../observe/node-conditions.ts';
+import { type ChangeContext, changeOf, historyOn } from './changes.ts';
 
 export interface MonitorChange extends OperationName {
   readonly task: 'monitor' | 'cancel';
@@ -100,9 +101,7 @@ function changeOn(
   // A monitor that has failed from its first run has no other record.
   const record = records?.findLast(isCancellable) ?? records?.at(-1);
   if (!covers(operation, role))
-    return record !== undefined &&
-      isCancellable(record) &&
-      (context.state.options.isLive || operation.source.role !== 'Promoted' || expectedExitCode(record) !== exit.ok)
+    return record !== undefined && isCancellable(record)
       ? { task: 'cancel', name, intervalMs, node, reason: 'it monitors another role' }
       : undefined;
   const start = (reason: string): MonitorChange => ({ task: 'monitor', name, intervalMs, node, role, reason });

@@ -167,12 +167,14 @@ function complexity({ kind, isPromotable }: Instance): number {
   return { primitive: 0, group: 1, clone: isPromotable ? 3 : 2, bundle: 4 }[kind];
 }
 
+/** Orders the resources at the other end of one resource's colocations, the one that prevails first. */
+export const byImportance = (a: Instance, b: Instance): number =>
+  b.priority - a.priority || complexity(b) - complexity(a) || Number(a.id > b.id) - Number(a.id < b.id);
+
 type Side = 'primary' | 'dependent';
 
 const byPrecedence =
   (side: Side) =>
   (a: Link, b: Link): number =>
     (side === 'primary' && !isReplicated(a.dependent) ? Number(isMandatory(b)) - Number(isMandatory(a)) : 0) ||
-    b[side].priority - a[side].priority ||
-    complexity(b[side]) - complexity(a[side]) ||
-    Number(a[side].id > b[side].id) - Number(a[side].id < b[side].id);
+    byImportance(a[side], b[side]);

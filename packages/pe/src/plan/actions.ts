@@ -72,7 +72,7 @@ function nodeAction(decisions: Decisions, step: NodeStep): TransitionAction {
     ...action,
     downed: [node, ...guests].map(({ id }) => id),
     ...(node.kind === 'guest' && { isImplied: true }),
-    ...(decisions.state.options.isLive && !node.running.every(decisions.manages) && { releasesResources: true }),
+    ...(!node.running.every(decisions.manages) && { releasesResources: true }),
   };
 }
 
@@ -109,8 +109,6 @@ function plainAction(decisions: Decisions, { task, instance, node, recurring, mo
     case 'clear_failcount':
       if (movedAt !== undefined) action.meta['moved_at'] = String(movedAt);
       return { ...action, kind: 'cluster', meta: { ...action.meta, op_no_wait: 'true' } };
-    case 'lrm_delete':
-      return { ...action, kind: 'cluster', mode: 'cib', meta: { ...action.meta, on_fail: 'ignore' } };
     default:
       return action;
   }

@@ -21,7 +21,7 @@ export function planTransition(situation: Situation): Plan {
   const listed = listSteps(decisions);
   const { steps, orderings, messages } = sequence(decisions, listed);
   const actions = actionsOf(decisions, listed, steps);
-  const pending = situation.state.options.isLive ? pendingDependents(decisions, listed, steps) : [];
+  const pending = pendingDependents(decisions, listed, steps);
   const { accessOf, outcomeOf } = decisions;
   return {
     ...situation,

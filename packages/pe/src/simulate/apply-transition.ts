@@ -67,7 +67,7 @@ function applyAction(
       : action.resource;
   if (operation === 'cancel')
     draft.forgetRecord(node, resource, `${resource}_${action.meta['operation']}_${action.intervalMs}`);
-  else if (operation === 'delete' || operation === 'lrm_delete') draft.forgetResource(node, resource);
+  else if (operation === 'delete') draft.forgetResource(node, resource);
   else if (operation === 'clear_failcount') draft.clearFailures(node, resource, action.meta['moved_at']);
   else draft.record(node, { ...successOf(action, settings), resource, ...defined({ exitCode }) });
   if (operation === 'migrate_from' || operation === 'stop') draft.closeMigrations(node, resource);

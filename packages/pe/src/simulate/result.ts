@@ -66,7 +66,6 @@ function actionRow(action: TransitionAction): Readonly<Record<string, unknown>> 
     timeout: action.timeoutMs,
     target_rc: action.expectedExitCode,
     role: action.role,
-    mode: action.mode,
     priority: action.priority,
     implied: action.isImplied,
     source: action.source,

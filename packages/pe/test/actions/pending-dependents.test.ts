@@ -42,11 +42,6 @@ function waiting({ actions, orderings, pending: dependencies }: Transition): rea
 }
 
 describe('an operation in flight', () => {
-  test('is not reported outside a running cluster', () => {
-    const cib = cibWith({ ran: [pending('web', 'start')] });
-    expect(schedule(cib, { now: noon }).transition.pending).toBeUndefined();
-  });
-
   test.each(['start', 'stop'])('delays only the actions ordered after its group: %s', (operation) => {
     const resources = `<group id="g">${dummy('fs')}${dummy('db')}</group>${dummy('app')}${dummy('other')}`;
     const ran = [...absent('fs', 'db', 'app', 'other'), started('fs'), started('db'), pending('db', operation)];

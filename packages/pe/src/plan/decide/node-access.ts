@@ -1,7 +1,6 @@
 /** Decides for each node whether the transition can run operations there, and which nodes it must fence. */
 import type { Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
-import { wasFenced } from '../../observe/node-conditions.ts';
-import { isInService } from '../../operations/changes.ts';
+import { isInService, wasFenced } from '../../observe/node-conditions.ts';
 import type { Situation } from './situation.ts';
 import type { Unknowns } from './unknowns.ts';
 

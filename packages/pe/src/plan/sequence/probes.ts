@@ -1,6 +1,6 @@
 /** A probe may find a resource running, which invalidates the plan. These rules hold back the steps that would then be wrong. */
 import type { Action } from '@systole/cib';
-import { cloneOf, type Instance, primitivesOf } from '../../observe/cluster-state.ts';
+import { cloneOf, type Instance } from '../../observe/cluster-state.ts';
 import type { Dependency } from '../decide/dependency.ts';
 import type { Decisions } from '../decide/outcomes.ts';
 import { isActivation, verbTable } from '../decide/verbs.ts';
@@ -16,12 +16,7 @@ export const probeBeforeActivating: Rule = (sequencer, steps, { state }) => {
     if (probes.length === 0) continue;
     if (resource.kind === 'clone') {
       sequencer.order(probes, steps.of(resource, 'start'));
-      // A node that already reports on some instances has not just returned with a forgotten primary.
-      const known = new Set(primitivesOf(resource).flatMap(({ histories }) => histories.map(({ node }) => node)));
-      sequencer.order(
-        probes.filter(({ node }) => state.options.isLive || !resource.isUnique || !known.has(node)),
-        steps.of(resource, 'promote'),
-      );
+      sequencer.order(probes, steps.of(resource, 'promote'));
     }
     if (resource.kind === 'primitive')
       sequencer.order(probes, steps.of(resource, 'start', 'migrate_to', 'reload-agent'));

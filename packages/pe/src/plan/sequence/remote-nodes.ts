@@ -5,16 +5,13 @@ import type { ResourceStep } from '../steps/step.ts';
 import type { Rule } from './sequencer.ts';
 
 /** Whether the step uses the connection as it is now, rather than as the transition leaves it. */
-export function usesOldConnection(
-  { accessOf, outcomeOf, state }: Decisions,
-  { task, node, notice }: ResourceStep,
-): boolean {
+export function usesOldConnection({ accessOf, outcomeOf }: Decisions, { task, node, notice }: ResourceStep): boolean {
   if (node.connection === undefined || accessOf(node).type === 'connecting') return false;
   const { start, stop } = outcomeOf(node.connection);
   if (runs(stop) && !runs(start)) return true;
   if (notice !== undefined) return !isActivation(notice.verb);
   if (task === 'migrate_from' && runs(stop)) return false;
-  if (task === 'probe') return state.options.isLive && runs(stop) && node.connection.pending?.operation !== 'start';
+  if (task === 'probe') return runs(stop) && node.connection.pending?.operation !== 'start';
   return task === 'cancel' || task === 'demote' || task === 'stop' || task === 'migrate_to' || task === 'migrate_from';
 }
 

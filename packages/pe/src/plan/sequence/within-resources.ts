@@ -41,14 +41,13 @@ export const orderMonitors: Rule = (sequencer, steps, { targetOf }) => {
 };
 
 /** A history is deleted between two runs. A fail count is cleared while the resource is still known by that name. */
-export const orderCleanups: Rule = (sequencer, steps, { state }) => {
+export const orderCleanups: Rule = (sequencer, steps) => {
   for (const step of steps.ofResources) {
     const { task, instance, node } = step;
     if (task === 'delete') sequencer.chain([steps.of(instance, 'stop'), [step], steps.of(instance, 'start')]);
     if (task !== 'clear_failcount') continue;
     if (instance.isConnection) sequencer.order([step], steps.of(instance, 'start'));
-    if (instance.isRemoved && (node.kind === 'member' || !state.options.isLive))
-      sequencer.order([step], steps.of(instance, 'stop'), 'advisory');
+    if (instance.isRemoved && node.kind === 'member') sequencer.order([step], steps.of(instance, 'stop'), 'advisory');
   }
 };
 

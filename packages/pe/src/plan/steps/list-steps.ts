@@ -47,15 +47,14 @@ function cleanupSteps(decisions: Decisions, probes: readonly ResourceStep[]): re
   if (due.length === 0) return [];
   const probesOf = Map.groupBy(probes, ({ instance }) => instance);
   return due.filter(({ task, instance, node }) => {
-    if (task !== 'lrm_delete' && !isReachable(decisions, node)) return false;
+    if (!isReachable(decisions, node)) return false;
     if (task === 'clear_failcount') return true;
     // The history of a node that is being disconnected can wait until it returns.
-    if (task === 'delete' && node.connection !== undefined && stopsPermanently(decisions.outcomeOf(node.connection)))
-      return false;
-    if (task === 'delete' && !decisions.manages(instance)) return false;
+    if (node.connection !== undefined && stopsPermanently(decisions.outcomeOf(node.connection))) return false;
+    if (!decisions.manages(instance)) return false;
     const isProbed = probesOf.get(instance)?.some((probe) => probe.node === node) === true;
     // After a failure, any history may be the only evidence of a copy, such as one on the target of a migration.
-    const isEvidence = instance.activeNodes.includes(node) || (task === 'delete' && instance.isFailed);
+    const isEvidence = instance.activeNodes.includes(node) || instance.isFailed;
     return !isProbed && (!isEvidence || runs(decisions.outcomeOf(instance).stop));
   });
 }

@@ -1,6 +1,7 @@
 /** The steps that act on whole nodes: fencing, unfencing and graceful shutdown. */
 import type { Node } from '../../observe/cluster-state.ts';
-import { definitionChange, isInService } from '../../operations/changes.ts';
+import { isInService } from '../../observe/node-conditions.ts';
+import { definitionChange } from '../../operations/changes.ts';
 import type { Decisions, Outcomes } from '../decide/outcomes.ts';
 import { runsOn } from './lifecycle.ts';
 import type { NodeStep } from './step.ts';

@@ -13,7 +13,6 @@ export type Task =
   | 'cancel'
   | 'notify'
   | 'delete'
-  | 'lrm_delete'
   | 'clear_failcount';
 
 export interface ResourceStep {
