@@ -57,6 +57,7 @@ export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from 
 export { dateUnits, valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';
 export { type Cib, withQuorum } from './model/cib.ts';
+export * from './model/member-state.ts';
 export { failCountName, healingNotes, lastFailureName, quickFailuresMax } from './model/failure-attributes.ts';
 export { resourceIdOf } from './model/instance-name.ts';
 export type {

@@ -29,7 +29,6 @@ export {
   lost,
   nodesGoneDown,
   nodeState,
-  reportedWatchdogMs,
   transientAttributes,
 } from './status/node-state.ts';
 export { lastFailureId } from './status/operations.ts';

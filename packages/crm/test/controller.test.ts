@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type Cib, connectionsFact, diff, emptyCib, factOf } from '@systole/cib';
-import { isJoined, nodeState, reportedWatchdogMs, transientAttributes } from '../src/index.ts';
+import { type Cib, connectionsFact, diff, emptyCib, factOf, reportedWatchdogMs } from '@systole/cib';
+import { isJoined, nodeState, transientAttributes } from '../src/index.ts';
 import { applyDepartures, applyMessage } from '../src/replication/apply-message.ts';
 import { action, Bus, type Effect, transition } from './bus.ts';
 

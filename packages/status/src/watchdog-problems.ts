@@ -2,8 +2,8 @@
  * Explains why a node's watchdog cannot be trusted to reset it in time, although `fencing-watchdog-timeout` relies on
  * that.
  */
-import { type Cib, watchdogTimeoutMs } from '@systole/cib';
-import { nodeState, reportedWatchdogMs } from '@systole/crm';
+import { type Cib, reportedWatchdogMs, watchdogTimeoutMs } from '@systole/cib';
+import { nodeState } from '@systole/crm';
 
 export function watchdogProblemOf(cib: Cib, node: string): string | undefined {
   const timeoutMs = watchdogTimeoutMs(cib.configuration);

@@ -5,12 +5,13 @@
  */
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
+import { incarnationKey, reportedWatchdogMs } from '../model/member-state.ts';
 import { clusterOption, watchdogTimeoutMs } from '../options/read.ts';
 import { type ConnectionKind, nodesOutside } from './connections.ts';
 
 const factsId = 'systole-facts';
 
-export function withFact(configuration: Configuration, name: string, value: string): Configuration {
+function withFact(configuration: Configuration, name: string, value: string): Configuration {
   const pair = { id: `${factsId}-${name}`, name, value };
   const others = configuration.options.find(({ id }) => id === factsId)?.pairs ?? [];
   const facts = { id: factsId, pairs: [...others.filter((one) => one.name !== name), pair] };
@@ -49,17 +50,22 @@ export const hasGuestNodes = (configuration: Configuration): boolean =>
 
 /**
  * Adds the facts that the policy engine needs in a live cluster. Without the connections fact, as in a Pacemaker file,
- * all kinds of connections are planned. With watchdog fencing the cluster has fencing even without a device.
- * `ownWatchdogMs` is this node's watchdog timeout, used if `fencing-watchdog-timeout` is negative.
+ * all kinds of connections are planned.
  */
-export function withClusterFacts(cib: Cib, ownWatchdogMs = 0): Cib {
-  const { configuration } = cib;
+export function withClusterFacts(cib: Cib): Cib {
   const kinds = enabledConnections(cib);
-  const known = withFact(configuration, connectionsFact, kinds.length === 0 ? 'none' : kinds.join(' '));
-  return {
-    ...cib,
-    configuration: hasWatchdogs(configuration, ownWatchdogMs) ? withFact(known, watchdogFact, 'true') : known,
-  };
+  const configuration = withFact(cib.configuration, connectionsFact, kinds.length === 0 ? 'none' : kinds.join(' '));
+  return withWatchdogFact({ ...cib, configuration });
+}
+
+/**
+ * Prepares a CIB from a file or a shadow copy for the policy engine. One that a Systole cluster exported is planned
+ * exactly as that cluster would plan it.
+ */
+export function fromSavedCib(cib: Cib): Cib {
+  if (factOf(cib.configuration, connectionsFact) !== undefined) return cib;
+  const isSystoles = cib.status.nodes.some(({ other }) => other?.[incarnationKey] !== undefined);
+  return isSystoles ? withClusterFacts(cib) : withWatchdogFact(cib);
 }
 
 /**
@@ -82,6 +88,11 @@ function enabledConnections({ configuration, status }: Cib): readonly Connection
 /** The same option name that Pacemaker's controller uses. */
 const watchdogFact = 'have-watchdog';
 
-/** Whether `fencing-watchdog-timeout` is set and `have-watchdog` is not configured explicitly. */
-const hasWatchdogs = (configuration: Configuration, ownWatchdogMs: number): boolean =>
-  clusterOption(configuration, watchdogFact) === undefined && watchdogTimeoutMs(configuration, ownWatchdogMs) > 0;
+/** With watchdog fencing, the cluster has fencing even without a device. An explicit `have-watchdog` takes precedence. */
+function withWatchdogFact(cib: Cib): Cib {
+  const { configuration, status } = cib;
+  const longestMs = Math.max(0, ...status.nodes.map((state) => reportedWatchdogMs(state) ?? 0));
+  return clusterOption(configuration, watchdogFact) === undefined && watchdogTimeoutMs(configuration, longestMs) > 0
+    ? { ...cib, configuration: withFact(configuration, watchdogFact, 'true') }
+    : cib;
+}

@@ -3,7 +3,7 @@
  * CIB in Pacemaker XML.
  */
 import type { StoredInput } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, fromSavedCib } from '@systole/cib';
 import { SystoleError, withErrorContext } from '@systole/kernel';
 import { type Decision, schedule, timeFor, transitionDigest } from '@systole/pe';
 import { readCibXml } from './cib-xml.ts';
@@ -57,7 +57,7 @@ export async function readStoredDecision(
 }
 
 const ofCib = (cib: Cib, clock: number): StoredDecision => ({
-  cib,
+  cib: fromSavedCib(cib),
   at: timeFor(cib, undefined, clock),
   timeZone: clusterTimeZone(),
   mayBeMasked: true,

@@ -7,8 +7,9 @@ import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type { ChangeRequest, StatusReport } from '@systole/api';
 import { Client, routes, type Transport, type TransportRequest } from '@systole/api/client';
-import { afterConfigurationChange, applyChange, type Cib, exportCib, formatVersion } from '@systole/cib';
-import { SystoleError, withErrorContext } from '@systole/kernel';
+import { afterConfigurationChange, applyChange, type Cib, exportCib, formatVersion, fromSavedCib } from '@systole/cib';
+import { defined, SystoleError, withErrorContext } from '@systole/kernel';
+import { version as ownVersion } from '@systole/kernel/version';
 import { readClusterState, reportStatus, resourceRows } from '@systole/pe';
 import { decodeText } from '@systole/language/decode';
 import { readCibXml } from './cib-xml.ts';
@@ -93,23 +94,30 @@ function change(copy: CopyInUse, request: ChangeRequest): unknown {
   return { version, text: formatVersion(version) };
 }
 
-type Identity = Pick<StatusReport, 'node' | 'cluster' | 'dc'>;
+type Identity = Pick<StatusReport, 'node' | 'cluster' | 'dc' | 'version'>;
 
-/** Returns the node and cluster names, with placeholders if no daemon is running. */
+/** Returns the daemon's node, cluster and version, with placeholders if no daemon is running. */
 async function peerIdentity(live: Transport): Promise<Identity> {
-  return (await new Client(live).status().catch(ignoreRequestError)) ?? { node: hostname(), cluster: 'copy' };
+  return (
+    (await new Client(live).status().catch(ignoreRequestError)) ?? {
+      node: hostname(),
+      cluster: 'copy',
+      version: ownVersion,
+    }
+  );
 }
 
 /** Builds a status report from the copy: the state when it was created, plus later configuration changes. */
-function statusOf(cib: Cib, { node, cluster, dc = node }: Identity): StatusReport {
+function statusOf(cib: Cib, { node, cluster, dc = node, version }: Identity): StatusReport {
   const timeZone = clusterTimeZone();
-  const clusterState = readClusterState(cib, Date.now(), { timeZone });
+  const clusterState = readClusterState(fromSavedCib(cib), Date.now(), { timeZone });
   const { nodes } = reportStatus(clusterState, { isComplete: true });
   const { hasQuorum = true } = cib.header;
   return {
     format: 'systole-status/1',
     cluster,
     node,
+    ...defined({ version }),
     dc,
     timeZone,
     quorate: hasQuorum,

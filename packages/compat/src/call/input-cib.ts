@@ -1,5 +1,5 @@
 /** Reads the CIB that a reporting tool works on: the cluster's, or one that the caller provides. */
-import { type Cib, emptyCib, factOf, importCib, parseTree, withClusterFacts, withFact } from '@systole/cib';
+import { type Cib, emptyCib, fromSavedCib, importCib, parseTree, withClusterFacts } from '@systole/cib';
 import { type CommandContext, type CommandOutput, exitCodes, failure } from './command-context.ts';
 
 /** Whether the command runs in the caller's own process, on files, rather than in the daemon. */
@@ -51,14 +51,7 @@ export function cibFromText(
       );
 }
 
-/** Adds the facts that a DC gives the policy engine. A file is read with all of its remote and guest nodes, as under Pacemaker. */
-export function forPlanning(cib: Cib, isLive: boolean): Cib {
-  const withFacts = withClusterFacts(cib);
-  if (isLive) return withFacts;
-  const watchdog = factOf(withFacts.configuration, 'have-watchdog');
-  return watchdog === undefined
-    ? cib
-    : { ...cib, configuration: withFact(cib.configuration, 'have-watchdog', watchdog) };
-}
+/** Adds the facts that a DC gives the policy engine. */
+export const forPlanning = (cib: Cib, isLive: boolean): Cib => (isLive ? withClusterFacts(cib) : fromSavedCib(cib));
 
 const isKnownSchema = (schema: string): boolean => /^(?:pacemaker-(?:[0-4]\.\d+|next)|transitional-0\.6)$/.test(schema);

@@ -4,15 +4,16 @@ import {
   type AclUser,
   applyChange,
   checkAccess,
-  isAclEnabled,
-  readableCib,
-  refusalText,
   type Cib,
   diff,
   emptyCib,
   exportCib,
   formatVersion,
+  fromSavedCib,
   importCib,
+  isAclEnabled,
+  readableCib,
+  refusalText,
 } from '@systole/cib';
 import { admitChange } from '@systole/diagnostics/admission/admit-change';
 import { fail, ok, type Result } from '@systole/kernel';
@@ -37,7 +38,7 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
   const imported = importCib(text);
   if (!imported.ok) return fail(`cannot parse the CIB file: ${imported.error.message}`);
   const { cib } = imported.value;
-  const clusterState = (): ClusterState => readClusterState(cib, live.wall, live);
+  const clusterState = (): ClusterState => readClusterState(fromSavedCib(cib), live.wall, live);
   return ok({
     ...live,
     cib,

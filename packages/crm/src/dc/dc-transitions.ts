@@ -194,7 +194,7 @@ export class DcTransitions {
   #ask(about: Cib): void {
     this.changes.runStarted();
     this.#scheduleId += 1;
-    const known = withClusterFacts(withConstraints(about, this.#recoveryBans), this.#options.watchdogMs);
+    const known = withClusterFacts(withConstraints(about, this.#recoveryBans));
     const cib = this.#context.isSuperseded() ? withEverythingStopped(known) : known;
     this.#context.emit({ type: 'schedule', scheduleId: this.#scheduleId, cib, at: this.#options.wallClock() });
   }

@@ -6,12 +6,20 @@
  * fenced, when a fence device reports that it is off, or when the time is up. `dc/grace-plan.ts` decides what the DC does
  * in the meantime.
  */
-import { type Cib, failCountName, fencingGraceMs, machineName, type NodeState, watchdogTimeoutMs } from '@systole/cib';
+import {
+  type Cib,
+  failCountName,
+  fencingGraceMs,
+  machineName,
+  type NodeState,
+  reportedWatchdogMs,
+  watchdogTimeoutMs,
+} from '@systole/cib';
 import { elapsed, type Instant, later } from '@systole/kernel';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { report } from '../contract/reports.ts';
-import { isLost, nodeState, reportedWatchdogMs, transientAttributes } from '../status/node-state.ts';
+import { isLost, nodeState, transientAttributes } from '../status/node-state.ts';
 import { type Instance, type Permits, StartPermits } from './start-permits.ts';
 
 /** This timer needs no handler, because deadlines are checked at the end of every step. */

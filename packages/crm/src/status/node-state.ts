@@ -14,7 +14,14 @@
  * transient attributes. That matters most for `shutdown`, which would make a crash during shutdown look like a clean
  * departure.
  */
-import { type Cib, clusterOption, type NodeState, type ResourceHistory } from '@systole/cib';
+import {
+  type Cib,
+  clusterOption,
+  incarnationKey,
+  type NodeState,
+  type ResourceHistory,
+  watchdogKey,
+} from '@systole/cib';
 import { sortedEntries } from '@systole/kernel';
 import { mayRun } from './may-run.ts';
 
@@ -37,9 +44,6 @@ export function editNodeState(cib: Cib, name: string, edit: (state: NodeState) =
   return { ...cib, status: { ...cib.status, nodes: edited } };
 }
 
-const incarnationKey = 'systole-incarnation';
-const watchdogKey = 'systole-watchdog-ms';
-
 /** The incarnation that the state describes. Undefined for an imported state. */
 export function knownIncarnation(state: NodeState | undefined): number | undefined {
   const text = state?.other?.[incarnationKey];
@@ -55,12 +59,6 @@ export function isJoined(cib: Cib, name: string, incarnation: number): boolean {
 /** Whether this is the node's last known incarnation. */
 export const isKnownRun = (cib: Cib, name: string, incarnation: number): boolean =>
   knownIncarnation(nodeState(cib, name)) === incarnation;
-
-/** The watchdog timeout that the node reported when it joined; 0 if it has no watchdog. */
-export function reportedWatchdogMs({ other }: NodeState): number | undefined {
-  const text = other?.[watchdogKey];
-  return text === undefined ? undefined : Number(text);
-}
 
 /** Whether the node left the membership without being fenced or shutting down, and so may still be active. */
 export const isLost = ({ inCluster, expected }: NodeState): boolean => inCluster === 'false' && expected === 'member';

@@ -1,6 +1,6 @@
 /** A node with a watchdog is reset if it runs resources without quorum, whatever `no-quorum-policy` is. */
-import { type Cib, clusterOption, watchdogTimeoutMs } from '@systole/cib';
-import { nodeState, reportedWatchdogMs } from './node-state.ts';
+import { type Cib, clusterOption, reportedWatchdogMs, watchdogTimeoutMs } from '@systole/cib';
+import { nodeState } from './node-state.ts';
 
 /** The watchdog may serve watchdog fencing or disk fencing. */
 export function hasWatchdog(cib: Cib, node: string, ownWatchdogMs: number | undefined): boolean {

@@ -7,20 +7,14 @@ import {
   nodesOutside,
   optionValue,
   references,
+  reportedWatchdogMs,
   resourceMeta,
   type RuleContext,
   templatesIn,
   valuesOf,
   watchdogTimeoutMs,
 } from '@systole/cib';
-import {
-  isUnguarded,
-  knownIncarnation,
-  nodeState,
-  removedNodes,
-  reportedWatchdogMs,
-  transientAttributes,
-} from '@systole/crm';
+import { isUnguarded, knownIncarnation, nodeState, removedNodes, transientAttributes } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
 import type { FenceDevice, FencerNode, FencerOptions } from '@systole/stonith';
 import { withImpliedHost } from '@systole/stonith/devices';
