@@ -15,11 +15,6 @@ import { terminal } from './shell/terminal.ts';
 import { root } from './tree/root.ts';
 
 async function main(args: readonly string[]): Promise<number> {
-  // `simulate` parses its own options, some of which have the same names as global ones.
-  if (args[0] === 'simulate') {
-    const { options } = readOptions(args.filter((arg) => arg === '--help' || arg === '-h'));
-    return await runWords(new Context(options, terminal, await findSocket(options)), topOf(root), args);
-  }
   const { format, wait } = readSettings();
   const { options, words } = readOptions(args, { format: format === 'json' ? 'json' : 'text', waits: isYes(wait) });
   if (options.wantsVersion) {

@@ -55,6 +55,17 @@ test.each([
   expect(run([join(built, 'start.cjs')], words)).toEqual({ ...run([sources], words), status });
 });
 
+test.each([
+  [['--json', ...simulation]],
+  [['--socket', 'nowhere', ...simulation, '--format', 'json']],
+  [[...simulation, '--json']],
+])('simulate accepts global options in any position: %j', { timeout: timeoutMs }, (words) => {
+  const program = [join(built, 'start.cjs')];
+  const result = run(program, words);
+  expect(result).toEqual(run(program, [...simulation, '--format', 'json']));
+  expect(JSON.parse(result.stdout)).toHaveProperty('actions');
+});
+
 test('runs without the code cache, and with a Node that rejects it', { timeout: timeoutMs }, () => {
   const expected = run([join(built, 'start.cjs')], simulation);
   expect(run(['--no-opt', join(built, 'start.cjs')], simulation)).toEqual(expected);

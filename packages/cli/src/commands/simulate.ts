@@ -42,6 +42,8 @@ class Wrong extends Error {
 export async function simulate(context: Context, args: readonly string[]): Promise<ExitStatus> {
   try {
     const values = readArguments(args);
+    // The results go straight to the terminal: they can be large, and a batch must not wait for a pager.
+    context.hasAnswered = true;
     if (values.batch === true) await runBatch(context);
     else await runOnce(context, values);
     return 0;
@@ -61,7 +63,7 @@ function readArguments(args: readonly string[]): Values {
 }
 
 async function runOnce(context: Context, values: Values): Promise<void> {
-  const format = values.format ?? 'text';
+  const format = values.format ?? context.options.format;
   if (format !== 'text' && format !== 'json') throw new Wrong(`--format must be text or json, not "${format}"`, 2);
   const { cib: given, at, timeZone, mayBeMasked } = await readInput(context, values);
   const now = values.at === undefined ? at : parseTime(values.at);
