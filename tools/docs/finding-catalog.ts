@@ -83,6 +83,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.maintenance': 'A resource is in maintenance mode.',
   'resource.moving': 'A resource is moving to another node.',
   'resource.nowhere': 'A resource should be running, but is not. Run `systole explain`.',
+  'resource.outsideTimeRule': 'Resources are stopped because a location rule allows them to run only at other times.',
   'resource.several': 'A resource is active on several nodes.',
   'resource.twice': 'A resource ran on several nodes at the same time. Check its data.',
   'resource.unmanaged': 'A resource is unmanaged.',

@@ -272,6 +272,8 @@ export interface ResourceRow {
    * to hold the ticket now.
    */
   readonly ticket?: string;
+  /** For a resource with the flag `outside-time-rule`, the location constraint that keeps it stopped at this time. */
+  readonly timeRule?: string;
   /** Set on an unpromoted instance if none is meant to be promoted, for example at a passive site. */
   readonly isPassive?: true;
   /** The state of the whole service that this instance belongs to. Absent in reports from earlier releases. */

@@ -17,6 +17,19 @@ const plain = `<primitive id="db" ${agent}/>`;
 const clone = (name = 'notify', value = 'false') =>
   `<clone id="dbs"><meta_attributes id="m"><nvpair id="a" name="promotable" value="true"/><nvpair id="b" name="${name}" value="${value}"/></meta_attributes>${plain}</clone>`;
 const ticket = '<rsc_ticket id="t" rsc="dbs" rsc-role="Promoted" ticket="T" loss-policy="demote"/>';
+const during = (score: string, expressions: string, operator = 'and'): string =>
+  `<rsc_location id="hours" rsc="db"><rule id="r" score="${score}" boolean-op="${operator}">${expressions}</rule></rsc_location>`;
+const until = (year: number): string => `<date_expression id="d" operation="lt" end="${year}-01-01"/>`;
+const noPing = '<expression id="e" attribute="pingd" operation="not_defined"/>';
+const withMeta = (name: string, value: string): string =>
+  `<primitive id="db" ${agent}><meta_attributes id="m"><nvpair id="a" name="${name}" value="${value}"/></meta_attributes></primitive>`;
+const withOption = (cib: Cib, name: string, value: string): Cib => ({
+  ...cib,
+  configuration: {
+    ...cib.configuration,
+    options: [{ id: 'first', pairs: [{ name, value }] }, ...cib.configuration.options],
+  },
+});
 
 const done = (operation: string, ago = 100, callId = 1): OperationRecord => ({
   id: 'db_last_0',
@@ -61,6 +74,26 @@ test.for([
   ['running', 'up', cibOf(plain, [done('start')])],
   ['stopped', 'down', cibOf(plain, [done('stop')])],
   ['disabled', 'unwanted', cibOf(clone('target-role', 'Stopped'), [done('stop')])],
+  ['outside its time rule', 'unwanted', cibOf(plain, [done('stop')], during('-INFINITY', until(2099)))],
+  ['stopped inside its time rule', 'down', cibOf(plain, [done('stop')], during('-INFINITY', until(2001)))],
+  [
+    'cut off inside its time rule',
+    'down',
+    cibOf(plain, [done('stop')], during('-INFINITY', until(2001) + noPing, 'or')),
+  ],
+  [
+    'banned for a while',
+    'down',
+    cibOf(plain, [done('stop')], during('-INFINITY', until(2099)).replace('hours', 'cli-ban-db-on-n1')),
+  ],
+  [
+    'not yet allowed in an opt-in cluster',
+    'unwanted',
+    withOption(cibOf(plain, [done('stop')], during('1', until(2001))), 'symmetric-cluster', 'false'),
+  ],
+  ['unmanaged and stopped', 'unwanted', cibOf(withMeta('is-managed', 'false'), [done('stop')])],
+  ['added during maintenance', 'unwanted', withOption(cibOf(plain, []), 'maintenance-mode', 'true')],
+  ['stopped for lack of fencing', 'down', withOption(cibOf(plain, []), 'stonith-enabled', 'true')],
   ['promoted', 'up', cibOf(clone(), [done('promote')])],
   ['unpromoted', 'no-primary', cibOf(clone(), [done('start')])],
   ['demoted on request', 'up', cibOf(clone('target-role', 'Unpromoted'), [done('start')])],
@@ -83,4 +116,11 @@ test.for([
     console: classify(resources).some(isProblem),
     resilience: withCurrentOutages(summarizeLosses([], []), status).state === 'degraded',
   }).toEqual({ incident: isDown, plugin: isDown, alert: isDown, console: isDown, resilience: isDown });
+});
+
+test('an unmanaged service that has failed is still down', () => {
+  const failure = { ...done('start', 50), id: 'db_last_failure_0', exitCode: 1 };
+  const cib = cibOf(withMeta('is-managed', 'false'), [failure, done('stop', 40, 2)]);
+  const { resources } = readCib(cib, { isQuorate: true, dc: 'n1', at: now * 1000, timeZone: 'UTC' });
+  expect(resources).toMatchObject([{ role: 'Stopped', serviceState: 'down' }]);
 });

@@ -199,7 +199,8 @@ function unplacedFindings(
     ({ id, role, flags, failed }) =>
       role === 'Stopped' && !failed && !running.has(id) && !flags.includes('disabled') && !flags.includes('blocked'),
   );
-  const rows = new Map(idle.filter((row) => !awaitsTicket(row)).map((row) => [resourceIdOf(row.id), row]));
+  const unplanned = idle.filter((row) => !awaitsTicket(row) && row.timeRule === undefined);
+  const rows = new Map(unplanned.map((row) => [resourceIdOf(row.id), row]));
   for (const id of [...(leftRunning?.values() ?? [])].flat()) rows.delete(id);
   const nowhere = groupNames([...rows.keys()]).map((names): StatusFinding => {
     const [name = ''] = names;
@@ -233,7 +234,7 @@ function unplacedFindings(
       ],
     };
   });
-  return [...nowhere, ...ticketNotes(idle.filter(awaitsTicket))];
+  return [...nowhere, ...ticketNotes(idle.filter(awaitsTicket)), ...timeRuleNotes(idle)];
 }
 
 const awaitsTicket = ({ flags }: ResourceRow): boolean => flags.includes('awaits-ticket');
@@ -244,6 +245,14 @@ const ticketNotes = (waiting: readonly ResourceRow[]): readonly StatusFinding[] 
     const names = [...new Set(rows.map(({ id }) => resourceIdOf(id)))];
     const text = `${listed(names)} ${names.length === 1 ? 'is' : 'are'} waiting for ticket ${ticket}, which is not active at this site`;
     return { code: 'ticket.awaited', level: 'note', text, about: {}, cures: [] };
+  });
+
+const timeRuleNotes = (stopped: readonly ResourceRow[]): readonly StatusFinding[] =>
+  [...Map.groupBy(stopped, ({ timeRule }) => timeRule)].flatMap(([timeRule, rows]) => {
+    if (timeRule === undefined) return [];
+    const names = [...new Set(rows.map(({ id }) => resourceIdOf(id)))];
+    const text = `${listed(names)} ${names.length === 1 ? 'is' : 'are'} stopped by the time rule of location ${timeRule}`;
+    return { code: 'resource.outsideTimeRule', level: 'note', text, about: {}, cures: [] };
   });
 
 /** While the cluster is busy, a promotion may be about to begin. */

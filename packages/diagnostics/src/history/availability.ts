@@ -38,7 +38,10 @@ export function measure(input: MeasureInput): readonly Availability[] {
     });
     // Omit services that first started after the period ended.
     if (firstUp >= until) return [];
-    return measureOne(name, segments, { from: Math.max(firstUp, since), to: Math.min(now, until) });
+    const row = measureOne(name, segments, { from: Math.max(firstUp, since), to: Math.min(now, until) });
+    // A service that has never run has missed nothing, unless it is meant to run.
+    const isUnused = firstUp === now && segments.at(-1)?.services?.get(name)?.outages.length === 0;
+    return isUnused ? { ...row, percent: 100 } : row;
   });
 }
 

@@ -112,6 +112,10 @@ export class OutageLedger {
       this.#loops.delete(name);
       return;
     }
+    if (state === 'unwanted' && entry.firstUp === undefined) {
+      if (entry.outages.splice(0).length > 0) this.#revision += 1;
+      return;
+    }
     const cause =
       events.find(({ event }) => event === 'resource.failed') ??
       before?.servers.map((node) => this.#losses.get(node)).find((loss) => loss !== undefined);

@@ -46,9 +46,10 @@ export class Services {
 /** Whether users of the service notice. Fence devices have no users. */
 export const isOutage = (service: Service): boolean => !service.isFenceDevice && isUnavailable(service);
 
-/** Whether it is down with every instance cleanly stopped. */
+/** Whether every instance is cleanly stopped, although the service would run if the cluster could start it. */
 export const isStopped = ({ state, rows }: Service): boolean =>
-  state === 'down' && rows.every(({ role, failed }) => role === 'Stopped' && !failed);
+  (state === 'down' || rows.some(({ flags }) => flags.includes('left-stopped') && !flags.includes('disabled'))) &&
+  rows.every(({ role, failed }) => role === 'Stopped' && !failed);
 
 /** One sentence for each distinct result of its failed probes. */
 export const probeFailuresOf = ({ name, rows }: Service): readonly string[] =>

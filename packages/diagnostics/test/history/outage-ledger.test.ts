@@ -79,6 +79,12 @@ test('a first start that members see at different times is no outage', () => {
   expect(measured(100, early, ledger([1, 'down'], [11, 'up'])).outages).toEqual([]);
 });
 
+test('a service that has never run is at 0% only if it is meant to run', () => {
+  expect(measured(100, ledger([0, 'down']))).toMatchObject({ percent: 0, measuredMs: 0 });
+  expect(measured(100, ledger([0, 'down'], [1, 'unwanted']))).toMatchObject({ percent: 100, measuredMs: 0 });
+  expect(measured(100, ledger([0, 'up'], [50, 'unwanted'])).percent).toBe(50);
+});
+
 test('time without a cluster is downtime if the service had to be started afterwards', () => {
   const one = ledger([0, 'up'], [50, 'no quorum'], [70, 'down'], [75, 'up']);
   expect(measured(100, one).outages).toMatchObject([{ from: 50_000, to: 75_000 }]);

@@ -1,6 +1,6 @@
 /** Determines which resources depend on each ticket, and whether losing the ticket would actually stop them. */
-import { INFINITY } from '@systole/cib';
-import type { ClusterState, Instance } from '../observe/cluster-state.ts';
+import type { ClusterState } from '../observe/cluster-state.ts';
+import { type HeldBack, heldBackBy, leaves } from './held-back.ts';
 import type { Constraints, TicketRelation } from './relations.ts';
 
 interface TicketUse {
@@ -10,9 +10,6 @@ interface TicketUse {
   /** Why the loss policy could not stop the dependent resources; absent if it could. */
   readonly obstacle?: string;
 }
-
-const leaves = (instance: Instance): readonly Instance[] =>
-  instance.children.length === 0 ? [instance] : instance.children.flatMap(leaves);
 
 /** One entry for each ticket that is used in a constraint. */
 export function ticketUses(clusterState: ClusterState, { tickets }: Constraints): readonly TicketUse[] {
@@ -44,58 +41,9 @@ function obstacleTo(
   return absent === undefined ? undefined : `${absent.name} is offline in maintenance`;
 }
 
-/**
- * Maps the configuration id of each primitive that cannot be started, or promoted, without a ticket to that ticket.
- * Includes the resources named in ticket constraints and those that must run with or after them.
- */
-export function ticketDependents({
-  tickets,
-  colocations,
-  orders,
-}: Constraints): Readonly<Record<'started' | 'promoted', ReadonlyMap<string, string>>> {
-  const started = new Map<string, string>();
-  const promoted = new Map<string, string>();
-  const add = (to: Map<string, string>, instance: Instance, ticket: string): void => {
-    const siblings: readonly Instance[] = instance.parent?.kind === 'group' ? instance.parent.children : [instance];
-    const affected = siblings.slice(siblings.indexOf(instance));
-    for (const { configId } of affected.flatMap(leaves)) if (!to.has(configId)) to.set(configId, ticket);
-  };
-  for (const { ticket, resource, role } of tickets) add(role === 'Promoted' ? promoted : started, resource, ticket);
-  const links = [
-    ...colocations
-      .filter(({ score }) => score >= INFINITY)
-      .map(({ primary, primaryRole, dependent, dependentRole }) => ({
-        primary,
-        needsPromotion: primaryRole === 'Promoted',
-        dependent,
-        to: dependentRole === 'Promoted' ? promoted : started,
-      })),
-    ...orders
-      .filter(
-        ({ kind, firstAction, thenAction, quorum }) =>
-          kind === 'mandatory' &&
-          ['start', 'promote'].includes(thenAction) &&
-          firstAction !== 'stop' &&
-          quorum === undefined,
-      )
-      .flatMap(({ first, firstAction, then, thenAction }) =>
-        first.flatMap((primary) =>
-          then.map((dependent) => ({
-            primary,
-            needsPromotion: firstAction === 'promote',
-            dependent,
-            to: thenAction === 'promote' ? promoted : started,
-          })),
-        ),
-      ),
-  ];
-  for (let known = -1; known !== started.size + promoted.size && tickets.length > 0;) {
-    known = started.size + promoted.size;
-    for (const { primary, needsPromotion, dependent, to } of links) {
-      const id = leaves(primary).at(-1)?.configId ?? '';
-      const ticket = started.get(id) ?? (needsPromotion ? promoted.get(id) : undefined);
-      if (ticket !== undefined) add(to, dependent, ticket);
-    }
-  }
-  return { started, promoted };
-}
+/** The primitives that cannot be started, or promoted, without a ticket, each with that ticket. */
+export const ticketDependents = (constraints: Constraints): HeldBack =>
+  heldBackBy(
+    constraints.tickets.map(({ ticket, resource, role }) => ({ cause: ticket, resource, role })),
+    constraints,
+  );

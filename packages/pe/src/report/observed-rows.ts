@@ -9,11 +9,14 @@ import { ticketDependents } from '../constraints/ticket-dependents.ts';
 import { cloneOf, type ClusterState, type History, isPrimitive } from '../observe/cluster-state.ts';
 import { type Service, servicesOf } from './services.ts';
 import { resourceRows, type ResourceStatusRow } from './status-rows.ts';
+import { outsideTimeRules } from './time-rules.ts';
 
 export interface ObservedRow extends Omit<ResourceStatusRow, 'flags'> {
   readonly flags: readonly string[];
   /** For a stopped resource: the ticket that it needs, directly or through a colocation or order constraint. */
   readonly ticket?: string;
+  /** For a resource with the flag `outside-time-rule`: the location constraint that keeps it stopped. */
+  readonly timeRule?: string;
   readonly isPassive?: true;
 }
 
@@ -23,6 +26,7 @@ export const servicesIn = (state: ClusterState): ReadonlyMap<string, Service<Obs
 export function observedRows(state: ClusterState): readonly ObservedRow[] {
   const hasTickets = state.cib.configuration.constraints.some(({ kind }) => kind === 'ticket');
   const tickets = hasTickets ? ticketDependents(readConstraints(state)) : undefined;
+  let timeRules: ReadonlyMap<string, string> | undefined;
   return resourceRows(state, { isComplete: true }).map((row): ObservedRow => {
     const name = row.inside ?? resourceIdOf(row.id);
     if (row.flags.includes('failure-ignored') && historiesOf(state, row).some(isFailing))
@@ -31,10 +35,22 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
       return { ...row, flags: [...row.flags, 'crash-loop'] };
     if (row.role === 'Unpromoted' && isPassive(state, name, tickets?.promoted.get(name)))
       return { ...row, isPassive: true };
-    const ticket = row.role === 'Stopped' ? tickets?.started.get(name) : undefined;
-    if (ticket === undefined) return row;
-    return { ...row, ticket, flags: isElsewhere(state, ticket) ? [...row.flags, 'awaits-ticket'] : row.flags };
+    if (row.role !== 'Stopped') return row;
+    const ticket = tickets?.started.get(name);
+    if (ticket !== undefined && isElsewhere(state, ticket))
+      return { ...row, ticket, flags: [...row.flags, 'awaits-ticket'] };
+    const timeRule = (timeRules ??= outsideTimeRules(state)).get(name);
+    if (timeRule !== undefined) return { ...row, timeRule, flags: [...row.flags, 'outside-time-rule'] };
+    if (ticket !== undefined) return { ...row, ticket };
+    return isLeftStopped(state, row, name) ? { ...row, flags: [...row.flags, 'left-stopped'] } : row;
   });
+}
+
+/** Whether a stopped resource has not failed, and the operator has told the cluster to leave it alone. */
+function isLeftStopped(state: ClusterState, { failed, flags }: ResourceStatusRow, name: string): boolean {
+  const isTakenOver = state.options.isMaintenance || flags.includes('unmanaged') || flags.includes('maintenance');
+  if (failed || !isTakenOver) return false;
+  return !state.failedOperations.some(({ instance }) => instance.configId === name);
 }
 
 /** The resource's history on the nodes of the row. */

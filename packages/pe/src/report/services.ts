@@ -10,7 +10,7 @@
  * - `changing`: it is being started, stopped, promoted or demoted.
  * - `no-primary`: only unpromoted instances are running.
  * - `down`: it is stopped or has failed.
- * - `unwanted`: it is stopped on purpose, or belongs to another site.
+ * - `unwanted`: it is stopped on purpose or by a time rule, is stopped and unmanaged, or belongs to another site.
  *
  * A service has the first of these states that any of its instances has.
  */
@@ -75,7 +75,7 @@ export const isDown = ({ state }: Pick<Service, 'state'>): boolean =>
   state === 'down' || state === 'no-primary' || state === 'crash-loop';
 
 export const isMeantToRun = ({ flags }: InstanceRow): boolean =>
-  !['disabled', 'removed', 'awaits-ticket'].some((flag) => flags.includes(flag));
+  !['disabled', 'removed', 'awaits-ticket', 'outside-time-rule', 'left-stopped'].some((flag) => flags.includes(flag));
 
 /** Whether one instance is working, in any role. */
 export const isKnownToRun = ({ role, failed, flags }: InstanceRow): boolean =>
