@@ -16,7 +16,6 @@
  * A full run takes about eight minutes. `--quick` takes about forty seconds and omits the first two items;
  * `--rows` prints only the rows, in about two minutes. `--alone` omits Pacemaker. Whole processes use the output of `npm run build`.
  */
-import { schedule } from '@systole/pe';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { cpus, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -45,6 +44,7 @@ import {
 import { measureRelease } from './pe/release.ts';
 import { measureRows } from './pe/rows.ts';
 import { figure, print, ratio } from './pe/table.ts';
+import { schedule } from '../support/engine.ts';
 
 interface Plan {
   readonly folder: string;

@@ -9,13 +9,13 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { StatusReport } from '@systole/api';
 import { emptyCib } from '@systole/cib';
-import { readClusterState } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import type { CommandContext } from '../../packages/compat/src/call/command-context.ts';
 import { runAgentCommand } from '../../packages/compat/src/run.ts';
 import { missingPacemaker } from '../lab/pacemaker.ts';
 import { skipIf } from '../support/needs.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
+import { readClusterState } from '../support/engine.ts';
 
 const run = promisify(execFile);
 

@@ -5,11 +5,12 @@
  *     PACEMAKER_SOURCE=PATH npm test -- pacemaker-source
  */
 import { importCib } from '@systole/cib';
-import { simulate, simulateResult, timeFor } from '@systole/pe';
+import { simulateResult, timeFor } from '@systole/pe';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import process from 'node:process';
 import { expect, test } from 'vitest';
+import { simulate } from '../support/engine.ts';
 
 const source = process.env['PACEMAKER_SOURCE'];
 

@@ -1,6 +1,6 @@
 /** Runs the policy engine against 600 cases of Pacemaker's regression suite, and every plan through the plan checker. */
 import { type Cib, importCib } from '@systole/cib';
-import { schedule, simulate, simulateResult } from '@systole/pe';
+import { simulateResult } from '@systole/pe';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -8,6 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { checkPlan } from '../../packages/simulator/src/plan-check/check-plan.ts';
 import { skipIf } from '../support/needs.ts';
 import { shared, sharedMissing } from '../support/repository.ts';
+import { schedule, simulate } from '../support/engine.ts';
 
 const suite = join(shared, 'scheduler-suite');
 const missing = sharedMissing('scheduler-suite/cases.json');

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { type StatusReport, statusOfCode } from '@systole/api';
 import { emptyCib } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
-import { readClusterState } from '@systole/pe';
 import { optionHelp } from '../../packages/cli/src/shell/options.ts';
 import { describeFailure, UsageError } from '../../packages/cli/src/shell/failure.ts';
 import { isLevel, type Command, type Level } from '../../packages/cli/src/interpreter/command-tree.ts';
@@ -14,6 +13,7 @@ import { type CommandContext, exitCodes } from '../../packages/compat/src/call/c
 import { test } from 'vitest';
 import { filesBelow, read, root as repository } from '../support/repository.ts';
 import { expectKept, type Json } from './compare.ts';
+import { readClusterState } from '../support/engine.ts';
 
 const isInput = true;
 const optionPattern = /(?<![\w-])--?[a-zA-Z][\w-]*/g;

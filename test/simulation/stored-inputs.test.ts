@@ -3,10 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cib } from '@systole/cib';
-import { schedule, type Transition, transitionDigest } from '@systole/pe';
+import { type Transition, transitionDigest } from '@systole/pe';
 import { planFor, run, shipped } from '@systole/simulator';
 import { expect, test } from 'vitest';
 import { InputStore, listInputs, readInput } from '../../packages/daemon/src/host/policy/policy-inputs.ts';
+import { schedule } from '../support/engine.ts';
 
 interface Decided {
   readonly cib: Cib;

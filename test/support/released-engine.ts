@@ -1,4 +1,5 @@
 /** Loads the policy engine of an earlier release, for comparisons with the current one. */
+import type { Cib } from '@systole/cib';
 import type * as pe from '@systole/pe';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -8,7 +9,9 @@ import process from 'node:process';
 import { pathToFileURL } from 'node:url';
 import { root } from './repository.ts';
 
-export type Engine = Pick<typeof pe, 'schedule' | 'applyTransition' | 'inject'>;
+export interface Engine extends Pick<typeof pe, 'applyTransition' | 'inject'> {
+  schedule(this: void, cib: Cib, options: { readonly now: number }): pe.Decision;
+}
 
 /** The commit of release 0.4.0. */
 export const releasedEngine = 'e982bc9e';

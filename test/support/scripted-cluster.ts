@@ -7,7 +7,6 @@ import { type Cib, diff } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { epoch, instant, seededRandom, type StartProcess } from '@systole/kernel';
 import { cryptoSeal, protocolRange, type StateRecord } from '@systole/messaging';
-import { schedule } from '@systole/pe';
 import { standardPlaces } from '@systole/ra';
 import {
   type CibRecord,
@@ -17,6 +16,7 @@ import {
   type NodeInput,
   type NodeRequest,
 } from '../../packages/node/src/index.ts';
+import { schedule } from './engine.ts';
 
 export interface Call {
   readonly kind: 'agent' | 'fence' | 'alert';

@@ -8,13 +8,14 @@
 import { type Cib, type Configuration, emptyCib, importCib } from '@systole/cib';
 import { epoch, type Instant, type StartProcess } from '@systole/kernel';
 import { LocalResourceManager, type LrmEffect, type LrmInput, type SavedResource } from '@systole/lrm';
-import { schedule, type TransitionAction } from '@systole/pe';
+import type { TransitionAction } from '@systole/pe';
 import { standardPlaces } from '@systole/ra';
 import { applyDepartures, applyMessage } from '../../packages/crm/src/replication/apply-message.ts';
 import type { ControllerMessage, Perform } from '../../packages/crm/src/contract/messages.ts';
 import { parseCommand } from '../../packages/crm/src/member/parse-command.ts';
 import { historyName } from '../../packages/crm/src/contract/transition-action.ts';
 import { failureAttributes } from '../../packages/crm/src/status/operations.ts';
+import { schedule } from './engine.ts';
 
 const description = `<resource-agent name="x"><version>1.1</version><parameters><parameter name="p" unique="1"/>
 <parameter name="q" reloadable="1"/></parameters><actions><action name="reload-agent"/></actions></resource-agent>`;

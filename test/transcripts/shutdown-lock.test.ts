@@ -1,8 +1,9 @@
 /** `shutdown-lock` on a running cluster: the resources of a gracefully shut down node wait for it to return. */
-import { readClusterState, resourceRows } from '@systole/pe';
+import { resourceRows } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { isUnguarded, nodeState } from '../../packages/crm/src/index.ts';
 import { ScriptedCluster } from '../support/scripted-cluster.ts';
+import { readClusterState } from '../support/engine.ts';
 
 /** `web` runs on `node`, although it has no preference for it. */
 function running(node: string, properties = ''): ScriptedCluster {

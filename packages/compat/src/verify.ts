@@ -1,9 +1,9 @@
 /** `crm_verify`: checks a configuration for errors. `systole verify` checks more, and suggests remedies. */
-import { emptyCib, exportCib } from '@systole/cib';
+import { emptyCib, exportCib, policyInput } from '@systole/cib';
 import { configurationViolations } from '@systole/diagnostics/lint/rules';
 import { readClusterState, readConstraints } from '@systole/pe';
 import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
-import { cibFromText, forPlanning, inputText, isOffline } from './call/input-cib.ts';
+import { cibFromText, inputText, isOffline } from './call/input-cib.ts';
 import { type Call, defineProgram } from './call/program.ts';
 
 const options = {
@@ -30,8 +30,9 @@ function run({ args }: Call<keyof typeof options>, context: CommandContext): Com
   const destination = args.value('save');
   const saved = destination === undefined ? {} : { writes: new Map([[destination, text ?? exportCib(cib)]]) };
   // Failed operations are not errors of the configuration.
-  const planned = { ...forPlanning(cib, text === undefined && !isOffline(context)), status: emptyCib.status };
-  const state = readClusterState(planned, context.wall, context);
+  const { configuration } = policyInput(cib, 'recorded');
+  const planned = policyInput({ ...cib, configuration, status: emptyCib.status }, 'recorded');
+  const state = readClusterState(planned, { now: context.wall, timeZone: context.timeZone });
   const messages = [
     ...configurationViolations(cib.configuration),
     ...state.messages,

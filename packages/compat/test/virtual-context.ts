@@ -2,11 +2,12 @@
 import type { StatusReport } from '@systole/api';
 import { applyChange, type Cib, emptyCib, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import { type Change, type ClusterState, readClusterState, schedule, summarize, resourceRows } from '@systole/pe';
+import { type Change, type ClusterState, summarize, resourceRows } from '@systole/pe';
 import type { CommandContext, LastChange } from '../src/call/command-context.ts';
 import type { Membership } from '../../status/src/membership.ts';
 import { nodeRows } from '../../status/src/status-rows.ts';
 import type { NodeRequest } from '../../node/src/index.ts';
+import { readClusterState, schedule } from '../../../test/support/engine.ts';
 
 const nodes = ['alpha', 'beta'] as const;
 

@@ -1,9 +1,9 @@
 import { type Cib, diff, exportCib, importCib } from '@systole/cib';
-import { readClusterState } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { cibForOutside } from '../src/reads-from-outside.ts';
 import { refusalFromOutside } from '../src/writes-from-outside.ts';
 import type { NodeRequest } from '../../node/src/index.ts';
+import { readClusterState } from '../../../test/support/engine.ts';
 
 const pairs = (id: string, values: Readonly<Record<string, string>>, element = 'instance_attributes'): string =>
   `<${element} id="${id}">${Object.entries(values)

@@ -1,5 +1,5 @@
-import { type Cib, importCib, type OperationRecord, withClusterFacts, withQuorum } from '@systole/cib';
-import { schedule, type TransitionAction } from '@systole/pe';
+import { type Cib, importCib, type OperationRecord, policyInput, withQuorum } from '@systole/cib';
+import type { TransitionAction } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { applyDepartures, applyMessage, type Applied } from '../src/replication/apply-message.ts';
 import type { ControllerMessage } from '../src/contract/messages.ts';
@@ -7,6 +7,7 @@ import { movingResources } from '../src/dc/moving-resources.ts';
 import { nodeState } from '../src/status/node-state.ts';
 import { mayReceive } from '../src/status/open-migrations.ts';
 import { action } from './bus.ts';
+import { schedule } from '../../../test/support/engine.ts';
 
 const agent = { class: 'ocf', provider: 'systole', type: 'vm' };
 /** The digest of an empty parameter set. */
@@ -242,7 +243,7 @@ describe("a migration target's history", () => {
     scenario.ended('n2', 'stop', { lastChange: 5000 });
     const history = [{ id: 'vm', agent, operations: [stopped, sent] }];
     scenario.say('n1', { type: 'join', incarnation: 9, history, attributes: {} });
-    const { actions } = schedule(withClusterFacts(scenario.cib), { now: 10_000_000 }).transition;
+    const { actions } = schedule(policyInput(scenario.cib, true), { now: 10_000_000 }).transition;
     expect(actions.some(({ key, node }) => key === 'vm_stop_0' && node === 'n2')).toBe(true);
   });
 

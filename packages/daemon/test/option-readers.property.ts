@@ -16,13 +16,13 @@ import {
   withAssignment,
   withFencingAlias,
 } from '@systole/cib';
-import { readClusterState } from '@systole/pe';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { featureSet } from '../../crm/src/contract/feature-set.ts';
 import { replicatedOption } from '../../crm/src/contract/replicated-options.ts';
 import { fencerOptions } from '../../node/src/routing/fencer-settings.ts';
 import { ticketTimes } from '../../node/src/sites/cib-tickets.ts';
+import { readClusterState } from '../../../test/support/engine.ts';
 
 const booleans = { true: true, yes: true, on: true, '1': true, false: false, no: false, off: false, '0': false };
 

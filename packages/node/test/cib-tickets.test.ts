@@ -1,9 +1,9 @@
 /** How a site's DC reads its tickets from the CIB and writes the voters' decisions to it. */
 import { importCib, isTicketHeld, ticketExpiry } from '@systole/cib';
-import { readClusterState } from '@systole/pe';
 import type { TicketLease } from '@systole/quorum';
 import { expect, test } from 'vitest';
 import { siteTickets, ticketTimes, withTicketChange } from '../src/sites/cib-tickets.ts';
+import { readClusterState } from '../../../test/support/engine.ts';
 
 const at = 1_797_926_400;
 

@@ -5,7 +5,6 @@
 import type { Answer } from '@systole/crm';
 import { type Epoch, epoch, instant, type Instant, seededRandom } from '@systole/kernel';
 import { cryptoSeal, type KeyRing, protocolRange, type StateRecord, timingProfiles } from '@systole/messaging';
-import { schedule } from '@systole/pe';
 import { standardPlaces } from '@systole/ra';
 import {
   type CibRecord,
@@ -15,6 +14,7 @@ import {
   type NodeInput,
   type NodeRequest,
 } from '../src/index.ts';
+import { schedule } from '../../../test/support/engine.ts';
 
 interface Machine {
   readonly name: string;

@@ -1,5 +1,5 @@
 /** Runs the stages of the policy engine: observe the cluster, choose the desired state, and plan the way there. */
-import { type Cib, INFINITY } from '@systole/cib';
+import { INFINITY, type PolicyInput } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { Options } from './configuration/options.ts';
 import { readConstraints } from './constraints/read-constraints.ts';
@@ -7,18 +7,12 @@ import type { Constraints } from './constraints/relations.ts';
 import type { Transition, TransitionSettings } from './graph/transition.ts';
 import { planWithHealing } from './healing/heal.ts';
 import type { ClusterState, Message, Recheck } from './observe/cluster-state.ts';
-import { readClusterState } from './observe/read-cluster-state.ts';
+import { readClusterState, type ReadOptions } from './observe/read-cluster-state.ts';
 import type { Placement } from './placement/placement.ts';
 import { type Plan, planTransition } from './plan/plan.ts';
 import { situationOf } from './plan/decide/situation.ts';
 
-export interface ScheduleOptions {
-  /** Milliseconds since the Unix epoch. */
-  readonly now: number;
-  readonly timeZone?: string;
-
-  /** Secrets in the CIB may have been masked, so they must not count as changed. */
-  readonly mayBeMasked?: boolean;
+export interface ScheduleOptions extends ReadOptions {
   /** For predictions, which must not count on a node where a self-healing resource has recently failed. */
   readonly omitsRetries?: boolean;
 }
@@ -35,8 +29,8 @@ export interface Decision {
   readonly recheck: Recheck | undefined;
 }
 
-export function schedule(cib: Cib, options: ScheduleOptions): Decision {
-  const state = readClusterState(cib, options.now, options);
+export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
+  const state = readClusterState(cib, options);
   const constraints = readConstraints(state);
   const mayBeMasked = options.mayBeMasked === true;
   const { plan, recheck: retry } = planWithHealing(

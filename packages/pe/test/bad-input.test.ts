@@ -1,7 +1,8 @@
 /** Invalid, contradictory and cyclic configurations must produce a decision and a message, never a crash. */
 import { importCib } from '@systole/cib';
-import { type Decision, schedule as unchecked } from '@systole/pe';
+import type { Decision } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
+import { schedule as unchecked } from '../../../test/support/engine.ts';
 import { schedule, simulate } from './support/checked.ts';
 import { dummy, meta, noon } from './support/cluster.ts';
 

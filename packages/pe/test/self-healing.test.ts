@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { nextAttempt, schedule, selfHealingGroup, type TransitionAction } from '@systole/pe';
+import { nextAttempt, selfHealingGroup, type TransitionAction } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { configured } from '../../diagnostics/test/support.ts';
 import { planOf } from './support/decided.ts';
 import { next, running } from './support/running.ts';
 import type { Scenario } from './support/scenario.ts';
+import { schedule } from '../../../test/support/engine.ts';
 
 const primitive = (id: string, more = ''): string =>
   `primitive ${id} ocf:heartbeat:Dummy op monitor interval=10s ${more}\n`;

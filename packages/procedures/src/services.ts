@@ -1,5 +1,5 @@
 /** Verifies that services are up while a node is out of service, and rolls the procedure back if they are not. */
-import { type Cib, type Procedure, resourceIdOf, withClusterFacts, withProcedure } from '@systole/cib';
+import { type Cib, policyInput, type Procedure, resourceIdOf, withProcedure } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { type ClusterState, readClusterState, servicesIn } from '@systole/pe';
@@ -17,7 +17,7 @@ export interface Snapshot {
 const graceMs = { stopped: 3000, noPrimary: 30_000 };
 
 export const stateOf = (cib: Cib, present: Present): ClusterState =>
-  readClusterState(withClusterFacts(cib), present.now, present);
+  readClusterState(policyInput(cib, 'recorded'), present);
 
 /** The services that should be up and are not known to be. */
 export const downIn = (state: ClusterState): readonly string[] =>

@@ -9,9 +9,9 @@ import {
   linkProblemPrefix,
   parseBoolean,
   parseLinkProblem,
+  policyInput,
   resourceIdOf,
   unmetChecks,
-  withClusterFacts,
   withQuorum,
 } from '@systole/cib';
 import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
@@ -62,7 +62,7 @@ export function readCib(
   { isQuorate, dc, at, timeZone }: { isQuorate: boolean; dc: string | undefined; at: number; timeZone: string },
 ): CibReading {
   const cib = withQuorum(given, isQuorate);
-  const clusterState = readClusterState(withClusterFacts(cib), at, { timeZone });
+  const clusterState = readClusterState(policyInput(cib, isQuorate), { now: at, timeZone });
   const moving = movingResources(cib);
   const { isMaintenance, stopsAll } = clusterState.options;
   const readiness = readinessIn(cib);

@@ -4,7 +4,14 @@
  * or fence the dependent resources.
  */
 import { isFenceDevice } from '@systole/api/resource-rows';
-import type { AttributeSet, Cib, Configuration, NodeState, TicketState } from '@systole/cib';
+import {
+  type AttributeSet,
+  type Cib,
+  type Configuration,
+  type NodeState,
+  policyInput,
+  type TicketState,
+} from '@systole/cib';
 import { byCodeUnit } from '@systole/kernel';
 import { readClusterState, resourceRows } from '@systole/pe';
 import { leasePrefix } from './lease.ts';
@@ -69,7 +76,7 @@ export interface Running {
  * processes and are not probed in maintenance mode.
  */
 export function runningIn(cib: Cib, now: number): readonly Running[] {
-  return resourceRows(readClusterState(cib, now))
+  return resourceRows(readClusterState(policyInput(cib, 'recorded'), { now, timeZone: 'UTC' }))
     .filter((row) => !isFenceDevice(row) && row.role !== 'Stopped')
     .flatMap(({ rsc, role, nodes }) => nodes.map((node) => ({ resource: rsc, node, role })))
     .toSorted((a, b) => byCodeUnit(keyOf(a), keyOf(b)));

@@ -5,6 +5,7 @@ import {
   isBoothTicket,
   type NodeState,
   optionProblems,
+  policyInput,
   readClusterOptions,
   type Rule,
   temporaryConstraint,
@@ -57,7 +58,7 @@ const remoteNodes = ({ configuration }: Cib): readonly TakeoverFinding[] =>
 
 /** A container's executor is chosen when it starts, so running containers still have Pacemaker's. */
 const bundles = (cib: Cib, now: number): readonly TakeoverFinding[] =>
-  readClusterState(cib, now)
+  readClusterState(policyInput(cib, 'recorded'), { now, timeZone: 'UTC' })
     .roots.filter(
       (root) =>
         root.kind === 'bundle' &&
@@ -91,7 +92,7 @@ function unsettled(cib: Cib, now: number): readonly TakeoverFinding[] {
         })),
     ),
   );
-  const blocked = resourceRows(readClusterState(cib, now))
+  const blocked = resourceRows(readClusterState(policyInput(cib, 'recorded'), { now, timeZone: 'UTC' }))
     .filter(({ flags }) => flags.includes('blocked'))
     .map(({ rsc, nodes }): TakeoverFinding => ({
       head: 'lost',

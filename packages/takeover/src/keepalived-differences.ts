@@ -1,6 +1,6 @@
 /** Compares what Systole would do on each node with what keepalived has done, before and after the switch. */
 import type { KeepalivedFacts, NetworkState, RehearsedResource } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import { schedule } from '@systole/pe';
 import {
   canonical,
@@ -29,7 +29,10 @@ export function rehearsedOn(
   facts: KeepalivedFacts,
   now: number,
 ): readonly NodeResource[] {
-  const { places } = schedule({ ...cib, configuration: withHolds(cib.configuration, []) }, { now }).placement;
+  const { places } = schedule(policyInput({ ...cib, configuration: withHolds(cib.configuration, []) }, 'recorded'), {
+    now,
+    timeZone: 'UTC',
+  }).placement;
   const placed = new Set(places.flatMap((place) => (place?.node?.name === node ? place.instance.configId : [])));
   const held = new Set(heldAddresses(instancesOf(facts)).map(canonical));
   return resourcesOn(cib, node, now).filter((resource) => {

@@ -1,6 +1,6 @@
 /** The decisions of a takeover from keepalived: whether it is safe, what is on hold meanwhile, and which roles are adopted. */
 import type { KeepalivedFacts, VrrpInstance } from '@systole/api';
-import { type Cib, clusterOption, type Configuration, isAddressAgent } from '@systole/cib';
+import { type Cib, clusterOption, type Configuration, isAddressAgent, policyInput } from '@systole/cib';
 import { configuredDevices } from '@systole/diagnostics/lint/configured-fencing';
 import { readDuration } from '@systole/kernel';
 import { type Instance, parametersOn, readClusterState } from '@systole/pe';
@@ -24,7 +24,7 @@ const rootOf = (instance: Instance): string =>
   instance.parent === undefined ? instance.configId : rootOf(instance.parent);
 
 export function resourcesOn(cib: Cib, node: string, now: number): readonly NodeResource[] {
-  const state = readClusterState(cib, now);
+  const state = readClusterState(policyInput(cib, 'recorded'), { now, timeZone: 'UTC' });
   const found = new Map<string, NodeResource>();
   for (const instance of state.instances) {
     if (instance.kind !== 'primitive') continue;

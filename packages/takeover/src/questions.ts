@@ -2,7 +2,7 @@
  * The scenarios on which both policy engines are compared: the current state, the loss of each node, and each node in
  * standby.
  */
-import type { Cib, Configuration } from '@systole/cib';
+import { type Cib, type Configuration, policyInput } from '@systole/cib';
 import { inject, schedule } from '@systole/pe';
 import { withMaintenance } from './adoption.ts';
 import { type PlannedAction, actionsOfTransition } from './planned-actions.ts';
@@ -60,7 +60,7 @@ export function planOf(cib: Cib, question: Question, now: number, timeZone: stri
     now,
   );
   if (!asked.ok) throw new Error(asked.error.join('; '));
-  const decision = schedule(asked.value, { now, timeZone });
+  const decision = schedule(policyInput(asked.value, 'recorded'), { now, timeZone });
   return {
     actions: actionsOfTransition(decision.transition),
     why: (subject) => {

@@ -2,7 +2,6 @@
  * Measures the CPU milliseconds of a decision: Systole's in this process and as a separate process, and Pacemaker's.
  */
 import { type Cib, importCib } from '@systole/cib';
-import { schedule } from '@systole/pe';
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
@@ -10,6 +9,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { root } from '../../support/repository.ts';
 import { median } from '../../lab/figures.ts';
+import { schedule } from '../../support/engine.ts';
 
 /** The time for which the generated clusters are scheduled. */
 export const at = Date.UTC(2026, 6, 1);

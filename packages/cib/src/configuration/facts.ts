@@ -1,9 +1,9 @@
 /**
- * *Facts* are options that the DC adds to the configuration before it runs the policy engine: cluster properties that
+ * *Facts* are options that are added to the configuration for the policy engine: cluster properties that
  * Pacemaker's controller stores in the configuration itself, and the features that this release supports. They appear
  * in stored policy engine inputs, but never in the cluster's configuration.
  */
-import type { Cib } from '../model/cib.ts';
+import { type Cib, withQuorum } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
 import { incarnationKey, reportedWatchdogMs } from '../model/member-state.ts';
 import { clusterOption, watchdogTimeoutMs } from '../options/read.ts';
@@ -48,24 +48,29 @@ export const hasBeenObeyed = ({ status }: Cib): boolean =>
 export const hasGuestNodes = (configuration: Configuration): boolean =>
   clusterOption(configuration, 'systole-guest-nodes');
 
-/**
- * Adds the facts that the policy engine needs in a live cluster. Without the connections fact, as in a Pacemaker file,
- * all kinds of connections are planned.
- */
-export function withClusterFacts(cib: Cib): Cib {
-  const kinds = enabledConnections(cib);
-  const configuration = withFact(cib.configuration, connectionsFact, kinds.length === 0 ? 'none' : kinds.join(' '));
-  return withWatchdogFact({ ...cib, configuration });
+/** A private member does not survive `{ ...input }`, so an edited input has to be built again. */
+declare class Complete {
+  private readonly isPolicyInput: true;
 }
 
+/** A CIB with everything that the policy engine needs to know. Only `policyInput` produces one. */
+export type PolicyInput = Cib & Complete;
+
 /**
- * Prepares a CIB from a file or a shadow copy for the policy engine. One that a Systole cluster exported is planned
- * exactly as that cluster would plan it.
+ * Builds the policy engine's input, for the DC and for every prediction of what the DC would do.
+ *
+ * @param hasQuorum Required for a member's own CIB, which does not record it. Use `recorded` for a CIB from the API, a
+ * file, a shadow copy or an earlier input.
  */
-export function fromSavedCib(cib: Cib): Cib {
-  if (factOf(cib.configuration, connectionsFact) !== undefined) return cib;
-  const isSystoles = cib.status.nodes.some(({ other }) => other?.[incarnationKey] !== undefined);
-  return isSystoles ? withClusterFacts(cib) : withWatchdogFact(cib);
+export function policyInput(cib: Cib, hasQuorum: boolean | 'recorded'): PolicyInput {
+  const isRecorded = hasQuorum === 'recorded';
+  if (isRecorded && factOf(cib.configuration, connectionsFact) !== undefined) return cib as PolicyInput;
+  // Pacemaker connects to all kinds of nodes, which is the engine's default.
+  const isPacemakers = isRecorded && cib.status.nodes.every(({ other }) => other?.[incarnationKey] === undefined);
+  const configuration = isPacemakers
+    ? cib.configuration
+    : withFact(cib.configuration, connectionsFact, enabledConnections(cib).join(' ') || 'none');
+  return withWatchdogFact({ ...(isRecorded ? cib : withQuorum(cib, hasQuorum)), configuration }) as PolicyInput;
 }
 
 /**

@@ -3,12 +3,12 @@
  * transition.
  */
 import type { InstanceAnswer } from '@systole/api';
-import { withClusterFacts } from '@systole/cib';
 import { type Decision, schedule } from '@systole/pe';
 import { noSuch } from '@systole/language/suggest';
 import { explainResource, renderExplanation } from '@systole/diagnostics/decision/explain';
 import { explainNode } from '@systole/diagnostics/decision/explain-node';
 import { lockingAgents, lockWaits } from '@systole/diagnostics/findings/lock-waits';
+import { policyInput } from '@systole/cib';
 import { table } from '../render/table.ts';
 import { timeArgument } from '../shell/arguments.ts';
 import { liveCib } from '../shell/change.ts';
@@ -28,7 +28,7 @@ export async function explain(context: Context, args: readonly string[]): Promis
   const only = values.node ?? second;
   const at = values.at === undefined ? undefined : timeArgument(values.at);
   const { cib, at: then, timeZone, mayBeMasked } = await readInput(context, values);
-  const decision = schedule(cib, { now: at ?? then, timeZone, mayBeMasked });
+  const decision = schedule(policyInput(cib, 'recorded'), { now: at ?? then, timeZone, mayBeMasked });
   const nodes = decision.clusterState.nodes.map((each) => each.name);
   if (only !== undefined && !nodes.includes(only)) throw noSuch('node', only, nodes);
   const answers = await withLockWaits(context, values, decision, explainResource(decision, name));
@@ -81,6 +81,6 @@ async function readInput(
   if (xml !== undefined && transition !== undefined) throw new UsageError('specify --xml or --transition, not both');
   if (xml !== undefined) return await inputFile(context, xml);
   if (transition !== undefined) return await decidedFrom(context, transition);
-  const cib = withClusterFacts(await liveCib(context));
+  const cib = await liveCib(context);
   return { cib, at: Date.now(), timeZone: clusterTimeZone(), mayBeMasked: false };
 }

@@ -1,5 +1,5 @@
 /** `systole rule check`: evaluates rules on each node. */
-import { evaluateRule, type Rule } from '@systole/cib';
+import { evaluateRule, policyInput, type Rule } from '@systole/cib';
 import { schedule } from '@systole/pe';
 import { fromConfiguration } from '@systole/language/items';
 import { noSuch } from '@systole/language/suggest';
@@ -18,7 +18,10 @@ export async function checkRules(context: Context, args: readonly string[]): Pro
   const words = positionals[0] === 'check' ? positionals.slice(1) : positionals;
   const [wanted] = words;
   const at = values.at === undefined ? Date.now() : timeArgument(values.at);
-  const { clusterState } = schedule(await liveCib(context), { now: at, timeZone: clusterTimeZone() });
+  const { clusterState } = schedule(policyInput(await liveCib(context), 'recorded'), {
+    now: at,
+    timeZone: clusterTimeZone(),
+  });
   const found: { readonly owner: string; readonly rule: Rule }[] = [];
   for (const item of fromConfiguration(clusterState.cib.configuration)) {
     mapRules(item, (rule) => {

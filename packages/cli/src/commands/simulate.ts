@@ -4,7 +4,7 @@
  */
 import process from 'node:process';
 import { createInterface } from 'node:readline';
-import { type Cib, exportCib, withClusterFacts } from '@systole/cib';
+import { type Cib, exportCib, policyInput } from '@systole/cib';
 import { defined, SystoleError } from '@systole/kernel';
 import {
   inject,
@@ -70,7 +70,7 @@ async function runOnce(context: Context, values: Values): Promise<void> {
   const injections = injectionsOf(values);
   const injected = inject(given, injections, now);
   if (!injected.ok) throw new Wrong(injected.error.join('\n'), 1);
-  const cib = injected.value;
+  const cib = policyInput(injected.value, 'recorded');
   const simulation = simulateCluster(cib, {
     now,
     timeZone,
@@ -101,7 +101,7 @@ async function readInput(context: Context, values: Values): Promise<StoredDecisi
   if (ways.filter(Boolean).length > 1) throw new Wrong('specify only one of --xml, --live and --transition', 2);
   if (values.live === true) {
     const { liveCib } = await import('../shell/change.ts');
-    const cib = withClusterFacts(await liveCib(context));
+    const cib = await liveCib(context);
     return { cib, at: Date.now(), timeZone: clusterTimeZone(), mayBeMasked: false };
   }
   if (values.transition !== undefined) {
@@ -199,7 +199,7 @@ async function runBatch(context: Context): Promise<void> {
       if (typeof request.xml !== 'string') throw new Wrong('the line has no "xml" field', 1);
       const { cib, at, timeZone, mayBeMasked } = await readCib(readText(request.xml), request.xml);
       const now = typeof request.at === 'string' ? parseTime(request.at) : at;
-      const result = resultOf(simulateCluster(cib, { now, timeZone, mayBeMasked }));
+      const result = resultOf(simulateCluster(policyInput(cib, 'recorded'), { now, timeZone, mayBeMasked }));
       context.terminal.out(`${JSON.stringify({ name, result })}\n`);
     } catch (error) {
       const text = error instanceof Wrong ? error.message : stackOf(error);

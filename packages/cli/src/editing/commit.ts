@@ -1,5 +1,5 @@
 /** Commits, discards, compares, simulates and verifies pending edits. */
-import { type Cib, type Configuration, emptyCib, withClusterFacts } from '@systole/cib';
+import { type Cib, type Configuration, emptyCib, policyInput } from '@systole/cib';
 import { changedItems } from '@systole/language/select';
 import type { Session } from '@systole/language/session';
 import { formatLintFinding } from '@systole/diagnostics/lint/finding';
@@ -99,7 +99,7 @@ export async function simulateEdits(context: Context, args: readonly string[]): 
   ]);
   const options = { showsScores: args.includes('scores'), showsUtilization: args.includes('utilization') };
   const question = { now: Date.now(), timeZone: clusterTimeZone(), mayBeMasked: false };
-  context.out(renderSimulation(simulate(withClusterFacts(after), question), options));
+  context.out(renderSimulation(simulate(policyInput(after, 'recorded'), question), options));
 }
 
 export async function verifyEdits(context: Context): Promise<number> {

@@ -3,7 +3,7 @@
  * CIB in Pacemaker XML.
  */
 import type { StoredInput } from '@systole/api';
-import { type Cib, fromSavedCib } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import { SystoleError, withErrorContext } from '@systole/kernel';
 import { type Decision, schedule, timeFor, transitionDigest } from '@systole/pe';
 import { readCibXml } from './cib-xml.ts';
@@ -57,7 +57,7 @@ export async function readStoredDecision(
 }
 
 const ofCib = (cib: Cib, clock: number): StoredDecision => ({
-  cib: fromSavedCib(cib),
+  cib,
   at: timeFor(cib, undefined, clock),
   timeZone: clusterTimeZone(),
   mayBeMasked: true,
@@ -82,7 +82,7 @@ export interface ReplayedDecision {
 export function replayDecision({ cib, at, timeZone, mayBeMasked, origin }: StoredDecision): ReplayedDecision {
   let decision: Decision;
   try {
-    decision = schedule(cib, { now: at, timeZone, mayBeMasked });
+    decision = schedule(policyInput(cib, 'recorded'), { now: at, timeZone, mayBeMasked });
   } catch (error) {
     if (origin?.failure === undefined) throw error;
     const message = error instanceof Error ? error.message : String(error);

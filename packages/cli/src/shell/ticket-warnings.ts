@@ -1,7 +1,8 @@
 /** Warns when a command leaves a leased ticket with a loss policy that cannot act. */
 import { type TicketRisk, ticketRisks } from '@systole/diagnostics/findings/ticket-risks';
-import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import { readClusterState } from '@systole/pe';
+import { present } from './time-zone.ts';
 import type { Context } from './context.ts';
 import { until } from './until.ts';
 
@@ -11,7 +12,7 @@ const pollMs = 100;
 
 function risksIn(cib: Cib): readonly TicketRisk[] {
   const now = Date.now();
-  return ticketRisks(cib, readClusterState(withClusterFacts(withQuorum(cib, true)), now), now / 1000);
+  return ticketRisks(cib, readClusterState(policyInput(cib, true), present()), now / 1000);
 }
 
 /** Waits for pins first. With `before`, only tickets that were not at risk in that CIB are mentioned. */

@@ -7,7 +7,7 @@ import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type { ChangeRequest, StatusReport } from '@systole/api';
 import { Client, routes, type Transport, type TransportRequest } from '@systole/api/client';
-import { afterConfigurationChange, applyChange, type Cib, exportCib, formatVersion, fromSavedCib } from '@systole/cib';
+import { afterConfigurationChange, applyChange, type Cib, exportCib, formatVersion, policyInput } from '@systole/cib';
 import { defined, SystoleError, withErrorContext } from '@systole/kernel';
 import { version as ownVersion } from '@systole/kernel/version';
 import { readClusterState, reportStatus, resourceRows } from '@systole/pe';
@@ -110,7 +110,7 @@ async function peerIdentity(live: Transport): Promise<Identity> {
 /** Builds a status report from the copy: the state when it was created, plus later configuration changes. */
 function statusOf(cib: Cib, { node, cluster, dc = node, version }: Identity): StatusReport {
   const timeZone = clusterTimeZone();
-  const clusterState = readClusterState(fromSavedCib(cib), Date.now(), { timeZone });
+  const clusterState = readClusterState(policyInput(cib, 'recorded'), { now: Date.now(), timeZone });
   const { nodes } = reportStatus(clusterState, { isComplete: true });
   const { hasQuorum = true } = cib.header;
   return {

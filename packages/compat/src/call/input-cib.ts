@@ -1,5 +1,5 @@
 /** Reads the CIB that a reporting tool works on: the cluster's, or one that the caller provides. */
-import { type Cib, emptyCib, fromSavedCib, importCib, parseTree, withClusterFacts } from '@systole/cib';
+import { type Cib, emptyCib, importCib, parseTree } from '@systole/cib';
 import { type CommandContext, type CommandOutput, exitCodes, failure } from './command-context.ts';
 
 /** Whether the command runs in the caller's own process, on files, rather than in the daemon. */
@@ -50,8 +50,5 @@ export function cibFromText(
         ...mistakes.map(({ text: mistake }) => `  ${mistake}`),
       );
 }
-
-/** Adds the facts that a DC gives the policy engine. */
-export const forPlanning = (cib: Cib, isLive: boolean): Cib => (isLive ? withClusterFacts(cib) : fromSavedCib(cib));
 
 const isKnownSchema = (schema: string): boolean => /^(?:pacemaker-(?:[0-4]\.\d+|next)|transitional-0\.6)$/.test(schema);

@@ -9,9 +9,9 @@ import {
   emptyCib,
   exportCib,
   formatVersion,
-  fromSavedCib,
   importCib,
   isAclEnabled,
+  policyInput,
   readableCib,
   refusalText,
 } from '@systole/cib';
@@ -38,7 +38,8 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
   const imported = importCib(text);
   if (!imported.ok) return fail(`cannot parse the CIB file: ${imported.error.message}`);
   const { cib } = imported.value;
-  const clusterState = (): ClusterState => readClusterState(fromSavedCib(cib), live.wall, live);
+  const clusterState = (): ClusterState =>
+    readClusterState(policyInput(cib, 'recorded'), { now: live.wall, timeZone: live.timeZone });
   return ok({
     ...live,
     cib,
@@ -73,7 +74,8 @@ export function offlineContext(
     cib: emptyCib,
     isQuorate: false,
     isCurrent: true,
-    clusterState: () => readClusterState(emptyCib, place.wall, place),
+    clusterState: () =>
+      readClusterState(policyInput(emptyCib, 'recorded'), { now: place.wall, timeZone: place.timeZone }),
     status: () => ({
       format: 'systole-status/1',
       cluster: '',

@@ -1,11 +1,11 @@
 /** `crm_simulate`: shows what the policy engine would do with the cluster or a CIB file, optionally after synthetic events. */
-import { type Cib, exportCib, parseDateTime, withQuorum } from '@systole/cib';
+import { type Cib, exportCib, parseDateTime, policyInput, withQuorum } from '@systole/cib';
 import { parseFailures, readClusterState, simulate, type Simulation, timeFor } from '@systole/pe';
 import type { Arguments } from '../call/arguments.ts';
 import { changeCib } from '../call/change.ts';
 import { type CommandContext, type CommandOutput, exitCodes, failure } from '../call/command-context.ts';
 import { dateWithOffset } from '../call/dates.ts';
-import { cibFromText, forPlanning, inputText, isOffline } from '../call/input-cib.ts';
+import { cibFromText, inputText, isOffline } from '../call/input-cib.ts';
 import { withNumericNodeIds } from '../call/numeric-id.ts';
 import { type Call, defineProgram } from '../call/program.ts';
 import { eventOptions, eventSection, markSimulated, withEvents } from './events.ts';
@@ -84,7 +84,7 @@ async function run({ args }: Call<keyof typeof options>, context: CommandContext
   const isApplied = args.inOrder(['simulate', 'inPlace', 'opFail']).length > 0;
   const isPlanned = args.inOrder(['run', 'scores', 'utilization', 'saveGraph', 'saveDot']).length > 0 || isApplied;
   const settings = { now, timeZone, failures: failures.value, mayBeMasked: !input.isLive };
-  const simulation = isPlanned ? simulate(forPlanning(injected, input.isLive), settings) : undefined;
+  const simulation = isPlanned ? simulate(policyInput(injected, 'recorded'), settings) : undefined;
   const outcome = { input, injected, simulation, isApplied, now, timeZone };
   const output = { ...report(args, outcome), writes: savedFiles(args, outcome) };
   if (!args.has('inPlace') || input.path !== undefined) return output;
@@ -122,14 +122,14 @@ function report(args: Options, outcome: Outcome): CommandOutput {
   const scores = simulation !== undefined && (hasScores || hasUtilization);
   const parts: (ReportSection | undefined)[] = [];
   if (!isQuiet) {
-    const before = readClusterState(forPlanning(input.cib, input.isLive), now, { timeZone });
+    const before = readClusterState(policyInput(input.cib, 'recorded'), { now, timeZone });
     parts.push(...notices(before), statusSection('cluster_status', before, style));
     parts.push(eventSection(injected, args, now));
   }
   if (scores) parts.push(scoreSection(simulation.decision, { hasScores, hasUtilization }));
   if (simulation !== undefined && !isQuiet) parts.push(summarySection(simulation.decision));
   if (simulation !== undefined && isApplied && !isQuiet) {
-    const after = readClusterState(forPlanning(resultingCib(outcome), input.isLive), now, { timeZone });
+    const after = readClusterState(policyInput(resultingCib(outcome), 'recorded'), { now, timeZone });
     parts.push(executionSection(simulation), statusSection('revised_cluster_status', after, style));
     if (input.isLive && args.has('saveOutput') && args.has('grant')) parts.push(boothStatus(after));
   }

@@ -5,7 +5,7 @@
  * It executes what `controller.machine.ts` decides. Its state is discarded when the node stops being DC; operations
  * still running by then are recorded as pending in the status.
  */
-import { type Cib, clusterOption, type Location, withClusterFacts } from '@systole/cib';
+import { type Cib, clusterOption, type Location, policyInput } from '@systole/cib';
 import { idMaker, invariant, unreachable } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { abortAll, type BlockedAction, type TransitionEffect, TransitionEngine } from '@systole/te';
@@ -194,7 +194,7 @@ export class DcTransitions {
   #ask(about: Cib): void {
     this.changes.runStarted();
     this.#scheduleId += 1;
-    const known = withClusterFacts(withConstraints(about, this.#recoveryBans));
+    const known = policyInput(withConstraints(about, this.#recoveryBans), about.header.hasQuorum === true);
     const cib = this.#context.isSuperseded() ? withEverythingStopped(known) : known;
     this.#context.emit({ type: 'schedule', scheduleId: this.#scheduleId, cib, at: this.#options.wallClock() });
   }

@@ -5,7 +5,7 @@
  * resource if it finds it and has no quorum. The quorate partition treats the migration as in flight until that must
  * have happened, which delays no unrelated recovery. Every member keeps these deadlines, because it may become the DC.
  */
-import { type Cib, clusterOption, resourceIdOf } from '@systole/cib';
+import { type Cib, clusterOption, policyInput, resourceIdOf } from '@systole/cib';
 import { elapsed, type Instant, later } from '@systole/kernel';
 import { operationTimeoutMs, readClusterState } from '@systole/pe';
 import type { CrmOptions } from '../contract/contract.ts';
@@ -88,7 +88,7 @@ export class UnfencedMigrations {
 
   #waitMs(cib: Cib, { resource, isOver }: OpenMigration): number {
     const { wallClock, timeZone = 'UTC' } = this.#options;
-    const state = readClusterState(cib, wallClock(), { timeZone });
+    const state = readClusterState(policyInput(cib, true), { now: wallClock(), timeZone });
     const instance = state.primitives.find(({ configId }) => configId === resourceIdOf(resource));
     if (instance === undefined || instance.allowsDuplicates) return 0;
     const operations = [...(isOver ? [] : ['migrate_to']), 'monitor', 'stop'];

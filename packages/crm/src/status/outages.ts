@@ -2,7 +2,7 @@
  * Finds the services that are down, for alerts. The DC sends the whole list each
  * time, so that the next DC knows what has already been reported.
  */
-import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
 import { readClusterState, servicesIn } from '@systole/pe';
 import { isDown, isUnavailable, type Service } from '@systole/pe/services';
@@ -23,7 +23,7 @@ export function outagesIn(
   at: Epoch,
   timeZone: string,
 ): (Outages & { readonly hasCrashLoop: boolean }) | undefined {
-  const clusterState = readClusterState(withClusterFacts(withQuorum(cib, true)), at, { timeZone });
+  const clusterState = readClusterState(policyInput(cib, true), { now: at, timeZone });
   const services = servicesIn(clusterState);
   const wasDown = new Set(known);
   const down = [...services.values()]

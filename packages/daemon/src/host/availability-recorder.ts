@@ -4,7 +4,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { AvailabilityRecord, EventRow } from '@systole/api';
-import { type Cib, withClusterFacts, withQuorum } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import { readClusterState, servicesIn } from '@systole/pe';
 import type { EventSource } from '@systole/status/change-times';
@@ -112,8 +112,8 @@ export class AvailabilityRecorder {
     if (cib === undefined) return this.#file.ledger.suspend(at);
     const began = performance.now();
     try {
-      const input = withClusterFacts(withQuorum(withoutEmptyProbes(cib), true));
-      const services = servicesIn(readClusterState(input, epoch(at), { timeZone: this.#sources.timeZone }));
+      const input = policyInput(withoutEmptyProbes(cib), true);
+      const services = servicesIn(readClusterState(input, { now: epoch(at), timeZone: this.#sources.timeZone }));
       this.#file.ledger.observe(at, services, events);
       this.#hasCrashLoop = services.values().some(({ state }) => state === 'crash-loop');
     } catch (error) {

@@ -213,6 +213,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     ...started.addresses,
     node,
     wall: backend.wall,
+    timeZone: backend.timeZone,
     request: backend.request,
     record: (...entry) => record('node', ...entry),
   });

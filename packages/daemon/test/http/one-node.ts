@@ -18,12 +18,12 @@ import { Client, type ConsoleCeiling } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import { epoch, fail, instant, type Instant, ok, seededRandom, SystoleError } from '@systole/kernel';
 import { timingProfiles } from '@systole/messaging';
-import { schedule } from '@systole/pe';
 import { standardPlaces } from '@systole/ra';
 import { Hono } from 'hono';
 import { CallerAccess } from '../../src/http/request/caller-access.ts';
 import { type App, refuseError } from '../../src/http/request/respond.ts';
 import { pageRoutes } from '../../src/http/routes/pages.ts';
+import { schedule } from '../../../../test/support/engine.ts';
 
 const agents = agentCatalog(standardPlaces({ ra: `${import.meta.dirname}/../../../ra`, stonith: '/nowhere' }));
 const access = { node: 'n1', url: 'https://10.0.0.1:5417', isUp: true };

@@ -1,5 +1,5 @@
 /** Warns of a change that gets a node fenced, by ending the maintenance in which its daemon was stopped. */
-import { type Cib, clusterOption, mayStillRun, withClusterFacts, withQuorum } from '@systole/cib';
+import { type Cib, clusterOption, mayStillRun, policyInput } from '@systole/cib';
 import { readClusterState } from '@systole/pe';
 import type { Violation } from '../lint/violation.ts';
 
@@ -10,7 +10,7 @@ export function abandonedNodes(before: Cib, after: Cib, now: number): readonly V
     .filter(({ name, type = 'member' }) => type === 'member' && mayStillRun(before, name) !== undefined)
     .map(({ name }) => name);
   if (absent.length === 0) return [];
-  const [old, next] = [before, after].map((cib) => readClusterState(withClusterFacts(withQuorum(cib, true)), now));
+  const [old, next] = [before, after].map((cib) => readClusterState(policyInput(cib, true), { now, timeZone: 'UTC' }));
   const isFenced = clusterOption(after.configuration, 'fencing-enabled');
   return absent
     .filter((node) => old?.nodeByName.get(node)?.isUnclean === false && next?.nodeByName.get(node)?.isUnclean === true)

@@ -1,5 +1,5 @@
 /** Previews a configuration change: the statements that differ, and the actions that the cluster would take. */
-import { type Cib, resourceIdOf, restartId, withClusterFacts } from '@systole/cib';
+import { type Cib, policyInput, resourceIdOf, restartId } from '@systole/cib';
 import { type Change, schedule, summarize } from '@systole/pe';
 import { fromConfiguration, type Item } from '@systole/language/items';
 import { readValue, setsOf } from '@systole/language/values';
@@ -38,7 +38,7 @@ export function describePlan(before: Cib, after: Cib, present: Present) {
 }
 
 export const plannedChanges = (cib: Cib, { now, timeZone }: Present): readonly Change[] =>
-  summarize(schedule(withClusterFacts(cib), { now, timeZone }));
+  summarize(schedule(policyInput(cib, 'recorded'), { now, timeZone }));
 
 /** The kinds of change that a service's clients would notice. */
 const disturbing = new Set<Change['change']>([

@@ -1,5 +1,5 @@
 /** Predicts which running services the policy engine could not recover after the loss of a node. */
-import { type Cib, type Location, withClusterFacts } from '@systole/cib';
+import { type Cib, type Location, policyInput } from '@systole/cib';
 import { defined, invariant } from '@systole/kernel';
 import {
   applyTransition,
@@ -52,15 +52,15 @@ const banScore = -1_000_000;
 
 /** Assumes that quorum holds and that fencing succeeds; the caller checks both. */
 export function strandedServices(given: Cib, lostNode: string, present: Present): StrandedServices {
-  const cib = withClusterFacts(given);
-  const state = readClusterState(cib, present.now, present);
+  const cib = policyInput(given, 'recorded');
+  const state = readClusterState(cib, present);
   const stranded = strandedIn(state, lostNode, present);
   const roles = stranded.resources.length === 0 ? [] : nodeChecks(state).filter((one) => one.roleHolder === lostNode);
   if (roles[0] === undefined) return stranded;
   let best = stranded;
   for (const { name, isOnline } of state.nodes) {
     if (name === lostNode || !isOnline || best.resources.length === 0) continue;
-    const promoted = readClusterState(withPassingChecks(cib, roles, name), present.now, present);
+    const promoted = readClusterState(policyInput(withPassingChecks(cib, roles, name), 'recorded'), present);
     const after = strandedIn(promoted, lostNode, present);
     if (after.resources.length <= best.resources.length) best = after;
   }
@@ -86,13 +86,13 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
   let resources: readonly string[] = [];
   for (let [after, round] = [failed.value, 0]; round < transitionsMax; round++) {
     const next = afterTransition(after, present);
-    services = servicesIn(readClusterState(next, present.now, present));
+    services = servicesIn(readClusterState(policyInput(next, 'recorded'), present));
     resources = before.filter((name) => services.get(name)?.servers.some((node) => node !== lostNode) !== true);
     if (resources.length === 0 || next === after) break;
     after = next;
   }
   if (resources.length === 0) return noneStranded;
-  const decision = schedule(failed.value, { ...present, omitsRetries: true });
+  const decision = schedule(policyInput(failed.value, 'recorded'), { ...present, omitsRetries: true });
   // A bundle is placed through its containers, so they have the cause.
   resources = resources.flatMap((name) => {
     const { rows = [], state: after } = services.get(name) ?? {};
@@ -110,7 +110,7 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
 
 /** The CIB after the cluster has carried out everything that it has to do. */
 export function settled(given: Cib, present: Present): Cib {
-  let cib = withClusterFacts(given);
+  let cib = given;
   for (let round = 0; round < transitionsMax; round++) {
     const next = afterTransition(cib, present);
     if (next === cib) break;
@@ -121,7 +121,7 @@ export function settled(given: Cib, present: Present): Cib {
 
 /** Returns the same object if there is nothing to do. */
 function afterTransition(cib: Cib, present: Present): Cib {
-  const { transition, clusterState } = schedule(cib, { ...present, omitsRetries: true });
+  const { transition, clusterState } = schedule(policyInput(cib, 'recorded'), { ...present, omitsRetries: true });
   return transition.actions.length === 0 ? cib : applyTransition(cib, transition, { at: clusterState.now }).cib;
 }
 

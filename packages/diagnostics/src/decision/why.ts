@@ -1,6 +1,6 @@
 /** Answers the console's "why" question: a placement explanation with remedies for its obstacles. */
 import type { Remedy, InstanceAnswer, Why } from '@systole/api';
-import { type Cib, isTemporary, temporaryConstraint, withClusterFacts } from '@systole/cib';
+import { type Cib, isTemporary, policyInput, temporaryConstraint } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import { type Decision, schedule } from '@systole/pe';
 import { didYouMean } from '@systole/language/suggest';
@@ -18,7 +18,7 @@ export interface WhyQuestion {
 
 /** Fails if no resource or node has that name. */
 export function why(cib: Cib, { about, node }: WhyQuestion, { now, timeZone }: Present): Result<Why, string> {
-  const decision = schedule(withClusterFacts(cib), { now, timeZone });
+  const decision = schedule(policyInput(cib, 'recorded'), { now, timeZone });
   const nodes = decision.clusterState.nodes.map(({ name }) => name);
   if (node !== undefined && !nodes.includes(node)) return fail(`there is no node "${node}"${didYouMean(node, nodes)}`);
   const answers = explainResource(decision, about).map((answer) => {

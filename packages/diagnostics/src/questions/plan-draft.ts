@@ -10,10 +10,10 @@ import {
   diff,
   hidden,
   pendingOperations,
+  policyInput,
   readableCib,
   resourceIdOf,
   secretsIn,
-  withClusterFacts,
   withoutSecrets,
 } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
@@ -252,7 +252,7 @@ function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean):
   const anyway = new Set(plannedChanges(before, present).map((change) => changeText(change, before)));
   const lastTook = durationsIn(after);
   let explained = 0;
-  const decision = schedule(withClusterFacts(after), { ...present });
+  const decision = schedule(policyInput(after, 'recorded'), { ...present });
   return summarize(decision).map((planned): PlanStep => {
     const change = isRestart ? asRestart(planned) : planned;
     const text = changeText(change, after);
@@ -302,7 +302,7 @@ function harmed(draft: Draft, cib: Cib, after: Configuration, { now, timeZone }:
   const left = new Set(fromConfiguration(after).map(({ id }) => id));
   const removed = fromConfiguration(cib.configuration).filter(({ id, kind }) => kind === 'primitive' && !left.has(id));
   if (removed.length === 0) return undefined;
-  const { instances } = readClusterState(cib, now, { timeZone });
+  const { instances } = readClusterState(policyInput(cib, 'recorded'), { now, timeZone });
   return removed.find(({ id }) => instances.some((one) => one.configId === id && one.activeNodes.length > 0))?.id;
 }
 

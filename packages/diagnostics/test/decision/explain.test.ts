@@ -1,8 +1,8 @@
 /** The output of `explain` on small clusters with one problem each. */
 import { importCib } from '@systole/cib';
-import { schedule } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { explainResource, renderExplanation } from '../../src/decision/explain.ts';
+import { schedule } from '../../../../test/support/engine.ts';
 
 const now = Date.UTC(2026, 6, 1, 12);
 

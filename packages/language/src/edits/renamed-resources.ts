@@ -3,7 +3,7 @@
  * while the old one is still running. The check covers `rename` and everything equivalent: an edited ID, a loaded file,
  * a shadow copy, or one resource taking over another's address in the same change.
  */
-import { allPrimitives, type Cib, type Primitive } from '@systole/cib';
+import { allPrimitives, type Cib, policyInput, type Primitive } from '@systole/cib';
 import type { Finding } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { readClusterState } from '@systole/pe';
@@ -36,7 +36,7 @@ const secondCopy = (from: string, to: string, places: readonly string[]): Findin
  * their names.
  */
 export function refuseRename(cib: Cib, from: string, to: string, now: number): void {
-  const places = placesOf(readClusterState(cib, now), from);
+  const places = placesOf(readClusterState(policyInput(cib, 'recorded'), { now, timeZone: 'UTC' }), from);
   const { text, advice } = secondCopy(from, to, places);
   if (places.length > 0) throw new SystoleError('refused', `${text}. ${advice}`);
 }
@@ -50,7 +50,7 @@ export function secondNames(before: Cib, after: Cib, now: number): readonly Find
     return twin === undefined ? [] : [{ id, twin }];
   });
   if (renamed.length === 0) return [];
-  const state = readClusterState(before, now);
+  const state = readClusterState(policyInput(before, 'recorded'), { now, timeZone: 'UTC' });
   return renamed.flatMap(({ id, twin }) => {
     const places = placesOf(state, id);
     return places.length === 0 ? [] : secondCopy(id, twin, places);

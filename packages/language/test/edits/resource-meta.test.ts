@@ -2,11 +2,11 @@
  * Start, stop and manage apply to the whole resource despite conflicting settings, as checked with the policy engine.
  */
 import { emptyCib } from '@systole/cib';
-import { readClusterState } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { setResourceMeta, setRole } from '../../src/edits/resource-meta.ts';
 import { Draft } from '../../src/draft.ts';
 import { configured } from '../../../diagnostics/test/support.ts';
+import { readClusterState } from '../../../../test/support/engine.ts';
 
 const dummy = (id: string, meta = ''): string => `primitive ${id} ocf:heartbeat:Dummy ${meta && `meta ${meta}`}\n`;
 

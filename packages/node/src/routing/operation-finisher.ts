@@ -11,12 +11,11 @@ import {
   diff,
   type PendingOperation,
   pendingOperations,
+  policyInput,
   resourceIdOf,
   resourcesWithin,
-  withClusterFacts,
   withMoveKept,
   withoutOperations,
-  withQuorum,
 } from '@systole/cib';
 import { type Answer, clusterAuthor, type Controller, isActive } from '@systole/crm';
 import type { Epoch } from '@systole/kernel';
@@ -88,7 +87,7 @@ export class OperationFinisher {
     if (due.kind !== 'move') return this.#send(due, configuration);
     const scheduleId = (this.#scheduleId -= 1);
     this.#trial = { scheduleId, move: due };
-    const trial = withClusterFacts(withQuorum({ ...cib, configuration }, true));
+    const trial = policyInput({ ...cib, configuration }, true);
     this.#context.emit({ type: 'schedule', scheduleId, cib: trial, at: this.#wallClock() });
   }
 

@@ -1,5 +1,5 @@
 /** Lets the subsystems that have no cluster state look up which resources are self-healing. */
-import { type Configuration, emptyCib, resourceIdOf } from '@systole/cib';
+import { type Configuration, emptyCib, policyInput, resourceIdOf } from '@systole/cib';
 import { primitivesOf } from '../observe/cluster-state.ts';
 import { readClusterState } from '../observe/read-cluster-state.ts';
 
@@ -12,7 +12,10 @@ const cache = new WeakMap<Configuration, ReadonlyMap<string, readonly string[]>>
 export function selfHealingGroup(configuration: Configuration, resource: string): readonly string[] | undefined {
   let groups = cache.get(configuration);
   if (groups === undefined) {
-    const entries = readClusterState({ ...emptyCib, configuration }, 0).roots.flatMap((root) => {
+    const entries = readClusterState(policyInput({ ...emptyCib, configuration }, 'recorded'), {
+      now: 0,
+      timeZone: 'UTC',
+    }).roots.flatMap((root) => {
       const members = primitivesOf(root).filter(({ isSelfHealing }) => isSelfHealing);
       const ids = [...new Set(members.map(({ configId }) => configId))];
       return ids.map((id) => [id, ids] as const);

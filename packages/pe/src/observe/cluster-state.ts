@@ -1,5 +1,5 @@
 /** The result of the observation stage: which nodes and resource instances exist, and what state they are in. */
-import type { AgentName, Cib, NodeState, OperationRecord, ResourceHistory, RuleContext } from '@systole/cib';
+import type { AgentName, PolicyInput, NodeState, OperationRecord, ResourceHistory, RuleContext } from '@systole/cib';
 import type {
   CloneSettings,
   ConfiguredOperation,
@@ -14,7 +14,7 @@ import type { Options } from '../configuration/options.ts';
 export type { Message };
 
 export interface ClusterState {
-  readonly cib: Cib;
+  readonly cib: PolicyInput;
   /** Seconds since the Unix epoch. */
   readonly now: number;
   readonly nowMs: number;

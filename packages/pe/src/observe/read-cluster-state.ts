@@ -1,10 +1,10 @@
 /** The observation stage: reads a CIB into a `ClusterState`. It decides nothing about the future. */
 import {
   type AttributeSet,
-  type Cib,
   evaluateRule,
   fencingFailures,
   isTicketHeld,
+  type PolicyInput,
   references,
   type ResourceHistory,
   type Rule,
@@ -35,16 +35,18 @@ import { isSameOperation } from './records.ts';
 import { Subjects } from './subjects.ts';
 import { survey } from './survey.ts';
 
-interface ReadOptions {
-  readonly timeZone?: string;
+export interface ReadOptions {
+  /** Milliseconds since the Unix epoch. */
+  readonly now: number;
+  /** For dates in rules that have no offset. */
+  readonly timeZone: string;
   /** The CIB comes from a report in which secrets may have been replaced. */
   readonly mayBeMasked?: boolean;
 }
 
 export function readClusterState(
-  cib: Cib,
-  nowMs: number,
-  { timeZone, mayBeMasked = false }: ReadOptions = {},
+  cib: PolicyInput,
+  { now: nowMs, timeZone, mayBeMasked = false }: ReadOptions,
 ): ClusterState {
   const now = Math.floor(nowMs / 1000);
   const messages: Message[] = [];
@@ -52,7 +54,7 @@ export function readClusterState(
   const recheckAt = (at: number, reason: string): void => {
     if (at > now && at < (recheck?.at ?? Infinity)) recheck = { at, reason };
   };
-  const ruleContext: RuleContext = { now, references: references(cib.configuration), ...defined({ timeZone }) };
+  const ruleContext: RuleContext = { now, references: references(cib.configuration), timeZone };
   const watched: RuleContext = { noteChange: (at) => recheckAt(at, 'a rule changes its outcome'), ...ruleContext };
   const options = readOptions(cib, watched);
   const reportError = (text: string): void => void messages.push({ level: 'error', text });

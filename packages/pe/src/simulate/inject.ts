@@ -3,6 +3,7 @@ import {
   type AttributeSet,
   type Cib,
   INFINITY,
+  policyInput,
   type Primitive,
   type Resource,
   type TicketState,
@@ -53,9 +54,9 @@ export function parseResultSpec(text: string): Result<ResultSpec, string> {
 /** Returns the edited CIB, or all problems with the injections. */
 export function inject(original: Cib, injections: Injections, nowMs: number): Result<Cib, readonly string[]> {
   const { hasQuorum, hasWatchdog, utilization = [] } = injections;
-  const state = readClusterState(original, nowMs);
+  const state = readClusterState(policyInput(original, 'recorded'), { now: nowMs, timeZone: 'UTC' });
   const problems: string[] = [];
-  let cib = withTickets(withEvents(state, injections, problems), injections);
+  let cib = withTickets(withEvents(original, state, injections, problems), injections);
   if (hasQuorum !== undefined) cib = withQuorum(cib, hasQuorum);
   if (hasWatchdog !== undefined) {
     const options = overridden(cib.configuration.options, 'have-watchdog', String(hasWatchdog));
@@ -65,8 +66,8 @@ export function inject(original: Cib, injections: Injections, nowMs: number): Re
   return problems.length === 0 ? { ok: true, value: cib } : { ok: false, error: problems };
 }
 
-function withEvents(state: ClusterState, injections: Injections, problems: string[]): Cib {
-  const draft = new StatusDraft(state.cib, state.now);
+function withEvents(cib: Cib, state: ClusterState, injections: Injections, problems: string[]): Cib {
+  const draft = new StatusDraft(cib, state.now);
   const nodesNamed = (names: readonly string[] = []): readonly Node[] =>
     names.flatMap((name) => {
       const node = state.nodeByName.get(name);

@@ -1,5 +1,5 @@
 /** Runs a complete simulation: the current status, the decision, and the status after executing it. */
-import type { Cib } from '@systole/cib';
+import { type Cib, policyInput, type PolicyInput } from '@systole/cib';
 import { type Decision, schedule, type ScheduleOptions } from '../schedule.ts';
 import { readClusterState } from '../observe/read-cluster-state.ts';
 import { type NodeReport, reportStatus, type StatusReport } from '../report/status-report.ts';
@@ -17,15 +17,17 @@ export interface SimulateOptions extends ScheduleOptions {
   readonly failures?: ReadonlyMap<string, number>;
 }
 
-export function simulate(cib: Cib, options: SimulateOptions): Simulation {
+export function simulate(cib: PolicyInput, options: SimulateOptions): Simulation {
   const decision = schedule(cib, options);
   const applied = applyTransition(cib, decision.transition, {
     at: decision.clusterState.now,
     ...(options.failures === undefined ? {} : { failures: options.failures }),
   });
-  const zone = options.timeZone === undefined ? {} : { timeZone: options.timeZone };
+  const { now, timeZone } = options;
   const before = reportStatus(decision.clusterState);
-  const after = reportStatus(readClusterState(applied.cib, options.now, zone), { showsPending: false });
+  const after = reportStatus(readClusterState(policyInput(applied.cib, 'recorded'), { now, timeZone }), {
+    showsPending: false,
+  });
   return { decision, applied, before, after: { ...after, nodes: withLeft(after.nodes, before.nodes) } };
 }
 

@@ -1,4 +1,4 @@
-import { type Cib, importCib, withClusterFacts } from '@systole/cib';
+import { type Cib, importCib, policyInput } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { schedule } from '../support/checked.ts';
 import { type Transition } from '@systole/pe';
@@ -28,7 +28,7 @@ function constraintsOf(xml: string): Cib['configuration']['constraints'] {
 function planned(parts: Parts, constraints = ''): Transition {
   const cib = cibWith(parts);
   const configuration = { ...cib.configuration, constraints: constraintsOf(constraints) };
-  return schedule(withClusterFacts({ ...cib, configuration }), { now: noon }).transition;
+  return schedule(policyInput({ ...cib, configuration }, true), { now: noon }).transition;
 }
 
 /** The starts and migrations that depend on the pending operation, directly or through the orderings. */

@@ -1,5 +1,5 @@
 /** Guest nodes that have lost their connection while their history still shows active resources. */
-import { importCib, withClusterFacts } from '@systole/cib';
+import { importCib, policyInput } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { schedule } from '../support/checked.ts';
 import { type Decision, explain } from '@systole/pe';
@@ -28,7 +28,7 @@ function decide(histories: string, settings: Settings, guest = withWeb, web = du
     ${guest === '' ? '' : `<node_state id="g1" uname="g1" remote_node="true" ${guest}</node_state>`}
     </status></cib>`);
   if (!imported.ok) throw new Error(imported.error.message);
-  return schedule(withClusterFacts(imported.value.cib), { now: noon });
+  return schedule(policyInput(imported.value.cib, true), { now: noon });
 }
 
 function actions(histories: string, settings: Settings = {}, guest = withWeb): readonly string[] {

@@ -1,11 +1,11 @@
 /** How recorded results determine a resource's role, its failures and the recovery. */
-import { type Cib, type OperationRecord, withClusterFacts } from '@systole/cib';
-import { readClusterState } from '@systole/pe';
+import { type Cib, type OperationRecord, policyInput } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { schedule } from '../support/checked.ts';
 import { dummy, meta, noon } from '../support/cluster.ts';
 import { planOf } from '../support/decided.ts';
 import { cibWith, type Parts, primitiveOf, type Ran, clusterStateWith } from '../support/history.ts';
+import { readClusterState } from '../../../../test/support/engine.ts';
 
 const started: Ran = { operation: 'start' };
 const watched: Ran = { operation: 'monitor', interval: 10_000 };
@@ -194,7 +194,7 @@ describe('a live migration', () => {
   });
 
   const activeOn = (cib: Cib): readonly string[] =>
-    primitiveOf(readClusterState(withClusterFacts(cib), noon))
+    primitiveOf(readClusterState(policyInput(cib, true), noon))
       .activeNodes.map(({ name }) => name)
       .toSorted();
 

@@ -1,4 +1,4 @@
-import { type Cib, importCib, withClusterFacts } from '@systole/cib';
+import { type Cib, importCib, policyInput } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { schedule } from '../support/checked.ts';
 import { applyTransition, explain, summarize } from '@systole/pe';
@@ -39,7 +39,7 @@ const forbidding = (cib: Cib): Cib => {
 /** The real actions of successive transitions, all succeeding, until nothing is left to do. */
 function plans(from: Cib): readonly (readonly string[])[] {
   const rounds: string[][] = [];
-  let cib = withClusterFacts(forbidding(from));
+  let cib: Cib = policyInput(forbidding(from), true);
   for (let round = 0; round < 10; round++) {
     const decision = schedule(cib, { now: noon });
     const real = decision.transition.actions.filter(({ kind }) => kind !== 'pseudo');
@@ -83,7 +83,7 @@ describe('when a cluster cannot connect to remote nodes,', () => {
       <rsc_location id="l2" rsc="db"><rule id="l2r" score="-INFINITY"><expression id="l2e" attribute="#uname" operation="ne" value="r1"/></rule></rsc_location>`;
     const cib = cluster(remote + dummy('web') + dummy('db'), { constraints });
     expect(actionsOf(cib).filter((text) => /start/.test(text))).toEqual(['power_start_0 a', 'web_start_0 b']);
-    const decision = schedule(withClusterFacts(forbidding(cib)), { now: noon });
+    const decision = schedule(policyInput(forbidding(cib), true), { now: noon });
     expect(decision.messages).toEqual([
       {
         level: 'error',
@@ -153,7 +153,7 @@ describe('a bundle with a primitive, in a live cluster,', () => {
     schedule(cib, { now: noon }).transition.actions.filter(({ key }) => /^cache-(?:podman-)?0_start/.test(key));
 
   test("has the same parameters as in Pacemaker, and passes the replica's name to its host", () => {
-    const [live, ofFile] = [starts(withClusterFacts(cluster(bundle))), starts(cluster(bundle))];
+    const [live, ofFile] = [starts(policyInput(cluster(bundle), true)), starts(cluster(bundle))];
     expect(live.map(({ parameters }) => parameters)).toEqual(ofFile.map(({ parameters }) => parameters));
     expect(live.map(({ meta }) => meta['systole_replica'])).toEqual(['cache-0', 'cache-0']);
   });
@@ -162,7 +162,7 @@ describe('a bundle with a primitive, in a live cluster,', () => {
     const constraints = '<rsc_location id="l" rsc="cache" node="r1" score="100"/>';
     const cib = cluster(remote + bundle.replace(/<network.*?>/, ''), { constraints });
     expect(
-      starts(withClusterFacts(cib))
+      starts(policyInput(cib, true))
         .map(({ node }) => node)
         .join(),
     ).toMatch(/^(?:a,a|b,b)$/);
@@ -170,6 +170,6 @@ describe('a bundle with a primitive, in a live cluster,', () => {
 });
 
 test('a summary lists no actions for unsupported connections', () => {
-  const decision = schedule(withClusterFacts(forbidding(cluster(remote, { history: failedProbe }))), { now: noon });
+  const decision = schedule(policyInput(forbidding(cluster(remote, { history: failedProbe })), true), { now: noon });
   expect(summarize(decision).filter(({ rsc, node }) => rsc === 'r1' || node === 'r1')).toEqual([]);
 });

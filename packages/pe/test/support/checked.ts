@@ -1,9 +1,10 @@
 /** The engine's entry points for tests. They throw if the independent checker finds a plan unsafe. */
 import type { Cib } from '@systole/cib';
-import * as pe from '@systole/pe';
+import type { Decision } from '@systole/pe';
+import * as pe from '../../../../test/support/engine.ts';
 import { checkPlan } from '../../../simulator/src/plan-check/check-plan.ts';
 
-function assertSafe(cib: Cib, decision: pe.Decision): void {
+function assertSafe(cib: Cib, decision: Decision): void {
   const violations = checkPlan(cib, decision);
   if (violations.length > 0) throw new Error(`unsafe plan: ${violations.join('; ')}`);
 }

@@ -1,7 +1,8 @@
 /** Builds small test clusters from configuration XML, which is the most compact way to write them. */
 import { type Cib, importCib } from '@systole/cib';
-import { type ClusterState, type Decision, readClusterState, scoreRows } from '@systole/pe';
+import { type ClusterState, type Decision, scoreRows } from '@systole/pe';
 import { schedule } from './checked.ts';
+import { readClusterState } from '../../../../test/support/engine.ts';
 
 type Placement = Decision['placement'];
 type Place = NonNullable<Placement['places'][number]>;

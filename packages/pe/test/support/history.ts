@@ -1,7 +1,8 @@
 /** Builds test clusters with operation histories: the nodes alpha and beta, a fence device, and the given results. */
 import { type Cib, importCib } from '@systole/cib';
-import { readClusterState, type PrimitiveInstance, type ClusterState } from '@systole/pe';
+import type { PrimitiveInstance, ClusterState } from '@systole/pe';
 import { dummy, noon } from './cluster.ts';
+import { readClusterState } from '../../../../test/support/engine.ts';
 
 export interface Ran {
   readonly resource?: string;

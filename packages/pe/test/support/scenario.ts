@@ -6,7 +6,7 @@ import {
   type NodeState,
   type OperationRecord,
   pacemakerFeatureSet,
-  withClusterFacts,
+  policyInput,
 } from '@systole/cib';
 import type { Decision, Injections, TransitionAction } from '@systole/pe';
 import type { Engine } from '../../../../test/support/released-engine.ts';
@@ -28,7 +28,7 @@ export class Scenario {
 
   /** The policy input, as the DC would provide it. */
   get cib(): Cib {
-    return withClusterFacts(this.#cib);
+    return policyInput(this.#cib, this.#cib.header.hasQuorum === true);
   }
 
   decide(): Decision {

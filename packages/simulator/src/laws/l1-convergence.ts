@@ -5,15 +5,15 @@
  */
 import {
   type Cib,
-  fencingFailures,
-  whyNotFenced,
   connectedNodes,
+  fencingFailures,
   isRemoteAgent,
   machineName,
   nodesOutside,
   type NodeState,
   pendingOperations,
-  withClusterFacts,
+  policyInput,
+  whyNotFenced,
 } from '@systole/cib';
 import type { KeyRing } from '@systole/messaging';
 import { Digester } from './digest.ts';
@@ -208,11 +208,14 @@ function asSchedulerInput(cib: Cib, dc: string | undefined, hasWatchdog: boolean
   const facts = hasWatchdog
     ? [{ id: 'facts', pairs: [{ id: 'facts-have-watchdog', name: 'have-watchdog', value: 'true' }] }]
     : [];
-  return withClusterFacts({
-    ...cib,
-    header: { ...cib.header, hasQuorum: true, ...(dcId === undefined ? {} : { dcId }) },
-    configuration: { ...cib.configuration, options: [...cib.configuration.options, ...facts] },
-  });
+  return policyInput(
+    {
+      ...cib,
+      header: { ...cib.header, ...(dcId === undefined ? {} : { dcId }) },
+      configuration: { ...cib.configuration, options: [...cib.configuration.options, ...facts] },
+    },
+    true,
+  );
 }
 
 /**

@@ -3,7 +3,7 @@
  * current CIB to find the actions that could start. It determines independence from the run's settings, not from the code under test:
  * resources are related if `with` connects them, and so is everything that runs on or hosts a remote or guest node.
  */
-import { type Cib, withClusterFacts } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import { type CrmEffect, type Ordered, withCommandsPending } from '@systole/crm';
 import { schedule, type Transition, type TransitionAction } from '@systole/pe';
 import { type ClusterSettings } from '../plan/settings.ts';
@@ -136,7 +136,10 @@ function check(dc: Dc, world: TrueWorld): string | undefined {
     cib,
     sent.flatMap(({ ordered }) => ordered ?? []),
   );
-  const { transition } = schedule(withClusterFacts({ ...known, header: asked.cib.header }), { now: asked.at });
+  const { transition } = schedule(
+    policyInput({ ...known, header: asked.cib.header }, asked.cib.header.hasQuorum === true),
+    { now: asked.at, timeZone: 'UTC' },
+  );
   const independent = firstActions(transition).filter((action) => {
     const instances = instancesOf(action, cib, transition);
     if (graces.isRunning && !graces.isDue(action, transition)) return false;

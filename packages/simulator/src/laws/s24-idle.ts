@@ -2,7 +2,7 @@
  * S24: a DC becomes idle only when nothing is left to do. The periodic recheck runs every 15 s in the simulator and
  * would hide a missed trigger, which with the default interval would delay recovery by 15 minutes.
  */
-import type { Cib } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import { type Epoch, epoch } from '@systole/kernel';
 import { schedule, type TransitionAction } from '@systole/pe';
 import type { Law } from './law.ts';
@@ -71,7 +71,7 @@ export function idleOnlyWhenDone(): Law {
       if (effect.type === 'schedule') {
         const actions =
           state.isRechecking && !state.isRetrying
-            ? schedule(effect.cib, { now: state.askedAt }).transition.actions
+            ? schedule(policyInput(effect.cib, 'recorded'), { now: state.askedAt, timeZone: 'UTC' }).transition.actions
             : [];
         state.left = actions.filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib)).map(nameOf);
         state.askedAt = effect.at;

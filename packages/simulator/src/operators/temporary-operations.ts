@@ -1,5 +1,5 @@
 /** The changes of the operator commands `begin` and `clash`. */
-import type { Cib } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import { Draft } from '@systole/language/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { relocateResources, restartResources } from '@systole/language/edits/restart';
@@ -23,7 +23,9 @@ export function withOperation(
     else
       restartResources(draft, [resource], {
         now,
-        resources: resourceRows(readClusterState(cib, now), { isComplete: true }),
+        resources: resourceRows(readClusterState(policyInput(cib, 'recorded'), { now, timeZone: 'UTC' }), {
+          isComplete: true,
+        }),
       });
   } catch (error) {
     if (error instanceof SystoleError) return undefined;

@@ -1,13 +1,13 @@
 /** Determines which standby checks a member has to run. */
 import {
+  checkSettings,
   type Cib,
   INFINITY,
   isTemporary,
   metaAttribute,
+  policyInput,
   resourceIdOf,
   standbyMeta,
-  checkSettings,
-  withClusterFacts,
 } from '@systole/cib';
 import { mayRun, nodeState } from '@systole/crm';
 import type { Present } from '@systole/diagnostics/decision/plan';
@@ -30,7 +30,7 @@ export function checksOn(node: string, cib: Cib, present: Present): readonly Con
   if (!hasStandbyChecks(cib)) return [];
   // Operation histories are most of the policy engine's work, and say nothing about where a resource is allowed.
   const nodes = cib.status.nodes.map((one) => ({ ...one, history: [] }));
-  const state = readClusterState(withClusterFacts({ ...cib, status: { ...cib.status, nodes } }), present.now, present);
+  const state = readClusterState(policyInput({ ...cib, status: { ...cib.status, nodes } }, true), present);
   const isEligible = eligibilityOn(node, state);
   const running = new Set(
     nodeState(cib, node)

@@ -1,5 +1,5 @@
 /** `systole resource scores`: shows the policy engine's placement scores. */
-import { formatScore, resourceIdOf, withClusterFacts } from '@systole/cib';
+import { formatScore, policyInput, resourceIdOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { schedule, scoreRows } from '@systole/pe';
 import { didYouMean } from '@systole/language/suggest';
@@ -10,7 +10,7 @@ import type { Context } from '../../shell/context.ts';
 
 export async function scores(context: Context, args: readonly string[]): Promise<void> {
   const [wanted] = args;
-  const cib = withClusterFacts(await liveCib(context));
+  const cib = policyInput(await liveCib(context), 'recorded');
   const all = scoreRows(schedule(cib, { now: Date.now(), timeZone: clusterTimeZone() }));
   const rows = all.filter(({ rsc }) => wanted === undefined || rsc === wanted || resourceIdOf(rsc) === wanted);
   if (rows.length === 0 && wanted !== undefined) {

@@ -1,5 +1,6 @@
 /** Explains why a move would stop and start a resource instead of live-migrating it. */
-import { type Cib, resourceIdOf, withClusterFacts } from '@systole/cib';
+import { present } from '../../shell/time-zone.ts';
+import { type Cib, policyInput, resourceIdOf } from '@systole/cib';
 import { type PrimitiveInstance, schedule, summarize } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 
@@ -10,7 +11,7 @@ type Describe = (agent: PrimitiveInstance['agent']) => AgentDescription | undefi
  * migration.
  */
 export function whyNoMigration(after: Cib, describe: Describe): readonly string[] {
-  const decision = schedule(withClusterFacts(after), { now: Date.now() });
+  const decision = schedule(policyInput(after, 'recorded'), present());
   return summarize(decision).flatMap(({ change, rsc = '' }) => {
     const instance = change === 'move' ? decision.clusterState.instanceById.get(rsc) : undefined;
     if (instance?.kind !== 'primitive') return [];

@@ -1,11 +1,12 @@
 /** A fake cluster with three recorded transitions and their inputs. */
 import type { EventRow, GatheredPart, InputRow, StoredInput } from '@systole/api';
 import { type Cib, importCib } from '@systole/cib';
-import { schedule, transitionDigest } from '@systole/pe';
+import { transitionDigest } from '@systole/pe';
 import { Context } from '../../../src/shell/context.ts';
 import type { Terminal } from '../../../src/shell/terminal.ts';
 import { readOptions } from '../../../src/shell/options.ts';
 import { quietTerminal } from '../../support.ts';
+import { schedule } from '../../../../../test/support/engine.ts';
 
 export const begin = 1_767_225_600_000;
 

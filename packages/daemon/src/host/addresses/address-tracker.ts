@@ -36,7 +36,7 @@ interface AddressHost {
   readonly announceAgain: (resource: string) => void;
 }
 
-type AddressTrackerParts = AddressHost & Pick<Backend, 'node' | 'request' | 'record' | 'wall'>;
+type AddressTrackerParts = AddressHost & Pick<Backend, 'node' | 'request' | 'record' | 'wall' | 'timeZone'>;
 
 type Task = 'file' | 'check' | 'events';
 
@@ -73,12 +73,12 @@ export class AddressTracker {
   /** Follows the CIB. Call it after every turn; it does nothing unless something relevant has changed. */
   update(): void {
     if (this.#isStopped) return;
-    const { node, wall } = this.#parts;
+    const { node, wall, timeZone } = this.#parts;
     const { cib, controller } = node;
     if (cib.configuration !== this.#configuration || controller.tracksLinks !== this.#isSupported) {
       this.#configuration = cib.configuration;
       this.#isSupported = controller.tracksLinks;
-      this.#addresses = trackedAddresses(cib, node.self, wall());
+      this.#addresses = trackedAddresses(cib, node.self, { now: wall(), timeZone });
       this.#writeFile();
       this.#check();
     }

@@ -1,5 +1,6 @@
 /** Finds the floating addresses in the configuration, and the interfaces that they would use on one node. */
-import { type Cib, isAddressAgent, namedResources } from '@systole/cib';
+import { type Cib, isAddressAgent, namedResources, policyInput } from '@systole/cib';
+import type { Present } from '@systole/diagnostics/decision/plan';
 import { type ClusterState, type Instance, parametersOn, readClusterState } from '@systole/pe';
 
 export interface TrackedAddress {
@@ -13,12 +14,12 @@ export interface TrackedAddress {
   readonly isManaged: boolean;
 }
 
-export function trackedAddresses(cib: Cib, self: string, now: number): readonly TrackedAddress[] {
+export function trackedAddresses(cib: Cib, self: string, present: Present): readonly TrackedAddress[] {
   const mentionsAgent = JSON.stringify(cib.configuration.resources).includes('"vip"');
   if (!mentionsAgent) return [];
   // Operation histories are irrelevant here, and reading them would take most of the time.
   const nodes = cib.status.nodes.map((state) => ({ ...state, history: [] }));
-  const state = readClusterState({ ...cib, status: { ...cib.status, nodes } }, now);
+  const state = readClusterState(policyInput({ ...cib, status: { ...cib.status, nodes } }, true), present);
   const node = state.nodeByName.get(self.toLowerCase());
   const ordered = startedAfterOthers(state);
   const found = new Map<string, TrackedAddress>();

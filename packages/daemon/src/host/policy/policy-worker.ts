@@ -1,6 +1,6 @@
 /** The policy thread. Answers scheduling requests, and stores the inputs of the transitions that are executed. */
 import type { StoredInput } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
 import { schedule, type Transition, transitionDigest } from '@systole/pe';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -61,7 +61,7 @@ function warm(cib: Question['cib'], at: Question['at']): void {
 
 function outcomeOf(question: Question): Extract<PolicyOutput, { type: 'answer' }>['outcome'] {
   try {
-    const { transition, recheck } = schedule(question.cib, { now: question.at, timeZone });
+    const { transition, recheck } = schedule(policyInput(question.cib, 'recorded'), { now: question.at, timeZone });
     if (question.scheduleId !== warming) last = { question, decided: transition };
     const settings = recheck === undefined ? transition.settings : { ...transition.settings, recheckBy: recheck.at };
     return { type: 'transition', transition: { ...transition, settings } };

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SiteReport } from '@systole/api';
-import { type Cib, diff, withClusterFacts, withQuorum } from '@systole/cib';
+import { type Cib, diff, policyInput } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { Random } from '@systole/kernel';
 import type { ClusterKey } from '@systole/messaging';
@@ -126,7 +126,7 @@ export class SiteService {
     if (this.#read?.cib !== cib || this.#read.isSettled !== isSettled) {
       let state: ClusterState | undefined;
       const clusterState = (): ClusterState =>
-        (state ??= readClusterState(withClusterFacts(withQuorum(cib, true)), clock.wall(), { timeZone }));
+        (state ??= readClusterState(policyInput(cib, true), { now: clock.wall(), timeZone }));
       this.#read = { cib, isSettled, tickets: siteTickets(cib, !isSettled, clusterState) };
     }
     return this.#read.tickets;

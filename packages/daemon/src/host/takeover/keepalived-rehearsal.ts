@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RehearsedResource } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import { parametersOn, readClusterState } from '@systole/pe';
 import { type AgentPlaces, baseEnvironment, exitReason } from '@systole/ra';
 import { runFile } from '../runtime/run-file.ts';
@@ -31,7 +31,7 @@ export async function rehearse(
   ids: readonly string[],
   { cib, node, places }: Site,
 ): Promise<readonly RehearsedResource[]> {
-  const state = readClusterState(cib, Date.now());
+  const state = readClusterState(policyInput(cib, 'recorded'), { now: Date.now(), timeZone: 'UTC' });
   return await Promise.all(
     ids.map(async (id): Promise<RehearsedResource> => {
       const instance = state.instances.find(({ configId }) => configId === id);

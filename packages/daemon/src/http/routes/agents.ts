@@ -2,7 +2,7 @@
  * Serves the Pacemaker-compatible programs (`@systole/compat`), for this node and for the remote nodes that it holds.
  */
 import { routes, type StatusReport } from '@systole/api';
-import { type Cib, type Configuration, nodesOutside, type Replica, withClusterFacts, withQuorum } from '@systole/cib';
+import { type Cib, type Configuration, nodesOutside, policyInput, type Replica } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
 import { withAdmissionWarnings } from '@systole/compat/admission';
@@ -65,8 +65,7 @@ async function answered(
         earlier: () => earlierConfigurations(node.controller.replica),
       });
   const cib = (): Cib => (old === undefined ? access.cib() : visible(withDefinition(node.cib, instance, old)));
-  const clusterState = (): ClusterState =>
-    readClusterState(withClusterFacts(withQuorum(cib(), isQuorate)), options.now, options);
+  const clusterState = (): ClusterState => readClusterState(policyInput(cib(), isQuorate), options);
   const status = (): StatusReport => {
     const report = access.status();
     return old === undefined ? report : { ...report, resources: resourceRows(clusterState(), { isComplete: true }) };
@@ -109,7 +108,8 @@ function* earlierConfigurations(replica: Replica): Generator<Configuration> {
 /** Answers a call from a remote node. `body` is the raw request, with one character per byte. */
 export async function answerRemote(backend: Backend, node: string, body: unknown): Promise<string> {
   const access = new CallerAccess(backend, { user: `root on ${node}`, groups: [], isPrivileged: true });
-  const clusterState = (): ClusterState => readClusterState(withClusterFacts(access.cib()), backend.wall(), backend);
+  const clusterState = (): ClusterState =>
+    readClusterState(policyInput(access.cib(), 'recorded'), { now: backend.wall(), timeZone: backend.timeZone });
   const request = async (asked: NodeRequest): Promise<Answer> => {
     const wanted = asked.type === 'cleanUp' ? { node, ...asked } : asked;
     const refused = refusalFromOutside(wanted, { node, cib: access.cib(), clusterState });

@@ -3,12 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Cib, emptyCib, importCib } from '@systole/cib';
 import { epoch } from '@systole/kernel';
-import { schedule, transitionDigest } from '@systole/pe';
+import { transitionDigest } from '@systole/pe';
 import { expect, test, vi } from 'vitest';
 import { Policy } from '../../../src/host/policy/policy.ts';
 import { inputBounds, listInputs, readInput } from '../../../src/host/policy/policy-inputs.ts';
 import type { InputNotStored, PolicyAnswer } from '../../../src/host/policy/policy-protocol.ts';
 import { warmUpInput } from '../../../src/host/policy/warm-up.ts';
+import { schedule } from '../../../../../test/support/engine.ts';
 
 const at = epoch(1_767_225_600_000);
 

@@ -1,8 +1,8 @@
 import { emptyCib, withQuorum } from '@systole/cib';
 import { epoch } from '@systole/kernel';
-import { schedule } from '@systole/pe';
 import { expect, test } from 'vitest';
 import { needsWarmUp, warmUpInput } from '../../../src/host/policy/warm-up.ts';
+import { schedule } from '../../../../../test/support/engine.ts';
 
 const withResources = (count: number) => ({
   ...emptyCib.configuration,
