@@ -167,7 +167,7 @@ describe('the status', { ...skipIf(tooSlow, notHere), timeout: 240_000 }, () => 
       "printf '[Service]\\nType=notify\\nExecStart=/bin/sleep infinity\\n' >/etc/systemd/system/db.service; systemctl daemon-reload",
     );
     await configure('primitive db systemd:db op start timeout=3s');
-    await shows('start-timeout', /^down \| db is .*n1, n2 and n3 \(timed out\).*journalctl -u db/u);
+    await shows('start-timeout', /^down \| db is .*n1, n2 and n3 \(timed out\).*systole resource logs db/u);
     await remove('db');
 
     await everywhere(

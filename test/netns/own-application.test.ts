@@ -36,3 +36,27 @@ describe('a command with a health check', skipIf(tooSlow, notHere), () => {
     await expect.poll(pid, { timeout: 60_000, interval: 500 }).not.toContain(original);
   });
 });
+
+describe('the output of a command', skipIf(tooSlow, notHere), () => {
+  test('is shown on any node, without the secrets of its environment file', async () => {
+    await using cluster = await openCluster('property fencing-enabled=false');
+    const { lab } = cluster;
+    const script = `echo 'DSN=amqp://shop:Zebra123@mq\nLICENSE=Zebra-4567' >/run/app.env
+echo 'grep SigIgn /proc/self/status; echo "cannot connect to $DSN with $LICENSE"; exit 1' >/run/app`;
+    await lab.machine('n2').run('sh', '-c', script);
+    const configure = (line: string): Promise<string> => lab.systole('n1', 'configure', line);
+    await configure(
+      'primitive app ocf:systole:command params command="sh /run/app" environment_file=/run/app.env log=/run/app.log meta target-role=Stopped',
+    );
+    await configure('location only app rule -inf: #uname ne n2');
+    await lab.systole('n1', 'resource', 'start', 'app');
+    const masked = 'cannot connect to amqp://shop:******@mq with ******';
+    await expect.poll(() => lab.systole('n1', 'status'), { timeout: 60_000, interval: 500 }).toContain(masked);
+    expect(await lab.systole('n1', 'history', 'events')).not.toContain('Zebra');
+    expect((await lab.systole('n1', 'resource', 'logs', 'app', '--lines', '2')).trim().split('\n')).toEqual([
+      '==> app on n2: /run/app.log <==',
+      expect.stringMatching(/^SigIgn: +\w+[08]$/),
+      masked,
+    ]);
+  });
+});

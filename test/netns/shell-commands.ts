@@ -130,6 +130,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   of('--wait=60 resource cleanup'),
   of('--wait=60 resource cleanup www'),
   of('--wait=60 resource refresh d2'),
+  asks('resource logs www', /www/),
   of('resource failcount www set n1 2'),
   asks('resource failcount www show n1', /2/),
   of('resource failcount www delete n1'),

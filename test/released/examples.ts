@@ -357,6 +357,7 @@ export const queries = {
   },
   likeness: { what: 'likeness' },
   directors: { what: 'directors' },
+  logs: { what: 'logs', resource: 'web', lines: 30 },
   standby: { what: 'standby' },
   events: { what: 'events', since: 1, topic: 'timeline' },
   files: { what: 'files', since: 1, topic: 'timeline' },

@@ -28,6 +28,7 @@ import {
   type NetworkReport,
   type NetworkRequest,
   type RemoteKey,
+  type ResourceLogs,
   type ReplaceRequest,
   type Resilience,
   type ResiliencePreview,
@@ -86,6 +87,7 @@ export interface RouteBodies {
   listEvents: { response: { events: readonly EventRow[] } };
   streamEvents: object;
   listTransitions: { response: { transitions: readonly TransitionRow[] } };
+  getResourceLogs: { response: ResourceLogs };
   queryMembers: { response: Gathered };
   testAlerts: { request: TestAlertsRequest; response: { recipients: readonly AlertTestRow[] } };
   enableMetrics: { request: MetricsRequest; response: MetricsAccess };
@@ -184,6 +186,12 @@ export const routeCatalog: Readonly<Record<keyof RouteBodies, Route>> = {
     mediaType: 'text/event-stream',
   }),
   listTransitions: get(routes.transitions, 'List the transitions that this node executed as DC'),
+  getResourceLogs: get(routes.resourceLogs, "Collect a resource's recent output from all members", {
+    parameters: {
+      resource: 'ID of a primitive, group or clone.',
+      lines: 'Number of lines from each log; 30 by default.',
+    },
+  }),
   queryMembers: get(routes.gather, 'Collect information from all members', {
     parameters: {
       what: '`events`, `files` (for a report), `inputs` (list of policy engine inputs), `input` (one of them), `likeness` (versions, settings and agents) or `remote` (connection test).',

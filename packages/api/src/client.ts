@@ -26,6 +26,7 @@ import type {
 import type { Finding } from './console.ts';
 import type { ConfigurationRow, HistoryTopic } from './history.ts';
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
+import type { ResourceLogs } from './resource-logs.ts';
 import { type ErrorBody, routes } from './routes.ts';
 import type {
   AlertTestRow,
@@ -255,6 +256,10 @@ export class Client {
       `${routes.gather}?what=${what}&since=${since}${topic === undefined ? '' : `&topic=${topic}`}`,
       GATHER_MS,
     );
+  }
+
+  resourceLogs(resource: string, lines: number): Promise<ResourceLogs> {
+    return this.#get(`${routes.resourceLogs}?resource=${encodeURIComponent(resource)}&lines=${lines}`, GATHER_MS);
   }
 
   /** Runs takeover steps on the given nodes and returns the resulting state of every node. */

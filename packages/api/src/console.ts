@@ -29,6 +29,8 @@ export const consoleRoutes = {
   failovers: '/v1/console/failovers',
   /** Parameters: `?since=` and `&until=` (milliseconds since the Unix epoch). */
   availability: '/v1/console/availability',
+  /** The same as `/v1/resources/logs`. */
+  resourceLogs: '/v1/console/resource-logs',
   changes: '/v1/console/changes',
   /** The diff of the configuration change `?epoch=`. */
   difference: '/v1/console/difference',

@@ -17,5 +17,6 @@ export * from './status.ts';
 export * from './takeover.ts';
 export type * from './status-finding.ts';
 export type * from './resilience.ts';
+export * from './resource-logs.ts';
 export type * from './standby-checks.ts';
 export type { Availability, AvailabilityRecord, Outage, Period, RecordedOutage } from './availability.ts';

@@ -37,6 +37,8 @@ export const routes = {
   rotateKey: '/v1/keys/rotate',
   /** Returns the key for the remote node `?node=`. */
   remoteKey: '/v1/remotes/key',
+  /** The recent output of `?resource=` on all members, at most `&lines=` from each log. */
+  resourceLogs: '/v1/resources/logs',
   transitions: '/v1/transitions',
   events: '/v1/events',
   /**

@@ -5,6 +5,7 @@ import type { ConsoleNotice } from './console-notice.ts';
 import type { Incident } from './incident.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
 import type { DirectorReport } from './load-balancers.ts';
+import type { ResourceLog } from './resource-logs.ts';
 import type { TakeoverFacts } from './takeover.ts';
 import type { StandbyReport } from './standby-checks.ts';
 import type { StatusFinding } from './status-finding.ts';
@@ -476,6 +477,7 @@ export interface GatheredPart {
   readonly uptimeMs?: number;
   readonly takeover?: TakeoverFacts;
   readonly remote?: RemoteReach;
+  readonly logs?: readonly ResourceLog[];
   readonly directors?: readonly DirectorReport[];
   readonly console?: ConsoleNotice;
   /** Why the member could not answer the query. */

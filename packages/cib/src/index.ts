@@ -52,7 +52,7 @@ export * from './configuration/pending-operations.ts';
 export { isTemporary, temporaryConstraint } from './configuration/temporary-constraints.ts';
 export * from './configuration/primitives.ts';
 export * from './acl/secrets.ts';
-export { withoutLoggedSecrets, withoutSecrets } from './acl/redaction.ts';
+export { withoutCredentials, withoutLoggedSecrets, withoutSecrets } from './acl/redaction.ts';
 export type { AttributeSet, DateExpression, Expression, Pair, Role, Rule } from './model/attributes.ts';
 export { dateUnits, valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';

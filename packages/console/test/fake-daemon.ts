@@ -238,6 +238,12 @@ export class FakeDaemon {
     });
     app.get(consoleRoutes.resilience, ({ json }) => json(this.resilience));
     app.get(consoleRoutes.dependencies, ({ json }) => json(this.dependencies));
+    app.get(consoleRoutes.resourceLogs, ({ json, req }) =>
+      json({
+        logs: [{ node: 'n1', resource: req.query('resource'), source: '/var/log/shop.log', lines: ['cannot bind'] }],
+        missing: [{ node: 'n3', reason: 'it is offline' }],
+      }),
+    );
     app.get(consoleRoutes.loadBalancers, ({ json }) => json(this.loadBalancers));
     app.post(consoleRoutes.do, async ({ req, json }) => {
       this.actions.push(await req.json<DoRequest>());

@@ -239,6 +239,14 @@ describe('the console', { ...skipIf(unmet), timeout }, () => {
     );
   });
 
+  test("shows a resource's logs on request, and names the nodes that are missing", async () => {
+    const page = await fixture.signedIn(wide, '/resource/postgres');
+    const card = page.getByRole('region', { name: 'Logs' });
+    await card.getByRole('button', { name: 'Show logs' }).click();
+    expect(await card.getByRole('figure').innerText()).toMatch(/postgres on n1: .var.log.shop.log\s+cannot bind/);
+    expect(await card.innerText()).toContain('The logs of n3 are missing: it is offline');
+  });
+
   test('shows the real servers of a load balancer, and drains one', async () => {
     const page = await fixture.signedIn(wide, '/load-balancers');
     expect(await page.getByRole('row', { name: /10.0.0.24/ }).textContent()).toMatch(/Down.*HTTP status 503.*0 of 2/);

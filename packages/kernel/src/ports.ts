@@ -59,7 +59,12 @@ export interface StartProcess {
   readonly secretsOf?: string;
   /** A command that the host runs if the process exits with a non-zero code. Its output is appended to that of the process. */
   readonly onFailure?: readonly string[];
+  /** If the process fails, the host masks the secrets of this environment in its output. */
+  readonly environmentOf?: EnvironmentSource;
 }
+
+/** Where a service gets environment variables that are not in the cluster's configuration. */
+export type EnvironmentSource = { readonly file: string } | { readonly unit: string };
 
 /** Asks the host to signal a process's whole group. Unknown ids are ignored. */
 export interface KillProcess {

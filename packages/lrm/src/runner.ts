@@ -2,11 +2,19 @@
  * Executes one operation: reads its secrets, locates and runs its agent (or asks the fencer, for a fence device) and
  * its health check, and interprets the result. `lrm.ts` applies the result to the resource.
  */
-import { isRemoteAgent, replicaMeta, secretParameters, withoutValues } from '@systole/cib';
+import {
+  isRemoteAgent,
+  replicaMeta,
+  secretParameters,
+  withoutCredentials,
+  withoutLoggedSecrets,
+  withoutValues,
+} from '@systole/cib';
 import { type AgentResult, invariant, type ProcessEnded } from '@systole/kernel';
 import {
   agentCommand,
   failureLogCommand,
+  serviceEnvironment,
   type AgentPlaces,
   checkAgentName,
   executionStatus,
@@ -247,6 +255,7 @@ export class Runner {
       outputLimitBytes,
       mark: this.#context.markOf(state),
       ...failureLogCommand(located, operation, places),
+      ...serviceEnvironment(context, located),
       // With on-fail=block an operator must intervene, so leave the hung processes for inspection.
       ...(metaOf(run, 'on_fail')?.toLowerCase() === 'block' ? { sparesChildren: true } : {}),
     });
@@ -373,7 +382,10 @@ export class Runner {
     const processId = this.#nextProcessId(current);
     state.current = { ...current, phase: { ...phase, processId } };
     if (leavesTrace(run)) this.#context.save(state);
-    const command = healthCheckCommand(check, context, phase.located, places);
+    const command = {
+      ...healthCheckCommand(check, context, phase.located, places),
+      ...serviceEnvironment(context, phase.located),
+    };
     this.#context.emit({ type: 'startProcess', id: processId, ...command, timeoutMs, killAfterMs, outputLimitBytes });
   }
 
@@ -436,9 +448,10 @@ export class Runner {
     const secrets = secretParameters({ ...parameters, 'health-check': checkTarget(run) ?? '' }, (name) =>
       names.has(name),
     );
+    const masked = (text: string): string => withoutCredentials(withoutValues(text, secrets));
     return {
-      result: exitReason === undefined ? result : { ...result, exitReason: withoutValues(exitReason, secrets) },
-      ended: { ...ended, stdout: withoutValues(ended.stdout, secrets), stderr: withoutValues(ended.stderr, secrets) },
+      result: exitReason === undefined ? result : { ...result, exitReason: withoutLoggedSecrets(masked(exitReason)) },
+      ended: { ...ended, stdout: masked(ended.stdout), stderr: masked(ended.stderr) },
     };
   }
 

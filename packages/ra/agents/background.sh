@@ -44,10 +44,12 @@ stop_background() {
 	[ ! -e "$1" ] || rm -f "$1"
 }
 
-# last_line FILE: sets `last` to the last line that is not empty.
+# last_line FILE: sets `last` to the last line that is not empty. A long line is cut between words, because part of a secret
+# could not be masked.
 last_line() {
 	# shellcheck disable=SC2016 # the dollar sign belongs to sed
-	last=$(tail -n 20 "$1" 2>/dev/null | sed -n '/[^[:space:]]/h; ${x;p;}' | cut -c 1-200)
+	last=$(tail -n 20 "$1" 2>/dev/null | sed -n '/[^[:space:]]/h; ${x;p;}' | cut -c 1-201)
+	[ ${#last} -le 200 ] || case $last in *' '*) last=${last% *} ;; *) last='' ;; esac
 }
 
 # read_attribute NAME: sets `value`, which is empty if the attribute is not defined.

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { tryRun } from '../../../test/lab/command.ts';
 import { needs, skipIf } from '../../../test/support/needs.ts';
 import { root } from '../../../test/support/repository.ts';
@@ -47,7 +47,7 @@ for (const options of [['--lsb'], ['--promotable'], ['--python', '--promotable']
     expect(traced.code).toBe(isInitScript ? 3 : 7);
     expect(traced.stderr).not.toContain('+');
     const file = join(traces, readdirSync(traces)[0] ?? '');
-    expect(readFileSync(file, 'utf8')).toMatch(/has_processes|live_group/);
+    expect(readFileSync(file, 'utf8')).toMatch(/\.pid|PID_FILE/);
     expect(statSync(file).mode & 0o077).toBe(0);
   });
 }
@@ -62,3 +62,18 @@ test('the test fails an agent whose stop leaves a process behind', slow, async (
 test('the test fails an agent whose service exits soon after the start', slow, async () => {
   expect((await systole('ra', 'test', await create([], 'sleep 2'))).stdout).toMatch(/FAILED +(?:monitor|start)/);
 });
+
+for (const options of [['--lsb'], [], ['--python']]) {
+  const condition = options.includes('--python') ? skipIf(needs('/usr/bin/python3').unmet) : {};
+  test(`the agent for [${options.join()}] reports a crash with its log`, { ...slow, ...condition }, async () => {
+    const path = await create(options, 'until [ -e "$0.crash" ]; do sleep 0.1; done; echo "fatal: no database"');
+    const monitor = () => tryRun([path, options.includes('--lsb') ? 'status' : 'monitor']);
+    writeFileSync(`${path}.log`, 'an earlier run\n');
+    expect((await tryRun([path, 'start'])).code).toBe(0);
+    writeFileSync(`${path}.sh.crash`, '');
+    await vi.waitFor(async () => expect((await monitor()).code).toBeOneOf([3, 7]), 60_000);
+    expect((await monitor()).stderr).toMatch(/^fatal: no database\n/);
+    await tryRun([path, 'stop']);
+    expect((await monitor()).stderr).not.toContain('fatal');
+  });
+}

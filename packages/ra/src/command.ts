@@ -2,6 +2,7 @@
  * Translates an operation into a command: path, arguments, environment and standard input. All differences between the
  * agent classes are in this file and in `exit-code.ts`.
  */
+import type { StartProcess } from '@systole/kernel';
 import { baseEnvironment, ocfEnvironment, type OperationContext } from './environment.ts';
 import { type AgentPlaces, driverPath, type LocatedAgent, unitName } from './places.ts';
 
@@ -154,6 +155,17 @@ export function failureLogCommand(
 ): { readonly onFailure?: readonly string[] } {
   if (kind !== 'lsb' || (operation !== 'start' && operation !== 'stop')) return {};
   return { onFailure: [driverPath(places, 'init-script-log'), path.replace(/^.*\//, '')] };
+}
+
+/** A service that fails often prints its settings, including those from its environment file. */
+export function serviceEnvironment(
+  { agent, parameters }: Pick<OperationContext, 'agent' | 'parameters'>,
+  { kind }: LocatedAgent,
+): Pick<StartProcess, 'environmentOf'> {
+  if (kind === 'systemd' || kind === 'lsb')
+    return { environmentOf: { unit: unitName(agent.type.replace(/^.*\//, '')) } };
+  const file = parameters['environment_file'];
+  return file === undefined ? {} : { environmentOf: { file } };
 }
 
 /** The directory of an agent's traces, which is where resource-agents' own tracing writes them. */

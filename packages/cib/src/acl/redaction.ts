@@ -39,6 +39,12 @@ const labelledSecret = new RegExp(
   'gi',
 );
 
+/** A user name of this length is an access token. */
+const tokenInUrl = /(https?:\/\/)[\w.~%-]{16,}(?=@)/gi;
+
+/** Masks the credentials in URLs, options and command lines. */
+export const withoutCredentials = (text: string): string => maskValue('', text).replace(tokenInUrl, `$1${hidden}`);
+
 /** For a line that another program has logged, where secrets also appear after a label or in a URL. */
 export const withoutLoggedSecrets = (line: string): string =>
-  maskValue('', withoutSecrets(line)).replace(labelledSecret, `$1${hidden}`);
+  withoutCredentials(withoutSecrets(line)).replace(labelledSecret, `$1${hidden}`);

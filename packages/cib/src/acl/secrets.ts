@@ -85,6 +85,24 @@ export const secretParameters = (
 ): readonly string[] =>
   Object.entries(parameters).flatMap(([name, value]) => (isPrivate(name) ? [value] : secretsIn({ name, value })));
 
+const percentDecoded = (text: string): string =>
+  text.replaceAll(/%([0-7][\da-f])/gi, (_, hex: string) => String.fromCodePoint(Number.parseInt(hex, 16)));
+
+/** Values that explain a failure, and cannot be secrets: short words, numbers, addresses, paths, and common settings. */
+const harmlessValue =
+  /^(?:.{0,5}|[\d.]{1,15}:\d+|\d{1,3}(?:\.\d{1,3}){3}|(?:\/[a-z\d_.-]+)+\/?|\w+:\/\/[\w.:-]+\/?|localhost(?::\d+)?|production|staging|development|warning|notice|enabled|disabled|\w+\.UTF-8)$/;
+
+/**
+ * The values of an environment file that must be masked. A variable's name says little, so these are all that are not evidently
+ * harmless, or part of the `service`'s name. Of a URL with a password, the rest stays readable.
+ */
+export const secretVariables = (variables: Readonly<Record<string, string>>, service: string): readonly string[] =>
+  Object.entries(variables).flatMap(([name, value]) => {
+    const passwords = [...value.matchAll(passwordInUrl)].map(([, , password = '']) => percentDecoded(password));
+    const isSecret = passwords.length === 0 && !harmlessValue.test(value) && !service.includes(value);
+    return [...secretsIn({ name, value }), ...passwords, ...(isSecret ? [value] : [])];
+  });
+
 /** Minimum length of a secret that is searched for in free text. Shorter values would match too many words. */
 const searchedLengthMin = 4;
 

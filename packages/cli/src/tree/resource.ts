@@ -1,5 +1,6 @@
 /** The `resource` level. */
 import { any, type Level, many, one, optional, valueCommand } from '../interpreter/command-tree.ts';
+import { logOptions } from '../options/resource-logs.ts';
 
 const resourceCommands = () => import('../commands/resource/resource.ts');
 const moveCommands = () => import('../commands/resource/move.ts');
@@ -115,6 +116,19 @@ export const resource: Level = {
       summary: 'show where a resource is running',
       arguments: [one('RESOURCE', 'resource')],
       run: async (context, args) => (await resourceCommands()).locate(context, args),
+    },
+    {
+      word: 'logs',
+      summary: "show the recent output of a resource's services, from every node that has run them",
+      details:
+        'The output comes from the journal and from log files, and secrets in it are masked. The log that was written last ' +
+        'is shown last. For a group, all members are shown.',
+      options: logOptions,
+      examples: ['systole resource logs shop', 'systole resource logs shop n2 --lines 200'],
+      arguments: [one('RESOURCE', 'resource'), optional('NODE', 'node')],
+      isRaw: true,
+      needsCluster: true,
+      run: async (context, args) => (await import('../commands/resource/logs.ts')).showLogs(context, args),
     },
     {
       word: 'failcount',

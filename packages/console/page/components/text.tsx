@@ -54,16 +54,25 @@ export function Message({ text, isInstruction = false }: MessageProps): JSX.Elem
   );
 }
 
+function scrollToEnd(element: HTMLElement | null): void {
+  element?.scrollTo({ top: element.scrollHeight });
+}
+
 /** Output of a program. It scrolls, so it must be reachable by keyboard. */
 export const Output = ({
   label,
   lines,
+  isAtEnd = false,
 }: {
   readonly label: string;
   readonly lines: readonly string[];
+  /** Scrolls to the last line. */
+  readonly isAtEnd?: boolean;
 }): JSX.Element => (
   <figure class="output">
     <figcaption>{label}</figcaption>
-    <pre tabIndex={0}>{lines.join('\n')}</pre>
+    <pre tabIndex={0} key={isAtEnd ? lines.at(-1) : ''} ref={isAtEnd ? scrollToEnd : null}>
+      {lines.join('\n')}
+    </pre>
   </figure>
 );

@@ -14,6 +14,7 @@ import { groupOf } from '../model/resource-tree.ts';
 import { baseName, type Instance, instancesNamed, nodesOf, nodeState, worstOf } from '../model/states.ts';
 import { pathTo } from '../router.ts';
 import { InstanceRow, RelatedLinks } from './related.tsx';
+import { ResourceLogs } from './resource-logs.tsx';
 
 export function Resource({ name }: { readonly name: string }): JSX.Element {
   const { status, instances: all } = useCluster();
@@ -62,6 +63,7 @@ export function Resource({ name }: { readonly name: string }): JSX.Element {
           <RelatedLinks name={name} isResource />
         </div>
       </div>
+      {instances.length > 0 && <ResourceLogs key={name} name={name} />}
     </>
   );
 }

@@ -221,6 +221,7 @@ export async function startNode(
         inputs: inputDirectory(configuration.state),
         profile: { version, path, places },
         now: systemClock.now,
+        timeZone,
         metrics: () => metrics.metrics(),
         takeover,
         standbyChecks,

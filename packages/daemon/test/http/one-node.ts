@@ -218,6 +218,7 @@ export class OneNode {
           events: this.events,
           now: () => this.#instant(),
           metrics: () => Promise.resolve('systole_quorate 1\n'),
+          timeZone: 'UTC',
           inputs: this.inputs,
           availability: () => Promise.resolve({ observed: [], services: [] }),
           standbyChecks: { reply: () => Promise.resolve(undefined) },

@@ -271,6 +271,7 @@ test.for(['look', 'operate', 'configure'] as const)(
       node: [readsAll],
       dependencies: [anySession],
       loadBalancers: [readsAll],
+      resourceLogs: [readsAll, '?resource=web'],
       agents: [[401, 401, configures, configures, configures, configures]],
       signOut: [anySession, {}],
     };

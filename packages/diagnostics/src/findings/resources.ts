@@ -130,14 +130,14 @@ function findingsForResource(
 const sinceOf = (failure: FailureRow | undefined): Pick<StatusFinding, 'since'> =>
   failure === undefined || failure.last === 0 ? {} : { since: failure.last * 1000 };
 
-/** Suggests where to find the cause: the unit's journal, or the agent's output in the history. */
-function logAdvice({ id, agent = '' }: ResourceRow, node: string | undefined): string {
-  const there = node === undefined ? '' : ` on ${node}`;
-  const unit = /^(?:systemd|service|lsb):(.+)$/.exec(agent)?.[1];
-  return unit === undefined
-    ? `fix the cause${there} first; for details: ${sh`systole history resource ${resourceIdOf(id)}`}`
-    : `fix the cause${there} first; check the log: ${sh`journalctl -u ${unit}`}`;
-}
+/** The command that shows the cause of a failure: the service's log, or the agent's output in the history. */
+export const logCommand = (resource: string, agent: string): string =>
+  /^(?:systemd:|service:|lsb:|ocf:systole:command$)/.test(agent)
+    ? sh`systole resource logs ${resource}`
+    : sh`systole history resource ${resource}`;
+
+const logAdvice = ({ id, agent = '' }: ResourceRow, node: string | undefined): string =>
+  `fix the cause${node === undefined ? '' : ` on ${node}`} first; for details: ${logCommand(resourceIdOf(id), agent)}`;
 
 /** Advice for a bundle replica that the cluster could not connect to. */
 const executorAdvice =

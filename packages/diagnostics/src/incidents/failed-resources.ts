@@ -4,7 +4,7 @@ import { resourceIdOf } from '@systole/cib';
 import { describeOutcome, sh } from '@systole/kernel';
 import { exitCode } from '@systole/ra/exit-code';
 import { cleanUp } from '@systole/language/edits/remedies';
-import { failCountInfinity } from '../findings/resources.ts';
+import { failCountInfinity, logCommand } from '../findings/resources.ts';
 import { firstCause, hasTimedOut, lastLine } from './first-cause.ts';
 import { are, distinct, instruction, inWords, they } from './phrases.ts';
 import { isAllInStandby, isOutage, isStopped, namesOf, probeFailuresOf, type Service } from './services.ts';
@@ -271,8 +271,7 @@ function nextStep(
   const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;
   const where = nodes.length === 1 ? inWords(nodes) : 'the nodes';
   const hasCause = failures.some(({ cause }) => cause !== undefined);
-  const unit = /^(?:systemd|service|lsb):(.+)$/u.exec(rows[0]?.agent ?? '')?.[1];
-  const log = unit === undefined ? sh`systole history resource ${name}` : sh`journalctl -u ${unit}`;
+  const log = logCommand(name, rows[0]?.agent ?? '');
   if (state === 'down' && isUnmanaged(rows)) return `Start it manually, or run: ${sh`systole resource manage ${name}`}`;
   if (
     !isBlocked &&

@@ -115,6 +115,7 @@ export type ClusterQuery =
   | { readonly what: 'console'; readonly notice: ConsoleNotice }
   | { readonly what: 'remote'; readonly node: string; readonly server: string; readonly port: number }
   | { readonly what: 'events' | 'files' | 'inputs'; readonly since: number; readonly topic?: HistoryTopic }
+  | { readonly what: 'logs'; readonly resource: string; readonly lines: number }
   | { readonly what: 'input'; readonly transition: string }
   | { readonly what: 'takeover'; readonly orders: readonly TakeoverOrder[] };
 

@@ -5,22 +5,26 @@
  * addressed to the node that asked. Members that do not reply in time are listed as missing. No decision depends on the
  * replies, so one that is late, lost or too large only leaves a gap in a report.
  */
-import { checkRequest, type ConsoleNotice, type TakeoverRequest } from '@systole/api';
+import { checkRequest, type ConsoleNotice, logLinesMax, type TakeoverRequest } from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { ClusterQuery, Collect } from '../context/contract.ts';
 import type { Envelope } from './submissions.ts';
 
 /** Validates a query. Returns undefined if it is malformed or comes from a release with queries that this one lacks. */
 export function readClusterQuery(question: unknown): ClusterQuery | undefined {
-  const { what, since, topic, transition, orders, notice, node, server, port } = (question ?? {}) as Partial<
-    Record<string, unknown>
-  >;
+  const { what, since, topic, transition, orders, notice, node, server, port, resource, lines } = (question ??
+    {}) as Partial<Record<string, unknown>>;
   if (what === 'input')
     return typeof transition === 'string' && /^tr_[\w-]{1,64}$/.test(transition) ? { what, transition } : undefined;
   if (what === 'likeness' || what === 'directors' || what === 'standby') return { what };
   if (what === 'remote') {
     const isSound = typeof node === 'string' && typeof server === 'string' && Number.isInteger(Number(port));
     return isSound ? { what, node, server, port: Number(port) } : undefined;
+  }
+  if (what === 'logs') {
+    const count = Number(lines);
+    const isSound = typeof resource === 'string' && Number.isInteger(count) && count >= 1 && count <= logLinesMax;
+    return isSound ? { what, resource, lines: count } : undefined;
   }
   if (what === 'takeover') {
     const checked = checkRequest<TakeoverRequest>('takeover', { orders });

@@ -15,6 +15,8 @@ $prctl{$architecture} && syscall($prctl{$architecture}, $PR_SET_CHILD_SUBREAPER,
 
 my $child = fork() // die "cannot fork: $!\n";
 if ($child == 0) {
+	# A shell ignores these signals in its background jobs.
+	$SIG{INT} = $SIG{QUIT} = 'DEFAULT';
 	exec @command or die "cannot run $command[0]: $!\n";
 }
 

@@ -22,6 +22,7 @@ import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
 import { directorReports } from './director-reports.ts';
 import { nodeProfile, type NodeProfileParts } from './node-profile.ts';
+import { resourceLogs } from './resource-logs.ts';
 import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 
 const compress = promisify(zstdCompress);
@@ -44,6 +45,7 @@ interface CollectorParts {
   readonly events: EventLog;
   readonly availability: () => Promise<AvailabilityRecord>;
   readonly now: () => Instant;
+  readonly timeZone: string;
   readonly metrics: () => Promise<string>;
   /** The directory of stored policy engine inputs. */
   readonly inputs: string;
@@ -73,6 +75,11 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
       });
     case 'directors':
       return await pack({ directors: await directorReports(parts.node.cib.configuration, parts.profile.places) });
+    case 'logs': {
+      const present = { now: Date.now(), timeZone: parts.timeZone };
+      const site = { cib: parts.node.cib, node: parts.node.self, places: parts.profile.places, present };
+      return await packNewest(await resourceLogs(question, site), (logs) => ({ logs }));
+    }
     case 'standby':
       return await pack(defined({ standby: await parts.standbyChecks.reply() }));
     case 'console':

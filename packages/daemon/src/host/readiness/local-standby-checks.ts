@@ -2,7 +2,7 @@
 import { subtle } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StandbyReport, StandbyResult } from '@systole/api';
-import { type Cib, secretsIn, withoutSecrets } from '@systole/cib';
+import { type Cib, secretsIn, withoutCredentials, withoutSecrets } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import type { ProcessEnded } from '@systole/kernel';
 import type { Launch } from '@systole/linux/processes/launch';
@@ -110,7 +110,9 @@ export class LocalStandbyChecks {
       });
     });
     if (outcome.type === 'exited' && outcome.code === 0) return undefined;
-    const masked = withoutSecrets(`${stderr}\n${stdout}`, secretsIn(this.#parts.cib().configuration));
+    const masked = withoutCredentials(
+      withoutSecrets(`${stderr}\n${stdout}`, secretsIn(this.#parts.cib().configuration)),
+    );
     const lines = masked.split('\n').filter((line) => line.trim() !== '');
     const output = lines.join('; ').slice(0, quotedCharactersMax);
     return `${describeEnd(outcome, timeoutMs)}${output === '' ? '' : `: "${output}"`}`;

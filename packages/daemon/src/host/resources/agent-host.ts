@@ -2,7 +2,15 @@
  * Runs agents on this machine, for members and remote nodes alike. Records them for the daemon's next run, and watches
  * the processes, addresses and mounts of their resources.
  */
-import { type ProcessEnded, type ProcessGone, type StartProcess, describeStuck, unreachable } from '@systole/kernel';
+import { withoutValues } from '@systole/cib';
+import {
+  type EnvironmentSource,
+  type ProcessEnded,
+  type ProcessGone,
+  type StartProcess,
+  describeStuck,
+  unreachable,
+} from '@systole/kernel';
 import {
   type Hint,
   isMonitor,
@@ -20,6 +28,7 @@ import { ResourceCgroup } from '@systole/linux/processes/resource-cgroup';
 import { type ReadSecrets, withSecrets } from '@systole/linux/processes/secrets';
 import { unprivileged } from '@systole/linux/processes/unprivileged';
 import type { Logger } from '@systole/linux/system/log';
+import { EnvironmentSecrets } from './environment-secrets.ts';
 import { ResourceWatch } from './resource-watch.ts';
 import { ServiceManager } from './service-manager.ts';
 
@@ -43,6 +52,11 @@ type AgentEffect =
 /** The agent-related inputs for the node. */
 export type AgentEvent = ProcessEnded | ProcessGone | SecretsRead | Hint;
 
+/** Recovery waits for systemd to name a unit's environment files, so the query has a short timeout. */
+const environmentTimeoutMs = 1000;
+
+const quotesNothing = /^(?:ocf-exit-reason:\S+ is inactive)?\s*$/;
+
 export class AgentHost {
   readonly #parts: AgentHostParts;
   readonly #give: (event: AgentEvent) => void;
@@ -51,6 +65,9 @@ export class AgentHost {
   readonly #watch: ResourceWatch;
   /** The runs that may outlive the daemon, until they have a process. */
   readonly #unrecorded = new Set<string>();
+  readonly #secrets: EnvironmentSecrets;
+  /** The environment of the service behind each running agent. */
+  readonly #environments = new Map<string, EnvironmentSource>();
 
   /** `counters` is updated in place, for metrics. */
   constructor(
@@ -69,7 +86,9 @@ export class AgentHost {
       if (result.stuckPids === undefined) previousRun.processEnded(result.id);
       give(result);
     };
-    this.#runner = new ProcessRunner(ended, helpers, launch);
+    const serviceManager = new ServiceManager(launch);
+    this.#secrets = new EnvironmentSecrets((unit, names) => serviceManager.show(unit, names, environmentTimeoutMs));
+    this.#runner = new ProcessRunner((result) => this.#mask(result, ended), helpers, launch);
     this.#runner.started = (id, pid) => {
       if (!this.#unrecorded.delete(id)) return;
       this.#noteProcess(id);
@@ -87,7 +106,7 @@ export class AgentHost {
     };
     this.#watch = new ResourceWatch({
       events,
-      serviceManager: new ServiceManager(launch),
+      serviceManager,
       onLoss: (resource, what) => {
         log.debug({ event: 'resource.hint', resource }, `${resource}: ${what}`);
         give({ type: 'hint', resource, what });
@@ -105,7 +124,24 @@ export class AgentHost {
     }
     this.#counters.processesStarted += 1;
     if (mayOutliveUs) this.#unrecorded.add(effect.id);
+    if (effect.environmentOf !== undefined) this.#environments.set(effect.id, effect.environmentOf);
     this.#runner.start(unprivileged(program));
+  }
+
+  /** Masks the secrets of the service's environment in the output of a failed agent. */
+  #mask(result: ProcessEnded, report: (masked: ProcessEnded) => void): void {
+    const { id, outcome, stdout, stderr } = result;
+    const source = this.#environments.get(id);
+    this.#environments.delete(id);
+    const hasSucceeded = outcome.type === 'exited' && outcome.code === 0;
+    // A stuck run must be reported before its processes are gone. Probes of inactive units are too frequent for a query each.
+    if (source === undefined || hasSucceeded || result.stuckPids !== undefined || quotesNothing.test(stdout + stderr))
+      return report(result);
+    void this.#secrets
+      .of(source)
+      .then((secrets) =>
+        report({ ...result, stdout: withoutValues(stdout, secrets), stderr: withoutValues(stderr, secrets) }),
+      );
   }
 
   do(effect: AgentEffect): void {

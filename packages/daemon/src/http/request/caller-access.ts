@@ -271,6 +271,7 @@ const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
   input: 'read the input of a transition',
   console: 'revoke console sessions',
   directors: 'read the state of load balancers',
+  logs: 'read the logs of resources',
   likeness: 'compare the nodes',
   standby: 'run the standby checks',
   remote: 'check whether the members can reach a remote node',

@@ -5,8 +5,11 @@ import type { Backend } from '../request/backend.ts';
 import { eventStream } from '../request/event-stream.ts';
 import { answerWith, type App, invalid, readerRoute, refuse } from '../request/respond.ts';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
+import { resourceLogRoute } from './resource-logs.ts';
 
-export function historyRoutes(app: App, { node, events }: Backend): void {
+export function historyRoutes(app: App, backend: Backend): void {
+  const { node, events } = backend;
+  resourceLogRoute(app, backend, routes.resourceLogs);
   readerRoute(app, routes.transitions, 'read transitions', (context) =>
     context.json({ transitions: node.controller.transitions.records }),
   );

@@ -10,6 +10,7 @@ import { draftRoutes } from './drafts.ts';
 import { liveStatusRoutes } from './live-status.ts';
 import { questionRoutes } from './questions.ts';
 import { resilienceRoutes } from './resilience.ts';
+import { resourceLogRoute } from './resource-logs.ts';
 import { timelineRoutes } from './timeline.ts';
 import { topologyRoutes } from './topology.ts';
 
@@ -19,5 +20,6 @@ export function pageRoutes(app: App, backend: Backend, permissionsOf: (context: 
   questionRoutes(app, backend);
   timelineRoutes(app, backend);
   topologyRoutes(app, backend);
+  resourceLogRoute(app, backend, consoleRoutes.resourceLogs);
   draftRoutes(app, backend, permissionsOf);
 }

@@ -1,0 +1,122 @@
+/** Reads the recent output of a resource's services on this node, and masks the secrets in it. */
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ResourceLog } from '@systole/api';
+import { type Cib, secretParameters, secretsIn, withoutLoggedSecrets, withoutValues } from '@systole/cib';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import { printable } from '@systole/kernel';
+import { readSecrets } from '@systole/linux/processes/secrets';
+import { type AgentPlaces, driverPath } from '@systole/ra';
+import { type LoggingService, loggingServices, type LogSource } from '@systole/status/log-sources';
+import { EnvironmentSecrets } from '../resources/environment-secrets.ts';
+import { runFile } from '../runtime/run-file.ts';
+
+/** For each program. Three run in sequence, within the timeout of a cluster query. */
+const timeoutMs = 2500;
+const outputBytesMax = 16 * 1024 * 1024;
+const fileBytesMax = 512 * 1024;
+/** Longer lines keep their beginning, so that a secret is never separated from the name that identifies it. */
+const lineLengthMax = 1000;
+
+interface LogRequest {
+  readonly resource: string;
+  readonly lines: number;
+}
+
+interface Site {
+  readonly cib: Cib;
+  readonly node: string;
+  readonly places: AgentPlaces;
+  readonly present: Present;
+}
+
+type Output = Pick<ResourceLog, 'lines' | 'at'>;
+
+export async function resourceLogs({ resource, lines }: LogRequest, site: Site): Promise<readonly ResourceLog[]> {
+  const configured = secretsIn(site.cib.configuration);
+  const services = loggingServices(site.cib, resource, site.node, site.present);
+  const logs = services.flatMap((service) =>
+    service.sources.map(async (source): Promise<readonly ResourceLog[]> => {
+      const about = { resource: service.resource, source: describe(source) };
+      try {
+        const output = await read(source, lines, site.places);
+        if (output.lines.length === 0) return [];
+        const secrets = [...configured, ...(await secretsOf(service))];
+        const masked = withoutValues(output.lines.slice(-lines).join('\n'), secrets).split('\n');
+        return [{ ...about, ...output, lines: masked.map(presentable) }];
+      } catch (error) {
+        return [{ ...about, lines: [], problem: printable((error as Error).message) }];
+      }
+    }),
+  );
+  return (await Promise.all(logs)).flat();
+}
+
+function describe(source: LogSource): string {
+  if ('file' in source) return source.file;
+  return 'unit' in source ? `journalctl -u ${source.unit}` : `journalctl -t ${source.tags[0]}`;
+}
+
+function presentable(line: string): string {
+  // oxlint-disable-next-line no-control-regex -- removes a terminal's color codes
+  const plain = line.slice(0, 2 * lineLengthMax).replaceAll(/\u001B\[[\d;]*m/g, '');
+  const masked = printable(withoutLoggedSecrets(plain.replaceAll('\t', '    ').trimEnd()));
+  return masked.length > lineLengthMax ? `${masked.slice(0, lineLengthMax).toWellFormed()}…` : masked;
+}
+
+async function secretsOf({ resource, parameters, environments }: LoggingService): Promise<readonly string[]> {
+  const reader = new EnvironmentSecrets(showUnit);
+  const stored = readSecrets(
+    resource,
+    Object.keys(parameters).filter((name) => parameters[name] === 'lrm://'),
+  );
+  return [
+    ...secretParameters(parameters),
+    ...(stored.type === 'read' ? Object.values(stored.values) : []),
+    ...(await Promise.all(environments.map((source) => reader.of(source)))).flat(),
+  ];
+}
+
+async function read(source: LogSource, count: number, places: AgentPlaces): Promise<Output> {
+  if ('file' in source) {
+    const text = await output(driverPath(places, 'log-file'), source.file, String(fileBytesMax));
+    const [modified = '', ...lines] = text.trimEnd().split('\n');
+    return { lines, at: Math.round(Number(modified) * 1000) };
+  }
+  const matches =
+    'tags' in source
+      ? source.tags.map((tag) => `--identifier=${tag}`)
+      : (await withParts(source.unit)).map((unit) => `--unit=${unit}`);
+  const format = ['--quiet', '--no-pager', '--no-hostname', '--all', '--output=short-iso'];
+  const text = await output('journalctl', ...format, `--lines=${count}`, ...matches);
+  const lines = text.split('\n').filter((line) => line !== '');
+  const at = lines.map((line) => Date.parse(/^\d{4}-\S+/.exec(line)?.[0] ?? '')).findLast(Number.isFinite);
+  return { lines, ...(at === undefined ? {} : { at }) };
+}
+
+/** A unit such as Debian's `postgresql.service` only launches the units that do the work. */
+async function withParts(unit: string): Promise<readonly string[]> {
+  const parts = /^ConsistsOf=(.*)$/m.exec(await showUnit(unit, 'ConsistsOf'))?.[1]?.match(/\S+/g) ?? [];
+  return [unit, ...parts];
+}
+
+const showUnit = (unit: string, properties: string): Promise<string> =>
+  existsSync('/run/systemd/system')
+    ? output('systemctl', 'show', `--property=${properties}`, '--', unit)
+    : Promise.resolve('');
+
+/** Empty if the program is not installed. @throws if it fails or hangs. */
+async function output(program: string, ...args: readonly string[]): Promise<string> {
+  const run = runFile(program, args, { timeout: timeoutMs, killSignal: 'SIGKILL', maxBuffer: outputBytesMax }).then(
+    ({ stdout }) => stdout,
+    (error: NodeJS.ErrnoException & { readonly stderr?: string; readonly killed?: boolean }) => {
+      if (error.code === 'ENOENT') return '';
+      if (error.killed === true) return undefined;
+      throw new Error(error.stderr?.trim() || error.message);
+    },
+  );
+  // A process on hung storage survives SIGKILL.
+  const text = await Promise.race([run, sleep(timeoutMs, undefined, { ref: false })]);
+  if (text === undefined) throw new Error(`timed out after ${timeoutMs / 1000} s`);
+  return text;
+}

@@ -1,0 +1,80 @@
+/** Reads the secrets that a service gets through its environment, so that they can be masked in its output. */
+import { basename, dirname, join, matchesGlob } from 'node:path';
+import { secretsIn, secretVariables } from '@systole/cib';
+import type { EnvironmentSource } from '@systole/kernel';
+import { readdirBounded, readFileBounded } from '@systole/linux/system/bounded-files';
+import { parseEnvironment } from '@systole/ra/environment-file';
+
+/** Returns the output of `systemctl show` for these properties, which is empty if systemd does not respond. */
+export type ShowUnit = (unit: string, properties: string) => Promise<string>;
+
+export class EnvironmentSecrets {
+  readonly #showUnit: ShowUnit;
+  /** A service keeps its environment when its file is edited, or is on a file system that has been unmounted. */
+  readonly #seen = new Map<string, readonly string[]>();
+
+  constructor(showUnit: ShowUnit) {
+    this.#showUnit = showUnit;
+  }
+
+  /** The current secrets, and those of earlier calls. */
+  async of(source: EnvironmentSource): Promise<readonly string[]> {
+    const [key, current] =
+      'unit' in source ? [source.unit, await this.#ofUnit(source.unit)] : [source.file, secretsInFile(source.file, '')];
+    const secrets = [...new Set([...current, ...(this.#seen.get(key) ?? [])])];
+    this.#seen.set(key, secrets.slice(0, rememberedMax));
+    return secrets;
+  }
+
+  async #ofUnit(unit: string): Promise<readonly string[]> {
+    const shown = await this.#showUnit(unit, 'Environment,EnvironmentFiles');
+    const patterns = [...shown.matchAll(/^EnvironmentFiles=(.+) \(ignore_errors=\w+\)$/gm)].map(
+      ([, path = '']) => path,
+    );
+    // Every user can read `Environment=`, so only its passwords are masked.
+    const inline = /^Environment=(.*)$/m.exec(shown)?.[1]?.match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? [];
+    return [
+      ...patterns.flatMap(filesMatching).flatMap((path) => secretsInFile(path, unit)),
+      ...inline.flatMap((assignment) => {
+        const [, name = '', value = ''] = /^"?(\w+)=(.*?)"?$/.exec(assignment) ?? [];
+        return secretsIn({ name, value });
+      }),
+    ];
+  }
+}
+
+/** For each file or unit. It limits the memory that a file with rotating credentials can take. */
+const rememberedMax = 1000;
+
+/** systemd accepts wildcards in the name of an environment file. */
+function filesMatching(pattern: string): readonly string[] {
+  if (!/[*?[]/.test(pattern)) return [pattern];
+  const directory = dirname(pattern);
+  return unlessUnreadable(() => readdirBounded(directory))
+    .filter((name) => matchesGlob(name, basename(pattern)))
+    .map((name) => join(directory, name));
+}
+
+const secretsInFile = (path: string, unit: string): readonly string[] =>
+  unlessUnreadable(() => {
+    // Each line is parsed separately, so that a value is found even if a later line overrides it.
+    const lines = readFileBounded(path).toString().replaceAll('\\\n', '').split('\n');
+    return lines.flatMap((line) => {
+      const { variables, invalidLines } = parseEnvironment(line);
+      // It may be part of a quoted value with several lines, such as a private key.
+      const part = line
+        .replace(/^\w+=["']/, '')
+        .trim()
+        .replace(/["']$/, '');
+      return secretVariables(invalidLines.length === 0 ? variables : { part }, unit);
+    });
+  });
+
+/** The service could not have read the file either. */
+function unlessUnreadable(read: () => readonly string[]): readonly string[] {
+  try {
+    return read();
+  } catch {
+    return [];
+  }
+}

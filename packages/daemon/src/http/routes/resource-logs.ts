@@ -1,0 +1,46 @@
+/** The route that collects a resource's recent output from all members, for the shell and the console. */
+import { type Gathered, logLinesDefault, logLinesMax, type ResourceLogs, type StatusReport } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import { readClusterQuery } from '@systole/node';
+import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
+import type { Backend } from '../request/backend.ts';
+import { type App, readerRoute } from '../request/respond.ts';
+
+export function resourceLogRoute(app: App, backend: Backend, path: string): void {
+  readerRoute(app, path, 'read the logs of resources', async (context) => {
+    const { resource: name = '', lines = logLinesDefault } = context.req.query();
+    const resource = resourceIdOf(name);
+    const report = backend.status.report();
+    const rows = report.resources.filter(({ rsc, within, group }) => [rsc, within, group].includes(resource));
+    if (rows.length === 0) throw new SystoleError('notFound', `there is no resource "${name}"`);
+    const question = readClusterQuery({ what: 'logs', resource, lines });
+    if (question === undefined) throw new SystoleError('invalid', `lines must be a number from 1 to ${logLinesMax}`);
+    const answer = await unpackAnswers(await backend.request({ type: 'gather', question }));
+    if (!answer.ok) throw new SystoleError(answer.code, answer.message);
+    const { parts, missing } = answer.value as Gathered;
+    return context.json({
+      logs: parts
+        .toSorted((a, b) => (a.node < b.node ? -1 : 1))
+        .flatMap(({ node, logs = [] }) => logs.map((log) => ({ node, ...log })))
+        .toSorted((a, b) => (a.at ?? 0) - (b.at ?? 0)),
+      missing: unqueried(
+        report,
+        missing,
+        rows.flatMap(({ nodes }) => nodes),
+      ),
+    } satisfies ResourceLogs);
+  });
+}
+
+const unqueried = (
+  { nodes }: StatusReport,
+  silent: readonly string[],
+  hosts: readonly string[],
+): ResourceLogs['missing'] =>
+  nodes.flatMap(({ name: node, kind, state }) => {
+    if (kind !== 'member')
+      return hosts.includes(node) ? { node, reason: 'logs are collected only from cluster members' } : [];
+    if (silent.includes(node)) return { node, reason: 'it did not respond, or runs an earlier release' };
+    return state === 'offline' ? { node, reason: 'it is offline' } : [];
+  });

@@ -1,0 +1,21 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { EnvironmentSecrets } from '../../../src/host/resources/environment-secrets.ts';
+
+test("finds the secrets in all of a unit's environment files, and remembers them when the files are gone", async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'systole-environment-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  writeFileSync(join(directory, 'a.env'), 'PORT=8080\nLICENSE="first-license"\nLICENSE=second-license\n');
+  writeFileSync(join(directory, 'b.env'), 'PEM="first-key-line\nsecond/key+line"\n');
+  const shown = `Environment=MODE=cluster-wide "DB_PASSWORD=two words"
+EnvironmentFiles=${directory}/*.env (ignore_errors=no)
+EnvironmentFiles=${directory}/missing (ignore_errors=yes)
+`;
+  const secrets = new EnvironmentSecrets(() => Promise.resolve(shown));
+  const all = ['first-key-line', 'first-license', 'second-license', 'second/key+line', 'two words'];
+  expect((await secrets.of({ unit: 'shop.service' })).toSorted()).toEqual(all);
+  rmSync(directory, { recursive: true });
+  expect((await secrets.of({ unit: 'shop.service' })).toSorted()).toEqual(all);
+});
