@@ -103,6 +103,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'node.leftBehind': 'The graceful shutdown timed out, and resources may still be running on this node.',
   'node.lost': 'A node stopped responding. On a remote node: contact with all members was lost.',
   'node.readmitted': 'An operator readmitted an excluded node.',
+  'node.rebooted': 'This machine rebooted without a shutdown. The message gives the cause, if it is known.',
   'node.reset': 'This machine is being reset.',
   'node.resets': 'This node has decided to reset itself.',
   'nodes.refused': 'The configured nodes conflict with the quorum settings, or with each other.',
@@ -125,6 +126,8 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'remote.released': 'The connection to a remote node ended. Its services keep running.',
   'remote.stopped': '`systole-remote` has stopped. Its services keep running.',
   'remote.unreached': 'A member cannot reach a remote node.',
+  'reset.averted': 'The condition that would have reset this machine has ended.',
+  'reset.expected': 'This machine is about to reset, usually because its watchdog is no longer fed.',
   'resource.blocked': 'A resource was blocked instead of fencing another node, because fencing would not help.',
   'resource.failed': 'A resource operation failed.',
   'resource.found': 'A probe found a resource that was already active.',
@@ -149,6 +152,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'watch.failed': 'Processes, addresses or mounts cannot be watched, so failures are found only by monitors.',
   'watchdog.armed': 'The watchdog was armed.',
   'watchdog.failed': 'The watchdog could not be fed, or its holder process could not be started.',
+  'watchdog.running': 'The daemon has stopped, but its watchdog cannot be disarmed (`nowayout`).',
   'watchdog.unknown': 'The watchdog timeout that watchdog fencing depends on is unknown.',
 };
 

@@ -55,6 +55,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'node.maintenance': 'A node is in maintenance mode.',
   'node.offline': 'A node is offline.',
   'node.otherRelease': 'A node cannot join because it runs an incompatible release.',
+  'node.rebooted': 'A node recently rebooted without a shutdown, for example because its watchdog reset it.',
   'node.restartPending': 'Installed updates require a restart or reboot. Run `systole node reboot --if-needed`.',
   'node.standby': 'A node is in standby.',
   'node.superseded': 'The cluster was restored from a backup without this machine, so it is kept out.',

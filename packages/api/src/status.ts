@@ -91,6 +91,13 @@ export interface StatusReport {
   readonly incidents?: readonly Incident[];
 }
 
+export interface UncleanReboot {
+  /** When the node was last known to run before it, in milliseconds since the Unix epoch. */
+  readonly at: number;
+  /** Absent if the node could not record it, as after a power failure. */
+  readonly cause?: string;
+}
+
 export interface SiteReport {
   readonly name: string;
   /** Whether this node currently represents the site. */
@@ -229,6 +236,8 @@ export interface NodeRow {
   readonly outdatedUnits?: readonly string[];
   /** An installed update requires a reboot. */
   readonly isRebootRequired?: true;
+  /** Its latest reboot without a shutdown, until `stonith cleanup` dismisses it. */
+  readonly uncleanReboot?: UncleanReboot;
   /** Why the node's watchdog is unreliable although `fencing-watchdog-timeout` depends on it. */
   readonly watchdogProblem?: string;
   /** Remaining quarantine of a running node that was lost too often. */

@@ -34,6 +34,7 @@ import { policyMessages } from './policy-problems.ts';
 import { readinessIn } from './resilience/readiness.ts';
 import { failureRows, nodeRows } from './status-rows.ts';
 import type { StatusSources } from './status-sources.ts';
+import { uncleanRebootOf } from './unclean-reboots.ts';
 import { watchdogProblemOf } from './watchdog-problems.ts';
 import { withheldFencing } from './withheld-fencing.ts';
 
@@ -78,6 +79,7 @@ export function readCib(
         ...machineWarningsOf(cib, name),
         dnsProblem: nameProblemOf(cib, name),
         pendingRestart: pendingRestartOf(cib, name),
+        uncleanReboot: uncleanRebootOf(cib, name),
         watchdogProblem: watchdogProblemOf(cib, name),
       });
     }),

@@ -1,5 +1,5 @@
 /**
- * Reports this node's disk and DNS problems, and an outdated daemon: in its log and history, and in private attributes from which every member builds
+ * Reports this node's disk and DNS problems, an unclean reboot, and an outdated daemon: in its log and history, and in private attributes from which every member builds
  * `status`, metrics and alerts. Network problems are only logged, because the other members may be unreachable.
  */
 import type { StatusFinding } from '@systole/api';
@@ -10,6 +10,8 @@ import { diskProblemAttribute } from '@systole/status/disk-problems';
 import { linkTrackingAttribute, lowSpaceAttribute } from '@systole/status/machine-warnings';
 import { nameProblemAttribute } from '@systole/status/name-problems';
 import { formatPendingRestart, type PendingRestart, pendingRestartAttribute } from '@systole/status/pending-restart';
+import { dismissedReboot, formatUncleanReboot, uncleanRebootAttribute } from '@systole/status/unclean-reboots';
+import type { RunRecord } from './storage/run-record.ts';
 import type { DiskWatch } from './storage/disk-watch.ts';
 import type { RecordEvent } from './storage/event-log.ts';
 
@@ -21,6 +23,7 @@ interface HealthReporterParts {
   readonly self: string;
   readonly disk: Pick<DiskWatch, 'check' | 'health' | 'lowSpace'>;
   readonly linkTrackingProblem?: () => string | undefined;
+  readonly run?: Pick<RunRecord, 'uncleanReboot' | 'dismiss'>;
   readonly nameProblems: () => readonly NameProblem[];
   readonly pendingRestart: () => Promise<PendingRestart | undefined>;
   readonly networkFindings: () => readonly StatusFinding[];
@@ -129,7 +132,11 @@ export class HealthReporter {
   async #publish(): Promise<void> {
     const { self, cib, setAttributes } = this.#parts;
     const disk = this.#disk;
+    const known = transientAttributes(nodeState(cib(), self));
+    if (known.get(uncleanRebootAttribute) === dismissedReboot) this.#parts.run?.dismiss();
+    const reboot = this.#parts.run?.uncleanReboot;
     const wanted = {
+      [uncleanRebootAttribute]: reboot === undefined ? null : formatUncleanReboot(reboot),
       [diskHealthAttribute]: disk === undefined ? null : formatDiskHealth(disk),
       [diskProblemAttribute]: disk === undefined || disk.state === 'slow' ? null : disk.description,
       [lowSpaceAttribute]: this.#parts.disk.lowSpace ?? null,
@@ -137,7 +144,6 @@ export class HealthReporter {
       [nameProblemAttribute]: this.#names ?? null,
       [pendingRestartAttribute]: this.#restart === undefined ? null : formatPendingRestart(this.#restart),
     };
-    const known = transientAttributes(nodeState(cib(), self));
     const changed = Object.entries(wanted).filter(([name, value]) => (known.get(name) ?? null) !== value);
     if (changed.length === 0 || this.#isPublishing) return;
     this.#isPublishing = true;

@@ -43,7 +43,14 @@ export async function openStorage(configuration: DaemonConfiguration, path: stri
   for (const problem of problems) log.warn({ event: 'record.damaged' }, problem);
   const hasBooted = hasRebooted(configuration.run) && memory?.isOfThisBoot !== true;
   const { losses } = known;
-  const history = await NodeHistory.open({ state: configuration.state, node: self, hasBooted, losses, log });
+  const history = await NodeHistory.open({
+    state: configuration.state,
+    node: self,
+    hasBooted,
+    losses,
+    watchdog: configuration.watchdog,
+    log,
+  });
   return {
     keys,
     rotation,

@@ -29,6 +29,7 @@ import { configuredPrimitives } from '@systole/status/configured-resources';
 import { memberNames, nodeAddresses } from '@systole/status/membership';
 import { networkFindings } from '@systole/diagnostics/findings/network';
 import { networkProblemsOf } from '@systole/status/network-problems';
+import { rebootDismissals } from '@systole/status/unclean-reboots';
 import { SharedStatus } from '@systole/status/shared-status';
 import { createClusterMetrics } from '../http/cluster-metrics.ts';
 import { createConsoleApp } from '../http/console-app.ts';
@@ -97,6 +98,8 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     request: async (request) => {
       const isClusterStop = request.type === 'setAttributes' && requestsClusterStop(request.values);
       if (isClusterStop) await site?.whenPinned();
+      if (request.type === 'cleanFencingHistory')
+        await Promise.all(rebootDismissals(node.cib, request.target).map((one) => daemon.request(one)));
       return daemon.request(request);
     },
     events: daemon.events,
@@ -173,6 +176,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   }
   // Arm the watchdog before any resource can start. If that fails, the node must not start.
   await selfFencing.begin(node, () => messaging.isQuorumHeldNow());
+  history.begin();
   daemon.afterTurn(() => started.availability.update());
   const done = daemon.run();
   const health = new HealthReporter({
@@ -180,6 +184,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     disk,
     nameProblems: () => hostNames.resolver.problems,
     pendingRestart: () => pendingRestart(started.packages),
+    run: history.run,
     linkTrackingProblem: () => addresses.problem,
     networkFindings: () => networkFindings(self, networkProblemsOf(backend)),
     cib: () => node.cib,
@@ -232,7 +237,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   log[exitCode === 0 ? 'info' : 'error']({ event: 'daemon.stopped', exitCode }, reason);
   if (exitCode !== 0) process.stderr.write(`systoled: ${reason}\n`);
   void notify(log, 'STOPPING=1');
-  await selfFencing.end(exitCode === 0 && !needsWatchdog);
+  await selfFencing.end(exitCode === 0 && !needsWatchdog, reason);
   await daemon.finishAlerts(lastAlertsMs);
   server.close();
   answers.close();

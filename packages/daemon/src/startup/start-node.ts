@@ -89,6 +89,7 @@ export async function startNode(
     run: configuration.run,
     store,
     log,
+    expectReset: (cause) => history.expectReset(cause),
     leave: (reason) => later.daemon?.give({ type: 'shutDown', reason }),
     fail: (reason) => later.daemon?.fail(reason),
   });

@@ -9,7 +9,7 @@ import type { FindingFacts } from './facts.ts';
  * How long the status shows why a node was fenced, unless `stonith cleanup` clears it first. The history keeps it
  * longer.
  */
-const causeRetentionMs = 24 * 3_600_000;
+export const causeRetentionMs = 24 * 3_600_000;
 
 /** Names the requester of a fencing operation. Records use `te` for the cluster itself. */
 const requester = ({ client }: FencingRow): string =>

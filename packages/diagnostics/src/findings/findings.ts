@@ -19,6 +19,7 @@ import { procedureFindings } from './procedure.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
 import { quorumDeviceFindings } from './quorum-device.ts';
+import { uncleanRebootFindings } from './unclean-reboots.ts';
 import { waitingNotes } from './waiting-actions.ts';
 
 /** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */
@@ -62,6 +63,7 @@ export function collectFindings(
     ...lockWaits(report.lockspaces),
     ...report.messages.map(({ level, text }) => ({ code: 'configuration.message', level, text, about: {}, cures: [] })),
     ...fencingFindings(report, now),
+    ...uncleanRebootFindings(report, now),
     ...fenceDeviceFindings(report, facts),
   ];
   return found.toSorted((a, b) => urgency[a.level] - urgency[b.level]);

@@ -36,7 +36,7 @@ export function incidentsOf(report: StatusReport, now: number, facts: FindingFac
 const urgency: Readonly<Record<Incident['level'], number>> = { down: 0, error: 1, warning: 2, note: 3 };
 
 /** Findings whose time is that of an event. */
-const pastEvents = /^(?:fencing\.(?:done|failed|setback)|resource\.(?:twice|failures))$/u;
+const pastEvents = /^(?:fencing\.(?:done|failed|setback)|node\.rebooted|resource\.(?:twice|failures))$/u;
 
 /** Every other finding is an incident of its own, except that one is shown for all nodes that have the same. */
 function remaining(situation: Situation): readonly Incident[] {

@@ -32,6 +32,8 @@ export interface WatchdogFeederParts {
   /** Resets the machine. Used if there is no watchdog. */
   readonly die: (reason: string) => void;
   readonly problem: (error: unknown) => void;
+  /** Called with the reason when feeding stops, so that the machine will reset, and without one when it resumes. */
+  readonly starving?: (reason: string | undefined) => void;
 }
 
 export class WatchdogFeeder {
@@ -39,6 +41,7 @@ export class WatchdogFeeder {
   #quorumAtMs: number;
   #reachableAtMs: number;
   #isWithheld = false;
+  #obstacle: string | undefined;
 
   constructor(parts: WatchdogFeederParts) {
     this.#parts = parts;
@@ -73,7 +76,14 @@ export class WatchdogFeeder {
     // While services run, quorum must have been confirmed within the last timeout. The watchdog then fires one timeout
     // later.
     const isSure = !node.isWatchdogReliedOn || now - this.#quorumAtMs < countdownS * 1000;
-    if (this.#isWithheld || !node.mayFeedWatchdog || !isSure || !isWithinReach) return;
+    if (this.#isWithheld) return;
+    const isQuorumLacking = !node.mayFeedWatchdog || !isSure;
+    const withoutQuorum =
+      isQuorumLacking && watchdog !== undefined ? 'it had no quorum and had not stopped its services' : undefined;
+    const obstacle = isWithinReach ? withoutQuorum : 'it could not read its fencing disks';
+    if (obstacle !== this.#obstacle) this.#parts.starving?.(obstacle);
+    this.#obstacle = obstacle;
+    if (isQuorumLacking || !isWithinReach) return;
     try {
       watchdog?.feed();
     } catch (error) {

@@ -13,6 +13,7 @@ class Scene {
   disarmed = 0;
   readonly deaths: string[] = [];
   readonly problems: unknown[] = [];
+  readonly reasons: (string | undefined)[] = [];
   feeder: WatchdogFeeder;
 
   constructor({ hasDisks = false, hasWatchdog = true, fails = false } = {}) {
@@ -48,6 +49,7 @@ class Scene {
       isQuorumHeldNow: () => this.isHeld,
       nowMs: () => this.nowMs,
       die: (reason) => this.deaths.push(reason),
+      starving: (reason) => this.reasons.push(reason),
       problem: (error) => this.problems.push(error),
     });
   }
@@ -153,4 +155,13 @@ describe('without a watchdog', () => {
     one.feeds(60_000);
     expect(one.deaths).toEqual([]);
   });
+});
+
+test('reports once why feeding has stopped, and when it resumes', () => {
+  const scene = new Scene();
+  for (const mayFeed of [true, false, false, true, true]) {
+    scene.mayFeed = mayFeed;
+    expect(scene.feeds(250)).toBe(mayFeed);
+  }
+  expect(scene.reasons).toEqual(['it had no quorum and had not stopped its services', undefined]);
 });

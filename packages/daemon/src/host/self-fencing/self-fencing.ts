@@ -8,6 +8,7 @@ import { SystoleError } from '@systole/kernel';
 import type { WatcherNote } from '@systole/stonith';
 import type { DiskSettings } from '../../configuration/configuration.ts';
 import { resetMachine, sysrqTrigger } from '@systole/linux/system/machine-reset';
+import { watchdogAttribute } from '@systole/linux/system/watchdog-status';
 import { type WatchdogNote, WatchdogNotes, type NoteStore } from '../disk/watchdog-notes.ts';
 import { remedyFor, revokeNotes } from '../disk/revoke-notes.ts';
 import { DiskWatch } from '../disk/watch.ts';
@@ -39,6 +40,8 @@ interface SelfFencingSettings {
   /** The sysrq file that resets the machine when written. Default: the kernel's. */
   readonly trigger?: string;
   readonly log: Logger;
+  /** Reports why this machine is about to reset, or that it no longer is. */
+  readonly expectReset?: (cause: string | undefined) => void;
   /** Leaves the cluster gracefully, as requested by a message on a disk. */
   readonly leave: (reason: string) => void;
   /** Stops without leaving, because this machine is about to be reset. */
@@ -136,7 +139,10 @@ export class SelfFencing {
       this.#watchdog = watchdog;
       const countdown =
         watchdog.countdownS === undefined ? 'its driver does not report the timeout' : `${watchdog.countdownS} s`;
-      log.info({ event: 'watchdog.armed', device: path }, `the watchdog is armed: ${countdown}`);
+      const nowayout = this.#hasNoWayOut
+        ? '; it cannot be disarmed (nowayout), so stopping the daemon resets this machine'
+        : '';
+      log.info({ event: 'watchdog.armed', device: path }, `the watchdog is armed: ${countdown}${nowayout}`);
     }
     const countdownS = this.#watchdog?.countdownS ?? wantedS ?? unknownCountdownS;
     this.#feeder = new WatchdogFeeder({
@@ -152,6 +158,10 @@ export class SelfFencing {
         this.#dying(problem === undefined ? reason : `${reason}; ${problem}`);
       },
       problem: (error) => log.error({ event: 'watchdog.failed', err: error }, 'could not feed the watchdog'),
+      starving: (reason) =>
+        this.#settings.expectReset?.(
+          reason && `${path === undefined ? 'it reset itself' : 'its watchdog reset it'}, because ${reason}`,
+        ),
     });
     if (this.#watchdog !== undefined || this.#disks !== undefined)
       this.#feeding = setInterval(() => this.#feeder?.feedIfAllowed(), feedEveryMs);
@@ -207,7 +217,13 @@ export class SelfFencing {
     return this.#exchanged();
   }
 
+  get #hasNoWayOut(): boolean {
+    const { watchdog } = this.#settings;
+    return watchdog !== undefined && watchdogAttribute(watchdog, 'nowayout') === 1;
+  }
+
   #dying(reason: string): void {
+    if (this.#resetReason === undefined) this.#settings.expectReset?.(`it reset itself: ${reason}`);
     this.#resetReason ??= reason;
     this.#feeder?.withhold();
     this.#settings.fail(reason);
@@ -233,7 +249,7 @@ export class SelfFencing {
    * Revokes the notes on the disks before disarming the watchdog. In the other order, peers could rely on a disarmed
    * watchdog.
    */
-  async end(hasLeftInOrder: boolean): Promise<void> {
+  async end(hasLeftInOrder: boolean, reason = 'it did not leave the cluster gracefully'): Promise<void> {
     if (hasLeftInOrder && this.#disks !== undefined) {
       await this.#disks.note({ isArmed: false, deathS: 0 }, noteWithinMs);
       // A disk that cannot be written now keeps its note, which the next start must deal with.
@@ -247,6 +263,15 @@ export class SelfFencing {
       }
     }
     this.#stopFeeding(hasLeftInOrder);
+    const { log, expectReset } = this.#settings;
+    if (hasLeftInOrder) expectReset?.(undefined);
+    else if (this.#watchdog !== undefined && this.#resetReason === undefined)
+      expectReset?.(`its watchdog reset it, because the daemon exited and left it armed: ${reason}`);
+    if (hasLeftInOrder && this.#hasNoWayOut)
+      log.warn(
+        { event: 'watchdog.running' },
+        'the watchdog cannot be disarmed (nowayout): this machine will reset unless the daemon is started again in time',
+      );
     await this.#disks?.close();
   }
 }

@@ -8,13 +8,10 @@
  * Reading and setting the timeout requires ioctl (through the optional package koffi) or sysfs. Without either, the
  * driver's timeout applies but is unknown here, so no promise that depends on it is made.
  */
-import { closeSync, constants, fstatSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { closeSync, constants, openSync, writeSync } from 'node:fs';
 import { type WatchdogControl, watchdogControl } from '@systole/linux/native/watchdog-control';
-import { deviceNumber } from '@systole/linux/system/device-number';
+import { watchdogAttribute } from '@systole/linux/system/watchdog-status';
 import { type Holder, previousHolder, startHolder, stopHolder } from './watchdog-holder.ts';
-
-/** `/dev/watchdog` is an alias for the first watchdog, with its own device number and no sysfs attributes. */
-const [legacyMajor, legacyMinor] = [10, 130];
 
 export interface WatchdogOptions {
   readonly path: string;
@@ -78,7 +75,9 @@ export class Watchdog {
     if (wantedS !== undefined) control?.setCountdown(file, wantedS);
     // A watchdog that stops on close does not reset a node whose processes have died, so nothing may rely on it.
     this.#countdownS =
-      control?.stopsWhenClosed(file) === true ? undefined : (control?.countdownS(file) ?? countdownInSysfs(file));
+      control?.stopsWhenClosed(file) === true
+        ? undefined
+        : (control?.countdownS(file) ?? (watchdogAttribute(path, 'timeout') || undefined));
     this.#holder = startHolder(run, file, { path, wantedS, countdownS: this.#countdownS }, problem);
     return file;
   }
@@ -88,15 +87,3 @@ export class Watchdog {
     this.#holder = undefined;
   }
 }
-
-function countdownInSysfs(file: number): number | undefined {
-  try {
-    const text = readFileSync(`${sysfsPathOf(deviceNumber(fstatSync(file, { bigint: true }).rdev))}/timeout`, 'utf8');
-    return Number(text) > 0 ? Number(text) : undefined;
-  } catch {
-    return undefined; // the kernel does not expose it
-  }
-}
-
-const sysfsPathOf = ([major, minor]: readonly [number, number]): string =>
-  major === legacyMajor && minor === legacyMinor ? '/sys/class/watchdog/watchdog0' : `/sys/dev/char/${major}:${minor}`;

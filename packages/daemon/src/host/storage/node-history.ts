@@ -1,9 +1,13 @@
-/** This node's history: its events, their journal, and when it was last alive. */
+/** This node's history: its events, their journal, when it was last alive, and why it rebooted. */
 import { join } from 'node:path';
 import type { EventRow } from '@systole/api';
+import { rebootCause } from '@systole/diagnostics/findings/unclean-reboots';
+import { bootId } from '@systole/linux/system/boot';
+import { hasCausedBoot } from '@systole/linux/system/watchdog-status';
 import { systemClock } from '@systole/linux/system/clock';
 import { EventLog } from './event-log.ts';
 import { Journal, touchEveryMs } from './journal.ts';
+import { RunRecord } from './run-record.ts';
 import type { Logger } from '@systole/linux/system/log';
 
 interface NodeHistoryOptions {
@@ -14,21 +18,29 @@ interface NodeHistoryOptions {
   readonly hasBooted: boolean;
   /** Descriptions of the stored state that was lost, one sentence each. */
   readonly losses: readonly string[];
+  /** The watchdog device. */
+  readonly watchdog?: string | undefined;
   readonly log: Logger;
 }
 
 export class NodeHistory {
   readonly events: EventLog;
+  readonly run: RunRecord;
+  readonly #options: NodeHistoryOptions;
+  #resetCause: string | undefined;
   readonly #journal: Journal;
   readonly #touching: NodeJS.Timeout;
 
-  private constructor(journal: Journal, events: EventLog) {
+  private constructor(options: NodeHistoryOptions, journal: Journal, events: EventLog, run: RunRecord) {
+    this.#options = options;
+    this.run = run;
     this.#journal = journal;
     this.events = events;
     this.#touching = setInterval(() => void journal.touch(), touchEveryMs);
   }
 
-  static async open({ state, node, hasBooted, losses, log }: NodeHistoryOptions): Promise<NodeHistory> {
+  static async open(options: NodeHistoryOptions): Promise<NodeHistory> {
+    const { state, node, hasBooted, losses, watchdog, log } = options;
     const journal = new Journal(join(state, 'journal'), (error) => {
       log.error({ event: 'journal.failed', err: error }, 'could not write to the event journal');
     });
@@ -40,12 +52,49 @@ export class NodeHistory {
       const at = systemClock.wall();
       events.add({ at, level: 'error', subsystem: 'daemon', event: 'record.lost', text, fields: { node } });
     }
-    return new NodeHistory(journal, events);
+    const isWatchdogReset = watchdog !== undefined && hasCausedBoot(watchdog);
+    const facts = {
+      boot: bootId(),
+      hasBooted,
+      lastAlive: Math.floor(lastAlive ?? systemClock.wall()),
+      isWatchdogReset,
+    };
+    const run = await RunRecord.open(state, facts, (err) =>
+      log.warn(
+        { event: 'record.failed', err },
+        'could not record the state of this run; the cause of a reboot may be lost',
+      ),
+    );
+    return new NodeHistory(options, journal, events, run);
+  }
+
+  /** Call when the node starts to run. */
+  begin(): void {
+    const { found } = this.run;
+    if (found !== undefined)
+      this.#record('warn', 'node.rebooted', `${this.#options.node} rebooted without a shutdown: ${rebootCause(found)}`);
+    this.run.begin();
+  }
+
+  /** Records why the machine is about to reset, in the words for afterwards. Without a cause, the reset has been averted. */
+  expectReset(cause: string | undefined): void {
+    if (cause === this.#resetCause) return;
+    this.#resetCause = cause;
+    this.run.expectReset(cause);
+    const { node } = this.#options;
+    if (cause === undefined) this.#record('info', 'reset.averted', `${node} is no longer about to reset`);
+    else this.#record('warn', 'reset.expected', `${node} may reset within seconds; the cause is recorded as: ${cause}`);
+  }
+
+  #record(level: 'warn' | 'info', event: string, text: string): void {
+    const { node, log } = this.#options;
+    log[level]({ event }, text);
+    this.events.add({ at: systemClock.wall(), level, subsystem: 'daemon', event, text, fields: { node } });
   }
 
   async close(): Promise<void> {
     clearInterval(this.#touching);
-    await this.#journal.close();
+    await Promise.all([this.#journal.close(), this.run.end()]);
   }
 }
 
