@@ -1,5 +1,5 @@
 /** Determines where the services of a resource write their output on one node. */
-import { type Cib, withClusterFacts } from '@systole/cib';
+import { type Cib, policyInput } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { unitsOf } from '@systole/diagnostics/findings/service-units';
 import type { EnvironmentSource } from '@systole/kernel';
@@ -29,7 +29,7 @@ const isWithin = (instance: Instance | undefined, id: string): boolean =>
 export function loggingServices(cib: Cib, resource: string, node: string, present: Present): readonly LoggingService[] {
   // Operation histories are most of the policy engine's work, and are not needed here.
   const nodes = cib.status.nodes.map((one) => ({ ...one, history: [] }));
-  const state = readClusterState(withClusterFacts({ ...cib, status: { ...cib.status, nodes } }), present.now, present);
+  const state = readClusterState(policyInput({ ...cib, status: { ...cib.status, nodes } }, true), present);
   const primitives = state.instances.filter(isPrimitive).filter((one) => isWithin(one, resource));
   return [...Map.groupBy(primitives, ({ configId }) => configId)].flatMap(([id, instances]): LoggingService[] => {
     const [first] = instances;
