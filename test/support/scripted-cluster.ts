@@ -25,10 +25,10 @@ export interface Call {
   readonly node: string;
   /** The resource; for a fence agent the target, if there is one. */
   readonly subject: string;
-  /** A monitor without an interval is called `probe`. */
+  /** A monitor without an interval is called `probe`, and the run of a health check `health-check`. */
   readonly action: string;
   readonly timeoutMs: number;
-  /** The environment of an agent, or the parameters of a fence agent. */
+  /** The environment of an agent, the parameters of a fence agent, or the target and timeout of a health check. */
   readonly values: Readonly<Record<string, string>>;
 }
 
@@ -318,7 +318,11 @@ function readCall(
       values,
     };
   }
-  const isProbe = argument === 'monitor' && Number(environment['OCF_RESKEY_CRM_meta_interval'] ?? 0) === 0;
   const subject = environment['OCF_RESOURCE_INSTANCE'] ?? '';
+  if (program.endsWith('/health-check')) {
+    const { target, timeoutMs } = JSON.parse(stdin) as { target: string; timeoutMs: number };
+    return { kind: 'agent', subject, action: 'health-check', values: { target, timeoutMs: String(timeoutMs) } };
+  }
+  const isProbe = argument === 'monitor' && Number(environment['OCF_RESKEY_CRM_meta_interval'] ?? 0) === 0;
   return { kind: 'agent', subject, action: isProbe ? 'probe' : argument, values: environment };
 }

@@ -1,4 +1,6 @@
 /** The effect of each cluster option. */
+import type { Backend } from '../../../packages/daemon/src/http/request/backend.ts';
+import { CallerAccess } from '../../../packages/daemon/src/http/request/caller-access.ts';
 import { ScriptedCluster } from '../../support/scripted-cluster.ts';
 import {
   cluster,
@@ -13,6 +15,7 @@ import {
   web,
   when,
 } from './effect.ts';
+import { ticketFailover } from './ticket-failover.ts';
 
 const afterCrash: Scenario = (setting) =>
   fencings(
@@ -135,9 +138,9 @@ export const clusterOptionEffects: Effects = {
       .run(3000)
       .where('web'),
   ),
-  'ticket-lease': { shownIn: 'test/netns/sites.test.ts', by: 'lease=10s' },
-  'ticket-acquire-after': { shownIn: 'test/netns/sites.test.ts', by: 'after=5s' },
-  'ticket-auto': { shownIn: 'test/netns/sites.test.ts', by: "await between.cut('south');\n    await moved('north');" },
+  'ticket-lease': effect('10s', 121, 71, ticketFailover('ticket-auto=T')),
+  'ticket-acquire-after': effect('5s', 121, 66, ticketFailover('ticket-auto=T')),
+  'ticket-auto': effect('T', undefined, 121, ticketFailover('')),
   'maintenance-mode': effect('true', ['n3'], [], whereIsWeb),
   'stop-all-resources': effect('true', ['n3'], [], whereIsWeb),
   'stop-removed-resources': effect('false', [], ['n3'], (setting) =>
@@ -233,7 +236,11 @@ export const clusterOptionEffects: Effects = {
     );
     return overlap(made.configure('node n3 attributes standby=on').callsOf('migrate_to'));
   }),
-  'enable-acl': { shownIn: 'packages/daemon/test/http/sign-in.test.ts', by: 'enable-acl=true' },
+  'enable-acl': effect('true', true, false, (setting) => {
+    const backend = { node: cluster(property(setting)).node('n1') } as Backend;
+    const access = new CallerAccess(backend, { user: 'guest', groups: [], isPrivileged: false });
+    return access.whyNot({ type: 'all', right: 'write', what: 'stop the cluster' }) === undefined;
+  }),
   'systole-remote-nodes': effect('false', true, false, dials('primitive r1 ocf:pacemaker:remote')),
   'systole-guest-nodes': effect('true', false, true, dials(`primitive vm ${service} meta remote-node=g1`)),
   'systole-bundles': effect(

@@ -1,14 +1,16 @@
 /** How the effect of an option on a running cluster is shown, and the scenarios that several options share. */
 import { type Call, type Conduct, ScriptedCluster } from '../../support/scripted-cluster.ts';
 
-/** `setting` is `NAME=VALUE`, or empty for the control. Returns what was observed. */
+/** `setting` is `NAME=VALUE`, or empty for the control. Returns what was observed, or a promise of it. */
 export type Scenario = (setting: string) => unknown;
 
-export type Effect =
-  /** The scenario is run with and without the option, and what is observed differs. */
-  | { readonly value: string; readonly scenario: Scenario; readonly without: unknown; readonly with: unknown }
-  /** Another test shows it: the file, and text in it that sets or relies on the option. */
-  | { readonly shownIn: string; readonly by: string };
+/** The scenario is run with and without the option, and what is observed differs. */
+export interface Effect {
+  readonly value: string;
+  readonly scenario: Scenario;
+  readonly without: unknown;
+  readonly with: unknown;
+}
 
 export type Effects = Readonly<Record<string, Effect>>;
 

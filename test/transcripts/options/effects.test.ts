@@ -1,6 +1,4 @@
 /** Every option that is accepted either has an effect on a running cluster, or gets a warning that it is not supported. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import {
   alertMeta,
   clusterOptions,
@@ -12,7 +10,6 @@ import {
   resourceMeta,
 } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { root } from '../../support/repository.ts';
 import { clusterOptionEffects } from './cluster-options.ts';
 import type { Effects, Scenario } from './effect.ts';
 import { fenceParameterEffects } from './fence-parameters.ts';
@@ -35,15 +32,11 @@ describe.for(tables)('each %s', ([, table, effects]) => {
     expect(Object.keys(effects).toSorted()).toEqual(offeredNames(table).toSorted());
   });
 
-  test.for(Object.entries(effects))('%s has an effect', ([name, effect]) => {
-    if ('shownIn' in effect) {
-      expect(readFileSync(join(root, effect.shownIn), 'utf8')).toContain(effect.by);
-      return;
-    }
+  test.for(Object.entries(effects))('%s has an effect', async ([name, effect]) => {
     const { scenario, value } = effect;
-    if (!controls.has(scenario)) controls.set(scenario, scenario(''));
+    if (!controls.has(scenario)) controls.set(scenario, await scenario(''));
     expect(effect.with).not.toEqual(effect.without);
-    expect({ without: controls.get(scenario), with: scenario(`${name}=${value}`) }).toEqual({
+    expect({ without: controls.get(scenario), with: await scenario(`${name}=${value}`) }).toEqual({
       without: effect.without,
       with: effect.with,
     });

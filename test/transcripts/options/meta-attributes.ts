@@ -1,4 +1,13 @@
 /** The effect of each meta attribute of resources and alerts, each operation attribute and each node attribute. */
+import { LocalStandbyChecks } from '../../../packages/daemon/src/host/readiness/local-standby-checks.ts';
+import { launchByFork } from '../../../packages/linux/src/processes/launch.ts';
+import { readCib } from '../../../packages/status/src/status-report.ts';
+import {
+  factsOf,
+  fence,
+  present,
+  cluster as settledCluster,
+} from '../../../packages/status/test/resilience-support.ts';
 import type { ScriptedCluster } from '../../support/scripted-cluster.ts';
 import {
   cluster,
@@ -46,12 +55,50 @@ const dialled =
       one.type === 'dialRemote' ? `${one.server}:${one.port}` : [],
     )[0];
 
+/** The failures and files that n1 reports for `web`, which runs on n3. */
+const standbyResults: Scenario = async (setting) => {
+  const { cib } = cluster(web(meta(setting)));
+  const checks = new LocalStandbyChecks({
+    self: 'n1',
+    cib: () => cib,
+    present: () => present,
+    key: () => Promise.resolve({ id: 1, secret: new Uint8Array(32) }),
+    launch: launchByFork,
+  });
+  return (await checks.fresh()).results.flatMap(
+    ({ failure, files = [] }) => failure?.text ?? files.map(({ path }) => path),
+  );
+};
+
 export const resourceMetaEffects: Effects = {
-  'health-check': { shownIn: 'test/netns/own-application.test.ts', by: 'health-check=' },
-  'health-check-timeout': { shownIn: 'test/netns/own-application.test.ts', by: 'health-check-timeout=' },
-  'role-check': { shownIn: 'packages/status/test/role-checks.test.ts', by: 'role-check=' },
-  'standby-check': { shownIn: 'packages/daemon/test/host/readiness/standby-checks.test.ts', by: 'standby-check=' },
-  'standby-files': { shownIn: 'packages/daemon/test/host/readiness/standby-checks.test.ts', by: 'standby-files=' },
+  'health-check': effect('true', ['n3'], [], (setting) =>
+    cluster(
+      `${web(meta(setting))}\nprimitive next ${service}\ngroup both web next`,
+      when('health-check web', { durationMs: 4000 }),
+    ).where('next'),
+  ),
+  'health-check-timeout': effect(
+    '2s',
+    '5000',
+    '2000',
+    (setting) => cluster(web(meta(`health-check=true ${setting}`))).callsOf('health-check')[0]?.values['timeoutMs'],
+  ),
+  'role-check': effect(
+    'true',
+    ['on n2, check primary failed: no', 'on n3, check primary failed: no'],
+    [],
+    (setting) => {
+      const made = cluster(`primitive primary ocf:systole:check params run=true\nclone all primary ${meta(setting)}`);
+      made.setAttribute('n1', 'primary', '1');
+      for (const node of ['n2', 'n3'])
+        made.setAttribute(node, 'primary', '0').setAttribute(node, '#check-primary', 'failed no');
+      return readCib(made.cib, { isQuorate: true, dc: 'n1', at: present.now, timeZone: 'UTC' }).messages.map(
+        ({ text }) => text,
+      );
+    },
+  ),
+  'standby-check': effect('false', [], ['exit status 1'], standbyResults),
+  'standby-files': effect('/dev/null', [], ['/dev/null'], standbyResults),
   'target-role': effect('Stopped', ['n3'], [], whereIsWeb),
   'is-managed': effect('false', ['n3'], [], whereIsWeb),
   maintenance: effect('true', ['n3'], [], whereIsWeb),
@@ -108,7 +155,16 @@ export const resourceMetaEffects: Effects = {
       .where('db')
       .includes('n3'),
   ),
-  'allow-duplicates': { shownIn: 'test/netns/floating-address.test.ts', by: 'meta allow-duplicates=true' },
+  'allow-duplicates': effect(
+    'true',
+    0,
+    1,
+    (setting) =>
+      cluster(web(meta(setting)), when('reboot', { code: 1 }))
+        .powerOff('n3')
+        .run(4000)
+        .where('web').length,
+  ),
   'allow-migrate': effect(
     'true',
     0,
@@ -162,7 +218,19 @@ export const resourceMetaEffects: Effects = {
   promotable: effect('true', 0, 1, promoted('')),
   'promoted-max': effect('2', 1, 2, promoted('promotable=true')),
   'promoted-node-max': effect('2', 3, 6, promoted('promotable=true clone-max=6 clone-node-max=2 promoted-max=6')),
-  'container-attribute-target': { shownIn: 'test/netns/bundles.test.ts', by: 'container-attribute-target=host' },
+  'container-attribute-target': effect('host', ['n2'], ['g1'], (setting) => {
+    const cib = settledCluster([
+      fence,
+      'property systole-guest-nodes=true',
+      'node n1 attributes weight=100',
+      `primitive vm ${service} meta remote-node=g1`,
+      'location vm-on-n1 vm inf: n1',
+      `primitive web ${service} ${meta(setting)}`,
+      'location in-guest web rule weight: #uname eq g1',
+      'location on-n2 web 50: n2',
+    ]);
+    return factsOf(cib).report.resources.find(({ id }) => id === 'web')?.nodes;
+  }),
   'remote-node': effect('g1', undefined, 'g1:5417', dialled('')),
   'remote-addr': effect('192.0.2.1', 'g1:5417', '192.0.2.1:5417', dialled('remote-node=g1')),
   'remote-port': effect('7000', 'g1:5417', 'g1:7000', dialled('remote-node=g1')),
