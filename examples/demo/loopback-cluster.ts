@@ -4,23 +4,23 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { consoleFiles } from '@systole/api';
-import type { LogLine, NodeStatus } from '../../test/lab/cluster.ts';
-import { run, tryRun, until } from '../../test/lab/command.ts';
+import { type LogLine, type NodeStatus, readStatus } from '../../test/lab/cluster.ts';
+import { run, until } from '../../test/lab/command.ts';
 import { PowerSwitch } from '../../test/lab/power-switch.ts';
-import { root } from '../../test/support/repository.ts';
 import { Relay } from './relay.ts';
 
 export const nodes = ['n1', 'n2', 'n3'] as const;
 
-const binaries = join(root, 'node_modules', '.bin');
-const path = `${join(import.meta.dirname, 'bin')}:${binaries}:${process.env['PATH'] ?? ''}`;
 const consolePort = 15_417;
 const timeoutMs = 120_000;
 
 interface Options {
+  /** The directory of the executables. */
+  readonly programs: string;
+  readonly onProgress: (text: string) => void;
   readonly onLog: (line: LogLine) => void;
   /** The cluster stays up on a busy laptop, so it must not mistake a stall for a failure. */
   readonly isSandbox?: boolean;
@@ -42,7 +42,9 @@ export class LoopbackCluster {
     // The shell keeps its settings and history here, not in the user's home directory.
     this.#environment = {
       ...process.env,
-      PATH: path,
+      PATH: [join(import.meta.dirname, 'bin'), options.programs, dirname(process.execPath), process.env['PATH']].join(
+        ':',
+      ),
       HOME: directory,
       XDG_CONFIG_HOME: directory,
       XDG_STATE_HOME: directory,
@@ -62,21 +64,24 @@ export class LoopbackCluster {
 
   /** Starts all nodes, and loads `configuration` together with a fence device. */
   async start(configuration: string): Promise<void> {
-    await run([join(binaries, 'systole'), 'key', 'generate', join(this.#directory, 'key')], {
+    await run([join(this.#options.programs, 'systole'), 'key', 'generate', join(this.#directory, 'key')], {
       environment: this.#environment,
     });
     await this.#power.open();
     await this.network.open();
     await Promise.all(nodes.map((node) => this.powerOn(node)));
+    this.#options.onProgress('waiting for the daemons to form a cluster');
     await this.waitFor(
       'all nodes are online',
       'n1',
       (status) => status.nodes.filter(({ state }) => state === 'online').length === nodes.length,
     );
+    this.#options.onProgress('loading the configuration');
     const file = join(this.#directory, 'demo.crm');
     const device = `primitive power stonith:fence_netns params socket=${this.#power.socketPath} op monitor interval=60s`;
     await writeFile(file, `${device}\nproperty fencing-enabled=true\n${configuration}`);
     await this.systole('n1', 'configure', 'load', 'update', file);
+    this.#options.onProgress('waiting for the services to start');
   }
 
   async close(): Promise<void> {
@@ -121,7 +126,7 @@ export class LoopbackCluster {
       }),
     );
     const env = { ...this.#environment, HA_RSCTMP: this.agentDirectory(node) };
-    const daemon = spawn(join(binaries, 'systoled'), ['--config', this.configurationFile(node)], {
+    const daemon = spawn(join(this.#options.programs, 'systoled'), ['--config', this.configurationFile(node)], {
       stdio: ['ignore', 'pipe', 'inherit'],
       // Ctrl-C at the sandbox's prompt must not reach the nodes.
       detached: isSandbox,
@@ -141,7 +146,7 @@ export class LoopbackCluster {
       clearInterval(waitForSettings);
       if (!isOff)
         processes.push(
-          spawn(join(binaries, 'systole-console'), ['--folder', directory], {
+          spawn(join(this.#options.programs, 'systole-console'), ['--folder', directory], {
             stdio: ['ignore', 'ignore', 'inherit'],
             detached: isSandbox,
             env,
@@ -168,7 +173,7 @@ export class LoopbackCluster {
 
   /** Runs the shell against a node. @throws Error if the command fails. */
   systole(node: string, ...words: readonly string[]): Promise<string> {
-    return run([join(binaries, 'systole'), '--config', this.configurationFile(node), ...words], {
+    return run([join(this.#options.programs, 'systole'), '--config', this.configurationFile(node), ...words], {
       environment: this.#environment,
     });
   }
@@ -182,10 +187,9 @@ export class LoopbackCluster {
 
   /** Polls the status on `node` until `select` returns a value. */
   waitFor<T>(what: string, node: string, select: (status: NodeStatus) => T | undefined | false): Promise<T> {
-    const command = [join(binaries, 'systole'), '--config', this.configurationFile(node), '--format', 'json', 'status'];
     const poll = async (): Promise<T | undefined | false> => {
-      const { code, stdout } = await tryRun(command, { environment: this.#environment });
-      return code === 0 ? select(JSON.parse(stdout) as NodeStatus) : undefined;
+      const status = await readStatus(join(this.#directory, node, 'systole.sock'));
+      return status && select(status);
     };
     return until(what, poll, timeoutMs, 200);
   }

@@ -6,6 +6,7 @@ import type { LogLine } from '../../test/lab/cluster.ts';
 import { breakdown } from './breakdown.ts';
 import { LoopbackCluster } from './loopback-cluster.ts';
 import { Narrator } from './narrator.ts';
+import { choosePrograms } from './programs.ts';
 
 const configuration = `
 primitive service ocf:systole:dummy op monitor interval=5s
@@ -15,14 +16,16 @@ rsc_defaults resource-stickiness=100
 export async function loopbackDemo(): Promise<number> {
   const narrator = new Narrator();
   const log: LogLine[] = [];
+  narrator.heading('Starting three daemons on loopback');
   const cluster = await LoopbackCluster.create({
+    programs: choosePrograms(narrator),
+    onProgress: (text) => narrator.print(text),
     onLog: (line) => {
       log.push(line);
       narrator.logLine(line);
     },
   });
   try {
-    narrator.heading('Starting three daemons on loopback');
     await cluster.start(configuration);
     const first = await cluster.nodeOf('service');
     narrator.print(`the service is running on ${first}`);

@@ -9,6 +9,7 @@ import type { Answer } from '../../test/lab/probe.ts';
 import { root } from '../../test/support/repository.ts';
 import { breakdown } from './breakdown.ts';
 import { Narrator } from './narrator.ts';
+import { choosePrograms } from './programs.ts';
 
 const nodes = ['n1', 'n2', 'n3'] as const;
 const page = 'http://10.77.0.100:8080/';
@@ -17,6 +18,7 @@ const probeEveryMs = 10;
 export async function namespacesDemo(): Promise<number> {
   const narrator = new Narrator();
   narrator.heading('Starting three machines, a network switch, a client and a power switch');
+  process.env['LAB_PROGRAMS'] ??= choosePrograms(narrator);
   const lab = await Lab.open({
     nodes: [...nodes],
     onLog: (line) => narrator.logLine(line),
@@ -35,6 +37,7 @@ export async function namespacesDemo(): Promise<number> {
 
 async function play(lab: Lab, narrator: Narrator): Promise<number> {
   await Promise.all(nodes.map((node) => lab.startDaemon(node)));
+  narrator.print('waiting for the daemons to form a cluster');
   await lab.settled(nodes);
 
   narrator.heading('Loading examples/demo/web.crm: a web server behind a floating IP address, with power fencing');

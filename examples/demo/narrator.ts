@@ -5,6 +5,7 @@ import type { LogLine } from '../../test/lab/cluster.ts';
 
 /** The events that are worth showing. Several nodes log the same event; only the first is printed. */
 const shownEvents = new Set([
+  'daemon.ready',
   'node.lost',
   'node.left',
   'node.joined',

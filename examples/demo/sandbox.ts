@@ -7,6 +7,7 @@ import type { ConsoleLink } from '@systole/api';
 import { until } from '../../test/lab/command.ts';
 import { LoopbackCluster, nodes } from './loopback-cluster.ts';
 import { Narrator } from './narrator.ts';
+import { choosePrograms } from './programs.ts';
 
 const help = `Type any systole command, such as "systole status" or "systole resource move web n1", or one of these:
     off NODE     cut the power of n1, n2 or n3
@@ -21,7 +22,10 @@ const help = `Type any systole command, such as "systole status" or "systole res
 
 export async function runSandbox(hasConsole: boolean): Promise<number> {
   const narrator = new Narrator();
+  narrator.heading('Starting three daemons on loopback with examples/demo/shop.crm');
   const cluster = await LoopbackCluster.create({
+    programs: choosePrograms(narrator),
+    onProgress: (text) => narrator.print(text),
     isSandbox: true,
     hasConsole,
     onLog: (line) => (line['level'] !== 'info' || line.event === 'node.joined') && narrator.logLine(line),
@@ -56,7 +60,6 @@ class Sandbox {
   }
 
   async run(): Promise<void> {
-    this.#narrator.heading('Starting three daemons on loopback with examples/demo/shop.crm');
     await this.#cluster.start(await readFile(join(import.meta.dirname, 'shop.crm'), 'utf8'));
     await this.#cluster.nodeOf('www');
     await this.#printLink();

@@ -14,6 +14,7 @@ import { Network } from './network.ts';
 import { PowerSwitch } from './power-switch.ts';
 
 const binaries = join(root, 'node_modules', '.bin');
+const defaultPrograms = (): string => process.env['LAB_PROGRAMS'] ?? binaries;
 
 /** One line of a daemon's log. */
 export interface LogLine {
@@ -99,7 +100,7 @@ export class Lab {
   static async open(options: LabOptions): Promise<Lab> {
     const lab = new Lab(await mkdtemp(join(options.within ?? tmpdir(), 'systole-lab-')), options);
     try {
-      await run([join(binaries, 'systole'), 'key', 'generate', join(lab.folder, 'key')]);
+      await run([join(defaultPrograms(), 'systole'), 'key', 'generate', join(lab.folder, 'key')]);
       await lab.power.open();
       await lab.network.open();
       await lab.client.boot();
@@ -258,18 +259,7 @@ export class Lab {
    */
   async status(node: string): Promise<NodeStatus | undefined> {
     const machine = this.machine(node);
-    if (!machine.isOn) return undefined;
-    const socketPath = machine.apiSocket;
-    return new Promise((resolve) => {
-      const request = get({ socketPath, path: '/v1/status', timeout: 5000 }, (response) => {
-        let text = '';
-        response.setEncoding('utf8');
-        response.on('data', (part: string) => (text += part));
-        response.on('end', () => resolve(response.statusCode === 200 ? (JSON.parse(text) as NodeStatus) : undefined));
-      });
-      request.on('timeout', () => request.destroy());
-      request.on('error', () => resolve(undefined)); // the daemon is not running
-    });
+    return machine.isOn ? readStatus(machine.apiSocket) : undefined;
   }
 
   /** Sends a request to the daemon's API. @throws Error if the daemon refuses it or does not respond. */
@@ -334,7 +324,7 @@ export class Lab {
   }
 
   #program(name: string, node: string): string {
-    return join(this.#programs.get(node) ?? this.#options.programs ?? process.env['LAB_PROGRAMS'] ?? binaries, name);
+    return join(this.#programs.get(node) ?? this.#options.programs ?? defaultPrograms(), name);
   }
 
   #configuration(node: string): object {
@@ -358,7 +348,11 @@ export class Lab {
 
   #environment(): NodeJS.ProcessEnv {
     // Keep the tests away from the settings of the user who runs them.
-    return { ...process.env, PATH: `${binaries}:${process.env['PATH'] ?? ''}`, XDG_CONFIG_HOME: this.folder };
+    return {
+      ...process.env,
+      PATH: `${defaultPrograms()}:${binaries}:${process.env['PATH'] ?? ''}`,
+      XDG_CONFIG_HOME: this.folder,
+    };
   }
 
   #read(node: string, text: string): void {
@@ -373,4 +367,18 @@ export class Lab {
     this.log.push(line);
     this.#options.onLog?.(line);
   }
+}
+
+/** The status of the daemon at this socket, or undefined if it does not respond. */
+export function readStatus(socketPath: string): Promise<NodeStatus | undefined> {
+  return new Promise((resolve) => {
+    const request = get({ socketPath, path: '/v1/status', timeout: 5000 }, (response) => {
+      let text = '';
+      response.setEncoding('utf8');
+      response.on('data', (part: string) => (text += part));
+      response.on('end', () => resolve(response.statusCode === 200 ? (JSON.parse(text) as NodeStatus) : undefined));
+    });
+    request.on('timeout', () => request.destroy());
+    request.on('error', () => resolve(undefined)); // the daemon is not running
+  });
 }
