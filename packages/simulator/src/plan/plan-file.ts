@@ -6,7 +6,7 @@
  */
 import { fail, ok, type Result } from '@systole/kernel';
 import { diskMessages } from '@systole/stonith';
-import { Ajv } from 'ajv';
+import { Ajv, type ValidateFunction } from 'ajv';
 import { type TObject, type TSchema, Type } from 'typebox';
 import type { FaultPlan } from './fault-plan.ts';
 import { type ClusterSettings, fenceDelays, hintKinds, plainSettings } from './settings.ts';
@@ -246,10 +246,12 @@ const settingsShape = Type.Object({
 } satisfies Readonly<Record<keyof ClusterSettings, TSchema>>);
 
 const ajv = new Ajv({ allErrors: true });
+const validators = new Map<TObject, ValidateFunction>();
 
 /** Validates a value against a schema. Returns the problems, each prefixed with `where`. */
 function check(shape: TObject, value: object, where: string): string | undefined {
-  const validate = ajv.compile({ ...shape, ...closed });
+  const validate = validators.get(shape) ?? ajv.compile({ ...shape, ...closed });
+  validators.set(shape, validate);
   if (validate(value)) return undefined;
   const problems = (validate.errors ?? []).map(({ instancePath, message, params }) => {
     const words = [params['additionalProperty'] ?? params['allowedValues'] ?? []].flat().join(', ');
