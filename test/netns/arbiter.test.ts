@@ -115,31 +115,36 @@ describe('two nodes and an arbiter on a third site', skipIf(notHere), () => {
     },
   );
 
-  test('keep the changes of the node that had the vote last, even if the other has higher view numbers', async () => {
-    const arbiter = new Machine('arbiter');
-    await using cluster = await openWith(arbiter);
-    try {
-      const { lab } = cluster;
-      const hasQuorum = (node: string): Promise<boolean> =>
-        lab.until(`${node} has quorum`, async () => (await lab.status(node))?.quorate === true, 30_000);
-      await lab.systole('n1', 'configure', 'property', 'fencing-enabled=false');
-      await lab.powerOff('n2');
-      for (let boots = 0; boots < 2; boots += 1) {
+  test(
+    'keep the changes of the node that had the vote last, even if the other has higher view numbers',
+    skipIf(tooSlow),
+    async () => {
+      const arbiter = new Machine('arbiter');
+      await using cluster = await openWith(arbiter);
+      try {
+        const { lab } = cluster;
+        const hasQuorum = (node: string): Promise<boolean> =>
+          lab.until(`${node} has quorum`, async () => (await lab.status(node))?.quorate === true, 30_000);
+        await lab.systole('n1', 'configure', 'property', 'fencing-enabled=false');
+        await lab.powerOff('n2');
+        for (let boots = 0; boots < 2; boots += 1) {
+          await lab.powerOff('n1');
+          await lab.boot('n1');
+          await hasQuorum('n1');
+        }
         await lab.powerOff('n1');
+
+        await lab.boot('n2');
+        await hasQuorum('n2');
+        await lab.systole('n2', 'configure', 'property', 'batch-limit=7');
         await lab.boot('n1');
-        await hasQuorum('n1');
+        await lab.settled(['n1', 'n2']);
+
+        for (const node of ['n1', 'n2'])
+          expect(await lab.systole(node, 'configure', 'show')).toContain('batch-limit=7');
+      } finally {
+        await arbiter.powerOff();
       }
-      await lab.powerOff('n1');
-
-      await lab.boot('n2');
-      await hasQuorum('n2');
-      await lab.systole('n2', 'configure', 'property', 'batch-limit=7');
-      await lab.boot('n1');
-      await lab.settled(['n1', 'n2']);
-
-      for (const node of ['n1', 'n2']) expect(await lab.systole(node, 'configure', 'show')).toContain('batch-limit=7');
-    } finally {
-      await arbiter.powerOff();
-    }
-  });
+    },
+  );
 });

@@ -7,6 +7,7 @@ import { DatagramProbe, startEcho } from '../lab/datagram-probe.ts';
 import type { Machine } from '../lab/namespaces.ts';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const missing = existsSync('/usr/sbin/bird') ? undefined : 'bird2 is not installed';
@@ -16,7 +17,7 @@ const exampleFile = (name: string): string => join(root, 'examples', 'bgp', name
 const startBird = (machine: Machine, file: string): Promise<string> =>
   machine.run('sh', '-c', 'mkdir -p /run/bird && bird -c "$0" </dev/null >/dev/null 2>&1', exampleFile(file));
 
-describe('an address that BIRD announces', skipIf(notHere, missing), () => {
+describe('an address that BIRD announces', skipIf(tooSlow, notHere, missing), () => {
   test('follows the cluster with one holder, and the healthy nodes with anycast', { timeout: 120_000 }, async () => {
     const lab = await Lab.open({ nodes, quorum: { two_node: true } });
     await using cleanup = new AsyncDisposableStack();

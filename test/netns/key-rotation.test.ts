@@ -66,24 +66,28 @@ describe('the key of a running cluster', skipIf(notHere), () => {
     }
   });
 
-  test('rotates although a node is killed midway, and that node returns with the new key', async () => {
-    const lab = await open();
-    try {
-      const rotating = lab.systole('n1', 'key', 'rotate');
-      await sleep(50);
-      await lab.signalDaemon('n3', 'SIGKILL');
-      await rotating.catch(() => undefined); // the rotation may fail with the view or wait for n3; both are correct
-      lab.restartDaemon('n3');
-      await lab.settled(nodes);
-      await until('no change is under way', async () => {
-        const { rotation } = await lab.ask<{ readonly rotation?: unknown }>('n1', 'GET', '/v1/keys');
-        return rotation === undefined;
-      });
-      expect(new Set(await Promise.all(nodes.map((node) => keyFile(lab, node)))).size).toBe(1);
-    } finally {
-      await lab.close();
-    }
-  });
+  test(
+    'rotates although a node is killed midway, and that node returns with the new key',
+    skipIf(tooSlow),
+    async () => {
+      const lab = await open();
+      try {
+        const rotating = lab.systole('n1', 'key', 'rotate');
+        await sleep(50);
+        await lab.signalDaemon('n3', 'SIGKILL');
+        await rotating.catch(() => undefined); // the rotation may fail with the view or wait for n3; both are correct
+        lab.restartDaemon('n3');
+        await lab.settled(nodes);
+        await until('no change is under way', async () => {
+          const { rotation } = await lab.ask<{ readonly rotation?: unknown }>('n1', 'GET', '/v1/keys');
+          return rotation === undefined;
+        });
+        expect(new Set(await Promise.all(nodes.map((node) => keyFile(lab, node)))).size).toBe(1);
+      } finally {
+        await lab.close();
+      }
+    },
+  );
 
   test(
     'rotates without an offline node; all nodes log what to do, and copying the key file fixes it',

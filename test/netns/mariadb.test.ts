@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 import { makeDisk, mariadb, prepareMariadb, setUp } from './mariadb.ts';
 
@@ -17,7 +18,7 @@ const reason = notHere ?? needs(...needed).unmet;
 
 const minutes = 60_000;
 
-describe('MariaDB on a shared disk', skipIf(reason), () => {
+describe('MariaDB on a shared disk', skipIf(tooSlow, reason), () => {
   test(
     'keeps every acknowledged row when the power is cut during writes',
     async () => {

@@ -77,12 +77,12 @@ describe('a machine with a real watchdog', skipIf(reason), () => {
 
   test(
     'resets one timeout after the last feed, although the owner of the watchdog crashes and is restarted',
+    { ...skipIf(tooSlow), timeout: 3 * minutes },
     async () => {
       await using guest = scene('crashes');
       expect(await guest.ended).toBe(125);
       expect(guest.all.get('crashes')).toBe(1);
     },
-    3 * minutes,
   );
 
   test(

@@ -27,8 +27,7 @@ describe('a healthy cluster', skipIf(notHere), () => {
     expect(await cluster.runsOn('www')).toBe(before);
   });
 
-  test.for([0.05, 0.2])('evicts no node while %d of all datagrams are lost', async (share, { skip }) => {
-    if (share < 0.2 && tooSlow !== undefined) skip(tooSlow);
+  test.for([0.05, 0.2])('evicts no node while %d of all datagrams are lost', skipIf(tooSlow), async (share) => {
     await using cluster = await openCluster(web);
     const before = await cluster.runsOn('www');
     const since = Date.now();

@@ -49,7 +49,7 @@ describe('a rolling upgrade', skipIf(reason), () => {
 
   test(
     'with apt, as the manual describes it, interrupts no service',
-    { ...skipIf(systemd.unmet), timeout: 400_000 },
+    { ...skipIf(tooSlow, systemd.unmet), timeout: 400_000 },
     async () => {
       const debianPackage = await buildDebianPackage();
       await using machines = await openInstalledMachines(released.debianPackage, nodes, { usesApt: true });

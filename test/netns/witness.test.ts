@@ -87,7 +87,7 @@ async function expectFailover(cluster: TestCluster): Promise<void> {
   expect(cluster.watch.overlaps()).toEqual([]);
 }
 
-describe('a witness that is added to two running nodes', skipIf(notHere), () => {
+describe('a witness that is added to two running nodes', skipIf(tooSlow, notHere), () => {
   test('is refused unless its server can vote, and then carries a rolling restart', async () => {
     await using cluster = await openCluster(service, pair);
     const { lab } = cluster;
