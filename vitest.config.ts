@@ -1,6 +1,8 @@
 // One project for each kind of test. CONTRIBUTING.md describes them.
 import './test/support/require-linux.ts';
+import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { matchesGlob } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { ProgressReporter } from './test/support/reporter.ts';
 
@@ -25,29 +27,61 @@ const slow = [
   'packages/cli/test/examples.test.ts',
   'packages/cli/test/{built,platform}.test.ts',
   'packages/compat/test/differential/**',
+  'packages/compat/test/fence-agents.test.ts',
   'packages/compat/test/helpers.test.ts',
+  'packages/console/test/page.test.ts',
   'packages/daemon/test/host/alert-sender/alert-sender.test.ts',
+  'packages/daemon/test/host/announcer/announcer.test.ts',
   'packages/daemon/test/host/answers/answers.test.ts',
+  'packages/daemon/test/host/disk/run-disk-command.test.ts',
   'packages/daemon/test/host/disk/watch.test.ts',
   'packages/daemon/test/host/policy/policy.test.ts',
+  'packages/daemon/test/host/quorum-device/arbiter-service.test.ts',
   'packages/daemon/test/host/quorum-device/{check-witness,witness-transports}.test.ts',
+  'packages/daemon/test/host/resource-watch.test.ts',
   'packages/daemon/test/host/self-fencing/**',
   'packages/daemon/test/usage.test.ts',
+  'packages/linux/test/processes/process-{mark,runner}.test.ts',
+  'packages/messaging/contract/corosync.test.ts',
+  'packages/messaging/test/fuzz.property.ts',
+  'packages/messaging/test/{damping,datagram-receiver,detection,prepared-heartbeat}.test.ts',
+  'packages/node/test/key-rotation.test.ts',
   'packages/pe/test/decision.property.ts',
+  'packages/pe/test/large.test.ts',
+  'packages/quorum/test/witness{,-release}.test.ts',
   'packages/quorum/test/{model,sites}.test.ts',
+  'packages/ra/contract/{addresses,command}.test.ts',
   'packages/ra/contract/{pgsql,shells,templates}.test.ts',
-  'packages/{ra,stonith}/contract/agents.test.ts',
+  'packages/ra/test/ipvs/table-writer.test.ts',
   'packages/stonith/contract/families.test.ts',
+  'packages/stonith/test/fencer.property.ts',
+  'packages/{ra,stonith}/contract/agents.test.ts',
+  'test/conformance/{adoption,crm-mon,place}.test.ts',
   'test/conformance/{executor,fencing-disk}.test.ts',
-  'test/model/broken-rules.test.ts',
+  'test/model/**',
   'test/simulation/!(sample).test.ts',
   'test/terminal/**',
+  'test/tidy/reference.test.ts',
   'test/tidy/unused.test.ts',
+  'test/transcripts/agent-state.test.ts',
   'test/transcripts/options/effects.test.ts',
   'test/transcripts/{causes,parity}.test.ts',
 ];
 
-const isQuick = process.argv.includes('--mode=quick');
+const maySkip = (file: string): boolean => /\b(?:skip|skipIf|runIf)\b/u.test(readFileSync(file, 'utf8'));
+
+/**
+ * The files that this run omits. `--mode=quick` omits the slow ones. `--mode=remaining` omits those that a quick run has
+ * completed on any machine, so that CI does not repeat them.
+ */
+function omitted(include: readonly string[]): readonly string[] {
+  if (process.argv.includes('--mode=quick')) return slow;
+  if (!process.argv.includes('--mode=remaining')) return [];
+  return globSync(include).filter((file) => !slow.some((pattern) => matchesGlob(file, pattern)) && !maySkip(file));
+}
+
+/** V8's coverage is imprecise for cached code. */
+const compileCache = process.argv.includes('--coverage') ? [] : ['test/support/compile-cache.ts'];
 
 /** Tests that replace a module, which needs Vite's module runner. */
 const mocking = ['packages/daemon/test/host/messaging/udp.test.ts'];
@@ -59,10 +93,9 @@ const project = (name: string, include: readonly string[], testTimeout = 30 * se
     isolate: false,
     // Node.js runs the TypeScript sources itself, which is faster than transforming them with Vite.
     experimental: { viteModuleRunner: include === mocking, nodeLoader: false },
-    maxWorkers,
     include: [...include],
-    exclude: [...(isQuick ? slow : []), ...(include === mocking ? [] : mocking)],
-    setupFiles: ['test/support/fixed-seed.ts'],
+    exclude: [...omitted(include), ...(include === mocking ? [] : mocking)],
+    setupFiles: [...compileCache, 'test/support/fixed-seed.ts'],
     testTimeout,
     hookTimeout: testTimeout,
   },
@@ -101,6 +134,7 @@ const rootProject = (name: string, include: readonly string[], more: object) => 
 
 export default defineConfig({
   test: {
+    maxWorkers,
     reporters: [new ProgressReporter()],
     coverage: { include: ['packages/*/src/**/*.ts'], reporter: ['text-summary', 'html'] },
     projects: [

@@ -3,7 +3,7 @@ import { type ClusterSettings, mixedLimits, planFor, quickLimits, variations } f
 import { describe, expect, test } from 'vitest';
 import { read } from '../support/repository.ts';
 
-const count = Number(/^npm run sim -- --mixed --seeds (\d+)$/mu.exec(read('.ci/run'))?.[1] ?? 0);
+const count = Number(/^ +npm run sim -- --mixed --seeds (\d+)$/mu.exec(read('.ci/run'))?.[1] ?? 0);
 const seeds = Array.from({ length: count }, (_, index) => index + 1);
 const clusters = seeds.map((seed) => planFor(seed, mixedLimits(seed, quickLimits)).settings);
 
@@ -44,7 +44,7 @@ describe('the CI seeds', () => {
   });
 
   test('include a careless operator, whose plans exclude all other variations', () => {
-    expect(read('.ci/run')).toMatch(/^npm run sim -- --careless --seeds \d+$/mu);
+    expect(read('.ci/run')).toMatch(/^ +npm run sim -- --careless --seeds \d+$/mu);
   });
 
   // Rolling reboots and self-healing exclude the other variations too, and have their own test files.
