@@ -116,6 +116,7 @@ function programs(tree: string, { units }: InstallDirectories): void {
   for (const unit of [
     'systole.slice',
     'systoled.service',
+    'systole-guard.service',
     'systole-arbiter.service',
     'systole-console.service',
     'systole-remote.service',

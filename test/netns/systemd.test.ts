@@ -31,8 +31,14 @@ function found(...debianPackage: readonly string[]): Promise<ReadonlyMap<string,
 }
 
 describe('with a real systemd', skipIf(reason), () => {
-  test('units are started, stopped and monitored as resources', { timeout: 120_000 }, async () => {
+  test('units are started, stopped and monitored as resources', { timeout: 200_000 }, async () => {
     const all = await found();
+    const launcher = {
+      running: '7 0, 0 0, 0 0, 0 0',
+      afterStop: 'inactive',
+      dead: String.raw`7 0 store@a\x2db.service was killed by signal 9 (SIGKILL)`,
+      stop: '0 0',
+    };
     expect(Object.fromEntries(all)).toEqual({
       'a template: probe, start, again, monitor': '7 0, 0 0, 0 0, 0 0',
       'while it runs under us': { restart: 'no', before: true, description: 'Cluster Controlled lab@3', dropIn: true },
@@ -46,12 +52,21 @@ describe('with a real systemd', skipIf(reason), () => {
         restart: 'no',
         before: ['systole-remote.service', 'systoled.service'],
         isSame: true,
-        files: ['50-systole.conf'],
+        files: ['50-systole.conf', 'zz-systole.conf'],
       },
       'a unit that is not there: probe, start, stop': '7 0, 5 7, 0 0',
       'a unit whose program is not there: start': '1 0',
       'a unit that logs why it fails: output': expect.stringContaining('unknown directive, password=******') as string,
       'a socket: probe, start, monitor, stop': '7 0, 0 0, 0 0, 0 0',
+      'a part that cannot start': String.raw`1 0 store@a\x2db.service cannot start: its EnvironmentFile /run/store.env does not exist`,
+      'systemd:store, a launcher': launcher,
+      'lsb:store, a launcher': launcher,
+      'a part that runs without its launcher: probe, stop, probe': '0 0, 0 0, 7 0',
+      'a server whose part has stopped: monitor': 190,
+      'after systemctl edit: restart': 'no',
+      'stops that hang: a server, one without SIGKILL, a launcher': ['0 0', '0 0', '1 0'],
+      'processes that are left': '0',
+      'a unit that logs a lot before it fails: output': expect.stringContaining('FATAL: no key') as string,
       'a unit on its way is waited for': { probe: '0 0', start: '0 0' },
       'one that stays on its way has failed': {
         result: expect.stringMatching(/^1 /) as string,

@@ -200,7 +200,7 @@ export class ScriptedCluster {
         random: seededRandom(100 * machine.boots + this.#machines.indexOf(machine)),
         seal: cryptoSeal,
         wallClock: () => epoch(startEpochMs + this.#now),
-        firstExisting: ([first]) => first,
+        firstExisting: ([first]) => (first === '/run/systemd/system' ? undefined : first),
       },
       saved: { ...machine.disk, resources: [], survivors: [], hasRebooted: true },
       now: instant(this.#now),

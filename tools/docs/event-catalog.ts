@@ -139,6 +139,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'settings.outdated': 'This node cannot save the newer cluster settings of another member in its configuration file.',
   'settings.updated': 'This node missed a change of the cluster settings, and has updated its configuration file.',
   'supervisor.failed': 'The daemon could not notify systemd.',
+  'units.failed': 'The daemon could not check the managed systemd units, or enforce `prevent-external-start`.',
   'takeover.commands': "Pacemaker's command-line tools could not be redirected during a takeover.",
   'ticket.granted': 'This site acquired a ticket.',
   'ticket.lent': "A voter changed a ticket's lease.",

@@ -86,6 +86,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.nowhere': 'A resource should be running, but is not. Run `systole explain`.',
   'resource.outsideTimeRule': 'Resources are stopped because a location rule allows them to run only at other times.',
   'resource.several': 'A resource is active on several nodes.',
+  'resource.stray':
+    'The health check of a resource passes on a node where it is stopped, so a second copy may be running.',
   'resource.twice': 'A resource ran on several nodes at the same time. Check its data.',
   'resource.unmanaged': 'A resource is unmanaged.',
   'resource.crashLoop': 'A resource keeps failing soon after it starts.',

@@ -53,6 +53,8 @@ export interface StatusReport {
     readonly at: number;
     /** The resource is an IP address or allows duplicates. It is listed for an hour. */
     readonly isHarmless?: true;
+    /** Set if the extra copies were started outside the cluster. Lists what is known about who started them. */
+    readonly externalStarts?: readonly string[];
   }[];
   /** Resources whose monitor reports that they work, but are degraded (exit code 190 or 191). */
   readonly degraded?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];
@@ -234,6 +236,8 @@ export interface NodeRow {
   readonly pendingRestart?: { readonly running: string; readonly installed: string };
   /** The daemon's unit and managed units, if they run a program or library that an update has replaced. */
   readonly outdatedUnits?: readonly string[];
+  /** Ways in which systemd on this node undermines the cluster's control of a service. */
+  readonly unitHazards?: readonly UnitHazard[];
   /** An installed update requires a reboot. */
   readonly isRebootRequired?: true;
   /** Its latest reboot without a shutdown, until `stonith cleanup` dismisses it. */
@@ -498,4 +502,18 @@ export interface Gathered {
   readonly parts: readonly GatheredPart[];
   /** Members that did not answer in time. */
   readonly missing: readonly string[];
+}
+
+/** A way in which systemd on one node could start a second copy of a resource, hide its failure, or delay its stop. */
+export interface UnitHazard {
+  /**
+   * `boot`: booting starts the unit. `trigger`: a socket, timer or path starts it. `restart`: systemd restarts it.
+   * `unwatched`: it has no process to watch. `stopTimeout`: it may take longer to stop than the cluster allows.
+   * `stray`: the resource is stopped, but its health check passes.
+   */
+  readonly kind: 'boot' | 'trigger' | 'restart' | 'unwatched' | 'stopTimeout' | 'stray';
+  readonly resource: string;
+  readonly unit: string;
+  /** For `boot` and `trigger`, the unit that starts it. For `restart` and `stopTimeout`, the value of the unit's setting. */
+  readonly detail?: string;
 }

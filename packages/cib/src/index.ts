@@ -145,3 +145,4 @@ export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts'
 export { standbyMeta, checkSettings } from './configuration/check-settings.ts';
 export { withClusterOptions } from './options/override.ts';
 export { isCrashLooping, withCrashCount } from './model/crash-loop.ts';
+export { externalStartIn, externalStartOf } from './model/external-start.ts';

@@ -93,3 +93,19 @@ test.each([
   joins(bus, 'gamma', [ran('web', last)]);
   expect(notedCopies(bus.cib('beta'))).toEqual([]);
 });
+
+test('copies that the cluster did not start are not a split brain, and the note says who started them', () => {
+  const probe = { operation: 'monitor' };
+  const stray = cluster();
+  joins(stray, 'gamma', [ran('web', { ...probe, exitReason: 'started outside the cluster: it was started at boot' })]);
+  expect(notedCopies(stray.cib('beta'))).toMatchObject([{ externalStarts: ['on gamma, it was started at boot'] }]);
+  expect(stray.reports('beta', 'resource.twice')).toMatchObject([{ level: 'warn' }]);
+
+  const found = cluster();
+  for (const name of ['alpha', 'gamma']) joins(found, name, [ran('web', probe)]);
+  expect(notedCopies(found.cib('beta'))).toMatchObject([{ externalStarts: [] }]);
+
+  const unexplained = cluster();
+  joins(unexplained, 'gamma', [ran('web', probe)]);
+  expect(notedCopies(unexplained.cib('beta'))[0]).not.toHaveProperty('externalStarts');
+});

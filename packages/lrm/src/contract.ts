@@ -175,7 +175,16 @@ export interface Hint {
   readonly isUrgent?: true;
 }
 
+/** The host has seen signs that a stopped resource is running. It is probed, and the result is reported like any other. */
+export interface StraySuspected {
+  readonly type: 'straySuspected';
+  readonly resource: string;
+  /** Its health check passes, which proves that it runs even if its unit is inactive. */
+  readonly responds?: true;
+}
+
 export type LrmInput =
+  | StraySuspected
   | Execute
   | Cancel
   | CancelAll

@@ -23,9 +23,9 @@ import {
   type Subsystem,
   unreachable,
 } from '@systole/kernel';
-import { executionStatus, exitCode, isSameAgent, locateAgent, unitName } from '@systole/ra';
+import { executionStatus, exitCode, isSameAgent, locateAgent, unitName, unitOfScript } from '@systole/ra';
 import { LrmContext } from './lrm-context.ts';
-import type { Execute, Forget, LrmEffect, LrmInput, LrmOptions, Restore } from './contract.ts';
+import type { Execute, Forget, LrmEffect, LrmInput, LrmOptions, Restore, StraySuspected } from './contract.ts';
 import { Descriptions } from './descriptions.ts';
 import { markedAsFailed, cancelled, type RunOutcome, withoutRun } from './run-outcome.ts';
 import { hasSucceeded, lastFailureId } from './record.ts';
@@ -112,6 +112,9 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
         break;
       case 'hint':
         this.#hints.take(input);
+        break;
+      case 'straySuspected':
+        this.#probeStopped(input);
         break;
       case 'expectArrival': {
         const state = this.#stateFor(input.request);
@@ -331,6 +334,16 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     this.#begin(state);
   }
 
+  /** Any other operation of the resource makes the probe unnecessary, because the cluster is about to learn its state. */
+  #probeStopped({ resource, responds }: StraySuspected): void {
+    const state = this.#context.resources.get(resource);
+    if (state?.lastChecked === undefined || state.startedWith !== undefined) return;
+    if ([state.current, ...state.queue].some((queued) => queued?.request.intervalMs === 0)) return;
+    const request = ownProbe(state.lastChecked, responds);
+    state.queue = [...state.queue, { request, queuedAt: this.#context.now, isAdoption: false }];
+    this.#begin(state);
+  }
+
   /** Issues an internal stop, which is reported like any other. */
   #stop(resource: string, why: string): void {
     const state = this.#context.resources.get(resource);
@@ -398,6 +411,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
   #end(state: ResourceState, current: Current, ended: RunOutcome): void {
     state.current = undefined;
     if (isProbe(current.request)) this.#probes -= 1;
+    if (isProbe(current.request) || current.request.operation === 'stop') state.lastChecked = current.request;
     const outcome = { ...ended, result: asEvidence(state, current, ended.result) };
     // The next attempt is timed from this one, even if the agent could not be run.
     if (
@@ -450,7 +464,9 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       mark,
       program: located.path,
       values: Object.values(startedWith.request.parameters),
-      ...(located.kind === 'ocf' ? {} : { unit: unitName(agent.type) }),
+      ...(located.kind === 'ocf'
+        ? {}
+        : { unit: located.kind === 'lsb' ? unitOfScript(located.path) : unitName(agent.type) }),
     });
   }
 

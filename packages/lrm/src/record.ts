@@ -7,6 +7,7 @@
  * it as scheduled.
  */
 import {
+  externalStartIn,
   type FailureContext,
   failureContextName,
   digestWithout,
@@ -148,7 +149,9 @@ function body(run: Run, operation: string, key: string, failed: boolean): Omit<O
     callId: run.callId,
     exitCode: result.exitCode,
     status: result.status,
-    ...((failed || isDegraded) && result.exitReason !== undefined ? { exitReason: result.exitReason } : {}),
+    ...((failed || isDegraded || externalStartIn(result) !== undefined) && result.exitReason !== undefined
+      ? { exitReason: result.exitReason }
+      : {}),
     transitionKey: request.transitionKey,
     transitionMagic: `${result.status}:${result.exitCode};${request.transitionKey}`,
     onNode: run.node,

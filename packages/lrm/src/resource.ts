@@ -84,6 +84,8 @@ export interface ResourceState {
   readonly pending: Map<string, OperationRecord>;
   /** Set from the moment a start begins until the resource is known to be stopped. */
   startedWith: StartedWith | undefined;
+  /** The latest stop or probe, from which another probe can be derived while the resource is stopped. */
+  lastChecked: Execute | undefined;
   /** No process could be created for the last start, and no agent has run since. The resource is still stopped. */
   wasNeverLaunched: boolean;
   /** An incoming live migration, and the time until which the resource may still arrive. */
@@ -108,6 +110,7 @@ export const newResource = (name: string, agent: AgentName): ResourceState => ({
   records: new Map(),
   pending: new Map(),
   startedWith: undefined,
+  lastChecked: undefined,
   wasNeverLaunched: false,
   arriving: undefined,
   isDeviceStarted: false,

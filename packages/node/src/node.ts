@@ -543,6 +543,7 @@ export class ClusterNode {
       case 'processGone':
       case 'secretsRead':
       case 'hint':
+      case 'straySuspected':
         this.#work.push({ for: 'lrm', input });
         break;
       case 'remoteAccepted':

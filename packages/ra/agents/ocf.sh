@@ -26,6 +26,11 @@ reason() {
 	printf '%s\n' "${OCF_EXIT_REASON_PREFIX:-ocf-exit-reason:}$*" >&2
 }
 
+# Reports from a successful probe that the cluster did not start this copy, and who did. Only this copy is then stopped.
+external_start() {
+	reason "started outside the cluster: $*"
+}
+
 log() {
 	echo "$*" >&2
 }

@@ -2,7 +2,7 @@
  * Translates an operation into a command: path, arguments, environment and standard input. All differences between the
  * agent classes are in this file and in `exit-code.ts`.
  */
-import type { StartProcess } from '@systole/kernel';
+import { defined, type StartProcess } from '@systole/kernel';
 import { baseEnvironment, ocfEnvironment, type OperationContext } from './environment.ts';
 import { type AgentPlaces, driverPath, type LocatedAgent, unitName } from './places.ts';
 
@@ -13,6 +13,22 @@ export interface AgentCommand {
   readonly stdin: string;
 }
 
+/** Set in the meta attributes of a probe if the resource's health check passes although it should be stopped. */
+export const respondsMeta = 'probe:responds';
+
+const unitEnvironment = (
+  { timeoutMs, intervalMs, meta }: OperationContext,
+  places: AgentPlaces,
+): AgentCommand['environment'] => ({
+  ...baseEnvironment(places),
+  SYSTOLE_TIMEOUT_MS: String(timeoutMs),
+  SYSTOLE_INTERVAL_MS: String(intervalMs),
+  ...defined({
+    SYSTOLE_ON_FAIL: (meta['on_fail'] ?? meta['on-fail'])?.toLowerCase(),
+    SYSTOLE_RESPONDS: meta[respondsMeta],
+  }),
+});
+
 /** Returns the command for a resource operation. */
 export function agentCommand(context: OperationContext, located: LocatedAgent, places: AgentPlaces): AgentCommand {
   switch (located.kind) {
@@ -22,20 +38,20 @@ export function agentCommand(context: OperationContext, located: LocatedAgent, p
         environment: ocfEnvironment(context, places),
         stdin: '',
       };
-    case 'lsb':
-      return {
-        argv: [located.path, context.operation === 'monitor' ? 'status' : context.operation],
-        environment: baseEnvironment(places),
-        stdin: '',
-      };
+    case 'lsb': {
+      const argv = [located.path, context.operation === 'monitor' ? 'status' : context.operation];
+      return located.hasUnit === true
+        ? {
+            argv: [driverPath(places, 'init-script'), ...argv],
+            environment: unitEnvironment(context, places),
+            stdin: '',
+          }
+        : { argv, environment: baseEnvironment(places), stdin: '' };
+    }
     case 'systemd':
       return {
         argv: [located.path, context.operation, unitName(context.agent.type)],
-        environment: {
-          ...baseEnvironment(places),
-          SYSTOLE_TIMEOUT_MS: String(context.timeoutMs),
-          SYSTOLE_INTERVAL_MS: String(context.intervalMs),
-        },
+        environment: unitEnvironment(context, places),
         stdin: '',
       };
     case 'fence':

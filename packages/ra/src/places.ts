@@ -101,12 +101,20 @@ export type FirstExisting = (paths: readonly string[]) => string | undefined;
 export interface LocatedAgent {
   readonly kind: 'ocf' | 'lsb' | 'systemd' | 'fence' | 'external';
   readonly path: string;
+  /** Set for an init script if systemd is running and has a unit of the same name, to which the script may hand over. */
+  readonly hasUnit?: true;
 }
 
 const unitSuffix = /\.(?:service|socket|target|mount|automount|timer|path|slice|scope|swap|device)$/;
 
 /** Adds `.service` to a unit name that has no type suffix. */
 export const unitName = (type: string): string => (unitSuffix.test(type) ? type : `${type}.service`);
+
+/** The unit that systemd uses for an init script, given its name or path. */
+export const unitOfScript = (script: string): string => `${script.replace(/^.*\//, '').replace(/\.sh$/, '')}.service`;
+
+/** Where systemd puts the units that it generates for init scripts. */
+const generatedUnits = '/run/systemd/generator.late';
 
 /**
  * The files that may define a unit. An instance such as `dummy@3.service` may come from the template `dummy@.service`.
@@ -138,6 +146,13 @@ export function locateAgent(
   const initScripts = agent.type.startsWith('/')
     ? [agent.type]
     : places.lsb.map((directory) => `${directory}/${agent.type}`);
+  const initScript = (): LocatedAgent | undefined => {
+    const script = found('lsb', initScripts);
+    if (script === undefined || firstExisting(['/run/systemd/system']) === undefined) return script;
+    const unit = unitOfScript(script.path);
+    const files = [...places.systemdUnits, generatedUnits].map((directory) => `${directory}/${unit}`);
+    return firstExisting(files) === undefined ? script : { ...script, hasUnit: true };
+  };
   switch (agent.class) {
     case 'ocf': {
       const provider = agent.provider ?? '';
@@ -145,17 +160,14 @@ export function locateAgent(
       return found('ocf', [...own, ...places.ocf.map((directory) => `${directory}/${provider}/${agent.type}`)]);
     }
     case 'lsb':
-      return found('lsb', initScripts);
+      return initScript();
     case 'systemd':
       return { kind: 'systemd', path: places.systemdDriver };
     case 'service': {
       const isUnit = firstExisting(
         places.systemdUnits.flatMap((directory) => unitFiles(agent.type).map((unit) => `${directory}/${unit}`)),
       );
-      return (
-        found('lsb', initScripts) ??
-        (isUnit === undefined ? undefined : { kind: 'systemd', path: places.systemdDriver })
-      );
+      return initScript() ?? (isUnit === undefined ? undefined : { kind: 'systemd', path: places.systemdDriver });
     }
     case 'stonith':
       return agent.type.includes('/')

@@ -23,7 +23,7 @@ export function operationResult(
   timeoutMs: number,
 ): AgentResult {
   const { outcome } = ended;
-  const said = kind === 'ocf' || kind === 'systemd' ? exitReason(ended.stderr) : undefined;
+  const said = kind === 'fence' || kind === 'external' ? undefined : exitReason(ended.stderr);
   switch (outcome.type) {
     case 'exited':
       return {

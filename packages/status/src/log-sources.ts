@@ -1,7 +1,7 @@
 /** Determines where the services of a resource write their output on one node. */
 import { type Cib, policyInput } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
-import { unitsOf } from '@systole/diagnostics/findings/service-units';
+import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import type { EnvironmentSource } from '@systole/kernel';
 import { type Instance, isPrimitive, parametersOn, readClusterState } from '@systole/pe';
 
@@ -34,7 +34,7 @@ export function loggingServices(cib: Cib, resource: string, node: string, presen
   return [...Map.groupBy(primitives, ({ configId }) => configId)].flatMap(([id, instances]): LoggingService[] => {
     const [first] = instances;
     if (first === undefined || first.agent.class === 'stonith') return [];
-    const { class: kind, provider, type } = first.agent;
+    const { provider, type } = first.agent;
     const parameters = Object.fromEntries(parametersOn(state, first, state.nodeByName.get(node)));
     if (provider === 'systole' && type === 'command') {
       const { log = '', environment_file: file } = parameters;
@@ -43,7 +43,8 @@ export function loggingServices(cib: Cib, resource: string, node: string, presen
       const sources = log.startsWith('/') ? [{ file: log }] : defaults;
       return [{ resource: id, parameters, sources, environments: file === undefined ? [] : [{ file }] }];
     }
-    const units = unitsOf(`${kind}:${type}`).map((unit) => ({ unit }));
+    const unit = ownUnit(first.agent);
+    const units = unit === undefined ? [] : [{ unit }];
     const name = type.replace(/^.*\/|\.service$/g, '');
     const named = logParameters.flatMap((parameter) => parameters[parameter] ?? []);
     const usual = [`/var/log/${name}/error.log`, `/var/log/${name}/${name}.log`, `/var/log/${name}.log`];

@@ -70,9 +70,10 @@ export function readCib(
   const rows = asObserved(
     { clusterState, cib, at },
     nodeRows(clusterState, dc, (name) => {
-      const { outdatedUnits, isRebootRequired } = readiness.get(name) ?? {};
+      const { outdatedUnits, isRebootRequired, unitHazards } = readiness.get(name) ?? {};
       return defined({
         outdatedUnits,
+        unitHazards,
         isRebootRequired,
         diskProblem: diskProblemOf(cib, name),
         disk: diskHealthOf(cib, name),

@@ -40,6 +40,24 @@ DefaultDependencies=no
 Type=oneshot
 ExecStart=/bin/sh -c 'echo "unknown directive, password=hunter2"; journalctl --sync; exit 1'
 `,
+  'store.service':
+    '[Unit]\nWants=store@a\\x2db.service store@skipped.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n',
+  'store@.service': `[Unit]
+PartOf=store.service
+ConditionPathExists=!/run/store-%i
+[Service]
+Type=exec
+EnvironmentFile=/run/store.env
+ExecStart=/bin/sleep infinity
+ExecStop=/bin/sleep 1
+`,
+  'front.service': '[Unit]\nWants=sidecar.service\n[Service]\nExecStart=/bin/sleep infinity\n',
+  'sidecar.service': '[Unit]\nPartOf=front.service\n[Service]\nExecStart=/bin/sleep infinity\n',
+  'draining.service': `[Service]\nExecStart=/bin/sh -c 'trap "" TERM; sleep infinity'\nTimeoutStopSec=1h\n`,
+  'immortal.service': `[Service]\nExecStart=/bin/sh -c 'trap "" TERM; sleep 1003'\nTimeoutStopSec=1\nSendSIGKILL=no\n`,
+  'stuck-launcher.service':
+    '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/sleep infinity\n',
+  'talkative.service': `[Service]\nType=oneshot\nExecStart=/bin/sh -c 'seq 30; echo "FATAL: no key"; journalctl --sync; exit 1'\n`,
   'both.service': '[Service]\nExecStart=/bin/sleep infinity\n',
   'lab.socket': '[Socket]\nListenStream=/run/lab.socket\nAccept=yes\n',
 };
@@ -172,6 +190,56 @@ async function unitCases(): Promise<void> {
     'a socket: probe, start, monitor, stop',
     await results('systemd:lab.socket', 'monitor', 'start', 'monitor', 'stop'),
   );
+
+  const part = String.raw`store@a\x2db.service`;
+  writeFileSync('/run/store-skipped', '');
+  found(
+    'a part that cannot start',
+    await operate('systemd:store', 'start').then(({ result, reason }) => `${result} ${reason}`),
+  );
+  await results('systemd:store', 'stop');
+  writeFileSync('/run/store.env', '');
+  writeFileSync('/etc/init.d/store', '#!/bin/sh\n. /lib/lsb/init-functions\n', { mode: 0o755 });
+  for (const agent of ['systemd:store', 'lsb:store']) {
+    const running = await results(agent, 'monitor', 'start', 'monitor', 'stop');
+    const afterStop = await show(part, 'ActiveState');
+    await results(agent, 'start');
+    await run(['systemctl', 'kill', '-s', 'KILL', '--', part]);
+    await until('it is dead', async () => (await show(part, 'ActiveState')) === 'failed');
+    const { result, reason } = await operate(agent, 'monitor');
+    found(`${agent}, a launcher`, {
+      running,
+      afterStop,
+      dead: `${result} ${reason}`,
+      stop: await results(agent, 'stop'),
+    });
+  }
+  await run(['systemctl', 'start', '--', part]);
+  found(
+    'a part that runs without its launcher: probe, stop, probe',
+    await results('systemd:store', 'monitor', 'stop', 'monitor'),
+  );
+
+  await results('systemd:front', 'start');
+  await run(['systemctl', 'stop', 'sidecar']);
+  const driver = [ownPlaces().systemdDriver, 'monitor', 'front.service'];
+  found(
+    'a server whose part has stopped: monitor',
+    (await tryRun(['env', 'SYSTOLE_INTERVAL_MS=1000', ...driver])).code,
+  );
+
+  mkdirSync('/etc/systemd/system/lab@7.service.d');
+  writeFileSync('/etc/systemd/system/lab@7.service.d/override.conf', '[Service]\nRestart=always\n');
+  await results('systemd:lab@7', 'start');
+  found('after systemctl edit: restart', await show('lab@7', 'Restart'));
+
+  const stops = ['draining', 'immortal', 'stuck-launcher'].map(async (unit) => {
+    await results(`systemd:${unit}`, 'start');
+    return (await operate(`systemd:${unit}`, 'stop', { timeoutMs: 15_000 })).result;
+  });
+  found('stops that hang: a server, one without SIGKILL, a launcher', await Promise.all(stops));
+  found('processes that are left', (await tryRun(['pgrep', '-cfx', 'sleep 1003'])).stdout.trim());
+  found('a unit that logs a lot before it fails: output', (await operate('systemd:talkative', 'start')).output);
 
   const slow = operate('systemd:slow@2', 'start');
   await until('it is on its way', async () => (await show('slow@2', 'ActiveState')) === 'activating');

@@ -1,4 +1,7 @@
 /** The effect of each meta attribute of resources and alerts, each operation attribute and each node attribute. */
+import { unitServices } from '@systole/diagnostics/findings/service-units';
+import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
+import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
 import { LocalStandbyChecks } from '../../../packages/daemon/src/host/readiness/local-standby-checks.ts';
 import { launchByFork } from '../../../packages/linux/src/processes/launch.ts';
 import { readCib } from '../../../packages/status/src/status-report.ts';
@@ -97,6 +100,13 @@ export const resourceMetaEffects: Effects = {
       );
     },
   ),
+  'prevent-external-start': effect('true', ['boot'], [], async (setting) => {
+    const services = unitServices(cluster(`primitive shop systemd:shop ${meta(setting)}`).cib, 'n1', present);
+    const units = await inspectUnits(['shop.service'], () =>
+      Promise.resolve('LoadState=loaded\nUnitFileState=enabled'),
+    );
+    return unitHazards(services, units, true).map(({ kind }) => kind);
+  }),
   'standby-check': effect('false', [], ['exit status 1'], standbyResults),
   'standby-files': effect('/dev/null', [], ['/dev/null'], standbyResults),
   'target-role': effect('Stopped', ['n3'], [], whereIsWeb),

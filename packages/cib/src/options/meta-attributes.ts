@@ -95,8 +95,15 @@ export const resourceMeta = {
   'failure-timeout': { type: duration, default: '0', help: 'Time after which failures expire; 0 means never' },
   'multiple-active': {
     type: choice(['stop_start', 'stop_only', 'stop_unexpected', 'block']),
-    defaultHelp: 'stop_start; stop_unexpected for ocf:systole:vip and with allow-duplicates',
+    defaultHelp:
+      'stop_start; stop_unexpected for ocf:systole:vip, with allow-duplicates, and for a unit started outside the cluster',
     help: 'What to do if the resource is found running on several nodes',
+  },
+  'prevent-external-start': {
+    type: boolean,
+    default: 'false',
+    defaultHelp: 'false; recipes set it',
+    help: "systemd skips every start of the resource's unit on the nodes where the cluster has not started it, except during maintenance",
   },
   'allow-duplicates': {
     type: boolean,

@@ -3,7 +3,7 @@
  * agents.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { allPrimitives, type Configuration, emptyConfiguration } from '@systole/cib';
+import { allPrimitives, type Configuration, emptyCib, emptyConfiguration } from '@systole/cib';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
 import { type Finding, formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { missingGrace } from '@systole/diagnostics/lint/grace';
@@ -41,7 +41,7 @@ export async function verifyConfiguration(
   const findings = [
     ...verifyFindings(configuration, facts ?? (await liveQuorumFacts(context))),
     ...(facts === undefined ? missingGrace(configuration, detectPlatform()) : []),
-    ...(facts === undefined ? await sizeFindings(context) : []),
+    ...(facts === undefined ? await liveFindings(context, configuration) : []),
     ...(await agentFindings(configuration)),
   ];
   const text = findings.map(formatLintFinding).join('\n');
@@ -49,12 +49,21 @@ export async function verifyConfiguration(
   return findings.some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
 }
 
-/** Only the daemon knows the limit and the size of the status section. */
-async function sizeFindings(context: Context): Promise<readonly Finding[]> {
-  const { troubles: findings = [] } = (await statusNow(context)) ?? {};
-  return findings
-    .filter(({ code }) => code === 'configuration.size')
-    .map(({ text, advice = '' }) => ({ level: 'warning', text, advice }));
+/** Only the daemon knows the limit and the size of the status section, and the units on other nodes. */
+async function liveFindings(context: Context, configuration: Configuration): Promise<readonly Finding[]> {
+  const report = await statusNow(context);
+  if (report === undefined) return [];
+  const { clusterHazards } = await import('../shell/unit-hazards.ts');
+  const ids = new Set(allPrimitives(configuration.resources).map(({ id }) => id));
+  const hazards = await clusterHazards({ ...emptyCib, configuration }, report);
+  return [
+    ...(report.troubles ?? [])
+      .filter(({ code }) => code === 'configuration.size')
+      .map(({ text, advice = '' }) => ({ level: 'warning', text, advice }) as const),
+    ...hazards
+      .filter(({ resource }) => ids.has(resource))
+      .map(({ resource, text, advice }) => ({ level: 'warning', id: resource, text, advice }) as const),
+  ];
 }
 
 /**

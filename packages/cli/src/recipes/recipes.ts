@@ -22,7 +22,7 @@ const application: Recipe = {
   name: 'application',
   summary: 'your own command or systemd unit, with a health check and a floating IP address',
   details:
-    'Specify either command or unit. The application must be installed on all nodes, and must not start at boot.\n' +
+    'Specify either command or unit. The application must be installed on all nodes. Only the cluster can start the unit.\n' +
     'A command must stay in the foreground. Without url, a crash is detected, but a hang is not.',
   parameters: [
     { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'app' },
@@ -49,8 +49,27 @@ const application: Recipe = {
   ],
   oneOf: ['command', 'unit'],
   text: `${vipLine('{id}-ip')}
-primitive {id}-server {unit?systemd:{unit}}{command?ocf:systole:command params command={command}}{user? user={user}}{directory? directory={directory}}{environment? environment={environment}}{url? meta health-check={url}} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=5s timeout=100s
+primitive {id}-server {unit?systemd:{unit}}{command?ocf:systole:command params command={command}}{user? user={user}}{directory? directory={directory}}{environment? environment={environment}}{unit? meta prevent-external-start=true}{url? meta health-check={url}} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=5s timeout=100s
 group {id} {id}-ip {id}-server meta resource-stickiness=100`,
+};
+
+const compose: Recipe = {
+  name: 'compose',
+  summary: 'a Docker or Podman Compose project with a floating IP address',
+  details:
+    'The project and its images must be on all nodes, and no unit may start it at boot. Volumes are not replicated.\n' +
+    'The cluster replaces the restart policies. With url, it also stops a copy that was started on a standby.',
+  parameters: [
+    { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'stack' },
+    { name: 'directory', meaning: 'the directory of the Compose file', kind: 'path' },
+    { name: 'engine', meaning: 'docker or podman (default: docker if it is installed)', isOptional: true },
+    healthCheck,
+    address,
+    ...addressOptions,
+  ],
+  text: `${vipLine('{id}-ip')}
+primitive {id}-containers ocf:systole:compose params directory={directory}{engine? engine={engine}}{url? meta health-check={url}} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=5s timeout=60s
+group {id} {id}-ip {id}-containers meta resource-stickiness=100`,
 };
 
 /** The configuration files of well-known web servers, and the command that checks them. */
@@ -64,7 +83,7 @@ const web: Recipe = {
   name: 'web-server',
   summary: 'a web server with a floating IP address',
   details:
-    'The cluster starts the web server as a systemd service, so it must not start at boot (systemctl disable).\n' +
+    'The web server is a systemd service, which only the cluster can start (prevent-external-start).\n' +
     'Its content must be identical on all nodes, or on storage that fails over with it.',
   parameters: [
     { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'web' },
@@ -88,7 +107,7 @@ const web: Recipe = {
     ...addressOptions,
   ],
   text: `${vipLine('{id}-ip')}
-primitive {id}-server systemd:{service} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=10s timeout=60s{files? meta standby-files={files}}{check? meta standby-check={check}}{url? meta health-check={url}}
+primitive {id}-server systemd:{service} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=10s timeout=60s meta prevent-external-start=true{files? meta standby-files={files}}{check? meta standby-check={check}}{url? meta health-check={url}}
 group {id} {id}-ip {id}-server`,
 };
 
@@ -97,19 +116,31 @@ const database: Recipe = {
   summary: 'a database on shared storage with a floating IP address',
   details:
     'All nodes must have access to the device, but only one may mount it. Without working fencing, two nodes can mount it\n' +
-    'at the same time and corrupt it. The database is a systemd service and must not start at boot.',
+    'at the same time and corrupt it. The database is a systemd service, which only the cluster can start.',
   parameters: [
     { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'db' },
     { name: 'device', meaning: 'the shared block device', kind: 'path' },
     { name: 'directory', meaning: 'the mount point', kind: 'path' },
     { name: 'fstype', meaning: 'the file system type', fallback: 'xfs' },
     { name: 'service', meaning: 'the systemd service', fallback: 'postgresql' },
-    healthCheck,
+    {
+      name: 'files',
+      meaning: 'the files that must be the same on all nodes (default for postgresql: /etc/postgresql)',
+      kind: 'words',
+      isOptional: true,
+      derived: (values) => (values.get('service') === 'postgresql' ? '/etc/postgresql' : undefined),
+    },
+    {
+      ...healthCheck,
+      meaning: `${healthCheck.meaning} (default for postgresql: pg_isready)`,
+      // Exit status 1 means that the server is starting, which takes long after a crash.
+      derived: (values) => (values.get('service') === 'postgresql' ? 'pg_isready || test $? = 1' : undefined),
+    },
     address,
     ...addressOptions,
   ],
   text: `primitive {id}-fs ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} meta standby-files={directory} standby-check="test -b '{device}'" op start timeout=60s interval=0 op stop timeout=60s interval=0 op monitor interval=20s timeout=40s
-primitive {id}-server systemd:{service} op start timeout=120s interval=0 op stop timeout=120s interval=0 op monitor interval=20s timeout=60s{url? meta health-check={url}}
+primitive {id}-server systemd:{service} op start timeout=120s interval=0 op stop timeout=120s interval=0 op monitor interval=10s timeout=60s meta prevent-external-start=true{files? meta standby-files={files}}{url? meta health-check={url}}
 ${vipLine('{id}-ip')}
 group {id} {id}-fs {id}-server {id}-ip`,
 };
@@ -159,4 +190,4 @@ const ipmi: Recipe = {
 location fence-{node}-elsewhere fence-{node} -inf: {node}`,
 };
 
-export const recipes: readonly Recipe[] = [vip, application, web, database, lvs, ipmi, ...serviceRecipes];
+export const recipes: readonly Recipe[] = [vip, application, compose, web, database, lvs, ipmi, ...serviceRecipes];

@@ -58,7 +58,7 @@ const haproxy: Recipe = {
     ...addressParameters,
   ],
   text: `primitive {server_id} systemd:haproxy \\
-    meta standby-files=/etc/haproxy standby-check="haproxy -c -f /etc/haproxy/haproxy.cfg"{url? health-check={url}} \\
+    meta prevent-external-start=true standby-files=/etc/haproxy standby-check="haproxy -c -f /etc/haproxy/haproxy.cfg"{url? health-check={url}} \\
     op monitor interval=5s timeout=100s op start timeout=100s op stop timeout=100s
 clone {id} {server_id} meta interleave=true migration-threshold=3
 ${addressLines}

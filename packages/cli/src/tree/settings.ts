@@ -58,6 +58,7 @@ const recipe = (kind: readonly string[]): Argument => one('RECIPE', kind);
 const recipeNames = [
   'vip',
   'application',
+  'compose',
   'web-server',
   'database',
   'lvs',

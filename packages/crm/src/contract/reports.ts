@@ -71,13 +71,19 @@ export function ranTwice(
   {
     resource,
     nodes,
+    externalStarts,
   }: {
     readonly resource: string;
     readonly nodes: readonly string[];
+    readonly externalStarts?: readonly string[];
   },
   isHarmless: boolean,
 ): Report {
   const text = `${resource} is running on ${nodes.join(' and ')} at the same time`;
+  if (externalStarts !== undefined && !isHarmless) {
+    const causes = [`${text}: it was started outside the cluster`, ...externalStarts];
+    return report('warn', 'resource.twice', causes.join('; '), { resource, nodes });
+  }
   return isHarmless
     ? report('warn', 'resource.twice', `${text}: only one copy will remain`, { resource, nodes })
     : report('error', 'resource.twice', `${text}: its data may be corrupted`, { resource, nodes });

@@ -4,17 +4,29 @@
  * stops one copy, and a minute later no trace would remain. The resource and its nodes are therefore recorded in the
  * status until an operator cleans up.
  */
-import { allPrimitives, type Cib, type ResourceHistory, resourceIdOf } from '@systole/cib';
-import { by, byCodeUnit, byNumber, inTurn } from '@systole/kernel';
+import {
+  allPrimitives,
+  type Cib,
+  externalStartOf,
+  type ResourceHistory,
+  resourceIdOf,
+  startCallsName,
+} from '@systole/cib';
+import { by, byCodeUnit, byNumber, defined, inTurn } from '@systole/kernel';
 import { isPending, newestOf, runsNothing } from './may-run.ts';
 import { nodeState, transientAttributes } from './node-state.ts';
 
 const prefix = '#ran-twice-';
+/** A separate attribute, because earlier releases read every word of a note as a node. It applies to the note of the same time. */
+const originPrefix = '#second-copy-origin-';
+const separator = ' | ';
 
 export interface SecondCopy {
   readonly resource: string;
   /** The nodes, sorted by name. */
   readonly nodes: readonly string[];
+  /** Set if the cluster did not start the extra copies, so this is not a split brain. Lists what is known of who did. */
+  readonly externalStarts?: readonly string[];
 }
 
 /**
@@ -28,9 +40,28 @@ export function secondCopies(cib: Cib, node: string, resource?: string): readonl
     if ((resource !== undefined && id !== resource) || !runs(history) || !isSingle(cib, id)) return [];
     const elsewhere = others.filter((state) => state.history.some((other) => other.id === id && runs(other)));
     if (elsewhere.length === 0) return [];
-    return [{ resource: id, nodes: [node, ...elsewhere.map(({ name, id: uuid }) => name ?? uuid)].toSorted() }];
+    const nodes = [node, ...elsewhere.map(({ name, id: uuid }) => name ?? uuid)].toSorted();
+    return [{ resource: id, nodes, ...defined({ externalStarts: externalStarts(cib, id, nodes) }) }];
   });
 }
+
+function externalStarts(cib: Cib, id: string, nodes: readonly string[]): readonly string[] | undefined {
+  const copies = nodes.flatMap((node) =>
+    (nodeState(cib, node)?.history ?? []).filter((one) => one.id === id).map((history) => ({ node, history })),
+  );
+  const known = copies.flatMap(({ node, history }) => {
+    const cause = externalStartOf(history);
+    return cause === undefined ? [] : [`on ${node}, ${cause}`];
+  });
+  return known.length >= nodes.length - 1 || copies.every(({ history }) => isOnlyFound(history)) ? known : undefined;
+}
+
+/** Whether the cluster has neither started nor monitored the copy, as when the resource has just been configured. */
+const isOnlyFound = ({ operations }: ResourceHistory): boolean =>
+  operations.every(
+    ({ operation, intervalMs, other }) =>
+      operation === 'monitor' && intervalMs === 0 && other?.[startCallsName] === undefined,
+  );
 
 const activeCodes: ReadonlySet<number> = new Set([0, 8]);
 const startsIt: ReadonlySet<string> = new Set(['start', 'promote', 'demote', 'monitor']);
@@ -59,8 +90,12 @@ export const isSingle = ({ configuration }: Cib, id: string): boolean =>
  * The attribute to set on each member, so that the note lasts while any of them remains. `at` is in seconds since the
  * Unix epoch.
  */
-export const noteOf = ({ resource, nodes }: SecondCopy, at: number): Readonly<Record<string, string>> => ({
+export const noteOf = (
+  { resource, nodes, externalStarts: starts }: SecondCopy,
+  at: number,
+): Readonly<Record<string, string>> => ({
   [`${prefix}${resource}`]: `${at} ${nodes.join(' ')}`,
+  ...(starts === undefined ? {} : { [`${originPrefix}${resource}`]: [at, ...starts].join(separator) }),
 });
 
 export interface NotedCopy extends SecondCopy {
@@ -72,10 +107,13 @@ export interface NotedCopy extends SecondCopy {
 export function notedCopies(cib: Cib): readonly NotedCopy[] {
   const found = new Map<string, NotedCopy>();
   for (const state of cib.status.nodes) {
-    for (const [name, value] of transientAttributes(state)) {
+    const attributes = transientAttributes(state);
+    for (const [name, value] of attributes) {
       if (!name.startsWith(prefix)) continue;
       const [at = '', ...nodes] = value.split(' ');
-      const note = { resource: name.slice(prefix.length), nodes, at: Number(at) };
+      const resource = name.slice(prefix.length);
+      const [originAt, ...starts] = attributes.get(`${originPrefix}${resource}`)?.split(separator) ?? [];
+      const note = { resource, nodes, at: Number(at), ...(originAt === at ? { externalStarts: starts } : {}) };
       if (note.at > (found.get(note.resource)?.at ?? -1)) found.set(note.resource, note);
     }
   }

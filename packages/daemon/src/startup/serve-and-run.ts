@@ -16,6 +16,7 @@ import { HealthReporter } from '../host/health-reporter.ts';
 import { runWhileNeeded } from '../host/periodic-check.ts';
 import { procedureReporter } from '../host/procedure-reporter.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
+import { UnitSupervisor } from '../host/readiness/unit-supervisor.ts';
 import { ResilienceReporter } from '../host/resilience-reporter.ts';
 import { periodicStandbyCheck } from '../http/request/standby-checks.ts';
 import { Identity } from '../http/request/caller-identity.ts';
@@ -198,8 +199,16 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
   });
   resilience.start();
+  const units = new UnitSupervisor({
+    sources: backend,
+    places: started.places,
+    suspect: (input) => daemon.give(input),
+    log,
+  });
+  daemon.afterTurn(() => units.update());
   const readiness = new ReadinessReporter({
     sources: backend,
+    units,
     places: started.places,
     runDirectory: configuration.run,
     runtimes: runtimesIn(configuration.state),
@@ -210,6 +219,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   daemon.afterTurn(() => readiness.update());
   const stopChecks = runWhileNeeded(daemon, [
     failureDateCheck(backend),
+    units.periodicCheck,
     periodicStandbyCheck(backend, log),
     procedureReporter(backend),
     rebootDriver({ backend, ownChecks: () => started.standbyChecks.fresh(), log }),

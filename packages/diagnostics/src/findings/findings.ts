@@ -1,6 +1,6 @@
 /** Derives findings from a status report: what is wrong with the cluster, why, and how to fix it. */
 import type { StatusReport, StatusFinding } from '@systole/api';
-import { sh } from '@systole/kernel';
+import { printable, sh } from '@systole/kernel';
 import { isBuiltVersion, version } from '@systole/kernel/version';
 import { machineFindings, outdatedDaemon, storageAdvice } from './machines.ts';
 import { formatSpan, formatTime } from '../text/time.ts';
@@ -21,6 +21,7 @@ import { resourceFindings } from './resources.ts';
 import { quorumDeviceFindings } from './quorum-device.ts';
 import { uncleanRebootFindings } from './unclean-reboots.ts';
 import { waitingNotes } from './waiting-actions.ts';
+import { preventionAdvice } from './unit-hazards.ts';
 
 /** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */
 export function statusFindings(report: StatusReport, now: number): readonly StatusFinding[] {
@@ -165,13 +166,25 @@ function changeFindings(report: StatusReport): readonly StatusFinding[] {
 }
 
 const multipleActiveFindings = ({ ranTwice = [], resources }: StatusReport): readonly StatusFinding[] =>
-  ranTwice.map(({ resource, nodes, at, isHarmless }) => {
+  ranTwice.map(({ resource, nodes, at, isHarmless, externalStarts }) => {
     const text = `${resource} ran on ${nodes.join(' and ')} at the same time (split brain)`;
     const history = `to see what happened: ${sh`systole history resource ${resource}`}`;
     const common = { code: 'resource.twice', since: at * 1000, about: { resource }, cures: [] };
     if (isHarmless === true) return { ...common, level: 'note', text, advice: history };
     const advice = `check its data; ${history}; afterwards, clear this error: ${sh`systole resource cleanup ${resource}`}`;
-    if (resources.some(({ id, agent }) => id === resource && agent?.startsWith('lsb:')))
+    const { agent = '' } = resources.find(({ id }) => id === resource) ?? {};
+    const isExplained = externalStarts !== undefined && (externalStarts.length > 0 || !agent.startsWith('lsb:'));
+    if (isExplained) {
+      const prevention = /^(?:systemd|service|lsb):/u.test(agent) ? `${preventionAdvice(resource)}; ` : '';
+      return {
+        ...common,
+        level: 'warning',
+        text: `${resource} was started outside the cluster, and ran on ${nodes.join(' and ')} at the same time`,
+        ...(externalStarts.length === 0 ? {} : { cause: printable(externalStarts.join('; ')) }),
+        advice: `if the copies share data, check it; ${prevention}to clear this warning: ${sh`systole resource cleanup ${resource}`}`,
+      };
+    }
+    if (agent.startsWith('lsb:'))
       return {
         ...common,
         level: 'error',

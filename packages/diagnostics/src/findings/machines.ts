@@ -1,6 +1,7 @@
 /** Problems that members report about their own machines: the state disk, name resolution and an outdated daemon. */
 import type { NodeRow, StatusReport, StatusFinding } from '@systole/api';
 import { sh } from '@systole/kernel';
+import { describeHazards } from './unit-hazards.ts';
 
 type DiskState = NonNullable<NodeRow['disk']>['state'];
 
@@ -120,11 +121,24 @@ function updateFinding({
   ];
 }
 
+const strayFindings = (node: NodeRow): readonly StatusFinding[] =>
+  describeHazards([node])
+    .filter(({ kind }) => kind === 'stray')
+    .map(({ resource, text, advice }) => ({
+      code: 'resource.stray',
+      level: 'warning',
+      text,
+      advice,
+      about: { node: node.name, resource },
+      cures: [],
+    }));
+
 export const machineFindings = (report: StatusReport): readonly StatusFinding[] =>
   report.nodes.flatMap((node) => [
     ...diskFinding(node, report),
     ...warningFindings(node),
     ...nameFinding(node),
     ...updateFinding(node),
+    ...strayFindings(node),
     ...(node.pendingRestart === undefined ? [] : [outdatedDaemon(node.name, node.pendingRestart)]),
   ]);

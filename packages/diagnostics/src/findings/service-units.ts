@@ -1,5 +1,19 @@
-/** Maps a resource agent to the systemd units that would start the same service at boot. */
-import { unitName } from '@systole/ra';
+/** Finds the configured resources that have a systemd unit, and the settings that decide who may start it. */
+import {
+  allPrimitives,
+  type Cib,
+  type Configuration,
+  healthCheckMeta,
+  metaAttribute,
+  operationAttributes,
+  optionValue,
+  policyInput,
+  templatesIn,
+  unconditionalValues,
+} from '@systole/cib';
+import { defined } from '@systole/kernel';
+import { isPrimitive, type PrimitiveInstance, readClusterState, topOf } from '@systole/pe';
+import { type AgentName, unitName, unitOfScript } from '@systole/ra';
 
 /** The units with which distributions start the same server as these OCF agents. */
 const unitsOfAgent: ReadonlyMap<string, readonly string[]> = new Map(
@@ -12,14 +26,90 @@ const unitsOfAgent: ReadonlyMap<string, readonly string[]> = new Map(
     named: ['named'],
     nfsserver: ['nfs-server'],
     nginx: ['nginx'],
+    pgsql: ['postgresql'],
+    pgsqlms: ['postgresql'],
     postfix: ['postfix'],
     redis: ['redis', 'redis-server'],
   }),
 );
 
-/** `agent` is a name such as `systemd:nginx` or `ocf:heartbeat:apache`. */
-export function unitsOf(agent: string): readonly string[] {
-  const service = /^(?:systemd|service|lsb):(.+)$/u.exec(agent)?.[1];
-  if (service !== undefined) return [unitName(service)];
-  return agent.startsWith('ocf:') ? (unitsOfAgent.get(agent.split(':').at(-1) ?? '') ?? []).map(unitName) : [];
+export interface UnitService {
+  readonly id: string;
+  readonly agent: AgentName;
+  /** The unit that the cluster starts. Absent for an OCF agent. */
+  readonly unit?: string;
+  /** That unit, or the ones with which the distribution would start the same server. */
+  readonly units: readonly string[];
+  /** It is not cloned, so a second copy is a fault. */
+  readonly isSingle: boolean;
+  /** False for `is-managed=false`, but not during maintenance. */
+  readonly isManaged: boolean;
+  /** The resource is unmanaged, or it, the cluster or the node is in maintenance. An operator may then start it. */
+  readonly isReleased: boolean;
+  readonly preventsExternalStart: boolean;
+  readonly stopTimeoutMs: number;
+  readonly healthCheck?: { readonly target: string; readonly timeoutMs: number };
+}
+
+/** The unit that the agent itself starts, if any. */
+export const ownUnit = ({ class: kind, type }: AgentName): string | undefined => {
+  if (kind === 'lsb') return unitOfScript(type);
+  return kind === 'systemd' || kind === 'service' ? unitName(type) : undefined;
+};
+
+function unitsOf(agent: AgentName): readonly string[] {
+  const own = ownUnit(agent);
+  if (own !== undefined) return [own];
+  return agent.class === 'ocf' ? (unitsOfAgent.get(agent.type) ?? []).map(unitName) : [];
+}
+
+export const isComposeAgent = ({ provider, type }: AgentName): boolean => provider === 'systole' && type === 'compose';
+
+const isRelevant = (agent: AgentName | undefined): boolean =>
+  agent !== undefined && (unitsOf(agent).length > 0 || isComposeAgent(agent));
+
+/** The primitives whose service something else on `node` could start. Those inside bundles are left out. */
+export function unitServices(
+  cib: Cib,
+  node: string,
+  present: { readonly now: number; readonly timeZone: string },
+): readonly UnitService[] {
+  const { resources } = cib.configuration;
+  if (![...allPrimitives(resources), ...templatesIn(resources).values()].some(({ agent }) => isRelevant(agent)))
+    return [];
+  // Operation histories are most of the policy engine's work, and say nothing about the settings.
+  const nodes = cib.status.nodes.map((one) => ({ ...one, history: [] }));
+  const state = readClusterState(policyInput({ ...cib, status: { ...cib.status, nodes } }, true), present);
+  const isInMaintenance = state.nodes.some(({ name, isMaintenance }) => name === node && isMaintenance);
+  const primitives = state.instances.filter(isPrimitive).filter((one) => topOf(one, true).kind !== 'bundle');
+  return [...new Map(primitives.map((one) => [one.configId, one])).values()]
+    .filter(({ agent }) => isRelevant(agent))
+    .map((instance) => {
+      const { configId: id, agent, meta, definition } = instance;
+      const target = definition.healthCheck?.[healthCheckMeta.target];
+      return {
+        id,
+        agent,
+        units: unitsOf(agent),
+        isSingle: topOf(instance, true).kind !== 'clone',
+        isManaged: metaAttribute(meta, 'is-managed'),
+        isReleased: !instance.isManaged || isInMaintenance,
+        preventsExternalStart: metaAttribute(meta, 'prevent-external-start'),
+        stopTimeoutMs: stopTimeoutOf(cib.configuration, instance),
+        ...defined({
+          unit: ownUnit(agent),
+          healthCheck:
+            target === undefined ? undefined : { target, timeoutMs: metaAttribute(meta, 'health-check-timeout') },
+        }),
+      };
+    });
+}
+
+function stopTimeoutOf({ operationDefaults }: Configuration, { operations }: PrimitiveInstance): number {
+  const stop = operations.find(({ name }) => name === 'stop')?.source;
+  const written =
+    stop?.timeout ??
+    unconditionalValues(stop?.meta ?? []).get('timeout') ??
+    unconditionalValues(operationDefaults).get('timeout');
+  return optionValue(operationAttributes.timeout, written);
 }

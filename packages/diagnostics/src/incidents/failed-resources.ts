@@ -69,7 +69,8 @@ function current(failures: readonly FailureRow[], service: Service): readonly Fa
 
 function explained(row: FailureRow, { rows }: Service, { facts }: Situation): Failure {
   const output = facts.outputOf?.(row)?.split('\n') ?? [];
-  const isWrapped = /^(?:systemd|service|stonith):/u.test(rows[0]?.agent ?? '');
+  const { agent = '' } = rows.find(({ id }) => id === row.resource) ?? rows[0] ?? {};
+  const isWrapped = /^(?:systemd|service|lsb|stonith):/u.test(agent);
   return { ...row, output, cause: firstCause(row, output, isWrapped) };
 }
 

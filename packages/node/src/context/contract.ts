@@ -11,7 +11,7 @@ import type { ConsoleNotice, HistoryTopic, NetworkChange, Override, SharedSettin
 import type { Cib } from '@systole/cib';
 import type { Answer, ClientRequest, KeepInput, LastCommit, Rank, ScheduleOutcome } from '@systole/crm';
 import type { Epoch, KillProcess, ProcessEnded, ProcessGone, Report, StartProcess } from '@systole/kernel';
-import type { Hint, SavedResource, SecretsRead, WatchResource } from '@systole/lrm';
+import type { Hint, SavedResource, SecretsRead, StraySuspected, WatchResource } from '@systole/lrm';
 import type { Configuration, EngineEffect, EngineInput, KeyRing, StateRecord } from '@systole/messaging';
 import type { FencingEvent, FencingRecords } from '@systole/stonith';
 import type { RemoteLinkEffect, RemoteLinkInput } from '@systole/remote/remote-link';
@@ -47,6 +47,7 @@ export type NodeInput =
   /** The packed reply to a `collect` effect. */
   | { readonly type: 'collected'; readonly id: string; readonly askedBy: string; readonly body: string }
   | Hint
+  | StraySuspected
   | RemoteLinkInput
   /** Requests and confirmations from the kernel's lock manager. */
   | Extract<LocksInput, { type: 'wanted' | 'locksStopped' | 'fileLock' }>

@@ -18,6 +18,7 @@ import { failCountsOf, totalOf } from './fail-counts.ts';
 import { banAfter, isExcused, isLasting, roleLimitAfter } from './failure-policy.ts';
 import type { Observer } from './observer.ts';
 import { describesState, findsNothingInstalled, isProbe } from './records.ts';
+import { servingNode } from './serving-copy.ts';
 import { lockOf } from './shutdown-locks.ts';
 import type { Subject } from './subjects.ts';
 import { setbacksOf } from './setbacks.ts';
@@ -102,7 +103,11 @@ export function primitiveState(
     failureTimeoutMs: settings.failureTimeoutMs,
     isSelfHealing: settings.isSelfHealing,
     requires: settings.requires,
-    multipleActive: settings.multipleActive,
+    // A restart of the copy that clients use would not undo anything that a stray copy has done.
+    multipleActive:
+      active.length > 1 && !settings.meta.has('multiple-active') && servingNode(active) !== undefined
+        ? 'stop_unexpected'
+        : settings.multipleActive,
     allowsDuplicates: settings.allowsDuplicates,
     allowsUnhealthyNodes: settings.allowsUnhealthyNodes,
     isCritical: settings.isCritical,

@@ -11,6 +11,7 @@ import {
   type Setback,
   topOf,
 } from '../observe/cluster-state.ts';
+import { servingNode } from '../observe/serving-copy.ts';
 import type { Board } from './board.ts';
 import { isWrittenOff, promotionPreference } from './promotion-score.ts';
 import {
@@ -148,7 +149,7 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board }: 
     return held.reduce((sum, copy) => sum.plusOn(copy.node, { type: 'status', reason }, INFINITY), scores);
   }
   if (activeNodes.length === 1) return score > 0 ? scores.plusOn(node, { type: 'stickiness' }, score) : scores;
-  const senior = longestServing(instance);
+  const senior = servingNode(instance.histories) ?? longestServing(instance);
   return senior === undefined ? scores : scores.plusOn(senior, { type: 'stickiness' }, Math.max(1, score));
 }
 

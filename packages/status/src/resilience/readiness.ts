@@ -2,6 +2,7 @@
  * What only a node itself can know about its ability to take over from another. Each member checks itself and publishes
  * the result in a private attribute, so that the analysis is the same on all of them.
  */
+import type { UnitHazard } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { transientAttributes } from '@systole/crm';
 import type { UnreadyBundle } from './unready-bundles.ts';
@@ -19,7 +20,8 @@ export interface Readiness {
   readonly downLinks?: readonly { readonly link: number; readonly peer: string }[];
   /** Why this node cannot use the arbiter or witness. */
   readonly deviceProblem?: string;
-  /** Units that systemd starts at boot, although the cluster manages them. */
+  readonly unitHazards?: readonly UnitHazard[];
+  /** Units that are enabled at boot, although the cluster manages them. Releases up to 0.5.0 know only this hazard. */
   readonly enabledUnits?: readonly { readonly unit: string; readonly resource: string }[];
   readonly isDisabledAtBoot?: true;
   /** The daemon's unit and managed units, if they run a program or library that an update has replaced. */
@@ -47,7 +49,15 @@ export interface MissingSoftware {
 
 /** Keeps the attribute small, however many resources a mistake affects. */
 const listedMax = 50;
-const lists = ['missing', 'unreadyBundles', 'unknownHosts', 'downLinks', 'enabledUnits', 'outdatedUnits'] as const;
+const lists = [
+  'missing',
+  'unreadyBundles',
+  'unknownHosts',
+  'downLinks',
+  'enabledUnits',
+  'unitHazards',
+  'outdatedUnits',
+] as const;
 
 /** Returns null if there is nothing to report. */
 export function formatReadiness(readiness: Readiness): string | null {

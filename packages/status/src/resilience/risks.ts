@@ -1,11 +1,11 @@
 /** Weak points that do not make the loss of a node fatal, but cause an outage or a second copy in another way. */
 import type { WeakPoint } from '@systole/api';
 import { clusterOption, watchdogTimeoutMs } from '@systole/cib';
+import { describeHazards } from '@systole/diagnostics/findings/unit-hazards';
 import { outletViolations } from '@systole/diagnostics/lint/fence-outlets';
 import { unconfirmedCycles } from '@systole/diagnostics/lint/fence-parameters';
 import { quorumFacts } from '@systole/diagnostics/lint/split';
 import { unfencedWait } from '@systole/diagnostics/lint/unfenced-wait';
-import { sh } from '@systole/kernel';
 import { standbyProblems } from '../standby/published-problems.ts';
 import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
@@ -18,7 +18,7 @@ export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
   ...riskyFenceDevices(facts),
   ...standbyProblems(facts.cib, facts.report.nodes).map(({ text, fix }) => ({ text, fix })),
   ...unfenceableOfflineNodes(facts),
-  ...enabledServices(facts),
+  ...unitRisks(facts),
   ...deviceWeakPoints(facts),
   ...linkWeakPoints(facts),
   ...disabledDaemons(facts),
@@ -65,15 +65,15 @@ function unfenceableOfflineNodes(facts: LossFacts): readonly WeakPoint[] {
     }));
 }
 
-function enabledServices({ readiness }: LossFacts): readonly WeakPoint[] {
-  const all = [...readiness].flatMap(([node, { enabledUnits = [] }]) => enabledUnits.map((one) => ({ ...one, node })));
-  return [...Map.groupBy(all, ({ unit }) => unit)].map(([unit, rows]) => {
-    const nodes = listed(rows.map(({ node }) => node));
-    return {
-      text: `${unit} is enabled at boot on ${nodes}, so a reboot would start a second copy of ${rows[0]?.resource}`,
-      fix: `on ${nodes}, run: ${sh`systemctl disable ${unit}`}`,
-    };
-  });
+/** A stop that is cut short causes neither an outage nor a second copy, so only `verify` reports it. */
+function unitRisks({ readiness }: LossFacts): readonly WeakPoint[] {
+  const byNode = [...readiness].map(([name, { enabledUnits = [], unitHazards }]) => ({
+    name,
+    unitHazards: unitHazards ?? enabledUnits.map((one) => ({ ...one, kind: 'boot' as const, detail: one.unit })),
+  }));
+  return describeHazards(byNode)
+    .filter(({ kind }) => kind !== 'stopTimeout')
+    .map(({ text, advice }) => ({ text, fix: advice }));
 }
 
 function disabledDaemons({ readiness }: LossFacts): readonly WeakPoint[] {

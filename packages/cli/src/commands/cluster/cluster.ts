@@ -90,22 +90,29 @@ export async function status(context: Context): Promise<void> {
   );
 }
 
-/** Checks the cluster status, the configuration and this machine. Other machines are not inspected. */
+/** Checks the cluster status, the configuration, the managed units and this machine. */
 export async function health(context: Context): Promise<number> {
   const report = await context.client.status();
   const found = statusFindings(report, Date.now());
-  const [{ verifyFindings }, { quorumFacts }, { bootConflicts }] = await Promise.all([
+  const [{ verifyFindings }, { quorumFacts }, { bootConflicts }, { clusterHazards }] = await Promise.all([
     import('../../editing/verify-findings.ts'),
     import('@systole/diagnostics/lint/split'),
     import('./boot-conflicts.ts'),
+    import('../../shell/unit-hazards.ts'),
   ]);
-  const findings = verifyFindings((await context.client.cib()).configuration, quorumFacts(report));
-  const machine = [...bootConflicts(report.resources), ...preflight()];
+  const cib = await context.client.cib();
+  const findings = verifyFindings(cib.configuration, quorumFacts(report));
+  const machine = [...(await bootConflicts(report.resources)), ...preflight()];
+  const units = (await clusterHazards(cib, report)).map(({ text, advice }) => `${text}; ${advice}`);
   const lines = [
     ...found.map(formatStatusFinding),
     ...findings.map(formatLintFinding),
+    ...units.map((text) => `warning: ${text}`),
     ...machine.map((text) => `this machine: ${text}`),
   ];
-  context.answer({ troubles: found, findings, machine }, lines.length === 0 ? 'Cluster is healthy' : lines.join('\n'));
+  context.answer(
+    { troubles: found, findings, machine: [...units, ...machine] },
+    lines.length === 0 ? 'Cluster is healthy' : lines.join('\n'),
+  );
   return [...found, ...findings].some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
 }

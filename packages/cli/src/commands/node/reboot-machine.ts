@@ -3,15 +3,16 @@ import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import process from 'node:process';
-import type { ResourceRow } from '@systole/api';
-import { unitsOf } from '@systole/diagnostics/findings/service-units';
+import type { StatusReport } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import { type DescribedHazard, describeHazards } from '@systole/diagnostics/findings/unit-hazards';
 import type { Restart } from '@systole/procedures/reboot/phases';
 import {
   isDaemonRestartRequired,
   isRebootRequired,
   type MachineFiles,
 } from '@systole/procedures/reboot/pending-restart';
-import { sh } from '@systole/kernel';
+import { localHazards } from '../../shell/unit-hazards.ts';
 
 const DAEMON_UNIT = 'systoled.service';
 const QUERY_TIMEOUT_MS = 120_000;
@@ -25,21 +26,32 @@ const unitProperty = (unit: string, name: string): string =>
 export const bootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
 
 /** Why this machine could not reboot and rejoin safely. */
-export function machineProblem(resources: readonly ResourceRow[]): string | undefined {
+export function machineProblem(): string | undefined {
   if (process.getuid?.() !== 0) return 'only root can reboot a node';
   if (!existsSync('/run/systemd/system') || unitProperty(DAEMON_UNIT, 'ActiveState') !== 'active')
     return `the daemon is not running as the systemd unit ${DAEMON_UNIT}`;
   if (unitProperty(DAEMON_UNIT, 'UnitFileState') === 'disabled')
     return 'the daemon is not enabled at boot, so the node would not rejoin; run: systole cluster enable';
-  const single = resources.filter(
-    ({ rsc, managed }) => managed && resources.filter((row) => row.rsc === rsc).length === 1,
+  return undefined;
+}
+
+/**
+ * What could start a second copy on this machine. A start at boot is certain, and is a `problem` unless the resource is
+ * a clone or unmanaged. The others are `warnings`.
+ */
+export async function otherStarters(
+  cib: Cib,
+  { node, resources }: StatusReport,
+): Promise<{ readonly problem: string | undefined; readonly warnings: readonly string[] }> {
+  const hazards = describeHazards([{ name: node, unitHazards: await localHazards(cib, node) }]).filter(
+    ({ kind }) => kind === 'boot' || kind === 'trigger',
   );
-  const units = new Set(single.flatMap(({ agent = '' }) => unitsOf(agent)));
-  const enabled = [...units].find((unit) => unitProperty(unit, 'UnitFileState') === 'enabled');
-  return (
-    enabled &&
-    `${enabled} is enabled at boot, so a reboot would start a second copy; run: ${sh`systemctl disable ${enabled}`}`
-  );
+  const certain = hazards.find(({ kind, resource }) => {
+    const rows = resources.filter(({ rsc }) => rsc === resource);
+    return kind === 'boot' && rows.length === 1 && rows.every(({ managed }) => managed);
+  });
+  const format = ({ text, advice }: DescribedHazard): string => `${text}; ${advice}`;
+  return { problem: certain && format(certain), warnings: hazards.filter((one) => one !== certain).map(format) };
 }
 
 const files: MachineFiles = {

@@ -19,7 +19,7 @@ import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { newRun } from '../../shell/turn.ts';
 import { controlDaemon } from '../cluster/daemon-service.ts';
-import { bootId, machineProblem, neededRestart, rebootMachine } from './reboot-machine.ts';
+import { bootId, machineProblem, neededRestart, otherStarters, rebootMachine } from './reboot-machine.ts';
 import {
   directSession,
   followWorker,
@@ -61,7 +61,7 @@ export async function reboot(context: Context, args: readonly string[]): Promise
       'node reboot acts on the live cluster, and cannot be used with a copy of the CIB',
     );
   if (workerArgs !== undefined) await runAsWorker((session) => perform(context, options, session));
-  else if (context.options.isDryRun || isService() || machineProblem([]) !== undefined)
+  else if (context.options.isDryRun || isService() || machineProblem() !== undefined)
     await perform(context, options, directSession(context));
   else await followWorker(context, args);
 }
@@ -93,7 +93,8 @@ async function perform(context: Context, options: Options, session: Session): Pr
   const { runId, holder: node, user } = await newRun(context);
   const finish = (result: string, text: string): void =>
     session.send({ type: 'result', facts: { node, result }, text });
-  const problem = machineProblem(report.resources);
+  const starters = await otherStarters(await context.client.cib(), report);
+  const problem = machineProblem() ?? starters.problem;
   const downloads = isUpgrade && !isDryRun && problem === undefined;
   const update = downloads ? await downloadUpdates((text) => session.send({ type: 'output', text })) : options.update;
   const isKnown = isIfNeeded && options.update === undefined && downloads === isUpgrade;
@@ -119,6 +120,7 @@ async function perform(context: Context, options: Options, session: Session): Pr
   };
   const run = { ...options, update, context, session, request, say };
   warnOfLockFile(run, report);
+  for (const warning of starters.warnings) say(`warning: ${warning}`);
   if (isDryRun) return await describe(run, problem);
   if (problem !== undefined) throw new SystoleError('refused', `cannot reboot ${node}: ${problem}`);
   await waitForTurn(run);
@@ -257,12 +259,13 @@ async function act(run: Reboot, procedure: Procedure): Promise<Outcome> {
   if (phase === 'updating') {
     const postponed = postponement(procedure);
     if (postponed !== undefined && update !== undefined) return { failure: postponed };
-    const { resources } = await patiently(run, () => context.client.status());
+    const report = await patiently(run, () => context.client.status());
+    const cib = await patiently(run, () => context.client.cib());
     const ran = update === undefined ? {} : await runScript(update, (text) => session.send({ type: 'output', text }));
     // Package scripts sometimes start or enable their units, even if the update then fails.
     if (update !== undefined)
       await patiently(run, () => context.client.cleanUp({ node: procedure.node, isWhole: true }));
-    const failure = ran.failure ?? machineProblem(resources);
+    const failure = ran.failure ?? machineProblem() ?? (await otherStarters(cib, report)).problem;
     if (failure !== undefined) return { failure };
     const restart = isIfNeeded ? await neededRestart() : 'machine';
     if (restart === 'nothing') return { restart };

@@ -14,8 +14,6 @@ export interface ConfiguredService {
   readonly agent: AgentName;
   readonly agentName: string;
   readonly parameters: ReadonlyMap<string, string>;
-  /** It is neither cloned nor in a bundle, so a second copy is a fault. */
-  readonly isSingle: boolean;
 }
 
 /**
@@ -35,9 +33,7 @@ export function configuredServices({ resources }: Configuration): readonly Confi
           ...unconditionalValues(template?.parameters ?? []),
           ...unconditionalValues(primitive.parameters),
         ]);
-        return [
-          { id: primitive.id, agent, agentName: formatAgentName(agent), parameters, isSingle: top.kind !== 'clone' },
-        ];
+        return [{ id: primitive.id, agent, agentName: formatAgentName(agent), parameters }];
       }),
     );
 }

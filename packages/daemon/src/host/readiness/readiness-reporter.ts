@@ -2,7 +2,6 @@
 import process from 'node:process';
 import type { Configuration } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
-import { unitsOf } from '@systole/diagnostics/findings/service-units';
 import { defined, epoch } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
 import type { AgentPlaces } from '@systole/ra';
@@ -16,7 +15,7 @@ import { type ConfiguredService, configuredServices } from './configured-service
 import { FenceHostWatch } from './fence-hosts.ts';
 import { PendingUpdates } from './pending-updates.ts';
 import { SoftwareWatch } from './software.ts';
-import { UnitWatch } from './units.ts';
+import { daemonUnit, type UnitSupervisor } from './unit-supervisor.ts';
 
 const checkEveryMs = 3000;
 /** After a change of the configuration, the check follows as soon as the cluster has been idle for this long. */
@@ -26,11 +25,11 @@ const checkShare = 200;
 const checkEveryMaxMs = 30_000;
 /** Up to this many resources, a check is cheap enough to follow every transition. */
 const eagerServicesMax = 100;
-const daemonUnit = 'systoled.service';
 
 interface ReadinessParts {
   readonly sources: Pick<StatusSources, 'node' | 'now' | 'wall' | 'timeZone'>;
   readonly places: AgentPlaces;
+  readonly units: Pick<UnitSupervisor, 'inspect'>;
   readonly runDirectory: string;
   /** Where the executor for bundle replicas is installed. */
   readonly runtimes: string;
@@ -41,7 +40,6 @@ interface ReadinessParts {
 
 export class ReadinessReporter {
   readonly #parts: ReadinessParts;
-  readonly #units: UnitWatch;
   readonly #software: SoftwareWatch;
   readonly #updates: PendingUpdates;
   readonly #bundles: BundleWatch;
@@ -58,7 +56,6 @@ export class ReadinessReporter {
 
   constructor(parts: ReadinessParts) {
     this.#parts = parts;
-    this.#units = new UnitWatch(parts.places.systemdUnits);
     this.#software = new SoftwareWatch(parts.places);
     this.#updates = new PendingUpdates(parts.runDirectory);
     this.#bundles = new BundleWatch(parts.runtimes);
@@ -136,17 +133,17 @@ export class ReadinessReporter {
     this.#checked = configuration;
     const history = nodeState(node.cib, node.self)?.history ?? [];
     this.#askFenceDevices();
-    const owners = this.#services.flatMap((service) => unitsOf(service.agentName).map((unit) => ({ unit, service })));
-    const units = await this.#units.read([daemonUnit, ...owners.map(({ unit }) => unit)], at);
+    const { units, own, hazards } = await this.#parts.units.inspect();
     return {
       missing: await this.#software.check(this.#services, history, units),
       unreadyBundles: await this.#bundles.check(configuration, history, at),
       ...defined({ fenceChecks: this.#fenceHosts.results }),
       downLinks: memberFacts(node.messagingStatus(now()), (id) => node.nodeName(id)).downLinks,
-      enabledUnits: owners
-        .filter(({ unit, service }) => service.isSingle && units.get(unit)?.fileState === 'enabled')
-        .map(({ unit, service }) => ({ unit, resource: service.id })),
-      ...(units.size === 0 ? {} : await this.#updates.check([...units.keys()], at)),
+      unitHazards: hazards,
+      enabledUnits: hazards
+        .filter(({ kind, unit, detail }) => kind === 'boot' && detail === unit)
+        .map(({ unit, resource }) => ({ unit, resource })),
+      ...(units.size === 0 ? {} : await this.#updates.check(own, at)),
       ...defined({ deviceProblem: this.#parts.deviceProblem() }),
       ...(units.get(daemonUnit)?.fileState === 'disabled' ? { isDisabledAtBoot: true } : {}),
     };

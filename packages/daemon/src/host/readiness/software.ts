@@ -6,10 +6,10 @@
 import { access, constants, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ResourceHistory } from '@systole/cib';
+import type { Units } from '@systole/diagnostics/findings/unit-facts';
 import { type AgentName, type AgentPlaces, locateAgent, type LocatedAgent, unitName } from '@systole/ra';
 import type { MissingSoftware } from '@systole/status/resilience/readiness';
 import { type ConfiguredService, lastAction } from './configured-services.ts';
-import type { UnitStates } from './units.ts';
 
 const programsPerAgentMax = 100;
 const searchPath = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin'];
@@ -33,7 +33,7 @@ export class SoftwareWatch {
   async check(
     services: readonly ConfiguredService[],
     history: readonly ResourceHistory[],
-    units: UnitStates,
+    units: Units,
   ): Promise<readonly MissingSoftware[]> {
     const volumes = services.flatMap(({ agent, parameters }) =>
       agent.type === 'Filesystem' ? (parameters.get('directory') ?? []) : [],

@@ -76,10 +76,9 @@ export class ResourceWatch {
         const { marked, scannedCount } = await markedProcesses(new Map(wanted.map(({ mark, begin }) => [mark, begin])));
         for (const { resource, mark, program, unit } of wanted) {
           const own = mainProcesses(marked.get(mark) ?? [], { daemon: process.pid, program });
-          const managed =
-            unit === undefined || own.length > 0 ? undefined : await this.#parts.serviceManager.mainProcessOf(unit);
-          for (const one of managed === undefined ? own : [managed])
-            this.#watchProcess(resource, one, describeExit(one, resource, program));
+          const all =
+            unit === undefined || own.length > 0 ? own : await this.#parts.serviceManager.mainProcessesOf(unit);
+          for (const one of all) this.#watchProcess(resource, one, describeExit(one, resource, program));
         }
         await sleep(scannedCount * pauseMsPerProcess, undefined, { ref: false });
       }

@@ -26,12 +26,17 @@ export class ServiceManager {
     );
   }
 
-  /** Returns undefined without systemd, or if the unit does not exist or has no main process. */
-  async mainProcessOf(unit: string): Promise<(ProcessStat & { readonly pid: number }) | undefined> {
+  /** Includes those of the unit's parts. Empty without systemd, or if the unit does not exist. */
+  async mainProcessesOf(unit: string): Promise<readonly (ProcessStat & { readonly pid: number })[]> {
     // If systemd does not respond, the agent will report that.
-    const pid = Number(/^MainPID=(\d+)$/m.exec(await this.show(unit, 'MainPID', timeoutMs))?.[1]);
-    const stat = pid > 0 ? statOf(pid) : undefined;
-    return stat === undefined ? undefined : { ...stat, pid };
+    const outputs = [await this.show(unit, 'MainPID,ConsistsOf', timeoutMs)];
+    for (const part of /^ConsistsOf=(.*)$/m.exec(outputs.join())?.[1]?.match(/\S+\.service/g) ?? [])
+      outputs.push(await this.show(part, 'MainPID', timeoutMs));
+    return outputs.flatMap((output) => {
+      const pid = Number(/^MainPID=(\d+)$/m.exec(output)?.[1]);
+      const stat = pid > 0 ? statOf(pid) : undefined;
+      return stat === undefined ? [] : [{ ...stat, pid }];
+    });
   }
 
   /** The output of `systemctl show`. It is empty without systemd, or after the timeout. */

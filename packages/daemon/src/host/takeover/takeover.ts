@@ -282,6 +282,7 @@ export class Takeover {
       const before = 'pacemaker.service pacemaker_remote.service';
       await writeFile(join(directory, theirs), text.replace(/(?<=^Before=).*/mu, before));
       await rm(join(directory, ours));
+      await rm(join(directory, 'zz-systole.conf'), { force: true });
     }
   }
 

@@ -1,3 +1,4 @@
+import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -9,14 +10,12 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type ConfiguredService, configuredServices } from '../../../src/host/readiness/configured-services.ts';
 import { FenceHostWatch } from '../../../src/host/readiness/fence-hosts.ts';
 import { programsIn, SoftwareWatch } from '../../../src/host/readiness/software.ts';
-import { parseUnits } from '../../../src/host/readiness/units.ts';
 
 const service = (id: string, agent: AgentName, parameters: Record<string, string> = {}): ConfiguredService => ({
   id,
   agent,
   agentName: formatAgentName(agent),
   parameters: new Map(Object.entries(parameters)),
-  isSingle: true,
 });
 
 const probed = (callId: number): readonly ResourceHistory[] =>
@@ -72,14 +71,12 @@ describe('the software check', () => {
     const names = ['a.service', 'b.service', 'c.service', 'd.service'];
     const start = (path: string): string =>
       `ExecStart={ path=${path} ; argv[]=x ; ignore_errors=no ; pid=0 }\nLoadState=loaded`;
-    const units = parseUnits(
-      names,
-      ['LoadState=not-found', 'LoadState=masked', start('/nowhere/c'), start(program)].join('\n\n'),
-    );
+    const output = ['LoadState=not-found', 'LoadState=masked', start('/nowhere/c'), start(program)].join('\n\n');
+    const units = await inspectUnits(names, () => Promise.resolve(output));
     const services = names.map((type) => service(type, { class: 'systemd', type }));
     const missing = await watch.check(services, [], units);
     expect(missing.map(({ what }) => what)).toEqual(['a.service', 'b.service', '/nowhere/c']);
-    expect(parseUnits(names, '').size).toBe(0);
+    expect((await inspectUnits(names, () => Promise.resolve(''))).size).toBe(0);
   });
 });
 

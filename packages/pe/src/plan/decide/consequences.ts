@@ -68,21 +68,31 @@ class Derivation {
       const obstacle = this.#prevented[verb].get(instance);
       // An instance that loses its partner disrupts its own dependents as a restart would.
       const isWithdrawn = obstacle?.type === 'partnerless' && instance.copies.length > 0;
-      if (obstacle === undefined || isWithdrawn) this.#restartDependents(instance, verb);
+      const disrupts = (obstacle === undefined || isWithdrawn) && !this.#stopsOnlyStrays(instance, verb);
+      if (disrupts) this.#restartDependents(instance, verb);
       this.#spreadUnmet();
     }
     return { needed: this.#needed, prevented: this.#prevented };
   }
 
   #need(instance: PrimitiveInstance, verb: Action, cause: Cause): void {
-    if (this.#needed[verb].has(instance) || !isApplicable(instance, verb)) return;
+    const isKnown = this.#needed[verb].has(instance);
+    const reachesSurvivor = isKnown && cause.type !== 'duplicate' && this.#stopsOnlyStrays(instance, verb);
+    if ((isKnown && !reachesSurvivor) || !isApplicable(instance, verb)) return;
     this.#needed[verb].set(instance, cause);
     this.#newlyNeeded.push([instance, verb]);
-    if (this.#prevented[verb].has(instance)) this.#newlyUnmet.push([instance, verb]);
+    if (!isKnown && this.#prevented[verb].has(instance)) this.#newlyUnmet.push([instance, verb]);
     // An instance leaves a role before it enters it again, and returns to it if it can.
     this.#need(instance, opposite[verb], cause);
     if (verb === 'start') this.#need(instance, 'promote', cause);
     if (verb === 'stop') this.#need(instance, 'demote', cause);
+  }
+
+  /** Nothing depends on a copy that was started outside the cluster, so its stop disrupts nothing. */
+  #stopsOnlyStrays(instance: PrimitiveInstance, verb: Action): boolean {
+    return (
+      this.#needed[verb].get(instance)?.type === 'duplicate' && this.#premises.intents.get(instance)?.hasStrays === true
+    );
   }
 
   #prevent({ instance, verb, cause, evicts }: Obstacle): void {

@@ -2,6 +2,7 @@
 import { type Action, copiedMachineAttribute } from '@systole/cib';
 import type { Copy, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { definitionChange, hasOtherAgent, historyOn } from '../../operations/changes.ts';
+import { servingNode } from '../../observe/serving-copy.ts';
 import type { Cause } from './cause.ts';
 import { type AccessOf, requiresFencing } from './node-access.ts';
 import { runningDigests } from './renames.ts';
@@ -26,6 +27,8 @@ export interface Intent {
   readonly migratesFrom: Node | undefined;
   /** With `multiple-active=stop_unexpected`, the copy that keeps running while the others stop. */
   readonly survivor: Copy | undefined;
+  /** All copies but the survivor were started outside the cluster. */
+  readonly hasStrays: boolean;
   readonly needsReload: boolean;
 }
 
@@ -38,6 +41,7 @@ export function intentOf(survey: Survey, instance: PrimitiveInstance): Intent {
     need: undefined,
     migratesFrom: undefined,
     survivor: undefined,
+    hasStrays: false,
     needsReload: false,
   };
   if (!survey.manages(instance)) return unchanged;
@@ -64,7 +68,8 @@ function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<I
     );
     const survivor = instance.multipleActive === 'stop_unexpected' ? healthy : undefined;
     const needsReload = survivor !== undefined && defects[copies.indexOf(survivor)] === 'reload';
-    return { ...restart({ type: 'duplicate' }), survivor, needsReload };
+    const hasStrays = survivor !== undefined && survivor.node === servingNode(instance.histories);
+    return { ...restart({ type: 'duplicate' }), survivor, hasStrays, needsReload };
   }
   const defect = defects.find((one) => typeof one === 'object');
   const stopsAnyway = !instance.allowsMigration && !instance.activeNodes.includes(target);

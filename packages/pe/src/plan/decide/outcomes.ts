@@ -93,7 +93,9 @@ const lookupIn =
   };
 
 function conclude({ manages }: Situation, intent: Intent, { needed, prevented }: Consequences): Outcome {
-  const { instance, target, wantsPromotion, survivor } = intent;
+  const { instance, target, wantsPromotion } = intent;
+  // The serving copy restarts after all if something that it depends on does.
+  const survivor = intent.hasStrays && needed.start.get(instance)?.type !== 'duplicate' ? undefined : intent.survivor;
   const verdict = (verb: Action): Verdict | undefined => {
     const cause = needed[verb].get(instance);
     return cause === undefined || !manages(instance) ? undefined : { cause, obstacle: prevented[verb].get(instance) };

@@ -1,0 +1,240 @@
+/** Keeps anything but the cluster from running a managed service on this node: it prevents starts, or has them probed. */
+import type { UnitHazard } from '@systole/api';
+import { type Cib, type ResourceHistory, resourceIdOf } from '@systole/cib';
+import { mayRun, nodeState, transientAttributes } from '@systole/crm';
+import { type UnitService, unitServices } from '@systole/diagnostics/findings/service-units';
+import { type Units, withParts } from '@systole/diagnostics/findings/unit-facts';
+import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
+import type { Logger } from '@systole/linux/system/log';
+import type { StraySuspected } from '@systole/lrm';
+import { type AgentPlaces, executionStatus, healthCheckCommand } from '@systole/ra';
+import type { StatusSources } from '@systole/status/status-sources';
+import { runFile } from '../runtime/run-file.ts';
+import { canGuard, GuardDropIns, type Presence, updateLocks } from './start-guards.ts';
+import { invocationOf, StrayWatch } from './stray-copies.ts';
+import { UnitWatch } from './units.ts';
+
+export const daemonUnit = 'systoled.service';
+
+const lookEveryMs = 1000;
+/** A rule with a date can begin or end maintenance without a change of the CIB. */
+const settingsValidMs = 30_000;
+/** Time for the checker to start, in addition to the timeout of its check. */
+const checkerStartMs = 5000;
+
+interface SupervisorParts {
+  readonly sources: Pick<StatusSources, 'node' | 'now' | 'wall' | 'timeZone'>;
+  readonly places: AgentPlaces;
+  readonly suspect: (input: StraySuspected) => void;
+  readonly log: Logger;
+}
+
+export class UnitSupervisor {
+  readonly #parts: SupervisorParts;
+  readonly #watch: UnitWatch;
+  readonly #dropIns = new GuardDropIns();
+  readonly #strays: StrayWatch;
+  #services: readonly UnitService[] = [];
+  /** What `#services` was derived from. */
+  #inputs: readonly unknown[] = [];
+  #validUntil = 0;
+  #history: readonly ResourceHistory[] | undefined;
+  #units: Units = new Map();
+  /** The names that `#units` answers. */
+  #asked: readonly string[] = [];
+  #reading: Promise<Units> | undefined;
+  #isLooking = false;
+  /** The drop-ins may not match `#services`. */
+  #isOutdated = true;
+  #problem: string | undefined;
+
+  constructor(parts: SupervisorParts) {
+    this.#parts = parts;
+    this.#watch = new UnitWatch(parts.places.systemdUnits);
+    this.#strays = new StrayWatch({ passesCheck: (service) => this.#passesCheck(service), suspect: parts.suspect });
+  }
+
+  readonly periodicCheck = {
+    intervalMs: lookEveryMs,
+    isNeeded: (): boolean => this.#isOutdated || this.#services.length > 0,
+    run: (): void => void this.#look(),
+  };
+
+  /** Call after every turn of the node, so that the start of maintenance unlocks the units immediately. */
+  update(): void {
+    if (!this.#isMember) return;
+    const hasNewSettings = this.#readSettings();
+    const history = nodeState(this.#cib, this.#parts.sources.node.self)?.history;
+    if (hasNewSettings) void this.#look();
+    else if (history !== this.#history && this.#services.some(isGuarded)) this.#attempt(() => this.#lock());
+    this.#history = history;
+  }
+
+  /** The daemon's unit, the managed units and their parts, and what is wrong with them. */
+  async inspect(): Promise<{
+    readonly units: Units;
+    readonly own: readonly string[];
+    readonly hazards: readonly UnitHazard[];
+  }> {
+    const units = await this.#read();
+    const strays = this.#services
+      .filter(({ id }) => this.#strays.responds(id))
+      .map(({ id, unit = '' }) => ({ kind: 'stray', resource: id, unit }) as const);
+    return {
+      units,
+      own: [...new Set(this.#names.flatMap((name) => withParts(name, units)))].filter((name) => units.has(name)),
+      hazards: [...strays, ...unitHazards(this.#services, units, canGuard())],
+    };
+  }
+
+  get #cib(): Cib {
+    return this.#parts.sources.node.cib;
+  }
+
+  /** Until then, the CIB may be outdated or empty. */
+  get #isMember(): boolean {
+    return this.#parts.sources.node.controller.state.dc !== undefined;
+  }
+
+  get #names(): readonly string[] {
+    return [daemonUnit, ...this.#services.flatMap(({ units }) => units)];
+  }
+
+  /** Returns whether the settings have changed. */
+  #readSettings(): boolean {
+    const { node, now, wall, timeZone } = this.#parts.sources;
+    const inputs = [this.#cib.configuration, maintenanceAttribute(this.#cib, node.self)];
+    if (inputs.every((one, index) => one === this.#inputs[index]) && now() < this.#validUntil) return false;
+    this.#inputs = inputs;
+    this.#validUntil = now() + settingsValidMs;
+    this.#attempt(() => {
+      this.#services = unitServices(this.#cib, node.self, { now: wall(), timeZone });
+      this.#isOutdated = true;
+      this.#lock();
+    });
+    return true;
+  }
+
+  /** Whether a unit is active is one of its facts, so they are read again when one starts or stops. */
+  #read(): Promise<Units> {
+    const revision = [...this.#units.values()].map(({ id }) => invocationOf(id)).join();
+    const names = this.#names;
+    this.#reading ??= this.#watch
+      .read(names, this.#parts.sources.now(), revision)
+      .then((units) => {
+        if (units.size > 0) [this.#units, this.#asked] = [units, names];
+        return this.#units;
+      })
+      .finally(() => (this.#reading = undefined));
+    return this.#reading;
+  }
+
+  async #look(): Promise<void> {
+    if (this.#isLooking || !this.#isMember) return;
+    this.#isLooking = true;
+    try {
+      this.#readSettings();
+      const services = this.#services;
+      await this.#reading;
+      if (services.length > 0) await this.#read();
+      this.#lock();
+      const presences = this.#presences();
+      const stopped = this.#services.filter(({ id, isReleased }) => !isReleased && presences.get(id) === 'stopped');
+      this.#strays.update(stopped, this.#units, this.#parts.sources.now());
+      const guarded = this.#guarded();
+      if (guarded !== undefined) await this.#dropIns.update([...guarded.keys()]);
+      this.#isOutdated = services !== this.#services;
+      this.#problem = undefined;
+    } catch (error) {
+      this.#report(error);
+    }
+    this.#isLooking = false;
+  }
+
+  #lock(): void {
+    const guarded = this.#guarded();
+    if (guarded !== undefined) updateLocks(guarded);
+  }
+
+  #presences(): ReadonlyMap<string, Presence> {
+    const history = nodeState(this.#cib, this.#parts.sources.node.self)?.history ?? [];
+    const byResource = Map.groupBy(history, ({ id }) => resourceIdOf(id));
+    return new Map([...byResource].map(([id, entries]) => [id, combined(entries.map(presenceIn))]));
+  }
+
+  /** Undefined until the units and their parts are known, so that the locks from the boot stay until then. */
+  #guarded(): ReadonlyMap<string, Presence> | undefined {
+    const guarded = new Map<string, Presence>();
+    const services = this.#services.filter(isGuarded);
+    const presences = services.length === 0 ? undefined : this.#presences();
+    for (const { id, unit = '' } of services) {
+      if (!this.#asked.includes(unit)) return undefined;
+      for (const name of withParts(unit, this.#units).filter((one) => this.#units.has(one)))
+        guarded.set(name, combined([presences?.get(id) ?? 'unknown', guarded.get(name) ?? 'stopped']));
+    }
+    return guarded;
+  }
+
+  /** A check that cannot run says nothing about the service, and the active node reports it. */
+  async #passesCheck({ id, agent, healthCheck }: UnitService): Promise<boolean> {
+    if (healthCheck === undefined) return false;
+    const { places, sources } = this.#parts;
+    const timeoutMs = healthCheck.timeoutMs + checkerStartMs;
+    const { self } = sources.node;
+    const { argv, environment, stdin } = healthCheckCommand(
+      { ...healthCheck, waits: false, isPromoted: false },
+      {
+        agent,
+        resource: id,
+        operation: 'monitor',
+        intervalMs: 0,
+        timeoutMs,
+        parameters: {},
+        meta: {},
+        node: self,
+        nodeId: self,
+      },
+      { kind: 'systemd', path: places.systemdDriver },
+      places,
+    );
+    try {
+      const run = runFile(argv[0] ?? '', argv.slice(1), { env: environment, timeout: timeoutMs });
+      run.child.stdin?.on('error', () => run.child.kill()).end(stdin);
+      await run;
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  #attempt(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.#report(error);
+    }
+  }
+
+  /** A lasting problem is logged once. */
+  #report(error: unknown): void {
+    if (String(error) !== this.#problem)
+      this.#parts.log.warn({ event: 'units.failed', err: error }, 'could not check or guard the managed systemd units');
+    this.#problem = String(error);
+  }
+}
+
+const isGuarded = ({ unit, preventsExternalStart, isReleased }: UnitService): boolean =>
+  unit !== undefined && preventsExternalStart && !isReleased;
+
+const maintenanceAttribute = (cib: Cib, node: string): string | undefined =>
+  transientAttributes(nodeState(cib, node)).get('maintenance');
+
+function presenceIn(entry: ResourceHistory): Presence {
+  const once = entry.operations.filter(({ intervalMs }) => intervalMs === 0);
+  if (once.length === 0 || once.some(({ status }) => status === executionStatus.pending)) return 'unknown';
+  return mayRun(entry) ? 'running' : 'stopped';
+}
+
+/** Several instances or resources may share a unit. */
+const combined = (presences: readonly Presence[]): Presence =>
+  (['running', 'unknown'] as const).find((one) => presences.includes(one)) ?? 'stopped';

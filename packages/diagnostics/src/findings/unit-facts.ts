@@ -1,0 +1,102 @@
+/** Collects what systemd knows about some units, their parts, and the units that start them. The caller runs `systemctl`. */
+
+export interface UnitFacts {
+  /** The unit's real name, which differs from that of an alias. */
+  readonly id: string;
+  /** False if the unit does not exist, is masked or cannot be parsed. */
+  readonly isLoaded: boolean;
+  readonly isActive: boolean;
+  /** `enabled`, `disabled`, `static`, … */
+  readonly fileState: string;
+  /** The absolute path of the program that it starts, if any. */
+  readonly program?: string;
+  /** It is active without a process of its own. `ra/drivers/systemd-unit` defines launchers and parts. */
+  readonly isLauncher: boolean;
+  readonly parts: readonly string[];
+  /** The units whose start also starts this one. */
+  readonly pulledInBy: readonly string[];
+  /** Sockets, timers and paths. */
+  readonly triggeredBy: readonly string[];
+  readonly triggers: readonly string[];
+  readonly isBootTarget: boolean;
+  readonly restart: string;
+  /** As systemd prints it, such as `1min 30s` or `infinity`. */
+  readonly stopTimeout: string;
+}
+
+export type Units = ReadonlyMap<string, UnitFacts>;
+
+/** Runs `systemctl` with these arguments, and returns its output. */
+export type Systemctl = (...args: readonly string[]) => Promise<string>;
+
+const pullingProperties = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'];
+const properties = [
+  'Id,Names,LoadState,ActiveState,SubState,UnitFileState,ExecStart,Type,RemainAfterExit,MainPID,Restart,TimeoutStopUSec',
+  'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers',
+  ...pullingProperties,
+].join();
+
+const validName = /^[\w:.\\-]+(?:@[\w:.\\@-]+)?\.\w+$/;
+/** Each round follows one more dependency. The longest usual chain is socket, sockets, basic and multi-user target. */
+const roundsMax = 8;
+
+/** Empty if systemd does not respond. */
+export async function inspectUnits(names: readonly string[], systemctl: Systemctl): Promise<Units> {
+  const units = new Map<string, UnitFacts>();
+  let wanted = names;
+  for (let round = 0; round < roundsMax; round++) {
+    const unknown = [...new Set(wanted)].filter((name) => validName.test(name) && !units.has(name));
+    if (unknown.length === 0) break;
+    const found = parseUnits(unknown, await systemctl('show', `--property=${properties}`, '--', ...unknown));
+    if (found.size === 0) return found;
+    for (const [name, facts] of found) units.set(name, facts);
+    const services = new Set(names.flatMap((name) => withParts(name, units)));
+    wanted = [
+      ...services,
+      ...[...found.values()].flatMap((one) => (one.isBootTarget ? [] : [...one.pulledInBy, ...one.triggeredBy])),
+    ];
+  }
+  return units;
+}
+
+/** The units that make up a service: the unit, and the parts of a launcher. */
+export function withParts(name: string, units: Units): readonly string[] {
+  const all = new Set([name]);
+  if (units.get(name)?.isLauncher === true)
+    for (const one of all) for (const part of units.get(one)?.parts ?? []) all.add(part);
+  return [...all];
+}
+
+/** `systemctl show` prints one paragraph for each unit, in order. Anything else means that systemd did not respond. */
+function parseUnits(names: readonly string[], output: string): Units {
+  const paragraphs = output.split('\n\n').filter((text) => text.includes('LoadState='));
+  if (paragraphs.length !== names.length) return new Map();
+  return new Map(names.map((name, index) => [name, parseUnit(name, paragraphs[index] ?? '')]));
+}
+
+function parseUnit(name: string, text: string): UnitFacts {
+  const values = new Map([...text.matchAll(/^(\w+)=(.*)$/gm)].map(([, key = '', value = '']) => [key, value]));
+  const value = (key: string): string => values.get(key) ?? '';
+  // A name that contains an escape sequence is quoted.
+  const list = (...keys: readonly string[]): readonly string[] =>
+    keys.flatMap((key) => value(key).replaceAll('"', '').replaceAll('\\\\', '\\').match(/\S+/g) ?? []);
+  const program = /^ExecStart=\{ path=(\/\S+) ;.*ignore_errors=no/m.exec(text)?.[1];
+  const pullsIn = list('Wants', 'Requires', 'BindsTo');
+  const remains = value('RemainAfterExit') === 'yes';
+  return {
+    id: values.get('Id') ?? name,
+    isLoaded: value('LoadState') === 'loaded',
+    isActive: value('ActiveState') === 'active',
+    fileState: value('UnitFileState'),
+    ...(program === undefined ? {} : { program }),
+    isLauncher:
+      name.endsWith('.target') || (remains && (value('Type') === 'oneshot' || value('SubState') === 'exited')),
+    parts: list('ConsistsOf', 'BoundBy').filter((part) => pullsIn.includes(part)),
+    pulledInBy: list(...pullingProperties),
+    triggeredBy: list('TriggeredBy'),
+    triggers: list('Triggers'),
+    isBootTarget: list('Names').some((one) => one === 'default.target' || one === 'multi-user.target'),
+    restart: value('Restart'),
+    stopTimeout: value('TimeoutStopUSec'),
+  };
+}

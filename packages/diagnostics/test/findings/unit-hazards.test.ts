@@ -1,0 +1,87 @@
+import { emptyCib } from '@systole/cib';
+import { expect, test } from 'vitest';
+import { unitServices } from '../../src/findings/service-units.ts';
+import { inspectUnits } from '../../src/findings/unit-facts.ts';
+import { describeHazards, unitHazards } from '../../src/findings/unit-hazards.ts';
+import { configured } from '../support.ts';
+
+/** The properties of each unit, separated by commas. */
+type Machine = Readonly<Record<string, string>>;
+
+async function hazards(script: string, machine: Machine, canGuard = true): Promise<readonly string[]> {
+  const cib = { ...emptyCib, configuration: configured(script) };
+  const services = unitServices(cib, 'n1', { now: 0, timeZone: 'UTC' });
+  const all: Machine = { 'multi-user.target': 'Names=multi-user.target', ...machine };
+  const show = (name: string): string =>
+    all[name] === undefined ? 'LoadState=not-found' : `LoadState=loaded\n${all[name].replaceAll(', ', '\n')}`;
+  const units = await inspectUnits(
+    services.flatMap((service) => service.units),
+    (...args) => Promise.resolve(args.slice(3).map(show).join('\n\n')),
+  );
+  return describeHazards([{ name: 'n1', unitHazards: unitHazards(services, units, canGuard) }]).map(
+    ({ text, advice }) => `${text} → ${advice}`,
+  );
+}
+
+const enabled = 'UnitFileState=enabled, WantedBy=multi-user.target';
+const launcher = 'Type=oneshot, RemainAfterExit=yes';
+const postgresql = {
+  'postgresql.service': `${enabled}, ${launcher}, Wants=postgresql@15-main.service, ConsistsOf=postgresql@15-main.service`,
+  'postgresql@15-main.service': 'UnitFileState=enabled-runtime, WantedBy=postgresql.service, TimeoutStopUSec=1h',
+};
+const patient = 'op stop timeout=120s';
+
+test.each(['systemd:nginx', 'systemd:nginx.service', 'service:nginx', 'lsb:nginx', 'ocf:heartbeat:nginx'])(
+  '%s conflicts with an enabled nginx.service',
+  async (agent) => {
+    expect(await hazards(`primitive www ${agent}`, { 'nginx.service': enabled })).toEqual([
+      'nginx.service is enabled at boot on n1, so a reboot would start a second copy of www → on n1, run: systemctl disable nginx.service',
+    ]);
+    expect(await hazards(`primitive www ${agent}`, { 'nginx.service': 'UnitFileState=disabled' })).toEqual([]);
+  },
+);
+
+test.each(['systemd:postgresql', 'systemd:postgresql@15-main', 'ocf:heartbeat:pgsql'])(
+  'for %s, the one fix is to disable the launcher',
+  async (agent) => {
+    expect(await hazards(`primitive db ${agent} ${patient}`, postgresql)).toEqual([
+      expect.stringMatching(/at boot on n1.* systemctl disable postgresql.service$/),
+    ]);
+  },
+);
+
+test('a socket is a hazard unless the resource is guarded, unmanaged or cloned', async () => {
+  const machine = { 'shop.service': 'TriggeredBy=shop.socket', 'shop.socket': 'ActiveState=active' };
+  const shop = 'primitive shop systemd:shop';
+  const guarded = `${shop} meta prevent-external-start=true`;
+  expect(await hazards(shop, machine)).toEqual([expect.stringContaining('systemctl disable --now shop.socket')]);
+  expect(await hazards(guarded, machine, false)).toHaveLength(1);
+  for (const script of [guarded, `${shop} meta is-managed=false`, `${shop}\nclone shops shop`])
+    expect(await hazards(script, machine)).toEqual([]);
+});
+
+test('a launcher without parts needs a health check', async () => {
+  const machine = { 'app.service': launcher };
+  expect(await hazards('primitive app systemd:app', machine)).toEqual([expect.stringContaining('no process to watch')]);
+  expect(await hazards('primitive app systemd:app meta health-check=true', machine)).toEqual([]);
+});
+
+test('the effective restart policy and stop timeout are compared with what the cluster expects', async () => {
+  const machine = { 'app.service': 'ActiveState=active, Restart=always, TimeoutStopUSec=2min 30s' };
+  expect(await hazards(`primitive app systemd:app ${patient}`, machine)).toEqual([
+    expect.stringContaining('Restart=always'),
+    expect.stringContaining('TimeoutStopSec=2min 30s'),
+  ]);
+  const stopped = { 'app.service': 'Restart=always, TimeoutStopUSec=2min 30s' };
+  expect(await hazards('primitive app systemd:app\nop_defaults timeout=200s', stopped)).toEqual([]);
+  expect(await hazards('primitive app systemd:app', { 'app.service': 'TimeoutStopUSec=infinity' })).toHaveLength(1);
+});
+
+test('a helper that another service also starts is not a second copy', async () => {
+  const machine = {
+    'nfs-server.service': `${launcher}, ExecStart={ path=/usr/sbin/rpc.nfsd ; ignore_errors=no }, Wants=gss.service, ConsistsOf=gss.service`,
+    'gss.service': 'WantedBy=nfs-server.service nfs-client.target',
+    'nfs-client.target': enabled,
+  };
+  expect(await hazards('primitive nfs ocf:heartbeat:nfsserver', machine)).toEqual([]);
+});

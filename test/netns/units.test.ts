@@ -1,0 +1,136 @@
+/** What a cluster does about units that launch others, and about starts that it did not ask for. Real systemd, two nodes. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { SystemdCluster } from '../lab/systemd-cluster.ts';
+import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
+import { notHere } from './cluster.ts';
+
+const files: Readonly<Record<string, string>> = {
+  'shop.service': '[Service]\nExecStart=/bin/sleep 1001\n[Install]\nWantedBy=multi-user.target',
+  'shop.socket': '[Socket]\nListenStream=8090\n[Install]\nWantedBy=sockets.target',
+  'store.service':
+    '[Unit]\nWants=store@main.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target',
+  'store@.service': '[Unit]\nPartOf=store.service\n[Service]\nExecStart=/bin/sleep 1002\nTimeoutStopSec=180',
+  'stack.service':
+    '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh -c "echo >>/run/stack-starts; touch /run/stack"\nExecStop=/bin/rm /run/stack',
+};
+
+const configuration = `
+primitive shop systemd:shop op monitor interval=5s
+primitive store systemd:store op monitor interval=5s
+primitive stack systemd:stack op monitor interval=5s
+primitive last ocf:systole:dummy
+group all shop store stack last
+location first all 1: n2
+property fencing-enabled=false
+op_defaults timeout=100s
+`;
+
+const patience = { timeout: 90_000, interval: 1000 };
+
+describe(
+  'managed units',
+  { ...skipIf(tooSlow, notHere, needs('/lib/systemd/systemd').unmet), timeout: 400_000 },
+  () => {
+    let cluster: SystemdCluster;
+    const sh = (node: string, script: string): Promise<string> => cluster.sh(node, script);
+    const output = async (node: string, script: string): Promise<string> =>
+      (await cluster.trySh(node, script)).stdout.trim();
+    const state = (node: string, unit: string): Promise<string> => output(node, `systemctl is-active ${unit}`);
+    const runs = (): Promise<string> => sh('n2', 'systemctl show --value -p InvocationID shop store@main stack');
+    const status = (): Promise<string> => output('n2', 'systole status');
+    /** Whether `systemctl start` has an effect on the standby. */
+    const canStart = async (): Promise<boolean> =>
+      (await output('n1', 'systemctl start shop; systemctl is-active shop || :; systemctl stop shop')) === 'active';
+
+    beforeAll(async () => {
+      cluster = await SystemdCluster.open(await buildDebianPackage());
+      const install = Object.entries(files).map(
+        ([name, text]) => `cat >/etc/systemd/system/${name} <<'END'\n${text}\nEND`,
+      );
+      await cluster.onAll(`${install.join('\n')}\nsystemctl daemon-reload`);
+      await cluster.form();
+      await cluster.configure(configuration);
+    }, 400_000);
+    afterAll(() => cluster[Symbol.asyncDispose]());
+
+    test('every node reports what else could start a service, and what cannot be watched', async () => {
+      await sh('n1', 'systemctl enable --now shop.socket; systemctl enable store');
+      await expect
+        .poll(() => output('n2', 'systole verify'), patience)
+        .toMatch(/store.service is enabled at boot on n1/);
+      for (const command of ['verify', 'cluster health', 'resilience']) {
+        const text = await output('n2', `systole ${command}`);
+        expect.soft(text).toContain('shop.socket can start shop.service on n1');
+        expect.soft(text).toContain('stack.service has no process to watch');
+        if (command !== 'resilience') expect.soft(text).toContain('store@main.service has TimeoutStopSec=3min');
+      }
+      expect(await output('n1', 'systole node reboot --dry-run')).toMatch(/shop.socket can start.*enabled at boot/s);
+    });
+
+    test('a copy on the standby is stopped and explained, and the serving copy keeps running', async () => {
+      const before = await runs();
+      await sh('n1', 'exec 3<>/dev/tcp/127.0.0.1/8090; systemctl start store@main');
+      await expect.poll(status, patience).toMatch(/on n1, shop.service was started probably by shop.socket/);
+      await expect.poll(status, patience).toMatch(/on n1, store@main.service was started with systemctl/);
+      await expect.poll(() => state('n1', 'shop store@main'), patience).toBe('inactive\ninactive');
+      expect(await status()).not.toMatch(/corrupt|fail/);
+      expect(await runs()).toBe(before);
+    });
+
+    test("a launcher's stray copy is reported, and with prevent-external-start stopped, without a start", async () => {
+      const before = await runs();
+      await sh('n1', 'systemctl disable shop.socket; touch /run/stack');
+      await sh('n2', "systole --wait resource meta stack set health-check 'test -e /run/stack'");
+      await expect.poll(status, patience).toContain('the health check of stack passes on n1');
+      await sh('n2', 'systole --wait resource meta all set prevent-external-start true');
+      await expect.poll(() => output('n1', 'ls /run | grep stack'), patience).toBe('');
+      expect(await runs()).toBe(before);
+    });
+
+    test('prevent-external-start holds on a standby, also at boot, but allows a restart on the active node', async () => {
+      expect(await canStart()).toBe(false);
+      await cluster.reboot('n1');
+      expect(await output('n1', 'systemctl show --value -p ExecMainStartTimestampMonotonic store@main')).toBe('0');
+      expect(await output('n1', 'systole verify')).not.toContain('at boot');
+      expect(await output('n2', 'systemctl restart shop; systemctl is-active shop')).toBe('active');
+      await sh('n2', 'systole --wait node standby n2');
+      expect(await state('n1', 'shop store@main')).toBe('active\nactive');
+      await sh('n2', 'systole --wait node online n2');
+      expect(await state('n2', 'shop store@main')).toBe('active\nactive');
+    });
+
+    test.each([
+      ['node maintenance n1', 'node ready n1'],
+      ['configure property maintenance-mode=true', 'configure property maintenance-mode=false'],
+      ['resource unmanage shop', 'resource manage shop'],
+      ['cluster stop', 'cluster start'],
+    ])('"%s" lifts it', async (begin, end) => {
+      await sh('n1', `systole --wait ${begin}`);
+      await expect.poll(canStart, patience).toBe(true);
+      await sh('n1', `systole --wait ${end}`);
+      await expect
+        .poll(() => output('n1', 'ls /run/systole-guard; systemctl show -p DropInPaths shop'), patience)
+        .toMatch(/^shop.service$.*guard.conf/ms);
+    });
+
+    test('deleting the resource leaves nothing behind', async () => {
+      await sh(
+        'n1',
+        'systole --wait resource stop all; systole --wait --force configure delete all shop store stack last',
+      );
+      await expect
+        .poll(() => output('n1', 'find /etc/systemd/system /run/systole-guard -path "*guard*" -type f'), patience)
+        .toBe('');
+      expect(await canStart()).toBe(true);
+    });
+
+    test('a service that runs everywhere when it is configured is not called a split brain', async () => {
+      await cluster.onAll('systemctl start shop');
+      await cluster.configure('primitive fresh systemd:shop');
+      expect(await status()).toContain('fresh was started outside the cluster');
+      expect(await status()).not.toMatch(/corrupt/);
+    });
+  },
+);
