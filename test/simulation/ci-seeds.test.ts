@@ -48,7 +48,7 @@ describe('the CI seeds', () => {
   });
 
   // Rolling reboots and self-healing exclude the other variations too, and have their own test files.
-  test.for(variations.filter(({ flag }) => !['careless', 'reboots', 'self-healing'].includes(flag)))(
+  test.for(variations.filter(({ flag }) => !['careless', 'reboots', 'self-healing', 'health-checks'].includes(flag)))(
     'draw --$flag',
     ({ limit }) => {
       expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(

@@ -78,6 +78,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'quorum.setting': 'A quorum setting is risky.',
   'quorum.witness': 'A witness is unreachable or has failed its check, so the loss of a node may stop the cluster.',
   'resource.blocked': 'A resource cannot be recovered safely, usually after a failed stop.',
+  'resource.checkFailing': 'A health check is failing, and the resource is recovered unless it passes again soon.',
   'resource.degraded': 'A resource works, but its monitor reports a problem. This clears by itself.',
   'resource.failed': 'A resource is in a failed state.',
   'resource.failures': 'A resource has a fail count on a node. `systole resource cleanup` clears it.',
@@ -89,6 +90,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.stray':
     'The health check of a resource passes on a node where it is stopped, so a second copy may be running.',
   'resource.twice': 'A resource ran on several nodes at the same time. Check its data.',
+  'resource.unhealthy': 'A health check fails on every node, so the resource is left running.',
   'resource.unmanaged': 'A resource is unmanaged.',
   'resource.crashLoop': 'A resource keeps failing soon after it starts.',
   'resource.unpromoted': 'A promotable clone has no promoted instance.',

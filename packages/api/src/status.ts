@@ -57,7 +57,16 @@ export interface StatusReport {
     readonly externalStarts?: readonly string[];
   }[];
   /** Resources whose monitor reports that they work, but are degraded (exit code 190 or 191). */
-  readonly degraded?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];
+  readonly degraded?: readonly {
+    readonly resource: string;
+    readonly node: string;
+    readonly reason: string;
+    /**
+     * Set if the cause is its health check. `failing`: the resource is recovered unless the check passes soon.
+     * `unhealthy`: recovery has not helped, and the resource is left running.
+     */
+    readonly healthCheck?: 'failing' | 'unhealthy';
+  }[];
   /** Resources that are blocked on a node that was not fenced, because fencing would not help. */
   readonly withheldFencing?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];
   /**

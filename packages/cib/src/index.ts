@@ -144,5 +144,14 @@ export * from './configuration/floating-addresses.ts';
 export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';
 export { standbyMeta, checkSettings } from './configuration/check-settings.ts';
 export { withClusterOptions } from './options/override.ts';
+export {
+  asUnhealthyStart,
+  type Health,
+  healthName,
+  healthOf,
+  isUnhealthyStart,
+  usualStartName,
+  usualStartOf,
+} from './model/health-records.ts';
 export { isCrashLooping, withCrashCount } from './model/crash-loop.ts';
 export { externalStartIn, externalStartOf } from './model/external-start.ts';

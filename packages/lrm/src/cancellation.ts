@@ -75,6 +75,7 @@ export class Cancellation {
       const isWaiting =
         current !== undefined && matches(current) && ['delaying', 'blocked'].includes(current.phase.type);
       if (isWaiting) this.inFlight(state, current);
+      else if (current !== undefined && matches(current)) this.#skipCheck(state, current);
       return wasQueued || isWaiting;
     }
     const key = recurringKey(operation, intervalMs);
@@ -83,6 +84,13 @@ export class Cancellation {
     this.#context.emit({ type: 'stopTimer', id: intervalTimer(state, key) });
     if (current !== undefined && matches(current)) this.inFlight(state, current);
     return wasRecurring || wasQueued;
+  }
+
+  /** The agent is never interrupted, because its result is needed. The health check changes nothing, so it can be. */
+  #skipCheck(state: ResourceState, current: Current): void {
+    state.current = { ...current, skipsCheck: true };
+    if (current.phase.type === 'running' && current.phase.checks !== undefined)
+      this.#context.emit({ type: 'killProcess', id: current.phase.processId, signal: 'SIGKILL' });
   }
 
   /**

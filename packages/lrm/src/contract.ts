@@ -57,7 +57,10 @@ export interface Execute {
   readonly featureSet?: string;
 }
 
-/** Cancels a recurring operation, or a one-time operation that has not started. */
+/**
+ * Cancels a recurring operation, or a one-time operation that has not started. One that has started completes, but
+ * without waiting for its health check.
+ */
 export interface Cancel {
   readonly type: 'cancel';
   /** Present if the caller wants an `operationCancelled` with its id. */
@@ -363,6 +366,8 @@ export interface StartedWith {
   readonly calls?: string;
   /** A health check that was configured after the start, and has passed since. */
   readonly passedCheck?: string;
+  /** The service is running, but its health check has not passed since the start. Further failures do not count. */
+  readonly isUnhealthy?: true;
 }
 
 /**
@@ -388,6 +393,7 @@ export interface SavedResource {
   readonly callId: number;
   /** The mark that identifies the resource's processes. Absent in files written by 0.1.0. */
   readonly mark?: number;
+  readonly usualStartMs?: number;
 }
 
 /** The local resource manager's constructor options. */

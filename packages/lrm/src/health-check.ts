@@ -1,32 +1,49 @@
 /** Decides which operations continue with the resource's health check, and what the check's outcome means for them. */
 import { healthCheckMeta } from '@systole/cib';
-import type { AgentResult, ProcessEnded } from '@systole/kernel';
+import { type AgentResult, defined, type ProcessEnded } from '@systole/kernel';
 import {
+  checkExitCode,
   describeProcessEnd,
   executionStatus,
   exitCode,
   exitReason,
   type HealthCheck,
-  unhealthyExitCode,
 } from '@systole/ra';
 import type { Execute, StartedWith } from './contract.ts';
 import { hasSucceeded } from './record.ts';
+import type { CheckFailure, ResourceState } from './resource.ts';
 import { isStart } from './started-with.ts';
 
 export const checkTarget = ({ meta }: Execute): string | undefined => meta[healthCheckMeta.target];
+
+/** Reads one of the durations in `healthCheckMeta`. */
+export function checkDuration({ meta }: Execute, name: 'toleranceMs' | 'usualStartMs' | 'waitMs'): number | undefined {
+  const value = meta[healthCheckMeta[name]];
+  return value === undefined ? undefined : Number(value);
+}
 
 /**
  * The check that follows the agent's result, if any. A probe has none: it asks whether the resource is active, and a
  * service that does not respond may still write to its data.
  */
-export function checkAfter(run: Execute, result: AgentResult): HealthCheck | undefined {
+export function checkAfter(
+  run: Execute,
+  result: AgentResult,
+  startedWith: StartedWith | undefined,
+): HealthCheck | undefined {
   const target = checkTarget(run);
   if (target === undefined || !hasSucceeded(result, run.expectedExitCode)) return undefined;
-  const waits = isStart(run) || run.operation === 'promote';
+  const waits = isStart(run) || (run.operation === 'promote' && startedWith?.isUnhealthy !== true);
   const monitors = run.operation === 'monitor' && run.intervalMs > 0 && run.expectedExitCode !== exitCode.notRunning;
   if (!waits && !monitors) return undefined;
   const isPromoted = run.operation === 'promote' || run.expectedExitCode === exitCode.promoted;
-  return { target, timeoutMs: Number(run.meta[healthCheckMeta.timeoutMs]), waits, isPromoted };
+  return {
+    target,
+    timeoutMs: Number(run.meta[healthCheckMeta.timeoutMs]),
+    waits,
+    isPromoted,
+    ...defined({ waitMs: checkDuration(run, 'waitMs') }),
+  };
 }
 
 export const hasPassed = ({ outcome }: ProcessEnded): boolean => outcome.type === 'exited' && outcome.code === 0;
@@ -37,30 +54,51 @@ export const isEnforced = (run: Execute, startedWith: StartedWith | undefined): 
   startedWith === undefined ||
   [checkTarget(startedWith.request), startedWith.passedCheck].includes(checkTarget(run));
 
+export interface Checked {
+  readonly result: AgentResult;
+  readonly check?: CheckFailure;
+}
+
 /** The result of an operation whose agent succeeded with `result`, and whose check has now ended. */
 export function checkedResult(
   run: Execute,
   result: AgentResult,
   check: ProcessEnded,
   startedWith: StartedWith | undefined,
-): AgentResult {
-  if (hasPassed(check)) return result;
+): Checked {
+  if (hasPassed(check)) return { result };
   const { outcome } = check;
-  const status = executionStatus.done;
-  const isPromoted = run.expectedExitCode === exitCode.promoted;
-  const degraded = (text: string): AgentResult =>
-    run.intervalMs === 0
-      ? result // the first monitor reports it
-      : { status, exitCode: isPromoted ? exitCode.degradedPromoted : exitCode.degraded, exitReason: text };
+  const code = outcome.type === 'exited' ? outcome.code : undefined;
+  // After a start or promotion, the first monitor reports the problem.
+  const warn = (text: string): Checked => ({ result: run.intervalMs === 0 ? result : degraded(run, text) });
   const reason = exitReason(check.stderr) ?? describeProcessEnd(outcome);
   // A fault of the checker itself says nothing about the service.
-  if (outcome.type !== 'timedOut' && (outcome.type !== 'exited' || outcome.code !== unhealthyExitCode))
-    return degraded(`the health check could not run: ${reason}`);
+  if (outcome.type !== 'timedOut' && !Object.values(checkExitCode).some((one) => one === code))
+    return warn(`the health check could not run: ${reason}`);
+  const text = `health check failed: ${reason}`;
+  if (startedWith?.isUnhealthy === true) return warn(text);
   if (!isEnforced(run, startedWith))
-    return degraded(`the new health check has never passed, and would fail the next start: ${reason}`);
-  return {
-    status,
-    exitCode: isPromoted ? exitCode.failedPromoted : exitCode.generic,
-    exitReason: `health check failed: ${reason}`,
+    return warn(`the new health check has never passed, and would fail the next start: ${reason}`);
+  const failed = {
+    status: executionStatus.done,
+    exitCode: run.expectedExitCode === exitCode.promoted ? exitCode.failedPromoted : exitCode.generic,
+    exitReason: text,
   };
+  if (run.intervalMs > 0) return { result: failed, check: code === checkExitCode.confirmed ? 'confirmed' : 'failed' };
+  const keepsRunning = code !== checkExitCode.exited && run.meta[healthCheckMeta.keepsRunning] === 'true';
+  return keepsRunning ? { result: failed, check: 'unhealthy' } : { result: failed };
+}
+
+/** A monitor result that shows a problem without causing a recovery. */
+export const degraded = ({ expectedExitCode }: Execute, text: string): AgentResult => ({
+  status: executionStatus.done,
+  exitCode: expectedExitCode === exitCode.promoted ? exitCode.degradedPromoted : exitCode.degraded,
+  exitReason: text,
+});
+
+/** The resource is no longer exempt from recovery when its check fails. */
+export function enforceCheck(state: ResourceState): void {
+  if (state.startedWith?.isUnhealthy !== true) return;
+  const { isUnhealthy: _before, ...rest } = state.startedWith;
+  state.startedWith = rest;
 }

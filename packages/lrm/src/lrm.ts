@@ -17,7 +17,9 @@
 import type { ResourceHistory } from '@systole/cib';
 import {
   byCodeUnit,
+  defined,
   describeOutcome,
+  elapsed,
   type QueueUsage,
   type Instant,
   type Subsystem,
@@ -29,7 +31,7 @@ import type { Execute, Forget, LrmEffect, LrmInput, LrmOptions, Restore, StraySu
 import { Descriptions } from './descriptions.ts';
 import { markedAsFailed, cancelled, type RunOutcome, withoutRun } from './run-outcome.ts';
 import { hasSucceeded, lastFailureId } from './record.ts';
-import { announcePending, refuse, report, seenRecord } from './reporting.ts';
+import { announcePending, healthAfter, refuse, report, seenRecord } from './reporting.ts';
 import { changesState, isOwnProbe, isProbe, isSameRun, markedFailed, ownProbe, withoutDelay } from './request.ts';
 import {
   type Current,
@@ -66,6 +68,8 @@ import {
 } from './started-with.ts';
 import { Cancellation } from './cancellation.ts';
 import { isAmbiguous, isSelfHealing } from './confirmation.ts';
+import { checkDuration, degraded, enforceCheck } from './health-check.ts';
+import { judgeFailingCheck, type Verdict } from './tolerance.ts';
 
 /** Maximum number of queued operations per resource. Further ones are refused; a healthy DC requests only a few. */
 const queueLengthMax = 100;
@@ -426,7 +430,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     else if (current.isAdoption) this.#adopted(state, current, outcome);
     else if (current.request.intervalMs > 0) this.#recurringEnded(state, current, outcome);
     else report(this.#context, { state, current: asSeen(current, outcome), outcome, description });
-    if (isChange && isRunning(outcome.result)) this.#watch(state);
+    if (isChange && (isRunning(outcome.result) || current.check === 'unhealthy')) this.#watch(state);
     this.#hints.follow(state);
     this.#begin(state);
   }
@@ -475,40 +479,72 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     const key = recurringKey(request.operation, request.intervalMs);
     const recurring = state.recurring.get(key);
     if (ended.result.status === executionStatus.cancelled || recurring === undefined) return;
-    if (this.#checksAgain(state, current, recurring, ended)) return;
-    const outcome = { ...ended, result: this.#hints.judge(state, current, ended.result) };
+    const failingSince =
+      current.check === undefined ? undefined : (recurring.failingSince ?? current.begunAt ?? this.#context.now);
+    const verdict = this.#verdictOn(state, current, recurring, ended.result, failingSince);
+    if (verdict?.type === 'confirm') {
+      state.recurring.set(key, { ...recurring, isConfirming: true, ...defined({ failingSince }) });
+      this.#checkAgain(state, current, ended);
+      return;
+    }
+    const isTolerated = verdict?.type === 'tolerate';
+    const result = isTolerated
+      ? degraded(request, `${ended.result.exitReason} (tolerated for ${Math.ceil(verdict.toleranceMs / 1000)} s)`)
+      : ended.result;
+    const outcome = { ...ended, result: this.#hints.judge(state, current, result) };
+    const health = hasSucceeded(result, request.expectedExitCode)
+      ? healthAfter(state, request, isTolerated)
+      : undefined;
     const { status, exitCode: code } = outcome.result;
     const { last } = recurring;
-    const isSame = last !== undefined && last.status === status && last.exitCode === code;
+    const isSame = last !== undefined && last.status === status && last.exitCode === code && last.health === health;
     // If the monitor was requested again after its failure expired, a persisting failure counts as a new one.
     const isNewFailure = recurring.mustReport && code !== request.expectedExitCode;
     const changedAt =
       isSame && !isNewFailure ? last.changedAt : (outcome.startedAt ?? this.#context.options.wallClock());
-    state.recurring.set(key, { request, last: { status, exitCode: code, changedAt }, mustReport: false });
+    state.recurring.set(key, {
+      request,
+      last: { status, exitCode: code, changedAt, health },
+      mustReport: false,
+      ...defined({ failingSince }),
+    });
     if (!isSame || recurring.mustReport || request.notify === 'always') {
       const description = this.#descriptions.of(request.agent);
-      report(this.#context, { state, current, outcome, description, changedAt });
+      report(this.#context, { state, current, outcome, description, changedAt, isTolerated });
     }
-    this.#context.emit({ type: 'startTimer', id: intervalTimer(state, key), delayMs: request.intervalMs });
+    const delayMs = isTolerated ? verdict.pauseMs : request.intervalMs;
+    this.#context.emit({ type: 'startTimer', id: intervalTimer(state, key), delayMs });
   }
 
-  /** Repeats a monitor instead of reporting its result, if that is a new failure that needs confirmation. */
-  #checksAgain(
+  /** Undefined unless the result is a new failure that may be transient. `failingSince` is set for a failed health check. */
+  #verdictOn(
     state: ResourceState,
-    { request, hint }: Current,
-    recurring: Recurring,
-    { result }: RunOutcome,
-  ): boolean {
-    const { last, isConfirming = false } = recurring;
-    const isReported = last?.status === result.status && last.exitCode === result.exitCode;
-    if (isConfirming || isReported || !isAmbiguous(result) || !isSelfHealing(this.#context.options, request))
-      return false;
-    state.recurring.set(recurringKey(request.operation, request.intervalMs), { ...recurring, isConfirming: true });
+    { request, check }: Current,
+    { last, isConfirming, failingSince: failedBefore }: Recurring,
+    result: RunOutcome['result'],
+    failingSince: Instant | undefined,
+  ): Verdict | undefined {
+    const { now, options } = this.#context;
+    if (!isAmbiguous(result) || (last?.status === result.status && last.exitCode === result.exitCode)) return undefined;
+    const heals = isSelfHealing(options, request);
+    if (failingSince === undefined) return { type: heals && isConfirming !== true ? 'confirm' : 'fail' };
+    return judgeFailingCheck({
+      failingMs: elapsed(failingSince, now),
+      isConfirmed: isConfirming === true || failedBefore !== undefined || check === 'confirmed',
+      isSelfHealing: heals,
+      fixedMs: checkDuration(request, 'toleranceMs'),
+      usualStartMs: state.usualStartMs,
+      startLeftMs: Math.max(0, elapsed(now, state.readyBy ?? now)),
+      intervalMs: request.intervalMs,
+    });
+  }
+
+  /** Repeats a monitor instead of reporting its result. */
+  #checkAgain(state: ResourceState, { request, hint }: Current, { result }: RunOutcome): void {
     state.hint ??= hint;
     const text = `${request.operation} of ${state.name} failed: ${describeOutcome(result)}; checking again`;
     this.#context.emit({ type: 'confirmingFailure', resource: state.name, text });
     this.#runAgain(state, request);
-    return true;
   }
 
   #timerExpired(id: string): void {
@@ -567,6 +603,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
 
   #completeForget(state: ResourceState, { operationId, looksAfterwards, isGivenAway }: Forget): void {
     state.forgetting = undefined;
+    enforceCheck(state);
     state.records.clear();
     state.pending.clear();
     // Keep `startedWith` until the resource is probed, so that the watchdog stays armed and the daemon's next run

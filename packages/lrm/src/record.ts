@@ -11,14 +11,17 @@ import {
   type FailureContext,
   failureContextName,
   digestWithout,
+  type Health,
+  healthName,
   isRemoteAgent,
   machineName,
   type OperationRecord,
   operationDigest,
   startCallsName,
   stopTimeoutName,
+  usualStartName,
 } from '@systole/cib';
-import type { AgentResult, Epoch } from '@systole/kernel';
+import { type AgentResult, defined, type Epoch } from '@systole/kernel';
 import {
   type AgentDescription,
   agentFeatureSet,
@@ -72,6 +75,10 @@ export interface Run {
   readonly startCalls?: string;
   /** Recorded only with a failure. */
   readonly failureContext?: FailureContext;
+  /** Recorded only with a failure. */
+  readonly usualStartMs?: number;
+  /** Recorded only with a success. */
+  readonly health?: Health;
 }
 
 /** The purposes for which the history keeps a record. A new record replaces the one in the same slot. */
@@ -170,8 +177,10 @@ function body(run: Run, operation: string, key: string, failed: boolean): Omit<O
 
 function otherAttributes(run: Run, failed: boolean): Pick<OperationRecord, 'other'> {
   const known = ofStart(run);
-  if (!failed || run.failureContext === undefined) return known;
-  return { other: { ...known.other, [failureContextName]: run.failureContext } };
+  const more = failed
+    ? defined({ [failureContextName]: run.failureContext, [usualStartName]: run.usualStartMs?.toString() })
+    : defined({ [healthName]: run.health });
+  return Object.keys(more).length === 0 ? known : { other: { ...known.other, ...more } };
 }
 
 /** Facts about the start that are still needed after the resource is removed from the configuration. */

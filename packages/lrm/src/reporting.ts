@@ -1,12 +1,20 @@
 /** Records operation results in the history, and reports them to the node. */
-import { type OperationRecord, withCrashCount } from '@systole/cib';
-import type { AgentResult, Epoch } from '@systole/kernel';
+import {
+  asUnhealthyStart,
+  type Health,
+  healthName,
+  healthOf,
+  type OperationRecord,
+  withCrashCount,
+} from '@systole/cib';
+import { type AgentResult, defined, type Epoch } from '@systole/kernel';
 import { type AgentDescription, executionStatus, exitCode } from '@systole/ra';
 import type { LrmContext } from './lrm-context.ts';
 import type { Execute } from './contract.ts';
 import { failureContext } from './failure-context.ts';
+import { checkTarget } from './health-check.ts';
 import { type RunOutcome, succeeded } from './run-outcome.ts';
-import { hasSucceeded, isRecorded, lastFailureId, lastId, pendingRecord, recordsOf } from './record.ts';
+import { hasSucceeded, isRecorded, lastFailureId, lastId, pendingRecord, recordsOf, type Run } from './record.ts';
 import { recordsPending } from './request.ts';
 import type { Current, ResourceState } from './resource.ts';
 import { isStart, noteResult } from './started-with.ts';
@@ -31,18 +39,29 @@ export interface Report {
   readonly description: AgentDescription | undefined;
   /** When a recurring operation's exit code last changed. */
   readonly changedAt?: Epoch;
+  /** The result is that of a failed health check within its tolerance. */
+  readonly isTolerated?: boolean;
 }
 
+/** The state of the resource's health check, for the record of a successful operation. */
+export const healthAfter = (
+  { startedWith }: ResourceState,
+  { operation }: Execute,
+  isTolerated = false,
+): Health | undefined =>
+  isTolerated ? 'failing' : startedWith?.isUnhealthy === true && operation !== 'stop' ? 'unhealthy' : undefined;
+
 /** Records a result in the history and reports it. */
-export function report(context: LrmContext, { state, current, outcome, description, changedAt }: Report): void {
+export function report(context: LrmContext, details: Report): void {
+  const { state, current, outcome, description, changedAt, isTolerated } = details;
   // Record a recurring operation as it was requested, or the policy engine would keep requesting it.
   const request = current.request.intervalMs > 0 ? current.request : current.run;
   const isCancelled = outcome.result.status === executionStatus.cancelled;
   // A notification is informational, so its result cannot fail the transition.
   const result = request.operation === 'notify' && !isCancelled ? succeeded : outcome.result;
-  const startCalls = callsOfStart(context, state, current, result);
+  const startCalls = callsOfStart(context, state, current, current.check === 'unhealthy' ? succeeded : result);
   const failure = failureContext(current, state.startedWith, state.records.get(lastFailureId(state.name)));
-  const [plain, ...alsoKept] = recordsOf({
+  const run: Run = {
     request,
     result,
     isPromoted: state.records.get(lastId(state.name))?.operation === 'promote',
@@ -54,15 +73,26 @@ export function report(context: LrmContext, { state, current, outcome, descripti
     ...(changedAt === undefined ? {} : { changedAt }),
     queueMs: Math.max(0, (current.begunAt ?? context.now) - current.queuedAt),
     ...(description === undefined ? {} : { description }),
-  });
+    ...defined({
+      health: healthAfter(state, request, isTolerated),
+      usualStartMs: checkTarget(request) === undefined ? undefined : state.usualStartMs,
+    }),
+  };
+  const [plain, ...others] = current.check === 'unhealthy' ? recordsOfUnhealthyStart(context, run) : recordsOf(run);
+  const alsoKept = request.intervalMs > 0 ? [...others, ...recoveredStart(state)] : others;
   const latest = {
     operation: state.records.get(lastId(state.name)),
     failure: state.records.get(lastFailureId(state.name)),
   };
-  const record = plain.id === latest.failure?.id ? withCrashCount(plain, latest) : plain;
+  const record =
+    plain.id === latest.failure?.id && current.check !== 'unhealthy' ? withCrashCount(plain, latest) : plain;
   const isKept = isRecorded(request.operation) && !isCancelled;
   const settled = isKept ? settledFailure(state, request, result) : undefined;
-  const uncovered = uncover(state, pendingRecord(request, context.options.node).id, isKept ? record.id : undefined);
+  const uncovered = uncover(
+    state,
+    pendingRecord(request, context.options.node).id,
+    isKept ? [record, ...alsoKept] : [],
+  );
   if (isKept) {
     if (settled !== undefined) state.records.delete(settled);
     for (const kept of [record, ...alsoKept]) state.records.set(kept.id, kept);
@@ -77,6 +107,24 @@ export function report(context: LrmContext, { state, current, outcome, descripti
     removed: settled === undefined ? uncovered.removed : [...uncovered.removed, settled],
     output: outcome.output,
   });
+}
+
+/**
+ * The start counts as a failure, but the service is running. A successful record therefore follows the failure, and the
+ * policy engine decides whether the service moves or stays.
+ */
+function recordsOfUnhealthyStart(context: LrmContext, run: Run): readonly [OperationRecord, OperationRecord] {
+  const [failure] = recordsOf(run);
+  const [running] = recordsOf({ ...run, result: succeeded, callId: context.nextCallId() });
+  return [{ ...asUnhealthyStart(failure), id: lastFailureId(run.request.resource) }, running];
+}
+
+/** The record of an unhealthy start, corrected once the check has passed. */
+function recoveredStart({ name, records, startedWith }: ResourceState): readonly OperationRecord[] {
+  const record = records.get(lastId(name));
+  if (record === undefined || healthOf(record) === undefined || startedWith?.isUnhealthy === true) return [];
+  const { [healthName]: _before, ...other } = record.other ?? {};
+  return [{ ...record, other }];
 }
 
 const callsOfStart = (
@@ -123,9 +171,10 @@ function reportResult(
 function uncover(
   state: ResourceState,
   pendingId: string,
-  replacedBy: string | undefined,
+  written: readonly OperationRecord[],
 ): { readonly changed: readonly OperationRecord[]; readonly removed: readonly string[] } {
-  if (!state.pending.delete(pendingId) || replacedBy === pendingId) return { changed: [], removed: [] };
+  if (!state.pending.delete(pendingId) || written.some(({ id }) => id === pendingId))
+    return { changed: [], removed: [] };
   const before = state.records.get(pendingId);
   return before === undefined ? { changed: [], removed: [pendingId] } : { changed: [before], removed: [] };
 }

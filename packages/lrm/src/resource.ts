@@ -1,7 +1,7 @@
 /**
  * The local resource manager's state for one resource: its queue, current operation, recurring operations and history.
  */
-import type { AgentName, OperationRecord, ResourceHistory } from '@systole/cib';
+import type { AgentName, Health, OperationRecord, ResourceHistory } from '@systole/cib';
 import type { AgentResult, Epoch, Instant, ProcessEnded } from '@systole/kernel';
 import type { LocatedAgent } from '@systole/ra';
 import type { Execute, Forget, SavedResource, StartedWith } from './contract.ts';
@@ -54,7 +54,14 @@ export interface Current extends Queued {
   readonly isCancelled: boolean;
   /** For a monitor: the hint that was pending when it started. */
   readonly hint?: NoticedHint;
+  /** The DC wants to stop the resource, so the operation does not wait for its health check. */
+  readonly skipsCheck?: true;
+  /** Set if the agent has succeeded and only the health check has failed. */
+  readonly check?: CheckFailure;
 }
+
+/** `failed` and `confirmed` apply to a monitor. `unhealthy` applies to a start that leaves the service running. */
+export type CheckFailure = 'failed' | 'confirmed' | 'unhealthy';
 
 interface NoticedHint {
   readonly what: string;
@@ -65,11 +72,18 @@ interface NoticedHint {
 export interface Recurring {
   readonly request: Execute;
   /** The last reported result. Absent until the first run has finished. */
-  readonly last?: { readonly status: number; readonly exitCode: number; readonly changedAt: Epoch };
+  readonly last?: {
+    readonly status: number;
+    readonly exitCode: number;
+    readonly changedAt: Epoch;
+    readonly health: Health | undefined;
+  };
   /** The operation was requested again, so its next result is reported even if unchanged. */
   readonly mustReport: boolean;
   /** The previous run failed ambiguously, and was not reported. The next result decides. */
   readonly isConfirming?: true;
+  /** When the first of the consecutive runs began whose health check failed. */
+  readonly failingSince?: Instant;
 }
 
 export interface ResourceState {
@@ -88,6 +102,10 @@ export interface ResourceState {
   lastChecked: Execute | undefined;
   /** No process could be created for the last start, and no agent has run since. The resource is still stopped. */
   wasNeverLaunched: boolean;
+  /** How long the last successful start took, including the wait for the health check. */
+  usualStartMs: number | undefined;
+  /** When the start would have timed out, if it did not wait for its health check and that has not passed since. */
+  readyBy: Instant | undefined;
   /** An incoming live migration, and the time until which the resource may still arrive. */
   arriving: { readonly request: Execute; readonly until: Instant } | undefined;
   /** For stonith-class resources: whether the device is known to be started on this node. */
@@ -112,6 +130,8 @@ export const newResource = (name: string, agent: AgentName): ResourceState => ({
   startedWith: undefined,
   lastChecked: undefined,
   wasNeverLaunched: false,
+  usualStartMs: undefined,
+  readyBy: undefined,
   arriving: undefined,
   isDeviceStarted: false,
   mark: undefined,
@@ -167,5 +187,6 @@ export function savedForm(state: ResourceState, callId: number): SavedResource {
       : {}),
     callId,
     ...(state.mark === undefined ? {} : { mark: state.mark }),
+    ...(state.usualStartMs === undefined ? {} : { usualStartMs: state.usualStartMs }),
   };
 }

@@ -10,7 +10,7 @@ import {
   withoutLoggedSecrets,
   withoutValues,
 } from '@systole/cib';
-import { type AgentResult, invariant, type ProcessEnded } from '@systole/kernel';
+import { type AgentResult, invariant, later, type ProcessEnded } from '@systole/kernel';
 import {
   agentCommand,
   failureLogCommand,
@@ -33,8 +33,18 @@ import type { ConnectionAnswered, Execute, SecretsRead } from './contract.ts';
 import type { Descriptions } from './descriptions.ts';
 import { afterRun, cancelled, type RunOutcome, succeeded, withoutRun } from './run-outcome.ts';
 import { resultOfAnswer, resultWithoutAsking } from './fence-device.ts';
-import { checkAfter, checkedResult, checkTarget, hasPassed, isEnforced } from './health-check.ts';
-import { lastId } from './record.ts';
+import { isSelfHealing } from './confirmation.ts';
+import {
+  checkAfter,
+  checkDuration,
+  type Checked,
+  checkedResult,
+  checkTarget,
+  enforceCheck,
+  hasPassed,
+  isEnforced,
+} from './health-check.ts';
+import { hasSucceeded, lastId } from './record.ts';
 import { isProbe, metaOf, leavesTrace, secretsIn, timeoutOf } from './request.ts';
 import { type Current, delayTimer, type ResourceState } from './resource.ts';
 import { isStart, knownSecrets, startedBy } from './started-with.ts';
@@ -82,6 +92,11 @@ function starterOf(run: Execute, { replicas }: AgentPlaces): readonly string[] {
 }
 
 type Running = Extract<Current['phase'], { readonly type: 'running' }>;
+
+/** Starting a service that is already running shows nothing about how long a restart takes. */
+function noteStartTime(state: ResourceState, run: Execute, { mayHaveRun }: Running, durationMs: number): void {
+  if (run.operation === 'start' && !mayHaveRun) state.usualStartMs = Math.ceil(durationMs);
+}
 
 export class Runner {
   readonly #context: LrmContext;
@@ -237,6 +252,8 @@ export class Runner {
     };
     if (isStart(run)) {
       state.startedWith = startedBy(run, parameters);
+      state.usualStartMs ??= checkDuration(run, 'usualStartMs');
+      state.readyBy = undefined;
       state.arriving = undefined;
       state.agent = agent;
     }
@@ -368,9 +385,23 @@ export class Runner {
       }
     }
     const result = operationResult(located.kind, current.run.operation, ended, timeoutOf(current.run));
-    const check = checkAfter(current.run, result);
-    if (check === undefined) this.#complete(state, current, { result, ended }, parameters);
+    const check = checkAfter(current.run, result, state.startedWith);
+    if (check === undefined) {
+      if (hasSucceeded(result, exitCode.ok)) noteStartTime(state, current.run, phase, ended.durationMs);
+      this.#complete(state, current, { result, ended }, parameters);
+    } else if (current.skipsCheck === true) this.#completeUnchecked(state, current, { result, ended }, parameters);
     else this.#startCheck(state, current, { ...phase, checks: { result, ended } }, check);
+  }
+
+  /** If the resource is not stopped after all, its monitor allows it the rest of the operation's timeout. */
+  #completeUnchecked(
+    state: ResourceState,
+    current: Current,
+    agentRun: Required<Running>['checks'],
+    parameters: Running['parameters'],
+  ): void {
+    state.readyBy = later(current.begunAt ?? this.#context.now, timeoutOf(current.run));
+    this.#complete(state, current, agentRun, parameters);
   }
 
   /** Continues the operation with its health check, within what is left of its timeout. */
@@ -382,33 +413,41 @@ export class Runner {
     const processId = this.#nextProcessId(current);
     state.current = { ...current, phase: { ...phase, processId } };
     if (leavesTrace(run)) this.#context.save(state);
+    const confirmsHang = !check.waits && isSelfHealing(this.#context.options, run);
     const command = {
-      ...healthCheckCommand(check, context, phase.located, places),
+      ...healthCheckCommand({ ...check, confirmsHang }, context, phase.located, places),
       ...serviceEnvironment(context, phase.located),
     };
     this.#context.emit({ type: 'startProcess', id: processId, ...command, timeoutMs, killAfterMs, outputLimitBytes });
   }
 
-  #checkEnded(
-    state: ResourceState,
-    current: Current,
-    { checks, parameters }: Required<Running>,
-    check: ProcessEnded,
-  ): void {
+  #checkEnded(state: ResourceState, current: Current, phase: Required<Running>, check: ProcessEnded): void {
     const { run } = current;
-    const { startedWith } = state;
-    if (hasPassed(check) && startedWith !== undefined && !isEnforced(run, startedWith)) {
-      state.startedWith = { ...startedWith, passedCheck: checkTarget(run) ?? '' };
-      this.#context.save(state);
+    const { checks, parameters } = phase;
+    const times = { startedAt: checks.ended.startedAt, durationMs: checks.ended.durationMs + check.durationMs };
+    if (hasPassed(check)) {
+      noteStartTime(state, run, phase, times.durationMs);
+      this.#checkPassed(state, run);
+    } else if (current.skipsCheck === true) {
+      this.#completeUnchecked(state, current, { ...checks, ended: { ...checks.ended, ...times } }, parameters);
+      return;
     }
-    const result = current.isCancelled ? cancelled : checkedResult(run, checks.result, check, startedWith);
-    const { startedAt, durationMs } = checks.ended;
-    const ended = {
-      ...(hasPassed(check) ? checks.ended : check),
-      startedAt,
-      durationMs: durationMs + check.durationMs,
-    };
-    this.#complete(state, current, { result, ended }, parameters);
+    const { result, ...failure }: Checked = current.isCancelled
+      ? { result: cancelled }
+      : checkedResult(run, checks.result, check, state.startedWith);
+    if (failure.check === 'unhealthy' && state.startedWith !== undefined)
+      state.startedWith = { ...state.startedWith, isUnhealthy: true };
+    const ended = { ...(hasPassed(check) ? checks.ended : check), ...times };
+    this.#complete(state, { ...current, ...failure }, { result, ended }, parameters);
+  }
+
+  #checkPassed(state: ResourceState, run: Execute): void {
+    const before = state.startedWith;
+    state.readyBy = undefined;
+    if (before !== undefined && !isEnforced(run, before))
+      state.startedWith = { ...before, passedCheck: checkTarget(run) ?? '' };
+    enforceCheck(state);
+    if (state.startedWith !== before) this.#context.save(state);
   }
 
   #nextProcessId({ callId, run }: Current): string {

@@ -1,6 +1,6 @@
-import { healthCheckMeta } from '@systole/cib';
-import { unhealthyExitCode } from '@systole/ra';
-import { expect, test } from 'vitest';
+import { healthCheckMeta, healthName } from '@systole/cib';
+import { checkExitCode } from '@systole/ra';
+import { describe, expect, test } from 'vitest';
 import type { Execute, OperationEnded } from '../src/index.ts';
 import { endedOf, execute, VirtualHost } from './virtual-host.ts';
 
@@ -44,13 +44,15 @@ test.each([
 
 test('a failed check is an error in the current role, never "not running", and reveals no secret', () => {
   const exitReason = 'health check failed: ****** was refused';
-  expect(monitor(started(), unhealthyExitCode)).toMatchObject({ exitCode: 1, exitReason });
-  expect(monitor(started(), unhealthyExitCode, 8)?.exitCode).toBe(9);
+  expect(monitor(started(), checkExitCode.failed)).toMatchObject({ exitCode: 1, exitReason });
+  expect(monitor(started(), checkExitCode.failed, 8)?.exitCode).toBe(9);
 });
 
 test('a check that is added to a running resource only degrades it until it has passed once', () => {
   const host = started({});
-  expect([unhealthyExitCode, 0, unhealthyExitCode].map((code) => monitor(host, code)?.exitCode)).toEqual([190, 0, 1]);
+  expect([checkExitCode.failed, 0, checkExitCode.failed].map((code) => monitor(host, code)?.exitCode)).toEqual([
+    190, 0, 1,
+  ]);
 });
 
 test('a broken checker does not fail the resource', () => {
@@ -65,4 +67,102 @@ test('a stop does not wait for a hung check', () => {
   expect(host.killed).toEqual([host.processOf('web').id]);
   expect(endedOf(host.finish('web', { type: 'signalled', signal: 'SIGKILL' }))).toEqual([]);
   expect(host.agents).toEqual(['web stop']);
+});
+
+describe('a check that fails on a running service', () => {
+  const healing = { ...meta, self_healing: 'true' };
+
+  /** The service needs `startMs` to start. Its check then fails at every run, until a failure is reported. */
+  function untilFailure(startMs: number, more: Execute['meta'], code: number = checkExitCode.failed) {
+    const host = new VirtualHost();
+    host.give(execute('start', { meta: more }));
+    host.finish('web', 0);
+    host.finish('web', 0, { durationMs: startMs });
+    host.give(execute('monitor', { intervalMs: 10_000, meta: more }));
+    const since = host.now;
+    const reported: number[] = [];
+    for (let runs = 1; ; runs++) {
+      host.finish('web', 0);
+      host.now += 100;
+      reported.push(...endedOf(host.finish('web', code)).map(({ record }) => record.exitCode));
+      if (reported.includes(1)) return { runs, afterS: Math.round((host.now - since) / 1000), reported };
+      if (host.agents.length === 0) host.expire('lrm/interval/web/monitor_10000');
+    }
+  }
+
+  test('is tolerated for as long as the start took, up to a limit', () => {
+    expect(untilFailure(100, healing)).toEqual({ runs: 2, afterS: 0, reported: [1] });
+    expect(untilFailure(60_000, healing)).toMatchObject({ afterS: 60, reported: [190, 1] });
+    expect(untilFailure(900_000, healing).afterS).toBe(120);
+  });
+
+  test('needs no second run if the checker has confirmed a hang', () => {
+    expect(untilFailure(50, healing, checkExitCode.confirmed).runs).toBe(1);
+  });
+
+  test('counts immediately without self-healing', () => {
+    expect(untilFailure(60_000, meta).runs).toBe(1);
+  });
+
+  test.each([healing, meta])('is tolerated for exactly health-check-tolerance', (others) => {
+    expect(untilFailure(60_000, { ...others, [healthCheckMeta.toleranceMs]: '0' }).runs).toBe(1);
+    expect(untilFailure(100, { ...others, [healthCheckMeta.toleranceMs]: '200000' }).afterS).toBe(200);
+  });
+});
+
+describe('a start whose check does not pass', () => {
+  const keeping = { ...meta, [healthCheckMeta.keepsRunning]: 'true' };
+
+  function waiting(fields: Execute['meta']): VirtualHost {
+    const host = new VirtualHost();
+    host.give(execute('start', { meta: fields }));
+    host.finish('web', 0);
+    return host;
+  }
+  const lastOf = (host: VirtualHost) => host.lrm.history()[0]?.operations.find(({ id }) => id === 'web_last_0');
+
+  test('counts as a failure, but leaves the service running until the check has passed once', () => {
+    const host = waiting(keeping);
+    expect(endedOf(host.finish('web', checkExitCode.failed))).toMatchObject([{ hasSucceeded: false }]);
+    expect(lastOf(host)).toMatchObject({ exitCode: 0, other: { [healthName]: 'unhealthy' } });
+    expect(monitor(host, checkExitCode.failed)?.exitCode).toBe(190);
+    expect(monitor(host, 0)?.exitCode).toBe(0);
+    expect(lastOf(host)?.other).not.toHaveProperty(healthName);
+    expect(monitor(host, checkExitCode.failed)?.exitCode).toBe(1);
+  });
+
+  test('is recovered again after a cleanup', () => {
+    const host = waiting(keeping);
+    host.finish('web', checkExitCode.failed);
+    host.give({ type: 'forget', resource: 'web' });
+    expect(monitor(host, checkExitCode.failed)?.exitCode).toBe(1);
+  });
+
+  test.each([
+    ['the service has exited', keeping, checkExitCode.exited],
+    ['the DC has not asked to keep it', meta, checkExitCode.failed],
+  ])('is an ordinary failure if %s', (_name, fields, code) => {
+    const host = waiting(fields);
+    host.finish('web', code);
+    expect(lastOf(host)?.exitCode).toBe(1);
+  });
+
+  test('completes without a failure when it is cancelled, and keeps the rest of its timeout', () => {
+    const host = waiting(meta);
+    host.give({ type: 'cancel', resource: 'web', operation: 'start', intervalMs: 0 });
+    expect(host.killed).toEqual([host.processOf('web').id]);
+    expect(endedOf(host.finish('web', { type: 'signalled', signal: 'SIGKILL' }))).toMatchObject([
+      { hasSucceeded: true },
+    ]);
+    expect(monitor(host, checkExitCode.failed)?.exitCode).toBe(190);
+    host.now += 20_000;
+    expect(monitor(host, checkExitCode.failed)?.exitCode).toBe(1);
+  });
+
+  test('does not interrupt its agent when it is cancelled', () => {
+    const host = new VirtualHost();
+    host.give(execute('start', { meta }), { type: 'cancel', resource: 'web', operation: 'start', intervalMs: 0 });
+    expect(host.killed).toEqual([]);
+    expect(endedOf(host.finish('web', 0))).toMatchObject([{ hasSucceeded: true }]);
+  });
 });

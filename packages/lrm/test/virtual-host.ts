@@ -97,7 +97,7 @@ export class VirtualHost {
   end(
     id: string,
     code: number,
-    output: { readonly stdout?: string; readonly stderr?: string } = {},
+    output: { readonly stdout?: string; readonly stderr?: string; readonly durationMs?: number } = {},
   ): readonly LrmEffect[] {
     return this.#ended(id, { type: 'exited', code }, output);
   }
@@ -106,7 +106,7 @@ export class VirtualHost {
   finish(
     resource: string,
     outcome: number | ProcessEnded['outcome'],
-    output: { readonly stdout?: string; readonly stderr?: string } = {},
+    output: { readonly stdout?: string; readonly stderr?: string; readonly durationMs?: number } = {},
   ): readonly LrmEffect[] {
     const { id } = this.processOf(resource);
     return this.#ended(id, typeof outcome === 'number' ? { type: 'exited', code: outcome } : outcome, output);
@@ -123,7 +123,7 @@ export class VirtualHost {
   #ended(
     id: string,
     outcome: ProcessEnded['outcome'],
-    output: { readonly stdout?: string; readonly stderr?: string },
+    output: { readonly stdout?: string; readonly stderr?: string; readonly durationMs?: number },
   ): readonly LrmEffect[] {
     this.running.delete(id);
     return this.give({
@@ -133,7 +133,7 @@ export class VirtualHost {
       stdout: output.stdout ?? '',
       stderr: output.stderr ?? '',
       startedAt: (1_700_000_000_000 + this.now) as Epoch,
-      durationMs: 5,
+      durationMs: output.durationMs ?? 5,
     });
   }
 

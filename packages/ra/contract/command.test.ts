@@ -10,6 +10,7 @@ import { runCommand } from '../../../test/support/run-command.ts';
 import {
   type AgentCommand,
   agentCommand,
+  type HealthCheck,
   healthCheckCommand,
   type OperationContext,
   operationResult,
@@ -31,9 +32,14 @@ const context = (operation: string, parameters: Readonly<Record<string, string>>
 });
 const resultOf = async (command: AgentCommand) => operationResult('ocf', '', await runCommand(command, 20_000), 20_000);
 const act = (...args: Parameters<typeof context>) => resultOf(agentCommand(context(...args), located, places()));
-const check = (target: string, waits: boolean) =>
+const check = (target: string, waits: boolean, more: Partial<HealthCheck> = {}) =>
   resultOf(
-    healthCheckCommand({ target, waits, timeoutMs: 5000, isPromoted: false }, context('start'), located, places()),
+    healthCheckCommand(
+      { target, waits, timeoutMs: 5000, isPromoted: false, ...more },
+      context('start'),
+      located,
+      places(),
+    ),
   );
 const log = (): string => readFileSync(join(work, 'log'), 'utf8');
 const patiently = { timeout: 20_000 };
@@ -98,4 +104,18 @@ test('a start waits for its check, and a monitor tries once', async () => {
   const thirdTime = `echo >>${work}/tries; test $(wc -l <${work}/tries) = 3`;
   expect((await check(thirdTime, false)).exitReason).toBe('exit code 1');
   expect((await check(thirdTime, true)).exitCode).toBe(0);
+});
+
+test('a wait that is limited ends before the timeout, and says why', async () => {
+  await act('start', { command: 'sleep 60' });
+  expect((await check('false', true, { waitMs: 1500 })).exitReason).toMatch(/the start took far longer than usual/);
+});
+
+test('a second attempt runs beside a slow one, and either passes the check', async () => {
+  const hedged = { confirmsHang: true, timeoutMs: 4000 };
+  expect((await check(`mkdir ${work}/first && sleep 60; true`, false, hedged)).exitCode).toBe(0);
+  expect((await check(`echo >>${work}/log; sleep 60`, false, hedged)).exitReason).toBe(
+    'no answer in 4000 ms (health-check-timeout)',
+  );
+  expect(log()).toMatch(/^\n\n$/);
 });

@@ -10,11 +10,21 @@ export interface HealthCheck {
   readonly timeoutMs: number;
   /** Repeat the check until it passes, the service exits or the operation times out. */
   readonly waits: boolean;
+  /** Ends that wait before the operation's timeout. */
+  readonly waitMs?: number;
+  /** Start a second attempt while the first is slow, so that a hang is confirmed within one timeout. */
+  readonly confirmsHang?: boolean;
   readonly isPromoted: boolean;
 }
 
-/** The checker's exit code for a failed check. Node.js and the shell use others for their own errors. */
-export const unhealthyExitCode = 100;
+/** The checker's exit codes for a failed check. Node.js and the shell use others for their own errors. */
+export const checkExitCode = {
+  failed: 100,
+  /** The service exited while the checker was waiting for it. */
+  exited: 101,
+  /** Two concurrent attempts have failed, which needs no further confirmation. */
+  confirmed: 102,
+} as const;
 
 /** What the checker reads from standard input. Arguments would be visible to all users, and to `pgrep -f`. */
 export interface HealthCheckJob extends HealthCheck {

@@ -1,5 +1,5 @@
 /**
- * Measures how a pair of nodes handles five faults of a web application behind a floating address. The application is
+ * Measures how a pair of nodes handles the faults of a web application behind a floating address. The application is
  * checked every 5 s with a timeout of 5 s. Each contender has its own pair, and they run concurrently.
  */
 import { existsSync } from 'node:fs';
@@ -15,8 +15,14 @@ import { root } from '../../support/repository.ts';
 
 const intervalMs = 5000;
 /** A contender that has not recovered by then is not given that fault again. */
-const recoveryMaxMs = 60_000;
+const recoveryMaxMs = 120_000;
 const brokenMs = 30_000;
+const warmUpMs = 60_000;
+const briefFailureMs = 6000;
+const longFailureMs = 600_000;
+/** Enough to try each node once. */
+const firstRoundMs = 60_000;
+const probeEveryMs = 20;
 
 interface Contender {
   readonly name: string;
@@ -49,9 +55,16 @@ async function recovery({ answers }: Trial, since: number, notFrom?: string): Pr
   return Infinity;
 }
 
+/** For how long requests have failed since then. */
+const failedMs = ({ answers }: Trial, since: number): number =>
+  probeEveryMs * answers.filter(({ asked, from }) => asked > since && from === undefined).length;
+
 type Fault = (trial: Trial) => Promise<number>;
 
-/** Each returns the outage in milliseconds. That of `cannot-start` is counted from the end of its cause. */
+/**
+ * Each returns the outage in milliseconds. That of `cannot-start` is counted from the end of its cause, and that of
+ * `check-fails-everywhere` from the end of its first minute.
+ */
 export const applicationFaults: Readonly<Record<string, Fault>> = {
   killed: async (trial) => recovery(trial, await signal(trial, 'KILL')),
   hang: async (trial) => recovery(trial, await signal(trial, 'USR1')),
@@ -76,6 +89,36 @@ export const applicationFaults: Readonly<Record<string, Fault>> = {
     await rm(file);
     return recovery(trial, Date.now());
   },
+  'errors-on-one-node': async (trial) => {
+    const file = await trial.lab.file(`errs-${trial.node}`, '');
+    const outageMs = await recovery(trial, Date.now(), trial.node);
+    await rm(file);
+    return outageMs;
+  },
+  'brief-check-failure': async (trial) => {
+    const warmUp = await trial.lab.file('warm-up', String(warmUpMs / 1000));
+    await recovery(trial, await signal(trial, 'KILL'));
+    await sleep(intervalMs * (1 + Math.random()));
+    const since = Date.now();
+    const file = await trial.lab.file('unhealthy', '');
+    await sleep(briefFailureMs);
+    await rm(file);
+    await sleep(2 * intervalMs);
+    await recovery(trial, Date.now());
+    const outageMs = failedMs(trial, since);
+    // The next fault must meet an application that starts quickly.
+    await rm(warmUp);
+    await recovery(trial, await signal(trial, 'KILL'));
+    return outageMs;
+  },
+  'check-fails-everywhere': async (trial) => {
+    const since = Date.now() + firstRoundMs;
+    const file = await trial.lab.file('unhealthy', '');
+    await sleep(longFailureMs);
+    const outageMs = failedMs(trial, since);
+    await rm(file);
+    return outageMs;
+  },
 };
 
 interface Comparison {
@@ -95,7 +138,7 @@ export async function compareApplicationFaults(comparison: Comparison): Promise<
     { name: systole.name, manager: systole, settings: healing, programs },
     ...(release === undefined
       ? []
-      : [{ name: 'earlier release', manager: systole, settings: 'check=true', programs: release }]),
+      : [{ name: 'earlier release', manager: systole, settings: healing, programs: release }]),
     ...managers(isAlone)
       .slice(1)
       .flatMap((manager) => [
@@ -131,13 +174,13 @@ async function measure(
     await manager.load(
       lab,
       `primitive address ${manager.addressAgent} params ip=${address} cidr_netmask=24 op monitor interval=60s
-primitive app ocf:trial:flaky params faults=${lab.folder} ${settings} op monitor interval=${intervalMs}ms timeout=20s
+primitive app ocf:trial:flaky params faults=${lab.folder} ${settings} op start timeout=100s op monitor interval=${intervalMs}ms timeout=20s
 group web address app
 rsc_defaults resource-stickiness=100
 property stonith-enabled=false
 `,
     );
-    const answers = await startProbe(lab, `http://${address}:8080/`, 20);
+    const answers = await startProbe(lab, `http://${address}:8080/`, probeEveryMs);
     const results = new Map<string, readonly number[]>();
     for (const [name, fault] of faults) {
       const samples: number[] = [];

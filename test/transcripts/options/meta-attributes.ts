@@ -86,6 +86,11 @@ export const resourceMetaEffects: Effects = {
     '2000',
     (setting) => cluster(web(meta(`health-check=true ${setting}`))).callsOf('health-check')[0]?.values['timeoutMs'],
   ),
+  'health-check-tolerance': effect('1min', true, false, (setting) => {
+    const made = cluster(web(meta(`health-check=true ${setting}`)));
+    made.conduct = when('health-check web', { code: 100 });
+    return made.run(5000).callsOf('stop').length > 0;
+  }),
   'role-check': effect(
     'true',
     ['on n2, check primary failed: no', 'on n3, check primary failed: no'],

@@ -8,7 +8,18 @@ import { membersOf } from './primitives.ts';
  * The keys in an action's meta attributes. Configured operation attributes with a colon are never passed on, so a user
  * who may only edit operations cannot supply a command.
  */
-export const healthCheckMeta = { target: 'health:target', timeoutMs: 'health:timeout' } as const;
+export const healthCheckMeta = {
+  target: 'health:target',
+  timeoutMs: 'health:timeout',
+  /** Present only if `health-check-tolerance` is set. */
+  toleranceMs: 'health:tolerance',
+  /** On a start: if the check does not pass, the service is recorded as running but unhealthy. */
+  keepsRunning: 'health:keeps-running',
+  /** On a start: how long the service took to start before, on any node. */
+  usualStartMs: 'health:usual-start',
+  /** On a start: the wait for the check ends after this time, even if the operation's timeout is longer. */
+  waitMs: 'health:wait',
+} as const;
 
 /**
  * Maps the ID of each checked primitive to the value of `health-check`. The attribute is not inherited as others are: a

@@ -138,6 +138,11 @@ export const resourceMeta = {
     default: 'false',
     help: 'This ocf:systole:check passes on only one node by design, such as the primary of a database that fails over by itself',
   },
+  'health-check-tolerance': {
+    type: duration,
+    defaultHelp: 'with self-healing, the duration of the last start; otherwise 0',
+    help: 'How long the health check may fail continuously before the resource is recovered',
+  },
   'standby-check': {
     type: text,
     help: 'Shell command that tests whether the resource could start, run periodically on the nodes where it is stopped',

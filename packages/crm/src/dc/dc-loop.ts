@@ -241,6 +241,7 @@ export class DcLoop {
     if (!this.#machine.matches({ dc: 'scheduling' })) return;
     const verdict = dc.changes.runEnded();
     if (!verdict.isCurrent) return this.#useStalePlan(plan, verdict);
+    dc.pending.endNeedlessWaits(outcome.transition);
     const until = this.#delay.delayOf(plan);
     this.#delayed = until === undefined ? undefined : { actions: plan.actions, until };
     const isExecuted = until === undefined && plan.actions.length > 0;

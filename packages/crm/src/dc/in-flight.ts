@@ -1,5 +1,5 @@
 /** Operations in flight: those that this DC has requested, and those that the status records as pending. */
-import { type Cib, parseBoolean } from '@systole/cib';
+import { type Cib, healthCheckMeta, parseBoolean } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 import { historyName } from '../contract/transition-action.ts';
 import { isPending } from '../status/may-run.ts';
@@ -17,6 +17,8 @@ export interface InFlight {
   readonly source?: string | undefined;
   readonly target?: string | undefined;
   readonly isProbe?: boolean;
+  /** Known only for this DC's own commands. */
+  readonly hasHealthCheck?: true;
   /** The nodes involved must stay up, but other operations on the resource may proceed. */
   readonly holdsOnlyShutdown?: boolean;
   /** The DC that still has to send the notifications that follow the operation. */
@@ -41,7 +43,18 @@ export function asInFlight({ action, transitionKey, orderedBy }: Ordered): InFli
   const isProbe = operation === 'monitor' && (action.intervalMs ?? 0) === 0;
   const notifier =
     changesState(operation) && parseBoolean(action.meta['notify'] ?? '') === true ? orderedBy : undefined;
-  return { id: idOf(node, resource, transitionKey), operation, node, resource, source, target, notifier, isProbe };
+  const check = action.meta[healthCheckMeta.target] !== undefined && ({ hasHealthCheck: true } as const);
+  return {
+    id: idOf(node, resource, transitionKey),
+    operation,
+    node,
+    resource,
+    source,
+    target,
+    notifier,
+    isProbe,
+    ...check,
+  };
 }
 
 /** Operations on a node that is not in the cluster are not in flight: no result will arrive, and fencing ends them. */

@@ -7,6 +7,7 @@ import type { Transition } from '@systole/pe';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { report } from '../contract/reports.ts';
 import { type HeldAction, holdBack } from './hold-back.ts';
+import { needlessWaits } from './needless-waits.ts';
 import {
   affectsOthers,
   asInFlight,
@@ -53,6 +54,8 @@ export class PendingWork {
   readonly #timed = new Map<string, InFlight>();
   /** Ids of operations that have a pending record, and whose result is no longer expected. */
   readonly #overdue = new Set<string>();
+  /** Ids of operations whose wait for a health check has been cancelled. */
+  readonly #hurried = new Set<string>();
 
   constructor(context: CrmContext, sources: PendingWorkSources) {
     this.#context = context;
@@ -79,6 +82,7 @@ export class PendingWork {
     const cib = this.#sources.cib();
     const present = new Set(operationsInFlight(cib, this.#sources.ordered()).map(({ id }) => id));
     for (const id of this.#overdue) if (!present.has(id)) this.#overdue.delete(id);
+    for (const id of this.#hurried) if (!present.has(id)) this.#hurried.delete(id);
     for (const id of this.#timed.keys()) if (!present.has(id)) this.#stopTimer(id);
     this.#plannedAround = this.inFlight();
     this.#watched = this.#plannedAround;
@@ -92,6 +96,22 @@ export class PendingWork {
     this.#held = held;
     for (const one of this.#watched) if (one.isInherited === true) this.#startTimer(one, planned);
     return transition;
+  }
+
+  /** Nothing awaits the answer to these commands. The result of the operation itself leads to the next plan. */
+  endNeedlessWaits(planned: Transition): void {
+    for (const [id, action] of needlessWaits(this.#held, planned)) {
+      if (this.#hurried.has(id)) continue;
+      this.#hurried.add(id);
+      const transitionKey = '-1:-1:0:cancel';
+      this.#context.post({
+        type: 'perform',
+        to: action.node ?? '',
+        operationId: `cancel/${id}`,
+        transitionKey,
+        action,
+      });
+    }
   }
 
   /**
@@ -152,6 +172,7 @@ export class PendingWork {
   clear(): void {
     for (const id of this.#timed.keys()) this.#stopTimer(id);
     this.#overdue.clear();
+    this.#hurried.clear();
     [this.#watched, this.#plannedAround, this.#finished, this.#held] = [[], [], [], []];
   }
 

@@ -6,6 +6,7 @@ import { sh } from '@systole/kernel';
 import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } from '@systole/language/edits/remedies';
 import { isKnownToRun, servicesOf } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
+import { healthCheckFinding } from './health-checks.ts';
 import { listed, groupNames } from './names.ts';
 import { requestedBy } from './requested-by.ts';
 import { isFailureIgnored } from './running.ts';
@@ -318,11 +319,15 @@ function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly Sta
 }
 
 const degradedFindings = ({ degraded = [] }: StatusReport): readonly StatusFinding[] =>
-  degraded.map(({ resource, node, reason }) => ({
-    code: 'resource.degraded',
-    level: 'warning',
-    text: `${resource} is degraded on ${node}: ${reason}`,
-    advice: 'the cluster takes no action; the warning clears with the next monitor that finds no problem',
-    about: { resource, node },
-    cures: [],
-  }));
+  degraded.map(({ resource, node, reason, healthCheck }) =>
+    healthCheck !== undefined
+      ? healthCheckFinding({ resource, node, reason, healthCheck })
+      : {
+          code: 'resource.degraded',
+          level: 'warning',
+          text: `${resource} is degraded on ${node}: ${reason}`,
+          advice: 'the cluster takes no action; the warning clears with the next monitor that finds no problem',
+          about: { resource, node },
+          cures: [],
+        },
+  );

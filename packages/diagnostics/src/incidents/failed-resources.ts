@@ -4,6 +4,7 @@ import { resourceIdOf } from '@systole/cib';
 import { describeOutcome, sh } from '@systole/kernel';
 import { exitCode } from '@systole/ra/exit-code';
 import { cleanUp } from '@systole/language/edits/remedies';
+import { isCheckFailure, slowCheckHints } from '../findings/health-checks.ts';
 import { failCountInfinity, logCommand } from '../findings/resources.ts';
 import { firstCause, hasTimedOut, lastLine } from './first-cause.ts';
 import { are, distinct, instruction, inWords, they } from './phrases.ts';
@@ -211,6 +212,8 @@ function hintsFor(failure: Failure): readonly string[] {
     const what = instruction(result?.exitReason ?? `${operation} timed out`);
     return [`${what}. If it needs longer, raise "op ${operation} timeout" with: ${edit}`];
   }
+  const slow = slowCheckHints(resource, result?.exitReason);
+  if (slow.length > 0) return slow;
   const line = lastLine(failure, output);
   return line === undefined || failure.cause?.includes(line) === true ? [] : [`Last output: ${line}`];
 }
@@ -267,8 +270,12 @@ function nextStep(
   const isRetry = failures.some(
     (one) => one.isSelfHealing === true && isBan(one) && rows.some((row) => row.nodes.includes(one.node)),
   );
-  if (state === 'changing' && !isBlocked && !isFenceDevice && !isRetry)
-    return 'No action is needed yet: the cluster is recovering it.';
+  if (state === 'changing' && !isBlocked && !isFenceDevice) {
+    const isStarting = rows.some(({ role }) => role === 'Starting');
+    if (isStarting && failures.some(({ result }) => isCheckFailure(result?.exitReason)))
+      return `The start waits until its health check passes. To move it now, run: ${sh`systole resource move ${top}`} NODE`;
+    if (!isRetry) return 'The cluster is recovering it.';
+  }
   const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;
   const where = nodes.length === 1 ? inWords(nodes) : 'the nodes';
   const hasCause = failures.some(({ cause }) => cause !== undefined);

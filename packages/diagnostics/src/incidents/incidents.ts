@@ -9,6 +9,7 @@ import { instruction, inWords, remedyStep } from './phrases.ts';
 import { Situation, summaryOf } from './situation.ts';
 import { missingPrimaries, stoppedServices } from './stopped-services.ts';
 import { postponedServices, unmonitoredServices } from './unfenced-services.ts';
+import { unhealthyServices } from './unhealthy-services.ts';
 
 /** Returns the incidents that the daemon reported, or derives them if it is an older release that reports none. */
 export const statusIncidents = (report: StatusReport, now: number): readonly Incident[] =>
@@ -22,6 +23,7 @@ export function incidentsOf(report: StatusReport, now: number, facts: FindingFac
   // The order matters: an earlier incident claims the findings and stopped services that it explains.
   const incidents = [
     lostQuorum,
+    unhealthyServices,
     failedResources,
     unmonitoredServices,
     lostNodes,

@@ -38,6 +38,23 @@ const failure = (name: string, on: string, more: Partial<FailureRow> = {}): Fail
 });
 const stopped = (id: string, more = {}) => resource(id, { role: 'Stopped', nodes: [], ...more });
 
+describe('a failing health check', () => {
+  const reason = 'health check failed: http://localhost/: no answer in 5000 ms (health-check-timeout)';
+  const failures = ['n1', 'n2'].map((on) => failure('www', on, { ...error(reason), isSelfHealing: true }));
+
+  test('of a service that is left running is one error, which names the likely causes', () => {
+    const degraded = [{ resource: 'www', node: 'n2', reason, healthCheck: 'unhealthy' } as const];
+    const found = incidents({ resources: [resource('www', { nodes: ['n2'] })], failures, degraded });
+    expect(found).toMatchObject([{ level: 'error', title: 'www is running on n2, but is unhealthy' }]);
+    expect(found[0]?.details.join(' ')).toMatch(/dependency.*set health-check-timeout 15s/u);
+  });
+
+  test('that delays a start is named, with the way to end the wait', () => {
+    const [incident] = incidents({ resources: [resource('www', { role: 'Starting', nodes: ['n2'] })], failures });
+    expect(incident?.next).toContain('until its health check passes. To move it now');
+  });
+});
+
 describe('failed resources', () => {
   test('equal failures on all nodes are one outage with one command', () => {
     expect(

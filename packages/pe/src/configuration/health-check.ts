@@ -22,9 +22,11 @@ export function withHealthCheck(
   checksByRun.set(ruleContext, checks);
   const target = checks.get(definition.id);
   if (target === undefined) return definition;
+  const toleranceMs = metaAttribute(meta, 'health-check-tolerance');
   const healthCheck = {
     [healthCheckMeta.target]: target,
     [healthCheckMeta.timeoutMs]: String(metaAttribute(meta, 'health-check-timeout')),
+    ...(toleranceMs !== undefined && { [healthCheckMeta.toleranceMs]: String(toleranceMs) }),
   };
   // Executors of every release hash a monitor's parameters, so a changed check replaces the monitor exactly once.
   const revision = { pairs: [{ name: 'systole_health_check', value: digestOf(healthCheck) }] };

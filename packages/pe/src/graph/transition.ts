@@ -20,6 +20,8 @@ export interface PendingDependents {
   readonly node: string;
   /** The configured timeout of the pending operation. */
   readonly timeoutMs: number;
+  /** The resource has a health check, for which the operation may be waiting. */
+  readonly hasHealthCheck?: true;
   /** Indexes of the actions that depend on it directly. */
   readonly actions: readonly number[];
 }

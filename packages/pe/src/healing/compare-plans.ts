@@ -14,6 +14,10 @@ function supplyOf({ places }: Placement): ReadonlyMap<string, number> {
   return new Map([...Map.groupBy(keys, (key) => key)].map(([key, copies]) => [key, copies.length]));
 }
 
+/** How many copies of a primitive are placed. */
+export const copiesOf = (placement: Placement, { configId }: PrimitiveInstance): number =>
+  supplyOf(placement).get(configId) ?? 0;
+
 /** What `after` provides that `before` does not: a service that would be down, or only another clone instance. */
 export function gainOf(before: Placement, after: Placement): 'service' | 'instance' | undefined {
   const supply = supplyOf(before);

@@ -1,6 +1,7 @@
 /**
  * Self-healing for the whole cluster. There is one rule: a resource returns to a node on which it kept failing only if
  * something would not run otherwise. That retries a service that is down, and prevents the failback of one that is up.
+ * The same rule keeps a copy whose health check fails running on the last node.
  *
  * Whether a node is needed, and what its use would disturb, depends on every kind of constraint. This file therefore
  * interprets none of them. It plans with and without the exclusion, and compares the results.
@@ -21,13 +22,16 @@ import type { Cleanup } from '../operations/cleanups.ts';
 import { place } from '../placement/place.ts';
 import type { Placement } from '../placement/placement.ts';
 import type { Plan } from '../plan/plan.ts';
-import { activatedBy, disturbedBy, gainOf } from './compare-plans.ts';
-import { activeSince, stableSeconds } from '../observe/setbacks.ts';
+import { activatedBy, copiesOf, disturbedBy, gainOf } from './compare-plans.ts';
+import { activeSince, passingSince, stableSeconds } from '../observe/setbacks.ts';
+import { withStartLimits } from './start-limits.ts';
 
 /** Limits the trial placements of one run, in resources times nodes, so that retries cannot delay a failover much. */
 const trialWorkMax = 20_000;
 /** How soon a retry is reconsidered if it had to wait for other work. */
 const postponementSeconds = 2;
+/** When a shared dependency returns, the instances of a clone pass their checks within this time of each other. */
+const recoverySpreadSeconds = 30;
 
 type Planner = (placement: Placement, forgotten?: readonly Cleanup[]) => Plan;
 
@@ -55,8 +59,9 @@ export function planWithHealing(
   const roots = new Set(state.primitives.filter(({ setbacks }) => setbacks.size > 0).map((one) => topOf(one, true)));
   if (roots.size === 0) return { plan: planner(place(state, constraints, new Set())), recheck: undefined };
   const healer = new Healer(state, constraints, planner, [...roots]);
+  healer.keepUnhealthy();
   if (healer.retry(retriesRecent)) healer.forget();
-  return healer;
+  return { plan: withStartLimits(healer.plan, (...start) => healer.mayGiveUp(...start)), recheck: healer.recheck };
 }
 
 const setbacksIn = (root: Instance): readonly Setback[] => [
@@ -73,6 +78,17 @@ function optionsOf(setbacks: readonly Setback[]): readonly Option[] {
       retryAt: Math.max(...own.map(({ retryAt }) => retryAt)),
     }))
     .sort((a, b) => a.failedAt - b.failedAt || a.node.index - b.node.index);
+}
+
+/** The nodes that have not been tried since the resource last worked. Their failures say nothing about the current fault. */
+function untriedOptions(root: Instance): readonly Option[] {
+  const all = setbacksIn(root);
+  const workedUntil = Math.max(...all.map((one) => one.workedUntil));
+  return optionsOf(all.filter(({ excludesNode }) => excludesNode)).filter(
+    ({ setbacks, failedAt }) =>
+      !setbacks.some(({ isUnhealthy }) => isUnhealthy) &&
+      (failedAt < workedUntil || setbacks.every(({ isForgotten }) => isForgotten)),
+  );
 }
 
 /** Whether `resource move` asks for the node, for this resource or for one that must run with it. */
@@ -120,6 +136,64 @@ class Healer {
     this.plan = planner(place(state, constraints, this.#obeyed));
   }
 
+  /** Leaves unhealthy copies running unless something better is available. Keeping one may allow keeping its dependents. */
+  keepUnhealthy(): void {
+    const undecided = new Map(
+      this.#state.primitives.flatMap((instance) =>
+        instance.activeNodes.flatMap((node) => {
+          const setback = instance.setbacks.get(node);
+          return setback?.isUnhealthy === true ? [[setback, instance] as const] : [];
+        }),
+      ),
+    );
+    for (let count = Infinity; undecided.size < count;) {
+      count = undecided.size;
+      for (const [setback, instance] of undecided)
+        if (!this.#obeyed.has(setback) || this.#keepOrReplace(instance, setback.node)) undecided.delete(setback);
+    }
+    // The others are stopped. The DC does not plan again after a transition that went as planned.
+    if (undecided.keys().some((setback) => this.#obeyed.has(setback)) && this.plan.steps.length > 0)
+      this.#isDue(this.#state.now + postponementSeconds, 'an unhealthy copy may be due for another attempt');
+  }
+
+  /** Returns false if the plan needs no change, because a healthy copy is running or the unhealthy one can move. */
+  #keepOrReplace(instance: PrimitiveInstance, node: Node): boolean {
+    const root = topOf(instance, true);
+    const siblings = primitivesOf(root).filter(({ configId }) => configId === instance.configId);
+    const healthySince = Math.min(...siblings.flatMap(({ histories }) => histories.map(passingSince)));
+    if (this.#isDue(healthySince + recoverySpreadSeconds, `${root.id} has a healthy instance`)) return false;
+    const addsCopy = (trial: Trial | undefined): trial is Trial =>
+      trial !== undefined && copiesOf(trial.plan.placement, instance) > copiesOf(this.plan.placement, instance);
+    const [own] = optionsOf(setbacksIn(root).filter((one) => one.node === node));
+    const kept = own && this.#try(own);
+    if (!addsCopy(kept)) return false;
+    // A clone with a spare instance can try other nodes without giving up this copy.
+    const hasSpare = copiesOf(kept.plan.placement, instance) < siblings.filter(({ isRemoved }) => !isRemoved).length;
+    const trials = (hasSpare ? [] : untriedOptions(root)).map((option) => this.#try(option)).filter(addsCopy);
+    const reason = `${root.id} is due for an attempt on another node`;
+    this.#adopt(trials.find((trial) => this.#isDue(this.#whenRestored(root, trial, trials), reason)) ?? kept);
+    return true;
+  }
+
+  #adopt({ setbacks, plan }: Trial): void {
+    for (const setback of setbacks) this.#obstacles.add(setback);
+    this.#obeyed = this.#without(setbacks);
+    this.plan = plan;
+  }
+
+  /** Whether a start is part of a recovery, and the resource would have another node to try or to run on. */
+  mayGiveUp(instance: PrimitiveInstance, node: Node): boolean {
+    if (instance.setbacks.values().every(({ isForgotten }) => isForgotten) || this.#work > trialWorkMax) return false;
+    const root = topOf(instance, true);
+    const untried = untriedOptions(root).flatMap(({ setbacks }) => setbacks);
+    const tried = setbacksIn(root).filter((one) => one.excludesNode && !untried.includes(one));
+    if (tried.some((one) => one.node === node && instance.setbacks.get(node) === one)) return false;
+    this.#work += this.#state.primitives.length * this.#state.nodes.length;
+    const obeyed = new Set([...this.#without(untried), ...tried]);
+    const assumedFailure = { configId: instance.configId, node };
+    return copiesOf(place(this.#state, this.#constraints, obeyed, true, assumedFailure), instance) > 0;
+  }
+
   /** Waives the setbacks that are due for a retry. Returns false if some have to wait for the next run. */
   retry(includesRecent: boolean): boolean {
     for (let before: Plan | undefined; before !== this.plan;) {
@@ -143,6 +217,7 @@ class Healer {
     // For the sake of another resource, a healthy one returns only to a node whose failures are old.
     const options = optionsOf(setbacksIn(root).filter((one) => one.excludesNode && this.#obeyed.has(one)))
       .filter(({ node }) => placement.nodes[node.index]?.isAvailable === true)
+      .filter(({ setbacks }) => !setbacks.some(({ isUnhealthy }) => isUnhealthy))
       .filter((option) => isUrgent || (this.#isOld(option) && this.#state.primitives.some(isMissing)));
     const reason = `${root.id} is due for another attempt`;
     if (options.filter(({ retryAt }) => this.#isDue(retryAt, reason)).length === 0) return;
@@ -153,9 +228,7 @@ class Healer {
         trial.gain === 'service' ? this.#whenRestored(root, trial, trials) : this.#whenAdded(root, trial);
       return this.#isDue(Math.max(trial.retryAt, allowedAt), reason);
     });
-    if (chosen === undefined) return;
-    this.#obeyed = this.#without(chosen.setbacks);
-    this.plan = chosen.plan;
+    if (chosen !== undefined) this.#adopt(chosen);
   }
 
   #try(option: Option): Trial | undefined {

@@ -207,8 +207,12 @@ export interface Setback {
   readonly failedAt: number;
   /** Restarting in place has not helped, or cannot help. */
   readonly isExhausted: boolean;
-  /** The node is exhausted, and no retry is running on it. */
+  /** The node is exhausted, and no retry is running on it, or only an unhealthy one. */
   readonly excludesNode: boolean;
+  /** A copy is running on the node, but its health check has not passed since its start. */
+  readonly isUnhealthy: boolean;
+  /** When a monitor last failed on the node, or 0. The resource was working until then. */
+  readonly workedUntil: number;
   /** Only the note that prevents a failback is left. */
   readonly isForgotten: boolean;
   /** There is a fail count or a failure record that the DC can clear. */

@@ -21,7 +21,7 @@ import { describesState, findsNothingInstalled, isProbe } from './records.ts';
 import { servingNode } from './serving-copy.ts';
 import { lockOf } from './shutdown-locks.ts';
 import type { Subject } from './subjects.ts';
-import { setbacksOf } from './setbacks.ts';
+import { hasUnhealthyCopy, setbacksOf } from './setbacks.ts';
 
 const nowhere: ReadonlyMap<Node, never> = new Map<Node, never>();
 
@@ -114,7 +114,8 @@ export function primitiveState(
     isUnique: settings.isUnique,
     isPromotable: settings.isPromotable,
     // A migration that has failed once would most likely fail again, forever.
-    allowsMigration: settings.allowsMigration && !hasFailedToMigrate && !isStranded,
+    // An unhealthy copy needs a restart, which a migration would avoid.
+    allowsMigration: settings.allowsMigration && !hasFailedToMigrate && !isStranded && !active.some(hasUnhealthyCopy),
     isManaged: settings.isManaged && !isMaintenance,
     isMaintenance,
     isDisabled: settings.targetRole !== undefined,

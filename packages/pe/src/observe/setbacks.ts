@@ -3,7 +3,7 @@
  * again, and when the failures are forgotten. Everything is derived from the status section, so a new DC continues
  * where the previous one stopped.
  */
-import { healingNotes, INFINITY, quickFailuresMax } from '@systole/cib';
+import { healingNotes, healthOf, INFINITY, isUnhealthyStart, quickFailuresMax } from '@systole/cib';
 import {
   type ClusterState,
   type History,
@@ -15,7 +15,7 @@ import {
 } from './cluster-state.ts';
 import { failCountsOf, totalOf } from './fail-counts.ts';
 import { banAfter } from './failure-policy.ts';
-import { isFailureRecord, isProbe } from './records.ts';
+import { hasSucceeded, isFailureRecord, isProbe } from './records.ts';
 import type { Subject } from './subjects.ts';
 
 /** The delays before the first retries on a node. After a short outage, the wait is shorter than the outage was. */
@@ -32,7 +32,9 @@ export function setbacksOf(
   histories: readonly History[],
   counts: ReadonlyMap<Node, number>,
 ): ReadonlyMap<Node, Setback> {
-  const troubled = new Set(histories.filter((one) => one.observation.failures.length > 0).map(({ node }) => node));
+  const troubled = new Set(
+    histories.filter((one) => one.observation.failures.length > 0 || hasUnhealthyCopy(one)).map(({ node }) => node),
+  );
   const setbacks = nodes
     .filter((node) => node.failures.size > 0 || troubled.has(node))
     .flatMap((node) => setbackOn(subject, node, histories, counts.get(node) ?? 0) ?? []);
@@ -40,7 +42,7 @@ export function setbacksOf(
 }
 
 function setbackOn(subject: Subject, node: Node, histories: readonly History[], count: number): Setback | undefined {
-  const { meta, isUnique, migrationThreshold } = subject.definition.settings;
+  const { meta, isUnique } = subject.definition.settings;
   const entries = failCountsOf(node, subject.name, isUnique);
   const note = (name: string): number => entries.find(({ operation }) => operation === name)?.lastFailure ?? 0;
   const history = histories.find((one) => one.node === node);
@@ -48,25 +50,33 @@ function setbackOn(subject: Subject, node: Node, histories: readonly History[], 
   // A count without a date was set by an operator.
   const needsOperator = entries.some((one) => one.count > 0 && (one.operation === 'stop' || one.lastFailure === 0));
   if (needsOperator || !failures.every(isRetriable)) return undefined;
-  const failedAt = totalOf(entries).lastFailure || (failures.at(-1)?.record.lastChange ?? 0);
-  const isForgotten = count === 0 && note(healingNotes.moved) > 0;
-  if (failedAt === 0 || (count === 0 && failures.length === 0 && !isForgotten)) return undefined;
+  const isUnhealthy = history !== undefined && hasUnhealthyCopy(history);
+  const lastRecord = failures.at(-1)?.record ?? (isUnhealthy ? history.observation.current[0] : undefined);
+  const failedAt = totalOf(entries).lastFailure || (lastRecord?.lastChange ?? 0);
+  const isForgotten = count === 0 && !isUnhealthy && note(healingNotes.moved) > 0;
+  if (failedAt === 0 || (count === 0 && lastRecord === undefined && !isForgotten)) return undefined;
 
-  const threshold = meta.has('migration-threshold') ? migrationThreshold || Infinity : quickFailuresMax;
+  const threshold = failuresMax(subject.definition.settings);
   const isHardError = failures.some((failure) => banAfter(failure, node) !== undefined);
-  const isExhausted = isForgotten || isHardError || count >= threshold;
+  const isExhausted = isForgotten || isHardError || isUnhealthy || count >= threshold;
   const counted = totalOf(entries.filter((one) => one.count < INFINITY)).count;
   const retries = note(healingNotes.retries) + Math.max(0, counted - (isHardError ? 1 : threshold));
   const healthy = histories.filter(isHealthy);
   const isRunning = healthy.some((one) => one.node === node);
   const runningSince = Math.min(...healthy.filter((one) => !isRunning || one.node === node).map(activeSince));
   // The delay separates attempts, so the time for which a failed copy has run counts towards it.
-  const attemptedAt = Math.min(failedAt, history === undefined ? Infinity : activeSince(history));
+  const startedAt = Math.min(failedAt, history === undefined ? Infinity : activeSince(history));
+  // An unhealthy copy is stopped like a healthy one, and its retry needs a later plan.
+  const stop = history?.observation.current.find(({ operation }) => operation === 'stop');
+  const wasUnhealthy = failures.some(({ record }) => isUnhealthyStart(record));
+  const attemptedAt = wasUnhealthy ? Math.max(startedAt, stop?.lastChange ?? 0) : startedAt;
   return {
     node,
     count,
     failedAt,
     isExhausted,
+    isUnhealthy,
+    workedUntil: totalOf(entries.filter(({ intervalMs }) => intervalMs > 0)).lastFailure,
     isForgotten,
     excludesNode: isExhausted && !isRunning,
     retryAt: attemptedAt + (firstDelaysSeconds[retries] ?? delayMaxSeconds),
@@ -83,8 +93,33 @@ function setbackOn(subject: Subject, node: Node, histories: readonly History[], 
 const isRetriable = ({ response, record }: RecordedFailure): boolean =>
   (response === 'restart' || response === 'restart-container') && record.operation !== 'stop';
 
-const isHealthy = ({ node, observation }: History): boolean =>
+/** The fail count at which a resource leaves a node. */
+export const failuresMax = ({
+  meta,
+  migrationThreshold,
+}: Pick<PrimitiveInstance, 'meta' | 'migrationThreshold'>): number =>
+  meta.has('migration-threshold') ? migrationThreshold || Infinity : quickFailuresMax;
+
+const isUp = ({ node, observation }: History): boolean =>
   node.isOnline && isActiveRole(observation.role) && observation.failure === undefined;
+
+const isHealthy = (history: History): boolean => isUp(history) && !hasUnhealthyCopy(history);
+
+/** With several monitors, the first one that passes the health check ends this state. */
+export function hasUnhealthyCopy(history: History): boolean {
+  const { current } = history.observation;
+  if (!current.some((record) => healthOf(record) === 'unhealthy') || !isUp(history)) return false;
+  return current.every(
+    (record) => record.intervalMs === 0 || !hasSucceeded(record) || healthOf(record) === 'unhealthy',
+  );
+}
+
+/** Since when the copy has been passing its health check; infinite if it is not. */
+export function passingSince(history: History): number {
+  const { current } = history.observation;
+  if (!isUp(history) || current.some((record) => healthOf(record) !== undefined)) return Infinity;
+  return Math.max(activeSince(history), ...current.map(({ lastChange = 0 }) => lastChange));
+}
 
 /** When the copy reached its role; infinite if it is stopped or on its way. */
 export function activeSince({ observation: { role, current, pending } }: History): number {

@@ -1,5 +1,5 @@
 /** Builds the action for one operation of a resource, with everything that its agent receives. */
-import { type AgentName, parseDateTime, replicaMeta } from '@systole/cib';
+import { type AgentName, healthCheckMeta, INFINITY, parseDateTime, replicaMeta } from '@systole/cib';
 import { containerHost } from '../configuration/bundles.ts';
 import { durationOf } from '../configuration/values.ts';
 import type { TransitionAction } from '../graph/transition.ts';
@@ -11,6 +11,7 @@ import {
   resolveOperation,
 } from '../configuration/operations.ts';
 import { type Parameters, passable } from '../configuration/digests.ts';
+import { failuresMax } from '../observe/setbacks.ts';
 import { evaluate, mayHaveRule, parametersOn } from '../configuration/parameters.ts';
 
 /** The observed state, and where each instance should run. */
@@ -85,6 +86,8 @@ export function agentAction(
   };
   addResourceMeta(instance, action.meta);
   if (checked.has(name)) Object.assign(action.meta, instance.definition.healthCheck);
+  if (name === 'start' && mayStayUnhealthy(state, instance, node, attributes))
+    action.meta[healthCheckMeta.keepsRunning] = 'true';
   if (!isUnique || historyId !== id) action.instance = historyId === action.resource ? id : historyId;
   if (historyId !== id) action.instanceKey = id + suffix;
   if (intervalMs > 0) action.intervalMs = intervalMs;
@@ -99,6 +102,21 @@ export function agentAction(
   if (mayActivate && findOperation(instance.definition, stop)?.source.timeout !== undefined)
     action.stopTimeoutMs = resolveOperation(state, instance.definition, stop, node).timeoutMs;
   return action;
+}
+
+/**
+ * Whether a service whose check does not pass is left running for self-healing to decide. It is not if the operator has
+ * chosen another response to a failed start, or more attempts on the same node.
+ */
+function mayStayUnhealthy(
+  { options }: ClusterState,
+  instance: PrimitiveInstance,
+  node: Node,
+  { onFail = 'restart' }: OperationAttributes,
+): boolean {
+  if (instance.definition.healthCheck === undefined || !instance.isSelfHealing || onFail !== 'restart') return false;
+  const count = options.isStartFailureFatal ? INFINITY : (instance.failCounts.get(node) ?? 0) + 1;
+  return count >= failuresMax(instance);
 }
 
 /** The operations that carry the resource's health check. */

@@ -1,6 +1,6 @@
 /** What every placement rule may consult. */
 import type { Constraints } from '../constraints/relations.ts';
-import type { ClusterState, Instance, Setback } from '../observe/cluster-state.ts';
+import type { ClusterState, Instance, Node, Setback } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
 import type { Links } from './links.ts';
 import type { ScoreSheet } from './score-sheet.ts';
@@ -12,6 +12,8 @@ export interface Context {
   readonly board: Board;
   /** The setbacks to obey. Self-healing leaves out those that it retries. */
   readonly setbacks: ReadonlySet<Setback>;
+  /** For a trial placement: a node on which a primitive is assumed to have failed as well. */
+  readonly assumedFailure: { readonly configId: string; readonly node: Node } | undefined;
   /** The load changes with every retry, so it is no reason to move a running resource. */
   readonly isHealing: boolean;
   /** A resource's scores before any colocation. */

@@ -19,11 +19,12 @@ export function place(
   constraints: Constraints,
   setbacks: Context['setbacks'],
   isHealing = setbacks.size > 0,
+  assumedFailure?: Context['assumedFailure'],
 ): Placement {
   const loss = ticketLoss(constraints);
   const board = new Board(state, loss);
   const links = new Links(state, constraints.colocations);
-  const inputs = { state, constraints, board, setbacks };
+  const inputs = { state, constraints, board, setbacks, assumedFailure };
   const context: Context = { links, isHealing, ownScores: preferences(inputs), ...inputs };
   for (const { unit, isReady } of placementSequence(context)) {
     if (isReady) placeUnit(context, unit);

@@ -32,6 +32,7 @@ interface Inputs {
   readonly constraints: Constraints;
   readonly board: Board;
   readonly setbacks: ReadonlySet<Setback>;
+  readonly assumedFailure: { readonly configId: string; readonly node: Node } | undefined;
 }
 
 type Rule<Subject> = (scores: ScoreSheet, instance: Subject, inputs: Inputs) => ScoreSheet;
@@ -126,11 +127,13 @@ function failCounts(given: ScoreSheet, instance: Instance, { state }: Inputs): S
   return scores;
 }
 
-function selfHealing(given: ScoreSheet, instance: Instance, { setbacks }: Inputs): ScoreSheet {
-  if (setbacks.size === 0) return given;
+function selfHealing(given: ScoreSheet, instance: Instance, { setbacks, assumedFailure }: Inputs): ScoreSheet {
+  if (setbacks.size === 0 && assumedFailure === undefined) return given;
   return sharingFailures(instance)
-    .flatMap((subject) => [...subject.setbacks.values()])
-    .filter((setback) => setback.excludesNode && setbacks.has(setback))
+    .flatMap((subject) => [
+      ...subject.setbacks.values().filter((setback) => setback.excludesNode && setbacks.has(setback)),
+      ...(subject.configId === assumedFailure?.configId ? [assumedFailure] : []),
+    ])
     .reduce((scores, { node }) => scores.plusOn(node, { type: 'selfHealing' }, -INFINITY), given);
 }
 

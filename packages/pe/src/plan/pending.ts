@@ -39,6 +39,7 @@ export function pendingDependents(
         resource: source.id,
         node: node.name,
         timeoutMs,
+        ...(instance.definition.healthCheck !== undefined && { hasHealthCheck: true }),
         actions: [...waiting].flatMap((step) => indexes?.get(step) ?? []),
       });
     }

@@ -5,13 +5,13 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HealthCheckJob, unhealthyExitCode } from '../../src/health-check.ts';
+import type { checkExitCode, HealthCheckJob } from '../../src/health-check.ts';
 import { parseHealthCheck } from '../../checks/attribute.ts';
 import { perform } from '../../checks/perform.ts';
-import { runProgram } from '../../checks/program.ts';
+import { killPrograms, runProgram } from '../../checks/program.ts';
 import { bad, type CheckResult, good } from '../../checks/result.ts';
 
-const unhealthy: typeof unhealthyExitCode = 100;
+const codes: typeof checkExitCode = { failed: 100, exited: 101, confirmed: 102 };
 /** The OCF exit codes of a running resource: plain or promoted, and their degraded forms. */
 const runningCodes: ReadonlySet<number> = new Set([0, 8, 190, 191]);
 /** The pause between attempts grows with the time waited, so a quick start is noticed quickly and a slow one is cheap. */
@@ -22,8 +22,11 @@ const reserveMaxMs = 1000;
 
 const job = JSON.parse(readFileSync(0, 'utf8')) as HealthCheckJob;
 const parsed = parseHealthCheck(job.target);
-const deadline = job.remainingMs - Math.min(reserveMaxMs, job.remainingMs / 10);
-const leftMs = (): number => Math.max(1, Math.floor(deadline - performance.now()));
+const operationEnd = job.remainingMs - Math.min(reserveMaxMs, job.remainingMs / 10);
+const deadline = Math.min(operationEnd, job.waitMs ?? Infinity);
+const leftMs = (end = deadline): number => Math.max(1, Math.floor(end - performance.now()));
+
+const attemptMs = (): number => Math.min(job.timeoutMs || Infinity, leftMs());
 
 function exit(code: number, reason: string): never {
   writeFileSync(2, `ocf-exit-reason:${reason}\n`);
@@ -38,8 +41,7 @@ async function checkCommand(timeoutMs: number): Promise<CheckResult> {
   return code === 0 ? good : bad(why);
 }
 
-async function attempt(): Promise<CheckResult> {
-  const timeoutMs = Math.min(job.timeoutMs || Infinity, leftMs());
+async function attempt(timeoutMs: number): Promise<CheckResult> {
   if (parsed.kind === 'invalid') exit(1, parsed.problem);
   if (parsed.kind === 'command') return checkCommand(timeoutMs);
   const result = await perform({ ...parsed.check, timeoutMs }, parsed.address);
@@ -49,21 +51,53 @@ async function attempt(): Promise<CheckResult> {
 /** Without this, a service that crashes during its startup would be awaited for the whole start timeout. */
 function exitUnlessRunning(): void {
   const [program = '', ...args] = job.monitor;
-  const { status, stderr } = spawnSync(program, args, { encoding: 'utf8', timeout: leftMs(), killSignal: 'SIGKILL' });
+  const { status, stderr } = spawnSync(program, args, {
+    encoding: 'utf8',
+    timeout: leftMs(operationEnd),
+    killSignal: 'SIGKILL',
+  });
   if (status === null || runningCodes.has(status)) return;
   writeFileSync(2, `${stderr}\n`);
   const reason = [...stderr.matchAll(/ocf-exit-reason:(.+)/gu)].at(-1)?.[1];
-  exit(unhealthy, `the service failed during startup${reason === undefined ? '' : `: ${reason}`}`);
+  exit(codes.exited, `the service failed during startup${reason === undefined ? '' : `: ${reason}`}`);
+}
+
+const hasTimedOut = ({ reason }: CheckResult): boolean => /no answer in \d+ ms/u.test(reason);
+
+const explained = (result: CheckResult, timeoutMs: number): string =>
+  hasTimedOut(result) && timeoutMs === job.timeoutMs ? `${result.reason} (health-check-timeout)` : result.reason;
+
+/** The second attempt ends with the first, so confirming a hang takes no extra time. Either one may pass the check. */
+async function checkOnce(): Promise<void> {
+  const timeoutMs = attemptMs();
+  const first = attempt(timeoutMs);
+  const halfMs = Math.ceil(timeoutMs / 2);
+  const isSlow = job.confirmsHang === true && (await Promise.race([first, sleep(halfMs)])) === undefined;
+  const attempts = isSlow ? [first, attempt(halfMs)] : [first];
+  if ((await Promise.race(attempts)).ok || (await Promise.all(attempts)).some(({ ok }) => ok)) return;
+  exit(isSlow ? codes.confirmed : codes.failed, explained(await first, timeoutMs));
+}
+
+async function waitUntilReady(): Promise<void> {
+  const limit =
+    deadline < operationEnd ? 'the start took far longer than usual' : "not ready within the operation's timeout";
+  for (let reason: string | undefined; ;) {
+    const timeoutMs = attemptMs();
+    const result = await attempt(timeoutMs);
+    if (result.ok) return;
+    // The last attempt may have had almost no time, which says less than the one before it.
+    if (reason === undefined || timeoutMs === job.timeoutMs || !hasTimedOut(result))
+      reason = explained(result, timeoutMs);
+    exitUnlessRunning();
+    const pauseMs = Math.min(pauseMaxMs, Math.max(pauseMinMs, performance.now() / 10));
+    if (leftMs() < 2 * pauseMs) exit(codes.failed, `${reason} (${limit})`);
+    await sleep(pauseMs);
+  }
 }
 
 async function run(): Promise<never> {
-  for (let result = await attempt(); !result.ok; result = await attempt()) {
-    if (!job.waits) exit(unhealthy, result.reason);
-    exitUnlessRunning();
-    const pauseMs = Math.min(pauseMaxMs, Math.max(pauseMinMs, performance.now() / 10));
-    if (leftMs() < 2 * pauseMs) exit(unhealthy, `${result.reason} (not ready within the operation's timeout)`);
-    await sleep(pauseMs);
-  }
+  await (job.waits ? waitUntilReady() : checkOnce());
+  killPrograms();
   process.exit(0);
 }
 

@@ -2,6 +2,7 @@
 import { type Alert, type Configuration, emptyConfiguration, type Primitive, type Resource } from '@systole/cib';
 import { remoteMachines } from '../plan/machine-numbers.ts';
 import type { ClusterSettings, FenceDelay, ResourceSettings } from '../plan/settings.ts';
+import { checkFor } from '../world/health-checks.ts';
 import { firstNameOf } from '../world/services/services.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
@@ -50,7 +51,18 @@ const primitive = (
 });
 
 function resource(
-  { id, kind, members, stickiness, migrationThreshold, migrates, allowsDuplicates, guest, replicas }: ResourceSettings,
+  {
+    id,
+    kind,
+    members,
+    stickiness,
+    migrationThreshold,
+    migrates,
+    allowsDuplicates,
+    guest,
+    replicas,
+    warmUpMs,
+  }: ResourceSettings,
   priority: number,
   isSelfHealing = false,
 ): Resource {
@@ -59,6 +71,7 @@ function resource(
     'resource-stickiness': String(stickiness),
     ...(migrationThreshold === 0 ? {} : { 'migration-threshold': String(migrationThreshold) }),
     ...(isSelfHealing ? { 'self-healing': 'true' } : { 'failure-timeout': '20s' }),
+    ...(warmUpMs === undefined ? {} : { 'health-check': checkFor(warmUpMs), 'health-check-timeout': '2s' }),
   };
   const common = { id, meta: attributeSets(`${id}-meta`, meta), parameters: [] };
   if (replicas !== undefined) {

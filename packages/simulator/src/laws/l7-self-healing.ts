@@ -1,6 +1,7 @@
 /**
  * L7: when the faults of a self-healing service end, it returns without an operator.
  * S71: once all services have been back for a while, nothing stops again, in particular not when failures are forgotten.
+ * S72: a failing health check does not cause endless restarts.
  */
 import { resourceIdOf } from '@systole/cib';
 import { primitivesOf } from '../plan/settings.ts';
@@ -21,10 +22,32 @@ function missingServices(world: TrueWorld): readonly string[] {
   });
 }
 
+/** Between two faults, a service that has a health check loses its last copy at most once more than there are nodes. */
+function limitedRestarts(): Law {
+  const losses = new Map<string, number>();
+  return {
+    id: 'S72',
+    statement: 'a failing health check does not cause endless restarts',
+    see: (event, world) => {
+      if (event.type === 'fault' || event.type === 'quiet' || event.type === 'daemonStarted') losses.clear();
+      if (event.type !== 'service' || event.after !== 'stopped') return undefined;
+      const { resources, nodes } = world.settings;
+      const { resource } = event;
+      const isChecked = resources.some((one) => one.warmUpMs !== undefined && primitivesOf([one]).at(-1) === resource);
+      if (!isChecked || servicesOnMembers(world).some(({ instance }) => resourceIdOf(instance) === resource))
+        return undefined;
+      const count = (losses.get(resource) ?? 0) + 1;
+      losses.set(resource, count);
+      return count > nodes + 1 ? `${resource} was stopped ${count} times without a new fault` : undefined;
+    },
+  };
+}
+
 export function selfHealingLaws(): readonly Law[] {
   let quietAt = Infinity;
   let hasReturned = false;
   return [
+    limitedRestarts(),
     {
       id: 'L7',
       statement: 'a self-healing service returns when its faults end',

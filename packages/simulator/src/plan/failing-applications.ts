@@ -1,5 +1,5 @@
 /**
- * Plans in which self-healing services crash or cannot start, on one node or on all, while nodes and DCs come and go.
+ * Plans in which self-healing services crash, cannot start or fail their health checks, on one node or on all, while nodes and DCs come and go.
  * Failures do not expire, and no operator cleans them up.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
@@ -8,6 +8,8 @@ import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
 import { type ClusterSettings, plainSettings, startupMs } from './settings.ts';
 
 const FAULTS_MS = 50_000;
+/** Long enough to try every node several times. */
+const CHECK_FAULTS_MS = 300_000;
 
 function applicationFault(seed: number, nodes: number, index: number, at: number): readonly PlanEntry[] {
   const target = {
@@ -67,4 +69,33 @@ export function failingApplicationsPlan(seed: number): FaultPlan {
   }));
   const faultsMs = startupMs(settings) + FAULTS_MS;
   return withEntries({ seed, settings, faultsMs, entries: [] }, [...applications.flat(), ...machines]);
+}
+
+/** The same services, with warm-up times and a shared dependency. `web1` has no check and depends on `web0`. */
+export function failingChecksPlan(seed: number): FaultPlan {
+  const { settings: plain } = failingApplicationsPlan(seed);
+  const resources = plain.resources.map((one) => ({
+    ...one,
+    ...(one.id !== 'web1' && { warmUpMs: pick([0, 1000, 4000], seed, 'warmUp', one.id), timeoutMs: 15_000 }),
+  }));
+  const settings = { ...plain, resources };
+  const checked = ['web0', 'group2-b', 'clone3-p', 'db4-p'];
+  const timeOf = (name: string, index: number): number =>
+    startupMs(settings) + between(10_000, 60_000, seed, name, index);
+  const checks = Array.from({ length: between(1, 3, seed, 'checkFaults') }, (_, index): readonly PlanEntry[] => {
+    const isShared = share(seed, 'checkShared', index) < 0.6;
+    const kind = pick(['fails', 'fails', 'hangs'] as const, seed, 'checkHow', index);
+    const forMs = pick([2000, 20_000, CHECK_FAULTS_MS, CHECK_FAULTS_MS], seed, 'checkMs', index);
+    const where = isShared ? {} : { machine: between(1, settings.nodes, seed, 'checkNode', index) };
+    return checked.map((resource) => ({
+      at: timeOf('checkAt', index),
+      fault: { kind: 'agent', fault: { kind, resource, operation: 'health-check', ...where }, forMs },
+    }));
+  });
+  const machines = Array.from({ length: between(0, 2, seed, 'failingVictims') }, (_, index) => ({
+    at: timeOf('failingVictimAt', index),
+    fault: machineFault(seed, settings.nodes, index),
+  }));
+  const faultsMs = startupMs(settings) + CHECK_FAULTS_MS;
+  return withEntries({ seed, settings, faultsMs, entries: [] }, [...checks.flat(), ...machines]);
 }

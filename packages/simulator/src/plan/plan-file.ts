@@ -227,6 +227,7 @@ const settingsShape = Type.Object({
         prefers: Type.Optional(node),
         with: Type.Optional(id),
         timeoutMs: Type.Optional(ms),
+        warmUpMs: Type.Optional(ms),
         migrates: flag,
         allowsDuplicates: flag,
         guest: Type.Optional(Type.Integer({ minimum: 36, maximum: 39 })),

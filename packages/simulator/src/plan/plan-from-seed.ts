@@ -36,7 +36,7 @@ import type { AgentFault, Fault, FaultKind, NetworkConditions } from './fault.ts
 import type { PlanLimits } from './variations.ts';
 import { withUnconditionalWitness } from './witness-faults.ts';
 import { failoverPlan } from './failovers.ts';
-import { failingApplicationsPlan } from './failing-applications.ts';
+import { failingApplicationsPlan, failingChecksPlan } from './failing-applications.ts';
 
 const WITNESS_SHARE = 0.06;
 const FENCE_DISKS_SHARE = 0.05;
@@ -53,6 +53,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   if (limits.hasPowerFaults === true) return powerFaultPlan(seed);
   if (limits.hasReboots === true) return rebootPlan(seed);
   if (limits.isSelfHealing === true) return failingApplicationsPlan(seed);
+  if (limits.hasHealthChecks === true) return failingChecksPlan(seed);
   if (limits.changesQuorum === true) return quorumChangePlan(seed);
   if (limits.isFailover === true) return failoverPlan(seed);
   const isResized = limits.isResized === true;

@@ -14,6 +14,8 @@ export interface ResourceSettings {
   readonly with?: string;
   /** A long timeout for start, stop, promote, demote and migrate_to, if set. */
   readonly timeoutMs?: number;
+  /** The resource has a health check, which passes this long after its start. */
+  readonly warmUpMs?: number;
   /** The resource is a virtual machine that moves by live migration. */
   readonly migrates?: boolean;
   /** The primitive has `allow-duplicates`. */

@@ -47,6 +47,11 @@ export const variations = [
   { flag: 'quorum-changes', limit: 'changesQuorum', text: 'votes, tie breakers and the quorum device change online' },
   { flag: 'reboots', limit: 'hasReboots', text: 'all nodes run "node reboot" at once, with good and bad updates' },
   { flag: 'self-healing', limit: 'isSelfHealing', text: 'applications crash or cannot start, and nobody cleans up' },
+  {
+    flag: 'health-checks',
+    limit: 'hasHealthChecks',
+    text: 'applications warm up, hang, and share a dependency that fails',
+  },
   { flag: 'failovers', limit: 'isFailover', text: 'every plan is one short failover with a complication' },
   { flag: 'situations', limit: 'hasSituation', text: 'every cluster meets a situation that needs a safety mechanism' },
   { flag: 'loss-drill', limit: 'hasLossDrill', text: 'every run tests a prediction of the resilience analysis' },
@@ -54,7 +59,7 @@ export const variations = [
 
 /**
  * Each variation is enabled by its `limit`. `careless` excludes all other variations. The plans of `power-faults`,
- * `quorum-changes`, `reboots`, `self-healing` and `failovers` ignore all other limits. `copies` and `devices` need several
+ * `quorum-changes`, `reboots`, `self-healing`, `health-checks` and `failovers` ignore all other limits. `copies` and `devices` need several
  * nodes, and `situations` a cluster of a fixed size.
  */
 export interface PlanLimits extends Readonly<Partial<Record<(typeof variations)[number]['limit'], boolean>>> {
@@ -79,6 +84,7 @@ const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], 
   careless: 0,
   reboots: 0,
   'self-healing': 0,
+  'health-checks': 0,
   'stop-all': 0.08,
   mistakes: 0.08,
   unfenced: 0.08,

@@ -9,10 +9,12 @@ import { isCopy, isRemoteMachine } from './machines/machine-names.ts';
 import type { Machine, Program, Programs, RunningProcess } from './machines/machine.ts';
 import { isAlertMessage } from './services/alert-messages.ts';
 import { agentDescription, type Agents, definitionIn } from './services/agents.ts';
+import { type HealthChecks, isHealthCheck } from './health-checks.ts';
 
 export interface ProgramParts {
   readonly seed: number;
   readonly agents: Agents;
+  readonly checks: HealthChecks;
   readonly fence: FenceDevices;
   readonly fenceDisks: FenceDisks | undefined;
   readonly locks: LockKernels | undefined;
@@ -21,6 +23,7 @@ export interface ProgramParts {
 export function programsWith(parts: ProgramParts): Programs {
   return (machine, effect) => {
     if (effect.id.startsWith('admission/')) return admissionMetadata(effect);
+    if (isHealthCheck(effect)) return parts.checks.program(machine.id, effect);
     if (isAlertMessage(effect)) return messenger(machine, effect, parts);
     if (effect.argv[0]?.includes('/fence') === true) return fenceAgent(machine, effect, parts);
     return effect.argv[1] === 'meta-data' ? description(machine, parts) : agent(machine, effect, parts);

@@ -13,6 +13,7 @@ import type { ClusterNode } from '@systole/node';
 import { EventQueue } from '../determinism/event-queue.ts';
 import { AimedFaults } from './aimed-faults.ts';
 import { Agents } from './services/agents.ts';
+import { HealthChecks } from './health-checks.ts';
 import { fenceDisksFor } from '../configuration/cluster-configuration.ts';
 import { deviceFor, initialFile, nodeConfigurationFor } from '../configuration/node-configuration.ts';
 import { firstCopy, isCopy, isRemoteMachine, machineName } from './machines/machine-names.ts';
@@ -108,6 +109,7 @@ export class World {
       bootsOf: (machine) => machines.get(machine).boots,
     });
     const agents = new Agents(seed, services, hypervisors);
+    const checks = new HealthChecks(services, agents, () => this.now);
     const fence = new FenceDevices(seed, {
       names: [...ids, ...remoteIds].map(machineName),
       supplies: settings.fenceLevels === 'twoSupplies' ? 2 : 1,
@@ -175,7 +177,7 @@ export class World {
       ids: [...ids, ...outsideMachines(settings)],
       spares: ids.slice(foundersOf(settings)),
       events,
-      programs: programsWith({ seed, agents, fence, fenceDisks, locks }),
+      programs: programsWith({ seed, agents, checks, fence, fenceDisks, locks }),
       services,
       see,
       network,

@@ -67,7 +67,7 @@ export class Agents {
     const count = (this.#counts.get(key) ?? 0) + 1;
     this.#counts.set(key, count);
     const run: Run = { machine, definition, resource: resourceIdOf(instance), operation, count };
-    const fault = this.#faultOf(run);
+    const fault = this.faultOf(run);
     const normalMs = this.#durationOf(run);
     const migration = this.#migration(run, target, fault);
     const process = migration ?? this.#processOf(run, fault);
@@ -89,7 +89,7 @@ export class Agents {
     return operation === 'migrate_from' ? this.#hypervisors?.receive(run) : undefined;
   }
 
-  #faultOf(run: Run): AgentFault | undefined {
+  faultOf(run: Pick<Run, 'machine' | 'resource' | 'operation'>): AgentFault | undefined {
     return this.#faults
       .values()
       .find(

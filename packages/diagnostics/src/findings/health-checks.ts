@@ -1,0 +1,45 @@
+/** Findings about running resources whose health check fails. */
+import type { StatusFinding, StatusReport } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
+import { sh } from '@systole/kernel';
+import { cleanUp } from '@systole/language/edits/remedies';
+
+type Row = Required<NonNullable<StatusReport['degraded']>[number]>;
+
+export const isCheckFailure = (reason = ''): boolean => reason.startsWith('health check failed');
+
+/** A slow response cannot be told from a hang, so the operator has to know which it is. */
+export function slowCheckHints(resource: string, reason = ''): readonly string[] {
+  const timeoutMs = isCheckFailure(reason) ? /no answer in (\d+) ms/u.exec(reason)?.[1] : undefined;
+  if (timeoutMs === undefined) return [];
+  const longer = `${Math.max(15, Math.ceil((3 * Number(timeoutMs)) / 1000))}s`;
+  const command = sh`systole resource meta ${resourceIdOf(resource)} set health-check-timeout ${longer}`;
+  return [`If it is only slow, allow more time: ${command}`];
+}
+
+export function healthCheckFinding({ resource, node, reason, healthCheck }: Row): StatusFinding {
+  const name = resourceIdOf(resource);
+  const about = { resource: name, node };
+  if (healthCheck === 'failing') {
+    const advice = 'the cluster recovers it unless the check passes again within that time';
+    const text = `${name} is failing its health check on ${node}`;
+    return {
+      code: 'resource.checkFailing',
+      level: 'warning',
+      text,
+      cause: reason,
+      advice: [advice, ...slowCheckHints(name, reason)].join('. '),
+      about,
+      cures: [],
+    };
+  }
+  return {
+    code: 'resource.unhealthy',
+    level: 'error',
+    text: `${name} is unhealthy on ${node}, and is left running because recovery has not helped`,
+    cause: reason,
+    advice: 'the likely cause is a dependency of the service, or the health check itself',
+    about,
+    cures: [cleanUp(name)],
+  };
+}
