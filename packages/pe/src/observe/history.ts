@@ -97,8 +97,7 @@ function interpret(observer: Observer, subject: Subject, node: Node, record: Ope
   if (hasExpired && willBeChecked(observer, subject, node, record)) return { type: 'expired', record };
   if (hasExpired && record.intervalMs === 0)
     return { type: 'failed', record, failure: expiredFailure(subject, record) };
-  // A container may be running although the tools to inspect it are missing.
-  if (findsNothingInstalled(record) && !subject.isBundled) return { type: 'succeeded', record };
+  if (findsNothingInstalled(record)) return { type: 'succeeded', record };
   return { type: 'failed', record, failure: judgeFailure(observer, subject, node, record) };
 }
 
