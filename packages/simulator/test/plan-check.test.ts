@@ -45,7 +45,7 @@ function violationsOf(cib: Cib, plan: string): readonly string[] {
   const actions = names.map((name): TransitionAction => {
     const [operation = '', resource = '', node = resource] = name.split(' ');
     return {
-      kind: operation === 'reboot' ? 'fence' : 'rsc',
+      kind: operation === 'reboot' ? 'fence' : operation === 'do_shutdown' ? 'cluster' : 'rsc',
       key: `${resource}_${operation}_0`,
       operation,
       resource,
@@ -62,7 +62,8 @@ function violationsOf(cib: Cib, plan: string): readonly string[] {
 
 const lost = { inCluster: 'false', controller: 'offline' };
 const standby = { transientAttributes: [{ pairs: [{ name: 'standby', value: 'on' }] }] };
-const guest = 'primitive vm ocf:test:vm meta remote-node=g1';
+const vm = 'primitive vm ocf:test:vm';
+const guest = `${vm} meta remote-node=g1`;
 const promotable = 'clone pool db meta promotable=true';
 const ordered = 'order after Mandatory: db web';
 const migration = 'migrate_to vm n1 < migrate_from vm n2 < stop vm n1';
@@ -166,6 +167,24 @@ const cases: Readonly<Record<string, Case>> = {
     safe: 'start db n1 < start web n1',
     unsafe: 'start db n1, start web n1',
     violation: 'order shop',
+  },
+  'a broken order beside others that contradict each other': {
+    script: `${vm}\n${ordered}\norder back Mandatory: web db\norder last Mandatory: web vm`,
+    safe: 'start db n1, start web n1 < start vm n1',
+    unsafe: 'start db n1, start web n1, start vm n1',
+    violation: 'order last',
+  },
+  'a broken order whose contradiction concerns an operation that is not planned': {
+    script: `${vm}\n${ordered}\norder back Mandatory: web vm db`,
+    history: 'start vm n1',
+    safe: 'start db n1 < start web n1',
+    unsafe: 'start db n1, start web n1',
+    violation: 'order after',
+  },
+  'a shutdown that does not wait for a probe': {
+    safe: 'monitor web n1 < do_shutdown n1',
+    unsafe: 'monitor web n1, do_shutdown n1',
+    violation: 'shutdown of n1',
   },
   'a cycle': { safe: 'stop db n1 < stop web n1', unsafe: 'stop db n1 < stop web n1 < stop db n1', violation: 'cycle' },
 };

@@ -6,12 +6,17 @@ export const describeAction = ({ key, node }: TransitionAction): string => `${ke
 
 export class ActionGraph {
   readonly operations: readonly TransitionAction[];
+  readonly shutdowns: readonly TransitionAction[];
+  /** Without instance numbers. */
+  readonly #keys: ReadonlySet<string>;
   readonly #byResource: ReadonlyMap<string, readonly TransitionAction[]>;
   readonly #fencing: readonly TransitionAction[];
   readonly #predecessors: ReadonlyMap<TransitionAction, TransitionAction[]>;
 
   constructor({ actions, orderings }: Pick<Transition, 'actions' | 'orderings'>) {
     this.operations = actions.filter(({ kind }) => kind === 'rsc');
+    this.shutdowns = actions.filter(({ operation }) => operation === 'do_shutdown');
+    this.#keys = new Set(actions.map(({ key }) => key.replace(/:\d+/u, '')));
     this.#byResource = Map.groupBy(this.operations, ({ resource = '' }) => resourceIdOf(resource));
     this.#fencing = actions.filter(({ kind, operation }) => kind === 'fence' && operation !== 'on');
     this.#predecessors = new Map(actions.map((action) => [action, []]));
@@ -33,6 +38,11 @@ export class ActionGraph {
         (id === resource || action.resource === resource) &&
         (node === undefined || action.node === node),
     );
+  }
+
+  /** Whether any instance of the primitive undergoes the operation, even if fencing or a live migration implies it. */
+  performs(resource: string, operation: string): boolean {
+    return this.#keys.has(`${resource}_${operation}_0`);
   }
 
   fencingOf(node: string): readonly TransitionAction[] {

@@ -7,22 +7,19 @@ import type { Transition, TransitionAction } from '@systole/pe';
 import { ActionGraph, describeAction } from './action-graph.ts';
 import { checkConstraints } from './constraints.ts';
 import { checkCopies, type CheckedPlan, hostsOf } from './copies.ts';
-import { isSet, readCluster, type RecordedNode } from './recorded-cluster.ts';
+import { isSet, readCluster, type RecordedNode, stateOn } from './recorded-cluster.ts';
 
 interface Plan {
   readonly transition: Pick<Transition, 'actions' | 'orderings'>;
-  readonly messages?: readonly { readonly text: string }[];
 }
 
 /** Returns one description for each violation. */
-export function checkPlan(cib: Cib, { transition, messages = [] }: Plan): readonly string[] {
+export function checkPlan(cib: Cib, { transition }: Plan): readonly string[] {
   if (transition.actions.length === 0) return [];
   const graph = new ActionGraph(transition);
   if (graph.hasCycle) return ['the orderings form a cycle'];
   const plan = { ...readCluster(cib), configuration: cib.configuration, graph };
-  // No plan can satisfy orderings that contradict each other, but the engine must report them.
-  const checksOrder = !messages.some(({ text }) => text.startsWith('ordering cycle'));
-  return [...new Set([...checkNodes(plan), ...checkCopies(plan), ...checkConstraints(plan, checksOrder)])];
+  return [...new Set([...checkNodes(plan), ...checkShutdowns(plan), ...checkCopies(plan), ...checkConstraints(plan)])];
 }
 
 function* checkNodes(plan: CheckedPlan): Iterable<string> {
@@ -35,8 +32,25 @@ function* checkNodes(plan: CheckedPlan): Iterable<string> {
   }
 }
 
+/** A node that leaves before it has finished these may leave a resource running that the cluster then starts elsewhere. */
+function* checkShutdowns({ graph }: CheckedPlan): Iterable<string> {
+  for (const shutdown of graph.shutdowns)
+    for (const action of graph.operations) {
+      const { node, operation, intervalMs = 0 } = action;
+      const isAwaited =
+        node === shutdown.node && (operation === 'stop' || (operation === 'monitor' && intervalMs === 0));
+      if (isAwaited && !graph.waitsForAny(shutdown, [action]))
+        yield `the shutdown of ${node} does not wait for ${describeAction(action)}`;
+    }
+}
+
 const isArrival = ({ operation }: TransitionAction): boolean =>
   ['start', 'promote', 'migrate_from'].includes(operation);
+
+/** With `on-fail=ignore`, a resource counts as running although its monitor has found it stopped. */
+const hasIgnoredCrash = ({ services, nodes }: CheckedPlan, id: string): boolean =>
+  services.get(id)?.primitive.operations.list.some(({ onFail }) => onFail === 'ignore') === true &&
+  nodes.values().some((node) => stateOn(node, id) === 'crashed');
 
 function obstacleTo(
   plan: CheckedPlan,
@@ -47,7 +61,7 @@ function obstacleTo(
   if (kind === 'member') {
     if (!isUp) return 'offline';
     if (graph.fencingOf(name).length > 0) return 'being fenced';
-  } else if (hostsOf(plan, name).length === 0) {
+  } else if (hostsOf(plan, name).length === 0 && !hasIgnoredCrash(plan, name)) {
     // After `migrate_to`, the source stays connected until the connection is stopped there.
     const isStillConnected =
       isUp && graph.find(name, 'stop').some((stop) => stop.node === action.via && graph.waitsForAny(stop, [action]));

@@ -2,20 +2,31 @@
  * Checks groups, and the mandatory constraints that name their resources directly. Sets, tags, rules, tickets and the
  * constraints of bundles and unique clones are not checked.
  */
-import { allPrimitives, type Colocation, type Group, INFINITY, type Location, type Order } from '@systole/cib';
+import {
+  type Action,
+  allPrimitives,
+  type Colocation,
+  type Group,
+  INFINITY,
+  type Location,
+  type Order,
+  resourceIdOf,
+} from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 import { describeAction } from './action-graph.ts';
+import { configuredPrecedence, inverse, type MustPrecede, type Operation } from './contradictions.ts';
 import { type CheckedPlan, endingsOf, hostsOf, isInFlight } from './copies.ts';
 import { isSet, stateOn } from './recorded-cluster.ts';
 
-export function* checkConstraints(plan: CheckedPlan, checksOrder: boolean): Iterable<string> {
+export function* checkConstraints(plan: CheckedPlan): Iterable<string> {
+  const mustPrecede = configuredPrecedence(plan);
   const groups = [...plan.resources.values()].filter((resource) => resource.kind === 'group');
   for (const constraint of [...plan.configuration.constraints, ...groups.flatMap((group) => impliedBy(plan, group))]) {
     if (constraint.lifetime !== undefined) continue;
     const violations = [
       ...(constraint.kind === 'location' ? againstLocation(plan, constraint) : []),
       ...(constraint.kind === 'colocation' ? againstColocation(plan, constraint) : []),
-      ...(constraint.kind === 'order' && checksOrder ? againstOrder(plan, constraint) : []),
+      ...(constraint.kind === 'order' ? againstOrder(plan, constraint, mustPrecede) : []),
     ];
     for (const action of violations) yield `${describeAction(action)} violates ${constraint.kind} ${constraint.id}`;
   }
@@ -101,9 +112,12 @@ function againstColocation(plan: CheckedPlan, colocation: Colocation): readonly 
   return arrivals.filter(({ node }) => nodes.includes(node) !== score > 0);
 }
 
-const inverse = { start: 'stop', stop: 'start', promote: 'demote', demote: 'promote' } as const;
+const operationOf = ({ resource = '' }: TransitionAction, action: Action): Operation => [
+  resourceIdOf(resource),
+  action,
+];
 
-function againstOrder(plan: CheckedPlan, order: Order): readonly TransitionAction[] {
+function againstOrder(plan: CheckedPlan, order: Order, mustPrecede: MustPrecede): readonly TransitionAction[] {
   const {
     first,
     then,
@@ -118,19 +132,21 @@ function againstOrder(plan: CheckedPlan, order: Order): readonly TransitionActio
   const isPerNode = [first, then].every(
     (id) => plan.services.get(primitivesOf(plan, id)[0] ?? '')?.top.kind === 'clone',
   );
-  const premature = (earlier: readonly TransitionAction[], later: readonly TransitionAction[]) =>
-    later.filter((action) =>
-      earlier.some((one) => (!isPerNode || one.node === action.node) && !plan.graph.waitsForAny(action, [one])),
+  const premature = (earlierId: string | undefined, earlier: Action, laterId: string | undefined, later: Action) =>
+    actionsOf(plan, laterId, later).filter((action) =>
+      actionsOf(plan, earlierId, earlier).some(
+        (one) =>
+          (!isPerNode || one.node === action.node) &&
+          !plan.graph.waitsForAny(action, [one]) &&
+          !mustPrecede(operationOf(action, later), operationOf(one, earlier)),
+      ),
     );
-  const dependents = actionsOf(plan, then, thenAction);
   const isMissing =
     firstAction === 'start' &&
     thenAction === 'start' &&
     requiredOf(plan, first).some((id) => finalNodes(plan, id).length === 0);
   return [
-    ...(isMissing ? dependents : premature(actionsOf(plan, first, firstAction), dependents)),
-    ...(symmetrical === false
-      ? []
-      : premature(actionsOf(plan, then, inverse[thenAction]), actionsOf(plan, first, inverse[firstAction]))),
+    ...(isMissing ? actionsOf(plan, then, thenAction) : premature(first, firstAction, then, thenAction)),
+    ...(symmetrical === false ? [] : premature(then, inverse[thenAction], first, inverse[firstAction])),
   ];
 }
