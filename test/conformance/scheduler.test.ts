@@ -53,6 +53,13 @@ const knownDifferences: Readonly<Record<string, string>> = {
   'bundle-replicas-change': 'B',
   // A connection does not wait for the fencing of another guest, which may itself need that connection.
   'whitebox-unexpectedly-running': 'B',
+  // A node shuts down only after its probes, which may find something to stop.
+  'params-2': 'B',
+  'promoted-9': 'B',
+  '662': 'B',
+  // Members that all shut down stay until the last resource has stopped, so that no watchdog resets a node without quorum.
+  'migrate-shutdown': 'B',
+  inc12: 'B',
   // Systole also probes a guest that migrates live, because its resources keep running.
   'whitebox-migrate1': 'A B',
   // A promotion waits for all probes of its clone, because any of them may find a promoted instance.

@@ -543,18 +543,6 @@ describe('the DC', () => {
     expect(bus.reports('alpha', 'operation.refused')).toHaveLength(1);
   });
 
-  test('lets a node shut down only once its resources are known', () => {
-    const bus = cluster();
-    const shutdown = { ...action('beta', 'do_shutdown'), kind: 'cluster', meta: { op_no_wait: 'true' } } as const;
-    const probe = { ...action('beta', 'monitor'), expectedExitCode: 7 };
-    bus.plan = () => transition([shutdown, probe]);
-    bus.setOption('alpha', 'r1', 'cluster-name', 'x');
-    bus.run();
-
-    expect(bus.effects('beta', 'execute')).toHaveLength(1);
-    expect(bus.effects('beta', 'leave')).toHaveLength(0);
-  });
-
   test('discards its transition when it steps down', () => {
     const bus = cluster();
     bus.plan = () => transition([action('beta', 'start')]);

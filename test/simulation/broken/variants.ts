@@ -365,8 +365,8 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'members leave a stopping cluster before the last resource has stopped',
-    file: 'crm/src/dc/final-probe.ts',
-    find: 'areAllShuttingDown(cib) &&',
+    file: 'pe/src/plan/sequence/shutdown.ts',
+    find: 'staying.length === 0 &&',
     replace: 'false &&',
     scenario: 'S39-slow-stop-with-watchdog.json',
     seeds: 1,

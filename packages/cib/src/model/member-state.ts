@@ -1,8 +1,11 @@
-/** The attributes that a Systole member adds to its node state when it joins. Pacemaker records neither. */
+/** The attributes that Systole adds to a member's node state. Pacemaker records none of them. */
 import type { NodeState } from './status.ts';
 
 export const incarnationKey = 'systole-incarnation';
 export const watchdogKey = 'systole-watchdog-ms';
+
+/** In the policy engine's input, marks a lost member that is presented as online during its grace period. It has no vote. */
+export const presumedOnline = 'systole-presumed-online';
 
 /** The watchdog timeout that the node reported when it joined; 0 if it has no watchdog. */
 export function reportedWatchdogMs({ other }: NodeState): number | undefined {

@@ -19,9 +19,7 @@ import { ActionDispatcher } from './action-dispatcher.ts';
 import { Backoff } from './backoff.ts';
 import { ConcurrentChanges } from './concurrent-changes.ts';
 import { withEverythingStopped } from './everything-stopped.ts';
-import { withFinalProbe, withStopsFirst } from './final-probe.ts';
 import { asIfPresent, fencedAnyway, recoveryBans, withConstraints, withoutAbsent } from './grace-plan.ts';
-import { withGuestsFenced } from './guest-fencing.ts';
 import type { Ordered } from './in-flight.ts';
 import { PendingWork } from './pending-work.ts';
 import { isSamePlan, withSettingsOf } from './same-plan.ts';
@@ -223,9 +221,8 @@ export class DcTransitions {
     if (scheduleId !== this.#scheduleId) return undefined;
     this.#planned = transition;
     this.#plannedBy = scheduleId;
-    const whole = withGuestsFenced(withStopsFirst(withFinalProbe(transition), this.#context.cib()));
-    const rest = withoutAbsent(this.pending.takePlan(whole), this.#context.cib(), this.#absent);
-    this.#needsFollowUp = rest !== whole && rest.actions.some(({ operation }) => operation === 'stop');
+    const rest = withoutAbsent(this.pending.takePlan(transition), this.#context.cib(), this.#absent);
+    this.#needsFollowUp = rest !== transition && rest.actions.some(({ operation }) => operation === 'stop');
     const hasEffect = ({ kind, maintenance }: TransitionAction): boolean =>
       kind !== 'pseudo' || maintenance !== undefined;
     const isAllHeld = this.pending.held.length > 0 && !rest.actions.some(hasEffect);

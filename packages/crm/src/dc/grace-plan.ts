@@ -16,6 +16,7 @@ import {
   INFINITY,
   type Location,
   type NodeState,
+  presumedOnline,
 } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { agentName, historyName } from '../contract/transition-action.ts';
@@ -39,6 +40,7 @@ const asMember = (state: NodeState, attributes: NodeState['transientAttributes']
   inCluster: 'true',
   controller: 'online',
   join: 'member',
+  other: { ...state.other, [presumedOnline]: 'true' },
   // Every member holds a copy of the cluster's record of failures, and only those of the present ones are current.
   transientAttributes: attributes.map((set) => ({
     ...set,

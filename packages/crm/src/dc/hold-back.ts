@@ -5,8 +5,8 @@
 import type { Cib } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { historyName } from '../contract/transition-action.ts';
+import { areAllShuttingDown } from '../status/cluster-stop.ts';
 import { nodeState } from '../status/node-state.ts';
-import { shutsDownTogether } from './final-probe.ts';
 import { affectsOthers, type InFlight, isMigration } from './in-flight.ts';
 import { withoutPremature } from './premature-actions.ts';
 import { withoutActions } from './without-actions.ts';
@@ -42,7 +42,9 @@ function directBlockers({ actions, pending }: Transition, inFlight: readonly InF
   const toRemote = inFlight.filter(
     ({ operation, target = '' }) => isMigration(operation) && nodeState(cib, target)?.isRemote === true,
   );
-  const lastStop = shutsDownTogether(actions, cib) ? inFlight.find(({ operation }) => operation === 'stop') : undefined;
+  // Members that leave together wait for every stop, including those that an earlier plan began.
+  const leaveTogether = areAllShuttingDown(cib) && !actions.some(({ kind }) => kind === 'fence');
+  const lastStop = leaveTogether ? inFlight.find(({ operation }) => operation === 'stop') : undefined;
   const conflictOf = (action: TransitionAction): InFlight | undefined => {
     if (action.kind === 'pseudo') return undefined;
     const fencing = byResource.get(undefined)?.find((fence) => waitsForFencing(action, fence));

@@ -107,11 +107,3 @@ export const orderUnfencing: Rule = (sequencer, steps) => {
     sequencer.order([unfence], [...users, ...migrations]);
   }
 };
-
-/** A node leaves when it runs nothing, which includes anything that may have migrated to it unnoticed. */
-export const stopBeforeShutdown: Rule = (sequencer, steps) => {
-  for (const shutdown of stepsFor(steps, 'shutdown')) {
-    const probes = steps.on(shutdown.node, 'probe').filter(({ instance }) => instance.allowsMigration);
-    sequencer.order([...steps.on(shutdown.node, 'stop'), ...probes], [shutdown]);
-  }
-};

@@ -19,7 +19,6 @@ import {
   fenceInPlaceOfStop,
   orderNodes,
   orderUnfencing,
-  stopBeforeShutdown,
 } from './fencing.ts';
 import {
   powerOffBeforeActivating,
@@ -32,6 +31,7 @@ import {
 } from './probes.ts';
 import { orderConnections } from './remote-nodes.ts';
 import { type Rule, Sequencer } from './sequencer.ts';
+import { stopBeforeQuorumLoss, stopBeforeShutdown } from './shutdown.ts';
 import { orderCleanups, orderLifecycle, orderMonitors, orderParts, orderPhases } from './within-resources.ts';
 
 const rules: readonly Rule[] = [
@@ -59,6 +59,7 @@ const rules: readonly Rule[] = [
   fenceConnectedNodes,
   orderUnfencing,
   stopBeforeShutdown,
+  stopBeforeQuorumLoss,
 ];
 
 export interface Sequence {
