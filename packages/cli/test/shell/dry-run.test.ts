@@ -20,7 +20,8 @@ const nodes = [
   { name: 'n1', kind: 'member', state: 'online' },
   { name: 'n2', kind: 'member', state: 'offline' },
 ];
-const status = { cluster: 'web', node: 'n1', nodes, resources: [], messages: [] };
+const lockspaces = [{ name: 'data', members: ['n1', 'n3'], waitsFor: { what: 'proof', nodes: ['n3'], forMs: 0 } }];
+const status = { cluster: 'web', node: 'n1', nodes, lockspaces, resources: [], messages: [] };
 const cib = { ...emptyCib, status: { nodes: [{ id: 'n1', transientAttributes: [], history: [] }], tickets: [] } };
 const posted: string[] = [];
 const daemon = createServer(({ method, url = '' }, response) => {
@@ -60,5 +61,10 @@ test.each([
 
 test('without --dry-run, the request is sent', async () => {
   await run('node clearstate n2 --force');
+  expect(posted).toEqual([routes.confirmDown]);
+});
+
+test('a removed node can be confirmed down while a lockspace waits for it', async () => {
+  await run('node clearstate n3 --force');
   expect(posted).toEqual([routes.confirmDown]);
 });

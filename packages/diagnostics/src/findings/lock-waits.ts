@@ -2,6 +2,7 @@
  * Findings about DLM lockspaces that are blocked. Cluster file systems and shared volume groups hang in the meantime.
  */
 import type { LockspaceRow, StatusFinding } from '@systole/api';
+import { sh } from '@systole/kernel';
 import { formatSpan } from '../text/time.ts';
 
 /** Shorter waits are a normal part of a membership change. */
@@ -27,7 +28,7 @@ function lockWait(name: string, { what, nodes, forMs }: NonNullable<LockspaceRow
         code: 'locks.proof',
         level: 'error',
         text: `${since}: waiting until ${nodeList} ${nodes.length === 1 ? 'is' : 'are'} fenced or back online`,
-        advice: 'check whether fencing is in progress: systole stonith history',
+        advice: sh`check whether fencing is in progress: systole stonith history. If ${first} cannot be fenced, power it off and run: systole node clearstate ${first}`,
       };
     case 'quorum':
       return {

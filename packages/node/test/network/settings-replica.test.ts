@@ -53,6 +53,7 @@ class Cluster {
       contestedTerm: () => undefined,
       cib: () => emptyCib,
       fencing: () => [],
+      lockspacesOf: () => [],
       nameOf: String,
       status: () => status,
     });

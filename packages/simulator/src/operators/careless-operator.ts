@@ -4,7 +4,7 @@
  * and the manual offer. If that cannot be done, some state has no way out, and law L1 is broken.
  */
 import { type NetworkChange, restoredNote } from '@systole/api';
-import { type Configuration, diff, mayStillRun } from '@systole/cib';
+import { type Configuration, diff } from '@systole/cib';
 import { changeAddress, permanentLinks, planAddressChange, temporaryPort } from '@systole/procedures/address';
 import { cancel } from '@systole/procedures/cancel';
 import { crashTest } from '@systole/procedures/crash-test';
@@ -309,7 +309,7 @@ export class CarelessOperator {
       if (!isConfigured && !listed.includes(name)) {
         members.delete(id);
         machines.unplug(id);
-      } else if (!isOnline(seen, name) && mayStillRun(seen.cib, name) !== undefined && !members.has(id)) {
+      } else if (!isOnline(seen, name) && terminal.awaitsConfirmation(name) && !members.has(id)) {
         machines.unplug(id);
         const request = { type: 'confirmDown', target: name, user: 'root' } as const;
         return { text: `node clearstate ${name}`, steps: terminal.request(`node clearstate ${name}`, request) };

@@ -3,7 +3,6 @@
  * links of such a cluster. One procedure runs at a time, and each step is repeated until it succeeds.
  */
 import type { NetworkChange, SharedSettings } from '@systole/api';
-import { mayStillRun } from '@systole/cib';
 import { isOnline } from '@systole/procedures/run';
 import type { KeyRing } from '@systole/messaging';
 import { between, share } from '../determinism/random-choices.ts';
@@ -231,7 +230,7 @@ export class MemberChanges {
     if (left?.kind === 'remove' && gone !== undefined && (kind !== 'remove' || gone !== node))
       yield* this.#roster.changeMember(terminal, { kind: 'remove', node: gone, mayDrain: false });
     // Usually the operator waits for fencing.
-    if (seen !== undefined && mayStillRun(seen.cib, target) && share(plan.seed, 'memberConfirm', events.now) < 0.2)
+    if (terminal.awaitsConfirmation(target) && share(plan.seed, 'memberConfirm', events.now) < 0.2)
       yield* terminal.request(`node clearstate ${target}`, { type: 'confirmDown', target, user: 'root' });
     yield* this.#roster.continueWithout(node, terminal);
     return false;

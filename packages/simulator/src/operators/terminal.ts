@@ -1,6 +1,6 @@
 /** An operator's terminal on one machine. It runs the shipped procedures against that machine's daemon, as the shell does. */
 import type { Loss, NetworkChange } from '@systole/api';
-import { type Cib, diff } from '@systole/cib';
+import { type Cib, diff, mayStillRun } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { epoch, type Epoch, instant, type Instant, nodeIdOf, SystoleError } from '@systole/kernel';
 import type { Observation, ProcedureHost, Steps } from '@systole/procedures/host';
@@ -77,6 +77,17 @@ export class Terminal {
     const nameOf = (id: number): string => machines.all.find(({ name }) => nodeIdOf(name) === id)?.name ?? `#${id}`;
     const base = daemons.of(this.machine)?.daemon.quorumMemory?.base;
     return base && new Map(base.voters.map(({ node, votes }) => [nameOf(node), votes]));
+  }
+
+  /** Whether the status shows that the cluster needs to know that an offline node is down. */
+  awaitsConfirmation(name: string): boolean {
+    const node = this.#node;
+    if (node === undefined) return false;
+    const waits = node.lockspaces(instant(this.#machine.monotonic())).map(({ waitsFor }) => waitsFor);
+    return (
+      mayStillRun(node.cib, name) !== undefined ||
+      waits.some((wait) => wait?.what === 'proof' && wait.nodes.includes(name))
+    );
   }
 
   /** Runs a command to its end, unless it is killed or its machine goes down. Returns whether it succeeded. */

@@ -143,9 +143,11 @@ export async function fence(context: Context, args: readonly string[]): Promise<
 
 export async function clearState(context: Context, args: readonly string[]): Promise<void> {
   const [target = ''] = args;
-  const { nodes } = await context.client.status();
-  const node = nodeNamed(nodes, target);
-  if (node.state === 'online') throw new SystoleError('refused', `cannot confirm that ${target} is down: it is online`);
+  const { nodes, lockspaces = [] } = await context.client.status();
+  // A lockspace can still wait for a node that is no longer configured.
+  const isAwaited = lockspaces.some(({ waitsFor }) => waitsFor?.what === 'proof' && waitsFor.nodes.includes(target));
+  if (!isAwaited && nodeNamed(nodes, target).state === 'online')
+    throw new SystoleError('refused', `cannot confirm that ${target} is down: it is online`);
   const question = `If ${target} is still running resources, they will run twice and may corrupt data. Are you sure that it is powered off?`;
   if (!(await context.confirm(question))) return;
   await context.client.confirmDown(target);
