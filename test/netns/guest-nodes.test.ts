@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const programs = (): string => process.env['LAB_PROGRAMS'] ?? join(root, 'node_modules', '.bin');
@@ -20,23 +21,30 @@ location count-in-g1 count 100: g1
 property fencing-enabled=true systole-guest-nodes=true
 `;
 
+async function openWithGuest() {
+  const cluster = await openCluster('', { agents: [agents] });
+  const { lab } = cluster;
+  await mkdir(join(lab.folder, 'count'));
+  await mkdir(join(lab.folder, 'g1'));
+  const log = async (): Promise<readonly string[]> =>
+    (await readFile(join(lab.folder, 'count', 'count.log'), 'utf8').catch(() => '')).trim().split('\n');
+  const key = await lab.systole('n1', 'remote', 'key', 'g1');
+  const installKey = (): Promise<void> => writeFile(join(lab.folder, 'g1', 'remote-key'), key, { mode: 0o600 });
+  const settings = { cluster: 'lab', node: 'g1', state: 'state', agents: [agents] };
+  await writeFile(join(lab.folder, 'g1', 'remote.yaml'), JSON.stringify(settings));
+  const text = configuration
+    .replaceAll('POWER', lab.power.socketPath)
+    .replaceAll('FOLDER', lab.folder)
+    // The agent's PATH would find the system's Node.js, which may be too old.
+    .replaceAll('PROGRAM', `${process.execPath} ${join(programs(), 'systole-remote')}`);
+  return Object.assign(cluster, { log, text, installKey });
+}
+
 describe('a guest node', skipIf(notHere), () => {
   test('keeps its services while daemons are restarted, and is recovered with its host', async () => {
-    await using cluster = await openCluster('', { agents: [agents] });
-    const { lab } = cluster;
-    await mkdir(join(lab.folder, 'count'));
-    await mkdir(join(lab.folder, 'g1'));
-    const log = async (): Promise<readonly string[]> =>
-      (await readFile(join(lab.folder, 'count', 'count.log'), 'utf8').catch(() => '')).trim().split('\n');
-    const key = await lab.systole('n1', 'remote', 'key', 'g1');
-    await writeFile(join(lab.folder, 'g1', 'remote-key'), key, { mode: 0o600 });
-    const settings = { cluster: 'lab', node: 'g1', state: 'state', agents: [agents] };
-    await writeFile(join(lab.folder, 'g1', 'remote.yaml'), JSON.stringify(settings));
-    const text = configuration
-      .replaceAll('POWER', lab.power.socketPath)
-      .replaceAll('FOLDER', lab.folder)
-      // The agent's PATH would find the system's Node.js, which may be too old.
-      .replaceAll('PROGRAM', `${process.execPath} ${join(programs(), 'systole-remote')}`);
+    await using cluster = await openWithGuest();
+    const { lab, log, text, installKey } = cluster;
+    await installKey();
     try {
       await lab.systole('n1', 'configure', 'load', 'update', await lab.file('guest.crm', text));
       expect(await cluster.runsOn('count')).toBe('g1');
@@ -77,5 +85,36 @@ describe('a guest node', skipIf(notHere), () => {
       const said = await readFile(join(lab.folder, 'g1', 'log'), 'utf8').catch(() => '');
       throw new Error(`${String(error)}\ng1 said:\n${said.slice(-3000)}`, { cause: error });
     }
+  });
+
+  test('stops its service gracefully whenever its machine is renamed or deleted', skipIf(tooSlow), async () => {
+    await using cluster = await openWithGuest();
+    const { lab, log, text, installKey } = cluster;
+    const load = async (machine: string, edit = (all: string) => all): Promise<void> => {
+      // The shell refuses a rename that changes nothing else.
+      const renamed = edit(text.replaceAll(/container(?= )/g, machine).replace('g1/log', `g1/${machine}.log`));
+      await lab.systole('n1', '--force', 'configure', 'load', 'replace', await lab.file('guest.crm', renamed));
+    };
+    const isLogged = (line: string): Promise<unknown> =>
+      lab.until(line, () => lab.log.some(({ msg }) => msg === line), 60_000, 50);
+    const confined = (all: string): string => `${all}location only-g1 count rule -inf: #uname ne g1\n`;
+
+    // Without its key, the guest does not accept the connection until the machine has been renamed.
+    await load('first', confined);
+    await isLogged('start of first on n1 done');
+    await load('second', confined);
+    await installKey();
+    await isLogged('start of second on n1 done');
+    await isLogged('start of count on g1 done');
+
+    await load('third', confined);
+    await isLogged('start of third on n1 done');
+    await lab.until('count has started again', async () => (await log()).length >= 3, 60_000, 50);
+
+    await load('third', (all) => all.replaceAll(/^(?:primitive third|location|  ).*\n/gm, ''));
+    await lab.until('count has moved', async () => (await log()).length >= 5, 60_000, 50);
+    const host = await cluster.runsOn('count');
+    expect(await log()).toEqual(['start g1', 'stop g1', 'start g1', 'stop g1', `start ${host}`]);
+    expect(lab.log.filter(({ event }) => event === 'resource.failed')).toEqual([]);
   });
 });

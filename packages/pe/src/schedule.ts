@@ -8,6 +8,7 @@ import type { Transition, TransitionSettings } from './graph/transition.ts';
 import { planWithHealing } from './healing/heal.ts';
 import type { ClusterState, Message, Recheck } from './observe/cluster-state.ts';
 import { readClusterState, type ReadOptions } from './observe/read-cluster-state.ts';
+import { changesMachine } from './observe/links.ts';
 import type { Placement } from './placement/placement.ts';
 import { type Plan, planTransition } from './plan/plan.ts';
 import { situationOf } from './plan/decide/situation.ts';
@@ -42,8 +43,13 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
   );
   const other = earliestRecheck(state, constraints);
   const recheck = (retry?.at ?? Infinity) < (other?.at ?? Infinity) ? retry : other;
+  const isProvisional = state.primitives.some(changesMachine);
   return {
-    transition: { settings: settingsOf(state.options, recheck), ...plan.graph },
+    transition: {
+      settings: settingsOf(state.options, recheck),
+      ...plan.graph,
+      ...(isProvisional && { isProvisional }),
+    },
     clusterState: state,
     constraints,
     placement: plan.placement,

@@ -4,7 +4,7 @@
  * Each constant below is the first feature set with a given behaviour. All members must apply a message identically, so
  * a behaviour takes effect only when every member supports it.
  */
-export const featureSet = 12;
+export const featureSet = 13;
 
 /** Losing a migration's record also clears the resource's history on its target (`status/open-migrations.ts`). */
 export const keepsMigrationsOpen = 2;
@@ -112,3 +112,6 @@ export const reprobesOnJoin = 12;
 
 /** The DC fences a removed remote node that may still run resources (`status/removed-nodes.ts`). */
 export const fencesRemovedNodes = 12;
+
+/** A configuration change updates the name of a guest's machine in the guest's state (`status/removed-nodes.ts`). */
+export const tracksRenamedMachines = 13;

@@ -222,7 +222,8 @@ export class DcTransitions {
     this.#planned = transition;
     this.#plannedBy = scheduleId;
     const rest = withoutAbsent(this.pending.takePlan(transition), this.#context.cib(), this.#absent);
-    this.#needsFollowUp = rest !== transition && rest.actions.some(({ operation }) => operation === 'stop');
+    const isPartial = rest !== transition || transition.isProvisional === true;
+    this.#needsFollowUp = isPartial && rest.actions.some(({ operation }) => operation === 'stop');
     const hasEffect = ({ kind, maintenance }: TransitionAction): boolean =>
       kind !== 'pseudo' || maintenance !== undefined;
     const isAllHeld = this.pending.held.length > 0 && !rest.actions.some(hasEffect);

@@ -17,6 +17,7 @@ import {
   recordsPendingStops,
   repeatsMigrations,
   reportsWatchdogs,
+  tracksRenamedMachines,
 } from '../contract/feature-set.ts';
 import { clusterStopTime, withAllShuttingDown } from '../status/cluster-stop.ts';
 import { withFencingFailure, withJoinedFailures } from '../status/fencing-failures.ts';
@@ -57,7 +58,7 @@ import {
   withoutHolder,
   withTerm,
 } from '../status/remote-nodes.ts';
-import { withoutAbandonedNodes } from '../status/removed-nodes.ts';
+import { withCurrentMachines, withoutAbandonedNodes } from '../status/removed-nodes.ts';
 import {
   failureAttributes,
   lastFailureId,
@@ -115,7 +116,10 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, features: 
         return fail([{ path: 'version.epoch', expected: message.ifEpoch, found: cib.version.epoch }]);
       }
       const applied = applyChange(cib, message.change);
-      return applied.ok ? ok({ cib: applied.value, forgotten: [], arrivals: [] }) : applied;
+      if (!applied.ok) return applied;
+      const after =
+        features >= tracksRenamedMachines ? withCurrentMachines(applied.value, cib.configuration) : applied.value;
+      return ok({ cib: after, forgotten: [], arrivals: [] });
     }
     case 'join': {
       const { watchdogMs: _unknown, ...inner } = message;

@@ -4,7 +4,7 @@
  */
 import { type Cib, clusterOption, type Configuration, machineName, nodesOutside, type NodeState } from '@systole/cib';
 import { mayRun } from './may-run.ts';
-import { fenced } from './node-state.ts';
+import { editNodeState, fenced } from './node-state.ts';
 
 const definitionsByResources = new WeakMap<Configuration['resources'], ReadonlyMap<string, string>>();
 
@@ -26,6 +26,25 @@ export const isOccupied = ({ configuration }: Cib, { isRemote, other, history }:
 function isConfigured({ configuration }: Cib, { id, name = id, other }: NodeState): boolean {
   const resource = definitionsIn(configuration).get(name);
   return resource !== undefined && resource === (other?.[machineName] ?? resource);
+}
+
+/**
+ * Records the machine that each guest had in the `previous` configuration, which the new one may no longer name. The name
+ * recorded when the guest was connected is outdated if the machine was renamed since, unless that resource still runs.
+ */
+export function withCurrentMachines(cib: Cib, previous: Configuration): Cib {
+  if (cib.configuration.resources === previous.resources) return cib;
+  const counts = ({ inCluster }: NodeState): boolean =>
+    inCluster === 'true' || clusterOption(previous, 'fencing-enabled');
+  const runs = (resource: string): boolean =>
+    cib.status.nodes.some((host) => counts(host) && host.history.some((one) => one.id === resource && mayRun(one)));
+  return cib.status.nodes.reduce((after, { id, name = id, other }) => {
+    const recorded = other?.[machineName];
+    const machine = recorded === undefined ? undefined : definitionsIn(previous).get(name);
+    if (recorded === undefined || machine === undefined || [recorded, name].includes(machine) || runs(recorded))
+      return after;
+    return editNodeState(after, name, (state) => ({ ...state, other: { ...other, [machineName]: machine } }));
+  }, cib);
 }
 
 export const removedNodes = (cib: Cib): readonly NodeState[] =>

@@ -11,6 +11,8 @@ export interface Transition {
   readonly orderings: readonly (readonly [number, number])[];
   /** Only while operations are pending. */
   readonly pending?: readonly PendingDependents[];
+  /** More work follows from this transition's stops, and can be planned only after them. */
+  readonly isProvisional?: true;
 }
 
 /** An operation that was already in flight when the transition was planned, and the actions that must wait for it. */

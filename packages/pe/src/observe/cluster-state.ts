@@ -263,6 +263,8 @@ export interface PrimitiveInstance extends CommonInstance {
   /** The virtual machine or container in which the instance lives, and the reverse relation. */
   readonly launcher: PrimitiveInstance | undefined;
   readonly launched: readonly PrimitiveInstance[];
+  /** The instance is the machine of a guest node, or is configured to become it. */
+  readonly hostsGuest: boolean;
   /** For a connection, the node that it connects. */
   readonly connectedNode: Node | undefined;
   /** The bundle replica of which the instance is a part. */

@@ -1,9 +1,10 @@
 /** Derives the condition of a remote or guest node from the observations of its connection and its launcher. */
+import { machineName } from '@systole/cib';
 import { type History, isActiveRole, type Node } from './cluster-state.ts';
 import { withMigrations } from './migrations.ts';
 import { isInService, mayFence, wasFenced } from './node-conditions.ts';
 import type { Observer } from './observer.ts';
-import type { Subject } from './subjects.ts';
+import { mayBeActive, type Subject } from './subjects.ts';
 
 export interface Link {
   readonly condition: Pick<Node, 'isOnline' | 'isFenceable' | 'isMaintenance' | 'isShutdown'>;
@@ -23,9 +24,23 @@ const copiesOf = (observer: Observer, subject: Subject | undefined): readonly Hi
 
 const hasFailed = ({ observation }: History): boolean => observation.failure !== undefined;
 
+/**
+ * The machine or container in which a resource lives. A guest stays with the machine that it was connected to for as long
+ * as it may be in use there, even if that resource was renamed or the configuration now names another one.
+ */
+export function launcherOf(observer: Observer, subject: Subject | undefined): Subject | undefined {
+  const { subjects, nodeByName } = observer;
+  const configured = subjects.named(subject?.definition.launcherId);
+  if (subject?.definition.isConnection !== true || subject.isBundled || configured === undefined) return configured;
+  const { other, history = [] } = nodeByName.get(subject.name)?.status ?? {};
+  const recorded = subjects.named(other?.[machineName]);
+  if (recorded === configured || copiesOf(observer, recorded).length === 0) return configured;
+  return history.some(mayBeActive) || copiesOf(observer, subject).length > 0 ? recorded : configured;
+}
+
 export function linkOf(observer: Observer, node: Node): Link {
   const connection = observer.subjects.named(node.name);
-  const launcher = observer.subjects.named(connection?.definition.launcherId);
+  const launcher = launcherOf(observer, connection);
   const { state, resetReason, isFenceable } =
     node.kind === 'guest' ? guestLink(observer, connection, launcher) : remoteLink(observer, node, connection);
   const settings = connection?.definition.settings;

@@ -9,6 +9,7 @@ import {
   type PrimitiveInstance,
   primitivesOf,
 } from './cluster-state.ts';
+import { launcherOf } from './connected-nodes.ts';
 import type { Observer } from './observer.ts';
 
 type Index = Pick<ClusterState, 'instances' | 'primitives' | 'instanceById' | 'instancesByConfigId'>;
@@ -55,16 +56,29 @@ function linkConnection(connection: Draft<PrimitiveInstance>, node: Draft<Node> 
   if (node.isShutdown) connection.roleLimit = { role: 'Stopped', reason: `${node.name} is shutting down` };
 }
 
+/** Whether a guest must be emptied and disconnected, so that it can be connected to its newly configured machine. */
+export const changesMachine = ({ launcher, definition, isRemoved }: PrimitiveInstance): boolean =>
+  launcher !== undefined && launcher.id !== definition.launcherId && !isRemoved;
+
 function linkLauncher(observer: Observer, instance: Draft<PrimitiveInstance>, byId: Index['instanceById']): void {
   const { launcherId } = instance.definition;
   if (launcherId === undefined) return;
-  const launcher: Draft<Instance> | undefined = byId.get(launcherId);
+  const configured: Draft<Instance> | undefined = byId.get(launcherId);
+  const actualId = instance.isConnection ? launcherOf(observer, observer.subjects.named(instance.id))?.name : undefined;
+  const launcher: Draft<Instance> | undefined = byId.get(actualId ?? launcherId);
   if (launcher?.kind !== 'primitive') {
     if (!instance.isRemoved)
       observer.reportError(`${instance.id}: its container resource "${launcherId}" does not exist`);
     return;
   }
   instance.launcher = launcher;
+  for (const machine of [launcher, configured])
+    if (machine?.kind === 'primitive') machine.hostsGuest ||= instance.isConnection;
+  if (changesMachine(instance))
+    instance.bans = [
+      ...instance.bans,
+      { node: undefined, reason: `its machine changes from ${launcher.id} to ${launcherId}` },
+    ];
   launcher.launched = [...launcher.launched, instance];
   // The resource cannot leave a node on its own, so its failures must move its launcher.
   if (instance.failCounts.size === 0 || instance.isRemoved) return;

@@ -87,6 +87,7 @@ export function primitiveState(
     children: none,
     launcher: undefined,
     launched: none,
+    hostsGuest: false,
     connectedNode: undefined,
     replica: undefined,
     agent: definition.agent,

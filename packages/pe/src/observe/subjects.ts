@@ -147,11 +147,11 @@ export class Subjects {
       container,
       ...operations.map(({ other }) => other?.[machineName]),
     ]);
-    return mentions.find(Boolean) ?? nodes.find(({ id, name = id }) => name === guest)?.other?.[machineName];
+    return nodes.find(({ id, name = id }) => name === guest)?.other?.[machineName] ?? mentions.find(Boolean);
   }
 }
 
-function mayBeActive({ operations }: ResourceHistory): boolean {
+export function mayBeActive({ operations }: ResourceHistory): boolean {
   const last = chronological(operations).findLast(describesState);
   return (
     last !== undefined && !(hasSucceeded(last) && (last.operation === 'stop' || last.exitCode === exit.notRunning))

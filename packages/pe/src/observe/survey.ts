@@ -5,7 +5,7 @@
 import { isRemoteAgent } from '@systole/cib';
 import { executionStatus } from '@systole/kernel';
 import { type Draft, type Failure, type History, isActiveRole, type Node, none } from './cluster-state.ts';
-import { type Link, linkOf } from './connected-nodes.ts';
+import { launcherOf, type Link, linkOf } from './connected-nodes.ts';
 import { moreSevere } from './failure-policy.ts';
 import { observeHistory, unknown } from './history.ts';
 import { wasFenced } from './node-conditions.ts';
@@ -29,11 +29,10 @@ export function survey(observer: Observer): void {
       listed.filter((node) => layerOf(node) === layer).flatMap((node) => surveyNode(observer, node)),
     );
     for (const { subject, observation } of findings) {
-      const launcher = observer.subjects.named(subject.definition.launcherId);
       const { failure } = observation;
       // A removed resource needs no recovery, so its machine restarts only if nothing else can stop it.
       if (failure?.response === 'restart-container' && (!subject.isRemoved || failure.record?.operation === 'stop'))
-        fail(launcher, { reason: failure.reason, isHealthy: true });
+        fail(launcherOf(observer, subject), { reason: failure.reason, isHealthy: true });
     }
   }
 }
@@ -87,7 +86,7 @@ function settleConnectedNode(observer: Observer, node: Draft<Node>, link: Link, 
     node.uncleanReason = reason ?? doubt;
     return;
   }
-  const launcher = subjects.named(connection?.definition.launcherId);
+  const launcher = launcherOf(observer, connection);
   if (reason === undefined || launcher?.definition.settings.isManaged !== true) return;
   node.needsRecovery = true;
   if (doubt !== undefined || link.resetReason === undefined) fail(launcher, { reason });

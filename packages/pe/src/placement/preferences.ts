@@ -182,8 +182,7 @@ function promotability(scores: ScoreSheet, instance: PrimitiveInstance, { state,
 /** Only cluster members can fence and can connect to other nodes. */
 function nodeKinds(scores: ScoreSheet, instance: PrimitiveInstance): ScoreSheet {
   if (!instance.isManaged) return scores;
-  const { isConnection, isFenceDevice, launched } = instance;
-  const hostsGuest = launched.some((inner) => inner.isConnection);
+  const { isConnection, isFenceDevice, hostsGuest } = instance;
   if (isConnection || isFenceDevice || hostsGuest)
     return scores.banning({ type: 'remote' }, ({ kind }) => kind !== 'member');
   const home = enclosingNode(instance);

@@ -41,10 +41,10 @@ function representatives({ targetOf }: Situation, parent: Instance, node: Node):
 }
 
 function couldRunOn({ placement }: Situation, instance: PrimitiveInstance, node: Node): boolean {
-  const { isRemoved, isConnection, isFenceDevice, launcher, launched, replica } = instance;
+  const { isRemoved, isConnection, isFenceDevice, launcher, hostsGuest, replica } = instance;
   const isContained = replica?.child === instance || (launcher !== undefined && !isConnection);
   if (isRemoved || isContained || instance.connectedNode?.whyUnsupported !== undefined) return false;
   if (node.kind !== 'member' && (isConnection || isFenceDevice)) return false;
-  if (node.kind === 'guest' && launched.some((one) => one.isConnection)) return false;
+  if (node.kind === 'guest' && hostsGuest) return false;
   return placement.mayProbe(instance, node);
 }

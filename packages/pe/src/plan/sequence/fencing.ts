@@ -1,10 +1,9 @@
 /** The order of fencing, unfencing and shutdown, among themselves and relative to resources. */
 import { topOf } from '../../observe/cluster-state.ts';
 import { awaitsFencingOf, requiresFencing } from '../decide/node-access.ts';
-import { removedServices } from '../decide/renames.ts';
 import { awaitsUnfencing } from '../decide/unfencing.ts';
 import type { Steps } from '../steps/list-steps.ts';
-import type { NodeStep, ResourceStep } from '../steps/step.ts';
+import type { NodeStep } from '../steps/step.ts';
 import type { Rule } from './sequencer.ts';
 
 const stepsFor = ({ ofNodes }: Steps, wanted: NodeStep['task']): readonly NodeStep[] =>
@@ -61,26 +60,13 @@ export const fenceBeforeActivating: Rule = (sequencer, steps, decisions) => {
 };
 
 /** A guest is fenced when its machine has stopped. A fenced remote node is connected again only afterwards. */
-export const fenceConnectedNodes: Rule = (sequencer, steps, { state }) => {
+export const fenceConnectedNodes: Rule = (sequencer, steps) => {
   const fencing = stepsFor(steps, 'fence');
-  const orderAfter = (stops: readonly ResourceStep[], fence: NodeStep): void =>
-    sequencer.order(
-      stops.map((stop) => fencing.find(({ node }) => node === stop.node) ?? stop),
-      [fence],
-    );
   for (const fence of fencing) {
     const { connection } = fence.node;
     if (connection === undefined) continue;
     const { launcher } = connection;
     sequencer.order([fence], steps.of(connection, 'start'));
-    // The machine of a removed guest may have been renamed since it was recorded, so any removed service could be it.
-    if (fence.node.kind === 'guest' && connection.isRemoved && (launcher?.copies.length ?? 0) === 0) {
-      const stops = removedServices(state).flatMap((service) => steps.of(service, 'stop'));
-      orderAfter(
-        stops.filter(({ node, instance }) => node.kind === 'member' && !instance.isConnection),
-        fence,
-      );
-    }
     if (launcher === undefined) {
       if (connection.definition.reconnectIntervalMs > 0)
         sequencer.order([fence], steps.of(connection, 'clear_failcount'));
@@ -89,7 +75,11 @@ export const fenceConnectedNodes: Rule = (sequencer, steps, { state }) => {
     // A probe may yet find the machine of a removed guest running.
     if (connection.isRemoved) sequencer.order(steps.of(launcher, 'probe'), [fence]);
     if (launcher.replica !== undefined) sequencer.order([fence], steps.of(launcher, 'start'));
-    orderAfter(steps.of(launcher.copies.length > 0 ? launcher : connection, 'stop'), fence);
+    const stops = steps.of(launcher.copies.length > 0 ? launcher : connection, 'stop');
+    sequencer.order(
+      stops.map((stop) => fencing.find(({ node }) => node === stop.node) ?? stop),
+      [fence],
+    );
   }
 };
 
