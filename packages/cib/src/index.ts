@@ -82,7 +82,9 @@ export {
   type OperationResult,
   type ResourceHistory,
   startCallsName,
+  isReloadRecord,
   machineName,
+  reloadName,
   stopTimeoutName,
   type TicketState,
 } from './model/status.ts';

@@ -1,4 +1,4 @@
-import { type Cib, emptyCib, type OperationRecord } from '@systole/cib';
+import { type Cib, emptyCib, type OperationRecord, reloadName } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { applyMessage } from '../src/replication/apply-message.ts';
 import { joined, leftCleanly, lost, nodeState, transientAttributes, withAttributes } from '../src/status/node-state.ts';
@@ -45,6 +45,12 @@ describe('a failure', () => {
     const pairs = [{ name: 'start-failure-is-fatal', value: 'false' }];
     const lenient = { ...start, configuration: { ...start.configuration, options: [{ id: 'o', pairs }] } };
     expect(attributes(withResult(lenient, failed))['fail-count-web#start_0']).toBe('1');
+  });
+
+  test('of a reload is not fatal, once every member knows that', () => {
+    const failed = outcome({ operation: 'start', other: { [reloadName]: 'true' } }, false);
+    expect(attributes(withResult(start, failed))['fail-count-web#start_0']).toBe('1');
+    expect(attributes(withResult(start, failed, 12))['fail-count-web#start_0']).toBe('INFINITY');
   });
 
   test('of a stop is always fatal', () => {

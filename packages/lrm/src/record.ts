@@ -17,6 +17,7 @@ import {
   machineName,
   type OperationRecord,
   operationDigest,
+  reloadName,
   startCallsName,
   stopTimeoutName,
   usualStartName,
@@ -106,6 +107,7 @@ const dedicatedSlots: ReadonlyMap<string, Slots> = new Map([
 /**
  * A reload replaces the record from which the policy engine reads the role, so it is recorded as the operation that
  * leads to that role. A reload that did not run to completion establishes no role, and is recorded as a monitor.
+ * `reloadName` marks the record, so that it is not mistaken for a start.
  */
 function reloadAlias({ result, isPromoted = false }: Run): string {
   const activation = isPromoted ? 'promote' : 'start';
@@ -176,7 +178,8 @@ function body(run: Run, operation: string, key: string, failed: boolean): Omit<O
 }
 
 function otherAttributes(run: Run, failed: boolean): Pick<OperationRecord, 'other'> {
-  const known = ofStart(run);
+  const started = ofStart(run);
+  const known = isReload(run.request.operation) ? { other: { ...started.other, [reloadName]: 'true' } } : started;
   const more = failed
     ? defined({ [failureContextName]: run.failureContext, [usualStartName]: run.usualStartMs?.toString() })
     : defined({ [healthName]: run.health });

@@ -115,3 +115,6 @@ export const fencesRemovedNodes = 12;
 
 /** A configuration change updates the name of a guest's machine in the guest's state (`status/removed-nodes.ts`). */
 export const tracksRenamedMachines = 13;
+
+/** A reload neither fails as a start does, nor closes a migration (`status/operations.ts`). */
+export const knowsReloads = 13;

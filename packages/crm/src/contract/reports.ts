@@ -1,4 +1,5 @@
 /** Events for the log and the timeline, each with a human-readable text and structured fields. */
+import { isReloadRecord } from '@systole/cib';
 import { type Cib, formatVersion } from '@systole/cib';
 import { confirmedManually, describeOutcome, type Report } from '@systole/kernel';
 import type { DepartedMember } from './contract.ts';
@@ -13,7 +14,8 @@ export const report = (
 
 /** Describes an operation, such as `monitor (every 10 s) of www on n1`. */
 export function operationName(from: string, { resource, record }: ResultMessage): string {
-  const { operation, intervalMs } = record;
+  const { intervalMs } = record;
+  const operation = isReloadRecord(record) ? 'reload' : record.operation;
   const name = intervalMs > 0 ? `${operation} (every ${intervalMs / 1000} s)` : operation;
   return `${name} of ${resource} on ${from}`;
 }
@@ -40,7 +42,7 @@ export function memberDeparted({ name, cause, silentMs }: DepartedMember, isFenc
 export function operationEnded(from: string, message: ResultMessage): Report {
   const { resource, record, hasSucceeded } = message;
   const { operation, intervalMs, exitCode, execMs } = record;
-  const isProbe = operation === 'monitor' && intervalMs === 0;
+  const isProbe = operation === 'monitor' && intervalMs === 0 && !isReloadRecord(record);
   const took = execMs === undefined ? {} : { execMs };
   const fields = { resource, node: from, operation, intervalMs, exitCode, status: record.status, ...took };
   const name = operationName(from, message);

@@ -61,6 +61,7 @@ import {
 import { withCurrentMachines, withoutAbandonedNodes } from '../status/removed-nodes.ts';
 import {
   failureAttributes,
+  isStart,
   lastFailureId,
   pendingOperationOf,
   affectsState,
@@ -140,7 +141,7 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, features: 
       const after = features >= recordsFencingFailures ? withFencingFailure(entered, result) : entered;
       const affects = keepsOpen && affectsState(message.record);
       const heard = affects ? withArrivalKnown(after, from, message.resource) : after;
-      const isStarted = features >= repeatsMigrations && message.record.operation === 'start' && message.hasSucceeded;
+      const isStarted = features >= repeatsMigrations && isStart(message.record, features) && message.hasSucceeded;
       const known = isStarted ? withDeparturesOver(heard, from, message.resource) : heard;
       return status(cib, isDisconnected(message) ? withoutHolder(known, from, message.resource) : known);
     }

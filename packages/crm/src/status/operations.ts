@@ -13,6 +13,7 @@ import {
   formatScore,
   healingNotes,
   INFINITY,
+  isReloadRecord,
   lastFailureName,
   operationDigest,
   type OperationRecord,
@@ -21,7 +22,7 @@ import {
   type ResourceHistory,
   resourceIdOf,
 } from '@systole/cib';
-import { featureSet, keepsMigrationsOpen, knowsRetries } from '../contract/feature-set.ts';
+import { featureSet, keepsMigrationsOpen, knowsReloads, knowsRetries } from '../contract/feature-set.ts';
 import { replicatedOption } from '../contract/replicated-options.ts';
 import type { TransitionAction } from '@systole/pe';
 import { agentName, historyName } from '../contract/transition-action.ts';
@@ -192,15 +193,19 @@ function withRecord(records: readonly OperationRecord[], record: OperationRecord
   return index < 0 ? [...records, record] : records.with(index, record);
 }
 
+/** Whether the record is that of a real start, and not of a reload. */
+export const isStart = (record: OperationRecord, features: number): boolean =>
+  record.operation === 'start' && !(features >= knowsReloads && isReloadRecord(record));
+
 /**
  * Counts a failure in the node's attributes. A failed stop counts INFINITY, and so does a failed start with
- * `start-failure-is-fatal`. Recurring monitors, promote, demote, migrations and `markFailed` count 1. Probes do not
+ * `start-failure-is-fatal`. Recurring monitors, promote, demote, reloads, migrations and `markFailed` count 1. Probes do not
  * count.
  */
 function withFailure(cib: Cib, { node, resource, record }: ResultOnNode, features: number): Cib {
   const { operation, intervalMs } = record;
   const isFatal =
-    operation === 'stop' || (operation === 'start' && replicatedOption(cib, 'start-failure-is-fatal', features));
+    operation === 'stop' || (isStart(record, features) && replicatedOption(cib, 'start-failure-is-fatal', features));
   const isMigration = features >= keepsMigrationsOpen && (operation === 'migrate_to' || operation === 'migrate_from');
   const counts =
     isFatal || isMigration || intervalMs > 0 || ['start', 'promote', 'demote', 'asyncmon'].includes(operation);
@@ -208,7 +213,7 @@ function withFailure(cib: Cib, { node, resource, record }: ResultOnNode, feature
   const valueOf = (name: string): number => parseScore(transientAttributes(nodeState(cib, node)).get(name) ?? '0') ?? 0;
   const before = valueOf(failCountName(resource, operation, intervalMs));
   const retries = lastFailureName(resource, healingNotes.retries, 0);
-  const isRetry = features >= knowsRetries && operation === 'start' && before >= INFINITY;
+  const isRetry = features >= knowsRetries && isStart(record, features) && before >= INFINITY;
   const count = isFatal ? INFINITY : Math.min(INFINITY, before + 1);
   return withAttributes(cib, node, {
     [failCountName(resource, operation, intervalMs)]: formatScore(count),

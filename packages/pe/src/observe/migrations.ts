@@ -2,7 +2,7 @@
  * A live migration is the one operation that changes a resource's state on a node other than the one that records it.
  * This module corrects the observations of both nodes. Whatever a node has reported since takes precedence.
  */
-import { followsDeparture, isSimulated, type OperationRecord, transitionsBetween } from '@systole/cib';
+import { followsDeparture, isReloadRecord, isSimulated, type OperationRecord, transitionsBetween } from '@systole/cib';
 import { exitCode as exit } from '@systole/kernel';
 import { type History, isActiveRole, type Node, none, type Observation } from './cluster-state.ts';
 import { unknown } from './history.ts';
@@ -94,14 +94,18 @@ function migrationsFrom(observer: Observer, subject: Subject, source: History): 
       isTargetSettled: newer.some(
         (one) => settles(one) && !(since.length === 0 && isProbe(one) && one.exitCode === exit.ok),
       ),
-      // A removed resource is never probed. If the target has reported, however, its history was deleted after a stop.
+      // No probe may be coming. If the target has reported, however, its history was deleted after a stop.
       isTargetKnown:
         known?.observation.isKnown === true ||
         arrival !== undefined ||
-        (subject.isRemoved && departure.isClosed !== true),
+        ((subject.isRemoved || observer.restrictsProbes || !target.allowsProbes) && departure.isClosed !== true),
     };
   });
 }
+
+/** A reload is recorded as a start too, and older releases do not mark it. On a node that the resource has left, it fails. */
+const isCertainStart = (record: OperationRecord): boolean =>
+  record.operation === 'start' && !isReloadRecord(record) && (isPending(record) || hasSucceeded(record));
 
 const isSameTransition = (a: OperationRecord, b: OperationRecord): boolean => transitionsBetween(a, b) === 0;
 
@@ -125,7 +129,7 @@ function newerRecords(
   const hasMovedOn = since.some((one) =>
     one.operation === 'stop'
       ? hasSucceeded(departure) && isSameTransition(one, departure)
-      : one.operation === 'start' || one.operation === 'migrate_from',
+      : one.operation === 'migrate_from' || isCertainStart(one),
   );
   const latest = departure.isClosed === true || hasMovedOn ? there.findLast(settles) : undefined;
 

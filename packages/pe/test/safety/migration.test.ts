@@ -1,5 +1,5 @@
 /** A live migration never leaves a copy unaccounted for, and is not attempted when it is likely to fail. */
-import { copiedMachineAttribute, digestOf } from '@systole/cib';
+import { copiedMachineAttribute, digestOf, reloadName } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { basics, execute, next, running } from '../support/running.ts';
 
@@ -79,3 +79,30 @@ test('a remote node that may have received a resource stops it before it starts 
   cluster.complete(next(cluster).find('migrate_to vm n1'), 1).configure('delete moved');
   expect(next(cluster).isBefore('stop vm r1', 'start vm n1')).toBe(true);
 });
+
+test.for([
+  ['failed', 7, { [reloadName]: 'true' }],
+  ['succeeded', 0, { [reloadName]: 'true' }],
+  ['failed under release 0.5.0', 7, {}],
+] as const)('a reload that %s on the source does not hide the copy on the target', ([, exitCode, other]) => {
+  const cluster = execute(running(vm).configure(toN2), 'migrate_to vm n1').configure('delete moved');
+  const reload = { id: 'vm_last_0', operation: 'start', intervalMs: 0, callId: 99, status: 0, exitCode, other };
+  cluster.editNode('n1', ({ history }) => ({
+    history: history.map((entry) => {
+      const others = entry.operations.filter(({ id }) => id !== reload.id);
+      return entry.id === 'vm'
+        ? { ...entry, operations: [...others, { ...reload, transitionKey: '1:99:0:dc' }] }
+        : entry;
+    }),
+  }));
+  expect(next(cluster).changes).toContain('stop vm n2');
+});
+
+test.for(['location hidden vm resource-discovery=never 0: n2', 'property enable-startup-probes=false'])(
+  'an interrupted migration is completed on a target that is not probed: %s',
+  (setting) => {
+    const cluster = execute(running(`${vm}\nlocation home vm 1: n1`).configure(toN2), 'migrate_to vm n1');
+    const { changes } = next(cluster.configure(setting).erase('n2', 'vm'));
+    expect(changes).toEqual(['migrate_from vm n2', 'stop vm n1']);
+  },
+);
