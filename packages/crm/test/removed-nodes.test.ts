@@ -43,7 +43,14 @@ describe('a deleted remote node whose status lists a running service', () => {
 
 describe('the recorded machine of a guest whose configuration is deleted', () => {
   const meta = [{ id: 'meta', pairs: [{ name: 'remote-node', value: 'r1' }] }];
-  const machine = { kind: 'primitive', id: 'new', meta, parameters: [], utilization: [], operations: [] } as const;
+  const machine = {
+    kind: 'primitive',
+    id: 'new',
+    meta,
+    parameters: [],
+    utilization: [],
+    operations: { list: [] },
+  } as const;
 
   function recordedAfterDeletion(runningMachine: string, features: number): string | undefined {
     const history = running(runningMachine);

@@ -403,6 +403,8 @@ export interface LrmOptions {
   /** The agent search paths. `firstExisting` lets the host check which of several files exists. */
   readonly places: AgentPlaces;
   readonly firstExisting: FirstExisting;
+  /** Returns a value that changes with the file, so that an updated agent's metadata is read again. */
+  readonly fileVersion?: ((path: string) => string | undefined) | undefined;
   /** Maximum number of concurrent probes. */
   readonly probesAtOnce: number;
   /**

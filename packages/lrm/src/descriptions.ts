@@ -1,6 +1,7 @@
 /**
- * A cache of agent metadata, obtained by running each agent's `meta-data` action once and kept until the installed
- * agents change. By default only OCF agents are queried: the metadata is needed to tell which parameters are
+ * A cache of agent metadata, obtained by running each agent's `meta-data` action once for each version of its file. If
+ * an updated agent prints none, for example in the middle of a package update, the previous metadata stays in use.
+ * By default only OCF agents are queried: the metadata is needed to tell which parameters are
  * reloadable, and other classes cannot reload.
  */
 import type { AgentName } from '@systole/cib';
@@ -8,14 +9,13 @@ import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import {
   type AgentCommand,
   type AgentDescription,
-  type AgentPlaces,
   describeCommand,
   describeProcessEnd,
-  type FirstExisting,
   formatAgentName,
   locateAgent,
   parseDescription,
 } from '@systole/ra';
+import type { LrmOptions } from './contract.ts';
 
 /** Agents normally answer in 20 to 900 ms. One that exceeds this timeout is used without metadata. */
 const describeTimeoutMs = 30_000;
@@ -25,10 +25,16 @@ const prefix = 'lrm/describe/';
 /** Whether a process only reads agent metadata. It changes nothing, so no recovery is needed if it is interrupted. */
 export const readsDescription = (processId: string): boolean => processId.startsWith(prefix);
 
-type Entry =
-  | { readonly type: 'asked' }
-  | { readonly type: 'known'; readonly description: AgentDescription }
-  | { readonly type: 'none'; readonly reason: string };
+interface Entry {
+  /** The version of the agent's file when the last read began. */
+  readonly version: string | undefined;
+  readonly isBeingRead: boolean;
+  readonly description: AgentDescription | undefined;
+  /** Why the last read failed. */
+  readonly problem?: string;
+}
+
+type AgentFiles = Pick<LrmOptions, 'places' | 'firstExisting' | 'fileVersion'>;
 
 interface Scope {
   /** The prefix of the process ids, which must be unique on a node. */
@@ -40,21 +46,20 @@ interface Scope {
 export class Descriptions {
   readonly #scope: Scope;
   readonly #entries = new Map<string, Entry>();
-  readonly #places: AgentPlaces;
-  readonly #firstExisting: FirstExisting;
+  readonly #files: AgentFiles;
 
-  constructor(places: AgentPlaces, firstExisting: FirstExisting, scope: Scope = { prefix, classes: ['ocf'] }) {
+  constructor(files: AgentFiles, scope: Scope = { prefix, classes: ['ocf'] }) {
     this.#scope = scope;
-    this.#places = places;
-    this.#firstExisting = firstExisting;
+    this.#files = files;
   }
 
-  /** Returns the process that reads an agent's metadata, unless that is already cached or being read. */
+  /** Returns the process that reads an agent's metadata, unless the cached metadata is current or being read. */
   wanted(agent: AgentName): StartProcess | undefined {
     const name = formatAgentName(agent);
-    const command = this.#commandFor(agent);
-    if (command === undefined) return undefined;
-    this.#entries.set(name, { type: 'asked' });
+    const due = this.#dueRead(agent);
+    if (due === undefined) return undefined;
+    const { command, version } = due;
+    this.#entries.set(name, { version, isBeingRead: true, description: this.of(agent) });
     return {
       type: 'startProcess',
       id: `${this.#scope.prefix}${name}`,
@@ -67,48 +72,52 @@ export class Descriptions {
 
   /** Whether `wanted` would return a process. */
   isWanted(agent: AgentName): boolean {
-    return this.#commandFor(agent) !== undefined;
+    return this.#dueRead(agent) !== undefined;
   }
 
-  #commandFor(agent: AgentName): AgentCommand | undefined {
-    if (!this.#scope.classes.includes(agent.class) || this.#entries.has(formatAgentName(agent))) return undefined;
-    const located = locateAgent(agent, this.#places, this.#firstExisting);
-    return located === undefined ? undefined : describeCommand(agent, located, this.#places);
+  #dueRead(agent: AgentName): { readonly command: AgentCommand; readonly version: string | undefined } | undefined {
+    const { places, firstExisting, fileVersion } = this.#files;
+    const entry = this.#entries.get(formatAgentName(agent));
+    if (!this.#scope.classes.includes(agent.class) || entry?.isBeingRead === true) return undefined;
+    if (entry !== undefined && fileVersion === undefined) return undefined;
+    const located = locateAgent(agent, places, firstExisting);
+    const version = located && fileVersion?.(located.path);
+    if (located === undefined || (entry !== undefined && (version ?? entry.version) === entry.version))
+      return undefined;
+    const command = describeCommand(agent, located, places);
+    return command && { command, version };
   }
 
   /** Stores the result of a metadata process. Returns the agent's name, or undefined for any other process. */
   ended(input: ProcessEnded): string | undefined {
     if (!input.id.startsWith(this.#scope.prefix)) return undefined;
     const name = input.id.slice(this.#scope.prefix.length);
-    if (!this.#entries.has(name)) return name;
+    const entry = this.#entries.get(name);
+    if (entry === undefined) return name;
     const parsed =
       input.outcome.type === 'exited' && input.outcome.code === 0
         ? parseDescription(input.stdout)
         : ({ ok: false, error: `meta-data failed: ${describeProcessEnd(input.outcome)}` } as const);
-    this.#entries.set(
-      name,
-      parsed.ok ? { type: 'known', description: parsed.value } : { type: 'none', reason: parsed.error },
-    );
+    const result = parsed.ok ? { description: parsed.value } : { problem: parsed.error };
+    this.#entries.set(name, { ...entry, isBeingRead: false, ...result });
     return name;
   }
 
   isBeingRead(agent: AgentName): boolean {
-    return this.#entries.get(formatAgentName(agent))?.type === 'asked';
+    return this.#entries.get(formatAgentName(agent))?.isBeingRead === true;
   }
 
   of(agent: AgentName): AgentDescription | undefined {
-    const entry = this.#entries.get(formatAgentName(agent));
-    return entry?.type === 'known' ? entry.description : undefined;
+    return this.#entries.get(formatAgentName(agent))?.description;
   }
 
   /** The reason why reading an agent's metadata failed, if it did. */
   problem(agent: string): string | undefined {
-    const entry = this.#entries.get(agent);
-    return entry?.type === 'none' ? entry.reason : undefined;
+    return this.#entries.get(agent)?.problem;
   }
 
   /** Clears the cache. Reads in progress continue. */
   forget(): void {
-    for (const [name, entry] of this.#entries) if (entry.type !== 'asked') this.#entries.delete(name);
+    for (const [name, entry] of this.#entries) if (!entry.isBeingRead) this.#entries.delete(name);
   }
 }

@@ -28,7 +28,7 @@ import {
 import { executionStatus, exitCode, isSameAgent, locateAgent, unitName, unitOfScript } from '@systole/ra';
 import { LrmContext } from './lrm-context.ts';
 import type { Execute, Forget, LrmEffect, LrmInput, LrmOptions, Restore, StraySuspected } from './contract.ts';
-import { Descriptions } from './descriptions.ts';
+import { Descriptions, readsDescription } from './descriptions.ts';
 import { markedAsFailed, cancelled, type RunOutcome, withoutRun } from './run-outcome.ts';
 import { hasSucceeded, lastFailureId } from './record.ts';
 import { announcePending, healthAfter, refuse, report, seenRecord } from './reporting.ts';
@@ -87,7 +87,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
 
   constructor(options: LrmOptions) {
     this.#context = new LrmContext(options);
-    this.#descriptions = new Descriptions(options.places, options.firstExisting);
+    this.#descriptions = new Descriptions(options);
     this.#cancellation = new Cancellation(this.#context, (state, current) =>
       this.#end(state, current, withoutRun(cancelled)),
     );
@@ -156,6 +156,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
         this.#context.stuck.ended(input);
         if (this.#recovery?.survivorEnded(input.id) === true) this.#continueRecovery();
         else this.#runner.processEnded(input);
+        if (readsDescription(input.id)) this.#beginReloads();
         break;
       case 'timerExpired':
         this.#timerExpired(input.id);
@@ -373,6 +374,11 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     if (state !== undefined) this.#begin(state);
   }
 
+  #beginReloads(): void {
+    for (const state of this.#context.resources.values())
+      if (state.queue.some(({ request }) => request.operation === 'reload-agent')) this.#begin(state);
+  }
+
   /** Starts a resource's next queued operation, if nothing blocks it. */
   #begin(state: ResourceState): void {
     if (state.current !== undefined) return;
@@ -380,6 +386,8 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     // After a restart, only recovery probes run until recovery is complete.
     const next = state.queue.find(({ isAdoption }) => isAdoption || this.#recovery === undefined);
     if (next === undefined) return;
+    // The metadata says which reload action the agent implements.
+    if (next.request.operation === 'reload-agent' && this.#descriptions.isBeingRead(next.request.agent)) return;
     if (isProbe(next.request)) {
       if (this.#isProbingEnough) {
         this.#waiting.add(state);

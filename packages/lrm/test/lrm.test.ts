@@ -353,6 +353,30 @@ describe('digests', () => {
     expect(calls).toEqual(['reload-agent', 'reload']);
   });
 
+  test('a reload waits for the metadata of an updated agent, and is marked in its record', () => {
+    const host = new VirtualHost();
+    host.give(execute('start', { parameters: { fast: '1' } }));
+    host.finish('web', 0);
+    Object.assign(host, { agentVersion: '2', describes: false });
+    host.give(execute('reload-agent', { parameters: { fast: '2' } }));
+    expect([...host.running.keys()]).toEqual(['lrm/describe/ocf:test:Dummy']);
+
+    const stdout = dummyDescription.replace('1.1', '1.0').replace('reload-agent', 'reload');
+    host.end('lrm/describe/ocf:test:Dummy', 0, { stdout });
+    expect(host.processOf('web').argv.at(-1)).toBe('reload');
+    expect(endedOf(host.finish('web', 0))).toMatchObject([{ record: { other: { 'is-reload': 'true' } } }]);
+  });
+
+  test('use the previous metadata while an updated agent prints none', () => {
+    const host = new VirtualHost();
+    host.give(execute('start', { parameters: { fast: '1' } }));
+    host.finish('web', 0);
+    Object.assign(host, { agentVersion: '2', description: '<resource-ag' });
+    host.give(execute('reload-agent', { parameters: { fast: '2' } }));
+    expect(types(host.effects)).toContain('rejected');
+    expect(endedOf(host.finish('web', 0))).toMatchObject([{ record: { forceRestart: ' slow pin ' } }]);
+  });
+
   test("wait for the agent's metadata if the start finishes first", () => {
     const host = new VirtualHost();
     host.describes = false;

@@ -29,6 +29,7 @@ export class VirtualHost {
   now = 1000;
   describes = true;
   description = dummyDescription;
+  agentVersion = '1';
   /** If set, starts are refused with this reason. */
   refusal: string | undefined;
 
@@ -38,6 +39,7 @@ export class VirtualHost {
       nodeId: '1',
       places: standardPlaces({ ra: '/opt/ra', stonith: '/opt/stonith' }),
       firstExisting: (paths) => paths.find(installed),
+      fileVersion: () => this.agentVersion,
       probesAtOnce,
       refusalOf: (operation) => (operation === 'start' ? this.refusal : undefined),
       wallClock: () => (1_700_000_000_000 + this.now) as Epoch,

@@ -178,6 +178,7 @@ export class ClusterNode {
       places,
       probesAtOnce,
       firstExisting,
+      fileVersion: ports.fileVersion,
       refusalOf: (operation, resource) => this.#crm.refusalOf(operation, resource),
       isSelfHealing: (resource) => selfHealingGroup(this.cib.configuration, resource) !== undefined,
       wallClock,

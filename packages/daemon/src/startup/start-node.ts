@@ -5,7 +5,7 @@ import { defined, localTimeZone, SystoleError } from '@systole/kernel';
 import { emptyCib } from '@systole/cib';
 import { type ClusterKey, cryptoSeal } from '@systole/messaging';
 import { formatAgentName } from '@systole/ra';
-import { firstExisting, readdirBounded } from '@systole/linux/system/bounded-files';
+import { fileVersion, firstExisting, readdirBounded } from '@systole/linux/system/bounded-files';
 import { agentsIn } from '@systole/ra/installed';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { nodeConfigurationOf } from '../host/node-configuration.ts';
@@ -164,6 +164,7 @@ export async function startNode(
       wallClock: systemClock.wall,
       timeZone,
       firstExisting,
+      fileVersion,
       messaging,
       ownAddress,
       isBesidePacemaker: () => takeover.isBeside,

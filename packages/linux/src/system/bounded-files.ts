@@ -3,7 +3,7 @@
  * is accessed by a helper thread for that mount, and the caller waits only briefly. While the thread is stuck, the last
  * result is used. Other paths are accessed directly, so most machines never start a thread.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { separateStorageOf } from './separate-storage.ts';
 
@@ -16,7 +16,7 @@ const freshMs = 200;
 /** A thread and its results are dropped after this long without use. It exceeds common monitor intervals. */
 const idleMs = 600_000;
 
-type Call = 'existsSync' | 'readFileSync' | 'readdirSync';
+type Call = 'existsSync' | 'readFileSync' | 'readdirSync' | 'statSync';
 type Outcome = { readonly value: unknown } | { readonly code: string; readonly message: string };
 
 const threadSource = `
@@ -131,4 +131,17 @@ export function firstExisting(paths: readonly string[]): string | undefined {
     if (exists === undefined) unknown ??= path;
   }
   return unknown;
+}
+
+/**
+ * A value that changes whenever the file is written or replaced; undefined if it cannot be read. Package managers preserve
+ * the modification time, so this uses the status change time.
+ */
+export function fileVersion(path: string): string | undefined {
+  try {
+    const { ino, size, ctimeMs } = bounded('statSync', path, (own) => statSync(own));
+    return `${ino}/${size}/${ctimeMs}`;
+  } catch {
+    return undefined;
+  }
 }

@@ -56,6 +56,8 @@ export interface NodePorts {
   readonly timeZone?: string;
   /** Returns the first of several paths that exists. Used to locate agents. */
   readonly firstExisting: FirstExisting;
+  /** Returns a value that changes with the file. Absent: agents are never updated. */
+  readonly fileVersion?: (path: string) => string | undefined;
   /** Set if messaging runs in another thread. The node then sees none of its datagrams, ticks or records. */
   readonly messaging?: MessagingPort;
   /** This machine's address on the first link that has one, or an empty string. */

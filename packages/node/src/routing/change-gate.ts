@@ -92,7 +92,8 @@ export class ChangeGate {
     this.#parts = parts;
     this.#context = context;
     this.#verdicts = new ParameterVerdicts(parts.places, parts.ports.firstExisting);
-    this.#metadata = new Descriptions(parts.places, parts.ports.firstExisting, {
+    const files = { places: parts.places, firstExisting: parts.ports.firstExisting };
+    this.#metadata = new Descriptions(files, {
       prefix: 'admission/describe/',
       classes: ['ocf', 'stonith'],
     });

@@ -10,7 +10,7 @@ import { launchByFork } from '@systole/linux/processes/launch';
 import { PreviousRun } from '@systole/linux/processes/previous-run';
 import { readSecrets } from '@systole/linux/processes/secrets';
 import { RecordStore } from '../storage/record-store.ts';
-import { firstExisting } from '@systole/linux/system/bounded-files';
+import { fileVersion, firstExisting } from '@systole/linux/system/bounded-files';
 import { hasRebooted, rememberBoot } from '@systole/linux/system/boot';
 import { systemClock } from '@systole/linux/system/clock';
 import type { Logger } from '@systole/linux/system/log';
@@ -47,6 +47,7 @@ export async function runExecutor({ settings, places, log, listen }: ExecutorSet
       places,
       probesAtOnce: 8,
       firstExisting,
+      fileVersion,
       wallClock: systemClock.wall,
     },
     record,
