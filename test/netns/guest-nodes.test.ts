@@ -92,7 +92,7 @@ describe('a guest node', skipIf(notHere), () => {
     const { lab, log, text, installKey } = cluster;
     const load = async (machine: string, edit = (all: string) => all): Promise<void> => {
       // The shell refuses a rename that changes nothing else.
-      const renamed = edit(text.replaceAll(/container(?= )/g, machine).replace('g1/log', `g1/${machine}.log`));
+      const renamed = edit(text.replaceAll(/container(?= )/g, machine).replace('name=g1', `name=g1 label=${machine}`));
       await lab.systole('n1', '--force', 'configure', 'load', 'replace', await lab.file('guest.crm', renamed));
     };
     const isLogged = (line: string): Promise<unknown> =>
