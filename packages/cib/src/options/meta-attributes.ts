@@ -29,7 +29,7 @@ export const cloneMeta = {
   interleave: {
     type: boolean,
     default: 'false',
-    help: 'In an order between two clones, an instance waits only for the instance on the same node',
+    help: 'In an order between two clones, an instance waits only for the instance on the same node. configure clone adds interleave=true to a new clone of a primitive',
   },
   notify: {
     type: boolean,
