@@ -207,6 +207,8 @@ export interface Finding {
   readonly id?: string;
   /** The offending resource parameter. */
   readonly parameter?: string;
+  /** The node that is fenced as a result of the change. */
+  readonly fences?: string;
   readonly text: string;
   readonly advice: string;
 }

@@ -29,7 +29,7 @@ function* steps(run: Run, node: string): Steps<readonly string[]> {
   const quorum = isVoter ? (firstOf(obstacles, 'quorum', 'witness') ?? abruptLossProblem(seen, node)) : undefined;
   const risk = quorum ?? firstOf(obstacles, 'offline', 'placement', 'unmanaged');
   if (risk !== undefined && !run.options.isForced) throw refused(`${risk}. To run the test anyway, use --force`);
-  if (risk !== undefined) yield* call('remark', `warning: ${risk}`);
+  if (risk !== undefined) yield* call('remark', `warning: ${risk}`, quorum === undefined ? undefined : node);
   // A remote node's connection has the node's name, and cannot fail over.
   yield* run.leave(`testing the failure of ${node}`, quorum !== undefined, watching(seen, [node]));
   const { procedure } = run;

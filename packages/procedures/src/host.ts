@@ -35,7 +35,8 @@ export interface ProcedureHost {
   readonly sleep: (ms: number) => void;
   /** Reports the step that the procedure has reached, or what it is waiting for. */
   readonly progress: (step: string) => void;
-  readonly remark: (text: string) => void;
+  /** `outageWithout` is set if the text warns that this node's departure costs quorum or stops services. */
+  readonly remark: (text: string, outageWithout?: string) => void;
 }
 
 interface Call {

@@ -75,7 +75,7 @@ function* prepare(run: Run, node: string): Steps {
       `warning: the cluster is busy, so it is not verified that the services of ${node} can run elsewhere`,
     );
   const quorum = firstOf(found.obstacles, 'quorum', 'witness');
-  if (quorum !== undefined && hasPeers(found.seen, node)) yield* call('remark', `warning: ${quorum}`);
+  if (quorum !== undefined && hasPeers(found.seen, node)) yield* call('remark', `warning: ${quorum}`, node);
   yield* run.leave('restarting the daemon', quorum !== undefined);
 }
 

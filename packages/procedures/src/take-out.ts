@@ -135,7 +135,7 @@ export function* warnOfDeparture(run: Run, node: string, how: 'stop' | 'fence'):
       ? `${quorum}. The other nodes would ${withoutQuorum[policy] ?? 'recover nothing'}`
       : lackOfTakeover(seen, node);
   if (harm === undefined || !isVoter) return false;
-  yield* call('remark', `warning: ${harm}`);
+  yield* call('remark', `warning: ${harm}`, node);
   return true;
 }
 

@@ -2,12 +2,6 @@
 import type { StartTimer, StopTimer, TimerExpired } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
 
-/**
- * What follows an aborted transition. If there are several aborts, `shutdown` takes precedence over `stop`, and `stop`
- * over `restart`.
- */
-export type AfterAbort = 'restart' | 'stop' | 'shutdown';
-
 export type TransitionInput =
   /** Starts a transition. The previous one must have ended or been aborted. */
   | { readonly type: 'start'; readonly transitionId: string; readonly transition: Transition }
@@ -21,10 +15,10 @@ export type TransitionInput =
       readonly exitCode?: number;
     }
   /**
-   * An event that the current transition did not anticipate. From now on it starts only notifications with at least
-   * `priority`. Its operations in flight continue, and the next transition may start meanwhile.
+   * An event that the current transition did not anticipate. From now on it starts only the notifications about
+   * what has already happened. Its operations in flight continue, and the next transition may start meanwhile.
    */
-  | { readonly type: 'abort'; readonly reason: string; readonly priority: number; readonly then: AfterAbort }
+  | { readonly type: 'abort'; readonly reason: string }
   /**
    * Pauses the transition until `resume` or `abort`, while the caller decides whether an event invalidates it. Only
    * actions that would survive an abort, and those in `except`, start meanwhile.
@@ -40,8 +34,8 @@ export type TransitionEffect =
       readonly index: number;
       readonly action: TransitionAction;
     }
-  | StartTimer
-  | StopTimer
+  /** The timer of an action runs from its start until its result. */
+  | ((StartTimer | StopTimer) & { readonly transitionId: string; readonly index: number })
   /** The current transition was aborted and still has operations in flight. `transitionEnded` follows their results. */
   | {
       readonly type: 'transitionAborted';
@@ -63,11 +57,8 @@ export interface TransitionEnded {
     | 'complete'
     /** The transition was aborted or an action failed, so a new one must be planned. */
     | 'aborted'
-    /** Like `aborted`, but no new transition is wanted. */
-    | 'stopped'
     /** No action failed but none could start: the graph has a cycle, which is a bug in the policy engine. */
     | 'failed';
-  readonly then: AfterAbort;
   /** Why the transition was aborted or failed, if it was. */
   readonly reason?: string;
   readonly done: number;

@@ -9,7 +9,7 @@
  */
 import { type Instant, invariant, type Subsystem, unreachable } from '@systole/kernel';
 import type { TransitionAction } from '@systole/pe';
-import type { AfterAbort, TransitionEffect, TransitionEnded, TransitionInput } from './contract.ts';
+import type { TransitionEffect, TransitionEnded, TransitionInput } from './contract.ts';
 import { Load } from './load.ts';
 import { Progress } from './progress.ts';
 
@@ -18,23 +18,16 @@ import { Progress } from './progress.ts';
  * promoted agent that updates the configuration aborts the transition, and the other instances must still be notified
  * of the promotion.
  */
-export const abortAll = 1_000_000;
+const highestPriority = 1_000_000;
 
 /** The timeout for actions that specify none. The executor's default is shorter, so it answers first. */
 const timeoutDefaultMs = 60_000;
 
-const strength: Readonly<Record<AfterAbort, number>> = { restart: 0, stop: 1, shutdown: 2 };
-
-interface Abort {
-  readonly reason: string;
-  readonly priority: number;
-  readonly then: AfterAbort;
-}
-
 interface Execution {
   readonly id: string;
   readonly progress: Progress;
-  abort?: Abort;
+  /** The reason for the first abort. */
+  abortReason?: string;
   isHeld: boolean;
   /** The actions that may start although the transition is on hold. */
   exempt?: ReadonlySet<TransitionAction>;
@@ -85,7 +78,7 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
         this.#actionEnded(input, effects);
         break;
       case 'abort':
-        if (this.#current !== undefined) this.#abort(this.#current, input);
+        if (this.#current !== undefined) this.#abort(this.#current, input.reason);
         break;
       case 'hold':
       case 'resume':
@@ -109,7 +102,12 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
     const { progress } = execution;
     const action = progress.transition.actions[input.action];
     invariant(action !== undefined, 'a running action belongs to the transition');
-    effects.push({ type: 'stopTimer', id: timerOf(execution, input.action) });
+    effects.push({
+      type: 'stopTimer',
+      id: timerOf(execution, input.action),
+      transitionId: execution.id,
+      index: input.action,
+    });
     if (input.outcome === 'done' || action.canFail === true) {
       progress.done(input.action);
       return;
@@ -135,29 +133,20 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
   /** A failure in an aborted transition also aborts the current one, which was planned without knowing of it. */
   #fail(execution: Execution, index: number, reason: string, effects: TransitionEffect[]): void {
     execution.progress.failed(index);
-    this.#abort(this.#current ?? execution, { reason, priority: abortAll, then: 'restart' });
+    this.#abort(this.#current ?? execution, reason);
     if (execution !== this.#current) effects.push({ type: 'lateFailure', reason });
   }
 
-  #abort(execution: Execution, next: Abort): void {
+  #abort(execution: Execution, reason: string): void {
     execution.isHeld = false;
-    const before = execution.abort;
-    execution.abort =
-      before === undefined
-        ? { reason: next.reason, priority: next.priority, then: next.then }
-        : {
-            reason: before.reason,
-            priority: Math.max(before.priority, next.priority),
-            then: strength[next.then] > strength[before.then] ? next.then : before.then,
-          };
+    execution.abortReason ??= reason;
   }
 
   /** Starts every action that is ready, and ends the transition when nothing is running and nothing more can start. */
   #advance(execution: Execution, effects: TransitionEffect[]): void {
-    const { id, progress, abort, isHeld, exempt } = execution;
-    const floor = abort?.priority ?? (isHeld ? abortAll : undefined);
+    const { id, progress, abortReason, isHeld, exempt } = execution;
     const isAllowed = (action: TransitionAction): boolean =>
-      floor === undefined || survivesAbort(action, floor) || (isHeld && exempt?.has(action) === true);
+      survivesAbort(action) || (isHeld ? exempt?.has(action) === true : abortReason === undefined);
     for (let index = progress.begin(isAllowed); index !== undefined; index = progress.begin(isAllowed)) {
       const action = progress.transition.actions[index];
       invariant(action !== undefined, 'a started action belongs to the transition');
@@ -165,7 +154,7 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
         progress.done(index);
       } else {
         const delayMs = answerTimeoutMs(execution, action);
-        effects.push({ type: 'startTimer', id: timerOf(execution, index), delayMs });
+        effects.push({ type: 'startTimer', id: timerOf(execution, index), delayMs, transitionId: id, index });
         effects.push({ type: 'runAction', transitionId: id, index, action });
       }
     }
@@ -176,10 +165,10 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
       this.#executions.delete(id);
       effects.push(ended(execution));
     }
-    if (execution !== this.#current || (!hasEnded && abort === undefined)) return;
+    if (execution !== this.#current || (!hasEnded && abortReason === undefined)) return;
     this.#current = undefined;
-    if (!hasEnded && abort !== undefined)
-      effects.push({ type: 'transitionAborted', transitionId: id, reason: abort.reason, failed });
+    if (!hasEnded && abortReason !== undefined)
+      effects.push({ type: 'transitionAborted', transitionId: id, reason: abortReason, failed });
   }
 }
 
@@ -187,23 +176,16 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
  * Only notifications survive an abort, because the next transition is planned without knowing what the aborted one will
  * still start.
  */
-const survivesAbort = ({ kind, operation, priority = 0 }: TransitionAction, floor: number): boolean =>
-  priority >= floor && (kind === 'pseudo' || operation === 'notify');
+const survivesAbort = ({ kind, operation, priority = 0 }: TransitionAction): boolean =>
+  priority >= highestPriority && (kind === 'pseudo' || operation === 'notify');
 
-function ended({ id, progress, abort }: Execution): TransitionEnded {
+function ended({ id, progress, abortReason }: Execution): TransitionEnded {
   const { done, failed, waiting } = progress.counts;
   const base = { type: 'transitionEnded', transitionId: id, done, failed, skipped: waiting } as const;
-  if (abort !== undefined) {
-    const outcome = abort.then === 'stop' ? 'stopped' : waiting === 0 && failed === 0 ? 'complete' : 'aborted';
-    return { ...base, outcome, then: abort.then, reason: abort.reason };
-  }
-  if (waiting === 0) return { ...base, outcome: 'complete', then: 'restart' };
-  return {
-    ...base,
-    outcome: 'failed',
-    then: 'restart',
-    reason: `${waiting} actions are blocked by a dependency cycle`,
-  };
+  if (abortReason !== undefined)
+    return { ...base, outcome: waiting === 0 && failed === 0 ? 'complete' : 'aborted', reason: abortReason };
+  if (waiting === 0) return { ...base, outcome: 'complete' };
+  return { ...base, outcome: 'failed', reason: `${waiting} actions are blocked by a dependency cycle` };
 }
 
 const timerOf = (execution: Execution, index: number): string => `te.${execution.id}.${index}`;

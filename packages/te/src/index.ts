@@ -1,2 +1,2 @@
-export { abortAll, type BlockedAction, TransitionEngine } from './engine.ts';
+export { type BlockedAction, TransitionEngine } from './engine.ts';
 export type { TransitionEffect, TransitionInput } from './contract.ts';

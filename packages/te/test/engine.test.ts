@@ -1,10 +1,11 @@
 import { instant } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
-import { abortAll, TransitionEngine, type TransitionEffect, type TransitionInput } from '../src/index.ts';
+import { TransitionEngine, type TransitionEffect, type TransitionInput } from '../src/index.ts';
 
 const now = instant(0);
-const abort = { type: 'abort', reason: 'a node is lost', priority: abortAll, then: 'restart' } as const;
+const highestPriority = 1_000_000;
+const abort = { type: 'abort', reason: 'a node is lost' } as const;
 
 const action = (key: string, more: Partial<TransitionAction> = {}): TransitionAction => ({
   kind: 'rsc',
@@ -117,7 +118,7 @@ describe('a transition', () => {
 
   test('ends early when an action times out', () => {
     const run = play(transition([action('a', { timeoutMs: 5000 }), action('b')], [[0, 1]]));
-    expect(run.timers()).toEqual([{ type: 'startTimer', id: 'te.t.0', delayMs: 6000 }]);
+    expect(run.timers()).toEqual([{ type: 'startTimer', id: 'te.t.0', delayMs: 6000, transitionId: 't', index: 0 }]);
     run.give({ type: 'timerExpired', id: 'te.t.0' });
     expect(run.ended()).toMatchObject({
       outcome: 'aborted',
@@ -125,13 +126,13 @@ describe('a transition', () => {
     });
   });
 
-  test('starts nothing after an abort, and the strongest requested follow-up wins', () => {
+  test('starts nothing after an abort, and reports the first reason', () => {
     const run = play(transition([action('a'), action('b')], [[0, 1]]));
-    run.give({ type: 'abort', reason: 'node lost', priority: abortAll, then: 'shutdown' });
-    run.give({ type: 'abort', reason: 'configuration changed', priority: abortAll, then: 'restart' });
+    run.give({ type: 'abort', reason: 'node lost' });
+    run.give({ type: 'abort', reason: 'configuration changed' });
     run.answer(0);
     expect(run.begun()).toEqual([0]);
-    expect(run.ended()).toMatchObject({ outcome: 'aborted', then: 'shutdown', reason: 'node lost', skipped: 1 });
+    expect(run.ended()).toMatchObject({ outcome: 'aborted', reason: 'node lost', skipped: 1 });
   });
 
   test('neither starts actions nor ends while paused, until it is resumed or aborted', () => {
@@ -141,9 +142,7 @@ describe('a transition', () => {
       run.answer(0);
       expect(run.begun()).toEqual([0]);
       expect(run.ended()).toBeUndefined();
-      run.give(
-        next === 'resume' ? { type: next } : { type: next, reason: 'a change', priority: abortAll, then: 'restart' },
-      );
+      run.give(next === 'resume' ? { type: next } : { type: next, reason: 'a change' });
       expect(run.begun()).toEqual(next === 'resume' ? [0, 1] : [0]);
       expect(run.ended()?.outcome).toBe(next === 'resume' ? undefined : 'aborted');
     }
@@ -157,7 +156,7 @@ describe('a transition', () => {
   });
 
   test('starts no operation after an abort, even for a resource with the highest priority', () => {
-    const run = play(transition([action('a'), action('urgent', { priority: abortAll })], [[0, 1]]));
+    const run = play(transition([action('a'), action('urgent', { priority: highestPriority })], [[0, 1]]));
     run.give(abort);
     run.answer(0);
     expect(run.begun()).toEqual([0]);
@@ -168,8 +167,8 @@ describe('a transition', () => {
       transition(
         [
           action('promote'),
-          action('promoted', { kind: 'pseudo', priority: abortAll }),
-          action('notify', { operation: 'notify', priority: abortAll }),
+          action('promoted', { kind: 'pseudo', priority: highestPriority }),
+          action('notify', { operation: 'notify', priority: highestPriority }),
           action('start'),
         ],
         [
@@ -182,8 +181,6 @@ describe('a transition', () => {
     run.give({
       type: 'abort',
       reason: 'the agent that promotes changes the configuration',
-      priority: abortAll,
-      then: 'restart',
     });
     run.answer(0);
     expect(run.begun()).toEqual([0, 2]);

@@ -306,8 +306,10 @@ export type CrmEffect =
   | Alerted
   /** An event for the log, the timeline and the event stream. It also wakes clients that are waiting for a state. */
   | Report
-  | StartTimer
-  | StopTimer;
+  | ((StartTimer | StopTimer) & { readonly awaits?: DcWait });
+
+/** What the DC waits for while a timer runs: the result of an action, or the time from which it may plan. */
+type DcWait = { readonly type: 'result'; readonly operationId: string } | { readonly type: 'readiness' };
 
 /** The commands that a remote node's executor accepts. */
 export type RemoteCommand = Extract<

@@ -82,7 +82,6 @@ export class ActionDispatcher {
     return action.meta['op_no_wait'] === 'true' ? done : { type: 'sent', messageId };
   }
 
-  /** Whether the cluster relies on watchdog fencing, or the node has reported a watchdog of its own. */
   /** Fails an action without sending it. */
   #refuse(action: TransitionAction, why: string): Dispatched {
     const { operation, node } = action;

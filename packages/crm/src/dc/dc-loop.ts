@@ -208,11 +208,16 @@ export class DcLoop {
     });
     switch (barrier.type) {
       case 'clear':
-        context.emit({ type: 'stopTimer', id: readinessTimer });
+        context.emit({ type: 'stopTimer', id: readinessTimer, awaits: { type: 'readiness' } });
         this.take({ type: 'fit' });
         break;
       case 'wait':
-        context.emit({ type: 'startTimer', id: readinessTimer, delayMs: barrier.delayMs });
+        context.emit({
+          type: 'startTimer',
+          id: readinessTimer,
+          delayMs: barrier.delayMs,
+          awaits: { type: 'readiness' },
+        });
         this.#waiting = { reason: barrier.reason, until: later(context.now, barrier.delayMs) };
         break;
       case 'announced':

@@ -8,7 +8,7 @@
 import { type Cib, clusterOption, type Location, policyInput } from '@systole/cib';
 import { idMaker, invariant, unreachable } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
-import { abortAll, type BlockedAction, type TransitionEffect, TransitionEngine } from '@systole/te';
+import { type BlockedAction, type TransitionEffect, TransitionEngine } from '@systole/te';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import type { Fenced } from '../contract/messages.ts';
@@ -270,7 +270,7 @@ export class DcTransitions {
 
   abort(reason: string): void {
     this.noteCause(reason);
-    this.#feed(this.#engine.step({ type: 'abort', reason, priority: abortAll, then: 'restart' }, this.#context.now));
+    this.#feed(this.#engine.step({ type: 'abort', reason }, this.#context.now));
   }
 
   timerExpired(id: string): void {
@@ -414,9 +414,11 @@ export class DcTransitions {
     for (const effect of effects) {
       switch (effect.type) {
         case 'startTimer':
-        case 'stopTimer':
-          this.#context.emit(effect);
+        case 'stopTimer': {
+          const { transitionId, index, ...timer } = effect;
+          this.#context.emit({ ...timer, awaits: { type: 'result', operationId: `${transitionId}.${index}` } });
           break;
+        }
         case 'runAction':
           this.#run(effect);
           break;

@@ -16,6 +16,7 @@ export function abandonedNodes(before: Cib, after: Cib, now: number): readonly V
     .filter((node) => old?.nodeByName.get(node)?.isUnclean === false && next?.nodeByName.get(node)?.isUnclean === true)
     .map((node) => ({
       level: 'warning',
+      ...(isFenced && { fences: node }),
       text: `${node} ${isFenced ? 'will be fenced' : 'becomes unclean'}, because its daemon is down and it may still be running resources`,
       advice: `to avoid this, start the daemon on ${node} before such a change: systole cluster start`,
     }));

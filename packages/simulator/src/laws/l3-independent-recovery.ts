@@ -93,14 +93,12 @@ function pause(dc: Dc, until: number): void {
   dc.due = new Map();
 }
 
-const orderTimer = /^te\.(tr_[\w-]+\.\d+)$/;
-
 function note(dc: Dc, effect: CrmEffect, now: number): void {
   if (effect.type === 'startTimer' || effect.type === 'stopTimer') {
-    const operationId = orderTimer.exec(effect.id)?.[1];
-    if (operationId !== undefined && effect.type === 'stopTimer') dc.orders.delete(operationId);
-    else if (operationId !== undefined) dc.orders.set(operationId, undefined);
-    else if (effect.id === 'crm.readiness') dc.barrierUntil = effect.type === 'startTimer' ? now + effect.delayMs : 0;
+    const { awaits } = effect;
+    if (awaits?.type === 'readiness') dc.barrierUntil = effect.type === 'startTimer' ? now + effect.delayMs : 0;
+    else if (awaits !== undefined && effect.type === 'stopTimer') dc.orders.delete(awaits.operationId);
+    else if (awaits !== undefined) dc.orders.set(awaits.operationId, undefined);
   } else if (effect.type === 'schedule') {
     dc.asked = effect;
     dc.hasGivenUp = false;

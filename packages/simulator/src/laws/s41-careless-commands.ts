@@ -83,10 +83,7 @@ function harmOf(isCommand: (fault: Fault) => boolean, judgesServices: boolean): 
     if (event.type === 'roster' && event.step !== 'abandoned') retiring.add(event.machine);
     if (event.type === 'fault' && !isCommand(event.fault))
       disturbances.push(world.now, ...('forMs' in event.fault ? [world.now + event.fault.forMs] : []));
-    if (event.type === 'remarked') {
-      if (event.runId === undefined && event.text.includes('quorum')) checked?.quorate.clear();
-      unclean.add(/^(\S+) will be fenced/.exec(event.text)?.[1] ?? '');
-    }
+    if (event.type === 'remarked' && event.fences !== undefined) unclean.add(event.fences);
     if (departures.see(event, world, lastReports)) disturbances.push(world.now);
     if (checked !== undefined && isDisturbedSince(checked.since)) checked = undefined;
     if (event.type === 'fault' && isCommand(event.fault) && checked === undefined) {

@@ -9,8 +9,6 @@ import type { TrueWorld } from './law.ts';
 /** How long the other nodes may not know of a command that takes no turn. */
 const UNSEEN_MS = 10;
 const quorumChanges: ReadonlySet<string> = new Set(['votes', 'tieRule', 'quorumDevice']);
-/** Captures the node whose departure a warning is about. */
-const outageWarning = /^warning: (?:without )?([^\s,]+).*(?:quorum|is the only online node)/;
 
 /** A command that affects quorum and takes no turn. A change of the quorum settings has no target. */
 interface Unguarded {
@@ -37,8 +35,7 @@ export class ExpectedDepartures {
       this.#last = { ...unguarded, at: world.now };
     }
     if (event.type === 'takingDown' && event.target === 'all') expect(() => true, event.runId);
-    if (event.type === 'remarked')
-      expect((machine) => world.nameOf(machine) === outageWarning.exec(event.text)?.[1], event.runId);
+    if (event.type === 'remarked') expect((machine) => world.nameOf(machine) === event.outageWithout, event.runId);
     if (event.type === 'withdrawn')
       this.#expected = this.#expected.filter(({ runIds }) => !runIds.includes(event.runId));
     const effect = event.type === 'seen' ? event.seen.effect : undefined;

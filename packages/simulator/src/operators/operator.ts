@@ -252,7 +252,8 @@ export class Operator {
     const unchecked = isUnchecked && { isUnchecked, ifEpoch: (daemons.of(machine)?.cib ?? cib).version.epoch };
     daemons.ask(machine, { type: 'change', change, user: 'root', ...unchecked }, (answer) => {
       const { warnings = [] } = answer.ok ? (answer.value as { readonly warnings?: readonly Finding[] }) : {};
-      for (const { text } of this.careless === undefined ? [] : warnings) see({ type: 'remarked', machine, text });
+      for (const { text, fences } of this.careless === undefined ? [] : warnings)
+        see({ type: 'remarked', machine, text, fences });
       if (answer.ok) see({ type: 'acknowledged', machine, marker, change });
       // A member of an earlier release would admit the rename of a running resource, and the cluster must survive it.
       else if (answer.code === 'refused' && answer.details?.['findings'] !== undefined && this.careless === undefined)

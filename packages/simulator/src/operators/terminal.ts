@@ -177,8 +177,8 @@ export class Terminal {
       case 'sleep':
         return yield* sleep(this.#parts.events, ...(args as Arguments<'sleep'>));
       case 'remark': {
-        const [text] = args as Arguments<'remark'>;
-        return this.#parts.see({ type: 'remarked', machine: this.machine, text, runId });
+        const [text, outageWithout] = args as Arguments<'remark'>;
+        return this.#parts.see({ type: 'remarked', machine: this.machine, text, runId, outageWithout });
       }
       case 'progress':
         return undefined;

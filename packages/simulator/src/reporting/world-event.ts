@@ -102,7 +102,16 @@ export type WorldEvent =
       readonly dampenMs: number;
     }
   /** A command has printed a warning. `runId` is set if the command may still be refused. */
-  | { readonly type: 'remarked'; readonly machine: number; readonly text: string; readonly runId?: string }
+  | {
+      readonly type: 'remarked';
+      readonly machine: number;
+      readonly text: string;
+      readonly runId?: string;
+      /** The node whose departure is announced to cost quorum or stop services. */
+      readonly outageWithout?: string | undefined;
+      /** The node whose fencing is announced. */
+      readonly fences?: string | undefined;
+    }
   /** `cluster stop` or `node fence` is about to take this machine down, or `cluster stop --all` every machine. */
   | { readonly type: 'takingDown'; readonly target: number | 'all'; readonly runId: string }
   /** A command has ended without taking a node down. */
