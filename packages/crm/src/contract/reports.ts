@@ -36,7 +36,8 @@ export function memberDeparted({ name, cause, silentMs }: DepartedMember, isFenc
   const consequence = isFencingEnabled
     ? 'it must be fenced before its resources are recovered'
     : 'fencing is disabled, so nothing ensures that its resources have stopped';
-  return report('warn', 'node.lost', `${name} is lost (${causeOfLoss(cause)}): ${consequence}`, fields);
+  const summary = `${name} is lost (${causeOfLoss(cause)})`;
+  return report('warn', 'node.lost', `${summary}: ${consequence}`, { ...fields, summary });
 }
 
 export function operationEnded(from: string, message: ResultMessage): Report {

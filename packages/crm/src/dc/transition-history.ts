@@ -85,7 +85,9 @@ export class TransitionHistory {
     const real = actions.filter(({ kind }) => kind !== 'pseudo').length;
     this.#context.emit({ type: 'keepInput', scheduleId, transitionId: id, number, cause });
     const text = `transition ${number}: ${counted(real, 'action')}; cause: ${cause}`;
-    this.#context.emit(report('info', 'transition.started', text, { transition: id, actions: real, cause }));
+    this.#context.emit(
+      report('info', 'transition.started', text, { transition: id, transitionNumber: number, actions: real, cause }),
+    );
   }
 
   ended(effect: Extract<TransitionEffect, { type: 'transitionEnded' }>): void {
@@ -95,7 +97,14 @@ export class TransitionHistory {
     const number = this.#records.findLast(({ id }) => id === transitionId)?.number;
     this.#records = this.#records.map((record) => (record.id === transitionId ? { ...record, ...end } : record));
     const text = `transition ${number ?? '?'} ${outcome}${reason === undefined ? '' : `: ${reason}`}`;
-    const fields = { transition: transitionId, outcome, done, failed, skipped };
+    const fields = {
+      transition: transitionId,
+      outcome,
+      done,
+      failed,
+      skipped,
+      ...(reason === undefined ? {} : { reason }),
+    };
     this.#context.emit(report(outcome === 'failed' ? 'error' : 'info', 'transition.ended', text, fields));
   }
 

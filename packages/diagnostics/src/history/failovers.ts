@@ -6,6 +6,7 @@ import type { AvailabilityRecord, Failover, FailoverPhase, Outage, ResourceRow, 
 import { formatSpan } from '../text/time.ts';
 import { measure } from './availability.ts';
 import { silenceOf, word } from './logged-outages.ts';
+import { fieldsOf } from './older-events.ts';
 import { withoutOneSidedLosses } from './one-sided-losses.ts';
 
 const triggers: ReadonlySet<string> = new Set(['node.lost', 'resource.failed']);
@@ -35,8 +36,8 @@ export function failoversIn(
         id: id === '' ? `${from}` : id,
         from,
         to,
-        // Drop the part of the text that says what must happen next, since that has already happened.
-        cause: first.event === 'node.lost' ? first.text.replace(/\): .*/, ')') : first.text,
+        // A summary omits what must happen next, since that has already happened.
+        cause: word(fieldsOf(first)['summary']) || first.text,
         phases: phasesOf(group, from, to),
         outages: totals(
           outages.filter(

@@ -5,6 +5,7 @@
  */
 import type { EventRow, GatheredPart, TimelineRow, TransitionRow } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
+import { fieldsOf } from './older-events.ts';
 
 export type { TimelineRow };
 
@@ -72,14 +73,15 @@ export function tagsOf(events: readonly EventRow[]): readonly string[] {
 /** Reconstructs the transitions from the DCs' events, so that they remain available after a DC change. */
 export function transitionsIn(rows: readonly TimelineRow[]): readonly TransitionRecord[] {
   const found = new Map<string, TransitionRecord>();
-  for (const { event, text, fields, at, tellers } of rows) {
+  for (const row of rows) {
+    const { event, at, tellers } = row;
+    const fields = fieldsOf(row);
     const id = word(fields['transition']);
     if (event === 'transition.started') {
-      const number = /^transition (\d+)/.exec(text)?.[1] ?? '';
-      const { actions, cause } = fields;
+      const { transitionNumber: number, actions, cause } = fields;
       found.set(id, {
         id,
-        number,
+        number: typeof number === 'number' ? String(number) : word(number),
         leader: tellers[0] ?? '',
         startedAt: at,
         actions: count(actions),
@@ -88,7 +90,7 @@ export function transitionsIn(rows: readonly TimelineRow[]): readonly Transition
     }
     const begun = event === 'transition.ended' ? found.get(id) : undefined;
     if (begun === undefined) continue;
-    const reason = /^transition \d+ \S+: (.*)$/s.exec(text)?.[1];
+    const { reason } = fields;
     found.set(id, {
       ...begun,
       endedAt: at,
@@ -96,7 +98,7 @@ export function transitionsIn(rows: readonly TimelineRow[]): readonly Transition
       done: count(fields['done']),
       failed: count(fields['failed']),
       skipped: count(fields['skipped']),
-      ...(reason === undefined ? {} : { reason }),
+      ...(typeof reason === 'string' ? { reason } : {}),
     });
   }
   return [...found.values()];

@@ -25,7 +25,15 @@ test('merges identical simultaneous events from several nodes into one row', () 
   ]);
 });
 
-test('keeps transitions after their DC is lost', () => {
+test("reads a transition's number and reason from its fields, whatever the text says", () => {
+  const events = [
+    row(1, 100, 'transition.started', 'reworded', { transition: 'tr_1', transitionNumber: 4 }),
+    row(2, 900, 'transition.ended', 'reworded', { transition: 'tr_1', reason: 'n1 joined' }),
+  ];
+  expect(transitionsIn(mergeTimelines([{ node: 'n2', events }]))).toMatchObject([{ number: '4', reason: 'n1 joined' }]);
+});
+
+test('keeps transitions after their DC is lost, also from the events of release 0.5.0', () => {
   const fields = { transition: 'tr_1', outcome: 'aborted', done: 3, failed: 1, skipped: 2 };
   const [first] = transitionsIn(
     mergeTimelines([
