@@ -17,6 +17,7 @@ import {
   unknownNodes,
   unknownUtilization,
 } from './references.ts';
+import { scoreAttributes } from './score-attributes.ts';
 import type { Violation } from './violation.ts';
 
 /** Rules about single elements. They give the same result for any part of a configuration as for the whole. */
@@ -29,6 +30,7 @@ function elementViolations(part: Configuration): readonly Violation[] {
     ...patternViolations(part),
     ...incompleteConstraints(part),
     ...dates(items),
+    ...items.flatMap(scoreAttributes),
   ];
 }
 

@@ -86,6 +86,7 @@ describe('verify', () => {
     ['a removed option', 'property default-resource-stickiness=100', 'no longer has any effect'],
     ['a parameter that is set twice', 'primitive x Dummy params a=1 a=2 op monitor interval=1s', 'a is set twice'],
     ['invalid days', 'location l a rule 5: #uname eq n1 and date spec weekdays=0-6', 'part of it can never match'],
+    ['a score with an en dash', 'location l a rule –inf: not_defined pingd', 'begins with a typographic dash'],
     ['quorum that is ignored', 'property no-quorum-policy=ignore', 'both sides keep running'],
   ])('finds %s', (_, script, text) => {
     expect(found(script).filter((each) => each.includes(text))).toHaveLength(1);
