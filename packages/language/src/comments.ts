@@ -13,19 +13,21 @@ interface Position {
   /** The text from the `#` to the end of its line. */
   readonly rest: string;
   /** The words of the statement so far. */
-  readonly before: readonly string[];
+  readonly before: readonly { readonly text: string }[];
   readonly startsLine: boolean;
+  /** Whether one of those words is `attributes`. */
+  readonly hasAttributes: boolean;
 }
 
-export function startsComment({ rest, before, startsLine }: Position): boolean {
+export function startsComment({ rest, before, startsLine, hasAttributes }: Position): boolean {
   // This is the prompt of a pasted line: `n1:~ # crm configure …`.
   if (before.length < 3 && /^#\s+(?:sudo\s+)?(?:crm|systole)(?:\s|$)/.test(rest)) return false;
   if (/^#(?:[\s#]|$)/.test(rest)) return true;
-  const previous = before.at(-1) ?? '';
+  const previous = before.at(-1)?.text ?? '';
   if (isReservedWord(rest) || comparison.test(rest) || /^(?:not_)?defined$/i.test(previous)) return false;
   if (startsLine) return true;
   // Outside a list of pairs, it may be a command argument such as a password. After `attributes`, it may be a node
   // attribute.
   const isAmongPairs = previous.includes('=') || /^\S+=/.test(rest);
-  return isAmongPairs && !before.includes('attributes');
+  return isAmongPairs && !hasAttributes;
 }

@@ -48,6 +48,8 @@ export function forEachId(item: Item, visit: (id: string) => void): void {
 /** Generates unique IDs. */
 export class Namer {
   readonly #used: Set<string>;
+  /** The first suffix that may be free, for each base that has needed one. */
+  readonly #nextSuffix = new Map<string, number>();
 
   constructor(used: Iterable<string>) {
     this.#used = new Set(used);
@@ -56,7 +58,10 @@ export class Namer {
   fresh(...parts: readonly string[]): string {
     const base = parts.join('-').replace(/[^\p{L}\p{N}._-]/gu, '.');
     let id = base;
-    for (let count = 1; this.#used.has(id); count += 1) id = `${base}-${count}`;
+    for (let count = this.#nextSuffix.get(base) ?? 1; this.#used.has(id); count += 1) {
+      id = `${base}-${count}`;
+      this.#nextSuffix.set(base, count + 1);
+    }
     this.#used.add(id);
     return id;
   }

@@ -109,6 +109,8 @@ class Reader {
   #at = 0;
   #line = 1;
   #lineStart = 0;
+  /** The end of the line that `#isComment` last looked at. A line can have any number of words that begin with `#`. */
+  #lineEnd = -1;
 
   constructor(source: Source) {
     this.#source = source;
@@ -185,7 +187,9 @@ class Reader {
 
   #readWords(): Word[] {
     const words: Word[] = [];
+    let hasAttributes = false;
     for (;;) {
+      hasAttributes ||= words.at(-1)?.text === 'attributes';
       const character = this.#text[this.#at];
       if (character === undefined) return words;
       if (character === '\n') {
@@ -194,22 +198,27 @@ class Reader {
       }
       if (isBlank(character) || isWidthless(character)) this.#at += 1;
       else if (this.#isContinuation() || this.#isCommentedContinuation()) this.#skipContinuation();
-      else if (this.#isComment(words)) this.#skipComment(words);
+      else if (this.#isComment(words, hasAttributes)) this.#skipComment(words);
       else if (words.length === 1 && words[0]?.text.toLowerCase() === 'xml' && character === '<')
         words.push(this.#readRaw());
       else words.push(this.#readWord());
     }
   }
 
-  #isComment(words: readonly Word[]): boolean {
+  #isComment(before: readonly Word[], hasAttributes: boolean): boolean {
     if (this.#text[this.#at] !== '#') return false;
-    const end = this.#text.indexOf('\n', this.#at);
-    const rest = this.#text.slice(this.#at, end === -1 ? undefined : end);
-    return startsComment({ rest, before: words.map(({ text }) => text), startsLine: this.#startsLine() });
+    if (this.#lineEnd < this.#at) {
+      const end = this.#text.indexOf('\n', this.#at);
+      this.#lineEnd = end === -1 ? this.#text.length : end;
+    }
+    const rest = this.#text.slice(this.#at, this.#lineEnd);
+    return startsComment({ rest, before, hasAttributes, startsLine: this.#startsLine() });
   }
 
   #startsLine(): boolean {
-    return this.#text.slice(this.#lineStart, this.#at).trim() === '';
+    let at = this.#at;
+    while (at > this.#lineStart && /\s/.test(this.#text[at - 1] ?? '')) at -= 1;
+    return at === this.#lineStart;
   }
 
   /** A line that is only a comment needs no backslash if the next line is indented as a continuation. */
