@@ -1,6 +1,7 @@
 /** Finds constraints that have expired, contradict each other, can never be satisfied or form a cycle. */
 import { type Configuration, type Constraint, INFINITY, namedResources, parseDateTime } from '@systole/cib';
 import type { Finding } from './finding.ts';
+import { ineffective } from './ineffective-constraints.ts';
 import { nodeNames } from './references.ts';
 import { error, warning } from './violation.ts';
 
@@ -8,7 +9,7 @@ export function constraints(configuration: Configuration, now: number, timeZone:
   const expired = configuration.constraints
     .filter((constraint) => isExpired(constraint, now, timeZone))
     .map(({ id }) => warning(id, `${id} has expired and no longer has any effect`, `delete ${id}`));
-  return [...expired, ...unsatisfiable(configuration)];
+  return [...expired, ...ineffective(configuration), ...unsatisfiable(configuration)];
 }
 
 /** Constraints that cannot all hold. */
@@ -104,33 +105,43 @@ function nowhere(configuration: Configuration): readonly Finding[] {
     );
 }
 
-/** Finds cycles of mandatory order constraints. */
+/** Finds cycles of mandatory order constraints. Orders for different actions, such as start and stop, form no cycle. */
 function cycles(list: readonly Constraint[]): readonly Finding[] {
-  const next = new Map<string, { readonly to: string; readonly id: string }[]>();
-  for (const constraint of list) {
-    if (
-      constraint.kind !== 'order' ||
-      constraint.sets !== undefined ||
-      (constraint.orderKind ?? 'Mandatory') !== 'Mandatory'
-    )
-      continue;
-    if ((constraint.firstAction ?? 'start') !== (constraint.thenAction ?? 'start')) continue;
-    const from = constraint.first ?? '';
-    next.set(from, [...(next.get(from) ?? []), { to: constraint.then ?? '', id: constraint.id }]);
-  }
+  const mandatory = list
+    .filter((constraint) => constraint.kind === 'order')
+    .filter(({ sets, orderKind = 'Mandatory' }) => sets === undefined && orderKind === 'Mandatory');
+  const edges = mandatory.flatMap(
+    ({ id, first = '', then = '', firstAction = 'start', thenAction = firstAction, symmetrical }) => {
+      if (firstAction !== thenAction) return [];
+      const inverse = { action: inverseOf[firstAction], from: then, to: first, id };
+      return [{ action: firstAction, from: first, to: then, id }, ...(symmetrical === false ? [] : [inverse])];
+    },
+  );
+  // A cycle of symmetric orders appears once for each direction.
+  const byMembers = new Map<string, Finding>();
+  for (const same of Map.groupBy(edges, ({ action }) => action).values())
+    for (const { ids, finding } of cyclesIn(same)) if (!byMembers.has(ids)) byMembers.set(ids, finding);
+  return [...byMembers.values()];
+}
+
+const inverseOf = { start: 'stop', stop: 'start', promote: 'demote', demote: 'promote' } as const;
+
+function cyclesIn(
+  edges: readonly { readonly from: string; readonly to: string; readonly id: string }[],
+): readonly { readonly ids: string; readonly finding: Finding }[] {
+  const next = Map.groupBy(edges, ({ from }) => from);
   const done = new Set<string>();
-  const found: Finding[] = [];
+  const found: { ids: string; finding: Finding }[] = [];
   const visit = (name: string, path: readonly string[], ids: readonly string[]): void => {
     const start = path.indexOf(name);
     if (start !== -1) {
-      const cycle = [...path.slice(start), name].join(' → ');
-      found.push(
-        error(
-          ids.at(-1) ?? name,
-          `order constraints form a cycle: ${cycle}`,
-          `delete one of ${ids.slice(start).join(', ')}`,
-        ),
+      const [cycle, members] = [[...path.slice(start), name].join(' → '), ids.slice(start)];
+      const finding = error(
+        ids.at(-1) ?? name,
+        `order constraints form a cycle: ${cycle}`,
+        `delete one of ${members.join(', ')}`,
       );
+      found.push({ ids: members.toSorted().join(' '), finding });
       return;
     }
     if (done.has(name)) return;

@@ -13,6 +13,12 @@ describe('verify', () => {
     expect(found('group g a b\nlocation l g 50: n1')).toEqual([]);
   });
 
+  test('sees no cycle in an order for starts and its mirror image for stops', () => {
+    const orders =
+      'order up Mandatory: a:start b:start symmetrical=false\norder down Mandatory: b:stop a:stop symmetrical=false';
+    expect(found(orders)).toEqual([]);
+  });
+
   test("counts the nodes' watchdogs as a fence device", () => {
     const missing = (options: string): boolean =>
       lint(configured(`node n1\nproperty fencing-enabled=true ${options}`), now).some(({ text }) =>
@@ -70,6 +76,18 @@ describe('verify', () => {
       'order o1 Mandatory: a b\norder o2 Mandatory: b a',
       'order constraints form a cycle: a → b → a',
     ],
+    [
+      'a cycle that only the inverse of an order closes',
+      'order o1 Mandatory: a b\norder o2 Mandatory: a:stop b:stop symmetrical=false',
+      'order constraints form a cycle',
+    ],
+    [
+      'an order whose second action defaults to a promotion',
+      'primitive d Stateful\nclone ds d meta promotable=true\norder o Mandatory: ds:promote a',
+      'o refers to a:promote, but a is not promotable',
+    ],
+    ['a role of a plain resource', 'colocation c inf: a b:Promoted', 'c refers to b:Promoted, but b is not promotable'],
+    ['uname without its sign', 'location l a rule 5: uname eq n1', 'l tests the attribute uname, which no node has'],
     ['a rule that has expired', 'location l a rule 5: #uname eq n1 and date lt 2026-01-01', 'l has expired'],
     ['a node that does not exist', 'location l a 5: n9', 'l refers to the node "n9"'],
     ['what move left behind', 'location cli-prefer-a a inf: n1', 'cli-prefer-a is left over'],
