@@ -70,6 +70,12 @@ const knownDifferences: Readonly<Record<string, string>> = {
   'params-3': 'A B S',
   // An expired shutdown lock is ignored instead of deleted. The history is replaced when the node returns.
   'shutdown-lock-expiration': 'A B',
+  // Storage that is ordered before a virtual machine stops only after the machine has migrated, even if the order is optional.
+  'migrate-stop': 'B',
+  'migrate-5': 'B',
+  'novell-252693': 'B',
+  // A database would have no primary, because the resource that its promoted role needs is on the wrong node. Systole moves it.
+  'bug-cl-5213': 'A B S T',
   // Pacemaker migrates a group before its mandatory prerequisite has moved. Systole stops and starts the group.
   'group-dependents': 'A B S',
   // Systole does not notify a clone of stops on nodes that cannot be fenced, because they do not happen.

@@ -96,6 +96,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'explain report',
     '.',
     'healing',
+    'repair',
     'plan',
     'plan/sequence',
     'plan/steps',

@@ -26,6 +26,8 @@ export { readConstraints } from './constraints/read-constraints.ts';
 export { ticketUses } from './constraints/ticket-dependents.ts';
 export type { ActionExplanation } from './explain/explain-actions.ts';
 export { explain } from './explain/explain.ts';
+export { describeCause } from './plan/decide/cause.ts';
+export { whyNotRunning } from './explain/explain-placement.ts';
 export { type Decision, schedule } from './schedule.ts';
 export { type Change, summarize } from './explain/summarize.ts';
 export { executorMeta, type Transition, type TransitionAction, transitionDigest } from './graph/transition.ts';

@@ -3,19 +3,35 @@
  * `placement/promotion.ts`.
  */
 import { formatScore } from '@systole/cib';
-import { type Decision, type Instance, type Node, type PrimitiveInstance, topOf } from '@systole/pe';
+import {
+  type Decision,
+  describeCause,
+  type Instance,
+  type Node,
+  type PrimitiveInstance,
+  topOf,
+  whyNotRunning,
+} from '@systole/pe';
 
 /** Returns undefined if the instance is not promotable or will not run. */
 export function explainPromotion(decision: Decision, instance: PrimitiveInstance): string | undefined {
   const clone = topOf(instance, false);
   const place = decision.placement.places[instance.index];
   if (clone.kind !== 'clone' || !clone.isPromotable || place?.node === undefined) return undefined;
+  if (whyNotRunning(decision, instance) !== undefined) return undefined;
   const { node, nextRole } = place;
-  const score = scoreOf(decision, instance.parent === clone ? instance : (instance.parent ?? instance));
-  if (nextRole === 'Promoted') return `it is chosen for promotion with score ${formatScore(score)}`;
-  const against = [...forbidden(decision, instance, node), ...(score < 0 ? unscored(instance, node) : [])];
+  const unit = instance.parent === clone ? instance : (instance.parent ?? instance);
+  const score = scoreOf(decision, unit);
+  if (nextRole === 'Promoted') {
+    const obstacle = decision.plan.outcomeOf(instance).promote?.obstacle;
+    return `it is chosen for promotion with score ${formatScore(score)}${obstacle === undefined ? '' : `, but ${describeCause(obstacle)}`}`;
+  }
+  const against = [
+    decision.placement.promotionBars.get(unit) ?? [],
+    score < 0 ? [...negativeLocations(decision, instance, node), ...unscored(instance, node)] : [],
+  ].flat();
   if (against.length > 0) return `it is not promoted: ${against.join('; ')}`;
-  if (score < 0) return 'it is not promoted: a colocation constraint forbids the promoted role on that node';
+  if (score < 0) return `it is not promoted: its promotion score is ${formatScore(score)}`;
   const chosen = clone.children.flatMap((other) => promotedOn(decision, other));
   if (chosen.length === 0) return `it is not promoted, although its promotion score is ${formatScore(score)}`;
   return `it is not promoted: its promotion score is ${formatScore(score)}, and ${chosen.join(', ')} ranked higher`;
@@ -27,20 +43,19 @@ function promotedOn(decision: Decision, child: Instance): readonly string[] {
   const first = child.kind === 'group' ? child.children[0] : child;
   const place = first && decision.placement.places[first.index];
   if (place?.nextRole !== 'Promoted' || place.node === undefined) return [];
-  return [`${place.node.name} with ${formatScore(scoreOf(decision, child))}`];
+  const obstacle = decision.plan.outcomeOf(place.instance).promote?.obstacle;
+  const waits = obstacle === undefined ? '' : ` (which waits because ${describeCause(obstacle)})`;
+  return [`${place.node.name} with ${formatScore(scoreOf(decision, child))}${waits}`];
 }
 
-/** Lists the settings and constraints that prevent promotion. */
-function forbidden({ constraints }: Decision, instance: PrimitiveInstance, node: Node): readonly string[] {
-  const found = instance.isDisabled ? ['target-role does not allow promotion'] : [];
+/** Lists the location constraints that count against promotion on the node. */
+function negativeLocations({ constraints }: Decision, instance: PrimitiveInstance, node: Node): readonly string[] {
+  const found: string[] = [];
   for (let holder: Instance | undefined = instance; holder !== undefined; holder = holder.parent) {
     for (const { role, constraintId, scores } of constraints.locationsOf.get(holder) ?? []) {
       const score = scores.find((one) => one.node === node)?.score ?? 0;
       if (role === 'Promoted' && score < 0)
         found.push(`location constraint ${constraintId} scores ${formatScore(score)} on that node`);
-    }
-    for (const { role, ticket, isGranted, isStandby } of constraints.ticketsOf.get(holder) ?? []) {
-      if (role === 'Promoted' && (!isGranted || isStandby)) found.push(`ticket ${ticket} is not granted`);
     }
   }
   return [...new Set(found)];

@@ -1,9 +1,11 @@
 /** Turns a primitive's score sheet into sentences: why it runs on its node, and why not on each of the others. */
 import { formatScore, INFINITY, type Score } from '@systole/cib';
-import { cloneOf, type Node } from '../observe/cluster-state.ts';
+import { cloneOf, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import { leadOf } from '../placement/links.ts';
 import type { Place } from '../placement/placement.ts';
 import type { Contribution, Source } from '../placement/score-sheet.ts';
+import { type Cause, describeCause } from '../plan/decide/cause.ts';
+import { runs } from '../plan/decide/outcomes.ts';
 import type { Decision } from '../schedule.ts';
 import { contributionText } from './contribution-text.ts';
 
@@ -85,9 +87,18 @@ function whyUnavailable(node: Node, hasLostTicket: boolean): string {
   return node.isMaintenance ? 'is in maintenance' : 'will be disconnected, because its connection cannot run';
 }
 
+/** What keeps an instance from running on the node that it was given. */
+export function whyNotRunning({ plan }: Decision, instance: PrimitiveInstance): Cause | undefined {
+  const { start, stop } = plan.outcomeOf(instance);
+  return instance.copies.length === 0 || runs(stop) ? start?.obstacle : undefined;
+}
+
 export function placementSentence(decision: Decision, place: Place): string {
   const { instance, node } = place;
   const available = decision.placement.nodes.filter(({ isAvailable }) => isAvailable).map((use) => use.node);
+  const obstacle = whyNotRunning(decision, instance);
+  if (node !== undefined && obstacle !== undefined)
+    return `${instance.id} cannot run on ${node.name}: ${describeCause(obstacle)}`;
   return node === undefined
     ? `${instance.id} will not run: ${whyNowhere(decision, place, available)}`
     : `${instance.id} will run on ${node.name}${whyThere(decision, place, node, available)}`;

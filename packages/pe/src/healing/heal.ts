@@ -19,10 +19,13 @@ import {
   topOf,
 } from '../observe/cluster-state.ts';
 import type { Cleanup } from '../operations/cleanups.ts';
+import type { Context } from '../placement/context.ts';
 import { place } from '../placement/place.ts';
 import type { Placement } from '../placement/placement.ts';
 import type { Plan } from '../plan/plan.ts';
-import { activatedBy, copiesOf, disturbedBy, gainOf } from './compare-plans.ts';
+import { activatedBy, disturbedBy } from '../repair/compare-plans.ts';
+import { planWithRepairs } from '../repair/repair.ts';
+import { copiesOf, gainOf, servingNode } from '../repair/supply.ts';
 import { activeSince, passingSince, stableSeconds } from '../observe/setbacks.ts';
 import { withStartLimits } from './start-limits.ts';
 
@@ -57,12 +60,20 @@ export function planWithHealing(
   retriesRecent: boolean,
 ): { readonly plan: Plan; readonly recheck: Recheck | undefined } {
   const roots = new Set(state.primitives.filter(({ setbacks }) => setbacks.size > 0).map((one) => topOf(one, true)));
-  if (roots.size === 0) return { plan: planner(place(state, constraints, new Set())), recheck: undefined };
+  if (roots.size === 0) return { plan: planObeying(state, constraints, planner, new Set()), recheck: undefined };
   const healer = new Healer(state, constraints, planner, [...roots]);
   healer.keepUnhealthy();
   if (healer.retry(retriesRecent)) healer.forget();
   return { plan: withStartLimits(healer.plan, (...start) => healer.mayGiveUp(...start)), recheck: healer.recheck };
 }
+
+const planObeying = (
+  state: ClusterState,
+  constraints: Constraints,
+  planner: Planner,
+  setbacks: ReadonlySet<Setback>,
+): Plan =>
+  planWithRepairs((adjustments) => planner(place(state, constraints, setbacks, setbacks.size > 0, adjustments)));
 
 const setbacksIn = (root: Instance): readonly Setback[] => [
   ...new Set(primitivesOf(root).flatMap(({ setbacks }) => [...setbacks.values()])),
@@ -133,7 +144,7 @@ class Healer {
         ),
       ),
     );
-    this.plan = planner(place(state, constraints, this.#obeyed));
+    this.plan = planObeying(state, constraints, planner, this.#obeyed);
   }
 
   /** Leaves unhealthy copies running unless something better is available. Keeping one may allow keeping its dependents. */
@@ -163,12 +174,12 @@ class Healer {
     const healthySince = Math.min(...siblings.flatMap(({ histories }) => histories.map(passingSince)));
     if (this.#isDue(healthySince + recoverySpreadSeconds, `${root.id} has a healthy instance`)) return false;
     const addsCopy = (trial: Trial | undefined): trial is Trial =>
-      trial !== undefined && copiesOf(trial.plan.placement, instance) > copiesOf(this.plan.placement, instance);
+      trial !== undefined && copiesOf(trial.plan, instance) > copiesOf(this.plan, instance);
     const [own] = optionsOf(setbacksIn(root).filter((one) => one.node === node));
     const kept = own && this.#try(own);
     if (!addsCopy(kept)) return false;
     // A clone with a spare instance can try other nodes without giving up this copy.
-    const hasSpare = copiesOf(kept.plan.placement, instance) < siblings.filter(({ isRemoved }) => !isRemoved).length;
+    const hasSpare = copiesOf(kept.plan, instance) < siblings.filter(({ isRemoved }) => !isRemoved).length;
     const trials = (hasSpare ? [] : untriedOptions(root)).map((option) => this.#try(option)).filter(addsCopy);
     const reason = `${root.id} is due for an attempt on another node`;
     this.#adopt(trials.find((trial) => this.#isDue(this.#whenRestored(root, trial, trials), reason)) ?? kept);
@@ -188,10 +199,9 @@ class Healer {
     const untried = untriedOptions(root).flatMap(({ setbacks }) => setbacks);
     const tried = setbacksIn(root).filter((one) => one.excludesNode && !untried.includes(one));
     if (tried.some((one) => one.node === node && instance.setbacks.get(node) === one)) return false;
-    this.#work += this.#state.primitives.length * this.#state.nodes.length;
     const obeyed = new Set([...this.#without(untried), ...tried]);
     const assumedFailure = { configId: instance.configId, node };
-    return copiesOf(place(this.#state, this.#constraints, obeyed, true, assumedFailure), instance) > 0;
+    return copiesOf(this.#trialPlan(obeyed, assumedFailure), instance) > 0;
   }
 
   /** Waives the setbacks that are due for a retry. Returns false if some have to wait for the next run. */
@@ -212,7 +222,7 @@ class Healer {
   #retry(root: Instance, includesRecent: boolean): void {
     const { placement } = this.plan;
     const isMissing = (one: PrimitiveInstance): boolean =>
-      one.isManaged && one.targetRole !== 'Stopped' && placement.places[one.index]?.node === undefined;
+      one.isManaged && one.targetRole !== 'Stopped' && servingNode(this.plan, one) === undefined;
     const isUrgent = includesRecent && primitivesOf(root).some(isMissing);
     // For the sake of another resource, a healthy one returns only to a node whose failures are old.
     const options = optionsOf(setbacksIn(root).filter((one) => one.excludesNode && this.#obeyed.has(one)))
@@ -231,12 +241,17 @@ class Healer {
     if (chosen !== undefined) this.#adopt(chosen);
   }
 
+  #trialPlan(obeyed: ReadonlySet<Setback>, assumedFailure?: Context['assumedFailure']): Plan {
+    return planWithRepairs((adjustments) => {
+      this.#work += this.#state.primitives.length * this.#state.nodes.length;
+      return this.#planner(place(this.#state, this.#constraints, obeyed, true, adjustments, assumedFailure));
+    });
+  }
+
   #try(option: Option): Trial | undefined {
-    this.#work += this.#state.primitives.length * this.#state.nodes.length;
-    const placement = place(this.#state, this.#constraints, this.#without(option.setbacks), true);
-    const gain = gainOf(this.plan.placement, placement);
+    const plan = this.#trialPlan(this.#without(option.setbacks));
+    const gain = gainOf(this.plan, plan);
     if (gain === undefined) return undefined;
-    const plan = this.#planner(placement);
     return { ...option, plan, gain, disturbed: disturbedBy(this.plan, plan) };
   }
 
@@ -302,7 +317,7 @@ class Healer {
   /** Those of the setbacks without which a running resource would move. */
   #causesOfFailback(setbacks: readonly Setback[]): readonly Setback[] {
     if (setbacks.length === 0) return [];
-    const plan = this.#planner(place(this.#state, this.#constraints, this.#without(setbacks)));
+    const plan = planObeying(this.#state, this.#constraints, this.#planner, this.#without(setbacks));
     if (disturbedBy(this.plan, plan).length === 0) return [];
     const targets = activatedBy(this.plan, plan);
     const causes = setbacks.filter(({ node }) => targets.has(node));

@@ -41,6 +41,7 @@ export class Board {
   readonly collectives = new Map<Instance, Standing>();
   readonly tolerated = new Map<Link, Set<Node>>();
   readonly promotionScores = new Map<Instance, Score>();
+  readonly promotionBars = new Map<Instance, string>();
   /** The primitives whose turn has come, with their scores after the first `followed` of their links to primaries. */
   readonly waiting = new Map<Instance, { followed: number; hasHeard: boolean; scores: ScoreSheet }>();
   readonly #loss: TicketLoss;

@@ -164,15 +164,15 @@ function scoresSoFar(context: Context, dependent: Instance, through: Link): Scor
 }
 
 function wishOfDependent(context: Context, link: Link, weight: number): readonly Score[] {
-  const { state, ownScores } = context;
+  const { state, wishes } = context;
   const { dependent, primary, score } = link;
   let theirs = scoresSoFar(context, leadOf(dependent), link);
   // A group's locations are kept with its first member, but they matter to the primary of any member.
   if (dependent.parent !== undefined && followerOf(link) !== leadOf(dependent)) {
-    const group = ownScores(dependent.parent);
+    const group = wishes(dependent.parent);
     theirs = theirs.plus(sourceOf(link), (node) => group.on(node));
   }
-  const options = dependent.kind === 'group' ? ownScores(dependent) : theirs;
+  const options = dependent.kind === 'group' ? wishes(dependent) : theirs;
   const makesRoom =
     weight < 0 &&
     dependent !== primary &&
@@ -229,9 +229,9 @@ export function likingAround(context: Context, collective: Instance): ScoreSheet
   return considerDependents(context, collective, liking, links.fromDependents(collective), { grant: asRanking });
 }
 
-function latestScores({ board, ownScores }: Context, resource: Instance): ScoreSheet {
+function latestScores({ board, wishes }: Context, resource: Instance): ScoreSheet {
   const standing = board.collectives.get(resource);
-  return board.placeOf(resource)?.scores ?? standing?.appeal ?? standing?.scores ?? ownScores(resource);
+  return board.placeOf(resource)?.scores ?? standing?.appeal ?? standing?.scores ?? wishes(resource);
 }
 
 /**

@@ -10,6 +10,7 @@ import type { Placement } from './placement.ts';
 import { preferences } from './preferences.ts';
 import { placePrimitive } from './primitive.ts';
 import { promoteInstances } from './promotion.ts';
+import type { Adjustments } from './adjustments.ts';
 import { isAllowed, mayProbe } from './scope.ts';
 import { placementSequence, type Unit } from './sequence.ts';
 import { ticketLoss } from './ticket-loss.ts';
@@ -18,26 +19,34 @@ export function place(
   state: ClusterState,
   constraints: Constraints,
   setbacks: Context['setbacks'],
-  isHealing = setbacks.size > 0,
+  isHealing: boolean,
+  adjustments: Adjustments,
   assumedFailure?: Context['assumedFailure'],
 ): Placement {
   const loss = ticketLoss(constraints);
   const board = new Board(state, loss);
   const links = new Links(state, constraints.colocations);
-  const inputs = { state, constraints, board, setbacks, assumedFailure };
-  const context: Context = { links, isHealing, ownScores: preferences(inputs), ...inputs };
+  const restrictions = Map.groupBy(adjustments.restrictions, ({ resource }) => resource);
+  const inputs = { state, constraints, board, setbacks, assumedFailure, restrictions };
+  const { uprooted } = adjustments;
+  const ownScores = preferences(inputs);
+  const wishes =
+    uprooted.size + restrictions.size === 0 ? ownScores : preferences({ ...inputs, restrictions: new Map(), uprooted });
+  const context: Context = { links, isHealing, ownScores, wishes, ...inputs };
   for (const { unit, isReady } of placementSequence(context)) {
     if (isReady) placeUnit(context, unit);
-    else if (unit.kind === 'primitive')
-      board.waiting.set(unit, { followed: 0, hasHeard: false, scores: context.ownScores(unit) });
+    else if (unit.kind === 'primitive') board.waiting.set(unit, { followed: 0, hasHeard: false, scores: wishes(unit) });
   }
   return {
     ...loss,
     places: board.places,
     scoresOf: displayedScores(context, new Board(state, loss)),
+    ownScores: wishes,
+    links,
     nodes: board.slots,
     tolerated: board.tolerated,
     promotionScores: board.promotionScores,
+    promotionBars: board.promotionBars,
     isAllowed: (instance, node) => isAllowed(state, constraints, instance, node),
     mayProbe: (instance, node) => mayProbe(constraints, instance, node),
   };

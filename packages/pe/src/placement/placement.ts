@@ -1,7 +1,7 @@
 /** The result of the placement stage: the desired node and role of every primitive. */
 import type { Score } from '@systole/cib';
 import type { ActiveRole, Instance, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
-import type { Link } from './links.ts';
+import type { Link, Links } from './links.ts';
 import type { ScoreSheet } from './score-sheet.ts';
 
 export interface Place {
@@ -28,6 +28,11 @@ export interface Placement {
   readonly nodes: readonly NodeUse[];
   /** For the instances of promotable clones that have a node. A negative score rules out promotion. */
   readonly promotionScores: ReadonlyMap<Instance, Score>;
+  /** For the instances that may not be promoted whatever their score: why, as a clause that can follow "because". */
+  readonly promotionBars: ReadonlyMap<Instance, string>;
+  readonly links: Links;
+  /** A resource's scores before any colocation or restriction. */
+  readonly ownScores: (instance: Instance) => ScoreSheet;
   /** The scores to show an operator, for a resource of any kind. */
   readonly scoresOf: (instance: Instance) => ScoreSheet;
   /** Where a dependent violates a mandatory colocation. It may stay as it is, but may not enter that role again. */

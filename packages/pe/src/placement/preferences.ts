@@ -14,6 +14,7 @@ import {
 import { servingNode } from '../observe/serving-copy.ts';
 import type { Board } from './board.ts';
 import { isWrittenOff, promotionPreference } from './promotion-score.ts';
+import { type Restrictions, restrictionsOn } from './adjustments.ts';
 import {
   enclosingNode,
   inherited,
@@ -33,11 +34,21 @@ interface Inputs {
   readonly board: Board;
   readonly setbacks: ReadonlySet<Setback>;
   readonly assumedFailure: { readonly configId: string; readonly node: Node } | undefined;
+  readonly restrictions: Restrictions;
+  readonly uprooted?: ReadonlySet<Instance>;
 }
 
 type Rule<Subject> = (scores: ScoreSheet, instance: Subject, inputs: Inputs) => ScoreSheet;
 
-const rulesForAll: readonly Rule<Instance>[] = [locations, health, tickets, failureBans, failCounts, selfHealing];
+const rulesForAll: readonly Rule<Instance>[] = [
+  locations,
+  health,
+  tickets,
+  failureBans,
+  failCounts,
+  selfHealing,
+  repairs,
+];
 const rulesForPrimitives: readonly Rule<PrimitiveInstance>[] = [stickiness, promotability, nodeKinds, shutdownLock];
 
 /** Returns a function that computes each resource's scores once. */
@@ -137,10 +148,17 @@ function selfHealing(given: ScoreSheet, instance: Instance, { setbacks, assumedF
     .reduce((scores, { node }) => scores.plusOn(node, { type: 'selfHealing' }, -INFINITY), given);
 }
 
-function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board }: Inputs): ScoreSheet {
+function repairs(given: ScoreSheet, instance: Instance, { restrictions }: Inputs): ScoreSheet {
+  let scores = given;
+  for (const { isForPromotion, nodes, reason } of restrictionsOn(restrictions, instance))
+    if (!isForPromotion) scores = scores.banning({ type: 'status', reason }, (node) => nodes.includes(node));
+  return scores;
+}
+
+function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board, uprooted }: Inputs): ScoreSheet {
   const { activeNodes, stickiness: score } = instance;
   const [node] = activeNodes;
-  if (node === undefined) return scores;
+  if (node === undefined || uprooted?.has(instance) === true) return scores;
   if (!instance.isManaged || board.isFrozen(instance)) {
     // A copy that is merely frozen, or blocked as a duplicate, has no claim to its node that others should respect.
     const { copies, definition } = instance;

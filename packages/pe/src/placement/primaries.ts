@@ -12,15 +12,47 @@ import type { ScoreSheet, Source } from './score-sheet.ts';
 
 export function followPrimaries(context: Context, given: ScoreSheet, links: readonly Link[]): ScoreSheet {
   const { board } = context;
+  const permitted = links.length > 1 && links.some(pairsInstances) ? obeyingAll(board, given, links) : given;
   let scores = given;
   for (const link of links) {
     const copies = primaryCopies(board, link);
     if (copies === undefined) continue;
-    scores = pairsInstances(link) ? followPartner(context, scores, link, copies) : follow(board, scores, link, copies);
+    scores = pairsInstances(link)
+      ? followPartner(context, scores, link, copies, permitted)
+      : follow(board, scores, link, copies);
     if (link.score <= -INFINITY && link.dependentRole === undefined)
       scores = avoidOtherCopies(board, scores, link, copies);
   }
   return scores;
+}
+
+/** An interleaved instance needs its partner on its own node and in any role, even if the link names only one. */
+export function besidePartners(board: Board, given: ScoreSheet, links: readonly Link[]): ScoreSheet {
+  let scores = given;
+  for (const link of links) {
+    const isRequired =
+      link.dependentRole !== undefined &&
+      link.score >= INFINITY &&
+      link.dependent.kind === 'clone' &&
+      link.dependent.isPromotable;
+    const copies = isRequired && pairsInstances(link) ? primaryCopies(board, link) : undefined;
+    const isNear = copies && onNodesOf(copies);
+    if (isNear !== undefined) scores = scores.banning(sourceOf(link), (node) => !isNear(node));
+  }
+  return scores;
+}
+
+/** Rules out the nodes that some mandatory link would rule out, whichever partners are chosen. */
+function obeyingAll(board: Board, given: ScoreSheet, links: readonly Link[]): ScoreSheet {
+  return links.filter(isMandatory).reduce((scores, link) => {
+    const copies = primaryCopies(board, link)?.map((copy) =>
+      pairsInstances(link) ? wholeOf(board, link, copy) : copy,
+    );
+    if (copies === undefined) return scores;
+    return pairsInstances(link) && link.score < 0
+      ? avoidOtherCopies(board, scores, link, copies)
+      : follow(board, scores, link, copies);
+  }, given);
 }
 
 export const sourceOf = ({ id, primary }: Link): Source => ({
@@ -36,7 +68,11 @@ function follow(board: Board, scores: ScoreSheet, link: Link, copies: readonly P
     // An instance should run where it could be promoted, but it is still useful elsewhere.
     return link.dependentRole === 'Promoted' && !board.hasCandidate(obeying) ? scores : obeying;
   }
-  return targetsOf(link, copies).reduce((sum, target) => heed(board, sum, link, target), scores);
+  // If every node has a copy that repels, the last one is spared. That must be the node that the dependent is on.
+  const isHome = ({ node }: Place): number =>
+    Number(link.score < 0 && link.dependent.activeNodes.some((one) => one === node));
+  const homeLast = copies.length > 1 ? copies.toSorted((a, b) => isHome(a) - isHome(b)) : copies;
+  return targetsOf(link, homeLast).reduce((sum, target) => heed(board, sum, link, target), scores);
 }
 
 /** An advisory score counts for each copy, but only once for a role, however many instances have it. */
@@ -44,10 +80,19 @@ export const targetsOf = (link: Link, copies: readonly Place[]): readonly (reado
   isMandatory(link) || link.primaryRole !== undefined ? [copies] : copies.map((copy) => [copy]);
 
 /** An instance's partner is the copy of the primary on the node that the instance would otherwise choose. */
-function followPartner(context: Context, scores: ScoreSheet, link: Link, copies: readonly Place[]): ScoreSheet {
+function followPartner(
+  context: Context,
+  scores: ScoreSheet,
+  link: Link,
+  copies: readonly Place[],
+  permitted: ScoreSheet,
+): ScoreSheet {
   const { board } = context;
+  // Avoiding only the partner would drive the instance off whichever node it is on.
+  if (link.score < 0 && !isMandatory(link)) return heed(board, scores, link, copies);
+  const isRuledOut = (node: Node): number => Number(link.score >= INFINITY && permitted.on(node) <= -INFINITY);
   const isBetter = (a: Node, b: Node): boolean =>
-    (scores.on(b) - scores.on(a) || compareEquals(context, a, b, undefined)) < 0;
+    (isRuledOut(a) - isRuledOut(b) || scores.on(b) - scores.on(a) || compareEquals(context, a, b, undefined)) < 0;
   let partner: Place | undefined;
   for (const copy of copies) {
     if (copy.node === undefined || !board.slot(copy.node).isAvailable || board.isBlocked(unitOf(copy))) continue;
@@ -56,7 +101,7 @@ function followPartner(context: Context, scores: ScoreSheet, link: Link, copies:
   return follow(board, scores, link, partner === undefined ? [] : [wholeOf(board, link, partner)]);
 }
 
-/** As a mandatory partner, a cloned group counts only if all its members run. */
+/** For a mandatory colocation, a cloned group counts only if all its members run. */
 export const wholeOf = (board: Board, { score }: Link, copy: Place): Place =>
   (score >= INFINITY ? board.placeOf(tailOf(unitOf(copy))) : undefined) ?? copy;
 
@@ -136,9 +181,20 @@ export function primaryCopies(board: Board, link: Link): readonly Place[] | unde
     if (isReplicated(primary) && score >= INFINITY && board.isBlocked(unit)) continue;
     if (isReplicated(primary) && unit.isRemoved && place.node === undefined) continue;
     const served = place.instance.replica?.child ?? place.instance;
-    if (primaryRole === undefined || board.placeOf(served)?.nextRole === primaryRole) copies.push(place);
+    if (primaryRole === undefined || board.placeOf(served)?.nextRole === primaryRole)
+      copies.push(isReplicated(primary) && !pairsInstances(link) ? servingCopy(board, link, place) : place);
   }
   return copies;
+}
+
+/** Releases up to 0.5.0 accepted a cloned group without its last member, and an upgrade must not stop what they started. */
+function servingCopy(board: Board, link: Link, copy: Place): Place {
+  const { node } = copy;
+  const whole = wholeOf(board, link, copy);
+  if (node === undefined || whole.node !== undefined) return copy;
+  if (!link.dependent.activeNodes.includes(node) || whole.instance.activeNodes.includes(node)) return whole;
+  board.tolerate(link, node);
+  return copy;
 }
 
 /** The parts of the primary that each stand for one copy of it. */

@@ -12,7 +12,7 @@ import { compareEquals, type Fit, fitCapacity, staysDespiteConnections } from '.
 import type { Context } from './context.ts';
 import { considerDependents } from './dependents.ts';
 import { affectsNodes, isMandatory, type Link } from './links.ts';
-import { followPrimaries } from './primaries.ts';
+import { besidePartners, followPrimaries } from './primaries.ts';
 import type { ScoreSheet, Source } from './score-sheet.ts';
 
 export function placePrimitive(context: Context, instance: PrimitiveInstance, own = context.ownScores(instance)): void {
@@ -29,7 +29,7 @@ export function assess(
 ): Fit {
   const { state, board, links } = context;
   const primaries = links.toPrimaries(instance).filter(affectsNodes);
-  let scores = own;
+  let scores = instance.isPromotable ? besidePartners(board, own, links.toPrimaries(instance)) : own;
   let isHeard = false;
   // Requirements come before preferences, which must not use up the last node.
   for (const isSelected of [isMandatory, isAdvisory]) {

@@ -4,10 +4,11 @@ import { type CloneInstance, type Instance, type Node, primitivesOf, rank } from
 import type { Context } from './context.ts';
 import { asRanking, considerDependents } from './dependents.ts';
 import { tenure } from './instances.ts';
-import { affectsPromotion, leadOf, type Link, pairsInstances } from './links.ts';
-import { nearness, onNodesOf, primaryCopies, sourceOf, targetsOf, wholeOf } from './primaries.ts';
+import { affectsPromotion, isMandatory, leadOf, type Link, pairsInstances } from './links.ts';
+import { nearness, onNodesOf, primaryCopies, targetsOf, wholeOf } from './primaries.ts';
 import { agentScore, hostOf } from './promotion-score.ts';
 import { descending } from './ranking.ts';
+import { restrictionsOn } from './adjustments.ts';
 import { inherited, locationScore } from './scope.ts';
 import { ScoreSheet } from './score-sheet.ts';
 import { forbidsPromotion } from './ticket-loss.ts';
@@ -21,7 +22,6 @@ interface Candidate {
 
 export function promoteInstances(context: Context, clone: CloneInstance): void {
   const { board } = context;
-  withdrawPartnerless(context, clone);
   const candidates = clone.children.flatMap((instance): readonly Candidate[] => {
     const node = board.placeOf(leadOf(instance))?.node;
     return node === undefined
@@ -64,6 +64,17 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
     if (chosen.length >= limit) continue;
     if (chosen.filter(({ node }) => node === candidate.node).length < clone.promotedNodeMax) chosen.push(candidate);
   }
+  // An advisory colocation says where the promoted role should be, not whether there should be one.
+  if (chosen.length === 0 && clone.promotedMax > 0 && clone.promotedNodeMax > 0) {
+    const isFit = (one: Candidate): boolean =>
+      !isPinned(one) &&
+      fitnessOf(
+        context,
+        one,
+        primaries.filter((link) => link.score > 0 || isMandatory(link)),
+      ) >= 0;
+    chosen.push(...order.filter(isFit).slice(0, 1));
+  }
   for (const { instance } of chosen) for (const primitive of primitivesOf(instance)) board.promote(primitive);
 }
 
@@ -72,18 +83,6 @@ const keptFailing = ({ setbacks }: Context, { instance, node }: Candidate): bool
   primitivesOf(instance)
     .flatMap((member) => member.setbacks.get(node) ?? [])
     .some((setback) => setbacks.has(setback) || (setback.excludesNode && !setback.isForgotten));
-
-/** An interleaved instance needs its partner on its own node and in any role, even if the link names only one. */
-function withdrawPartnerless({ board, links }: Context, clone: CloneInstance): void {
-  for (const link of links.toPrimaries(clone)) {
-    const copies = link.score >= INFINITY && pairsInstances(link) ? primaryCopies(board, link) : undefined;
-    if (copies === undefined) continue;
-    const isNear = onNodesOf(copies);
-    for (const { instance, node, scores } of primitivesOf(clone).flatMap((part) => board.placeOf(part) ?? []))
-      if (node !== undefined && !isNear(node) && !board.isPinned(instance))
-        board.record(instance, undefined, scores.banning(sourceOf(link)));
-  }
-}
 
 const isIncumbent = ({ instance, node }: Candidate): boolean =>
   instance.role === 'Promoted' && !instance.isFailed && instance.activeNodes.includes(node);
@@ -112,7 +111,7 @@ function scoreCandidates(
     owner,
     start,
     dependents.filter(({ primaryRole }) => primaryRole === 'Promoted'),
-    { grant: asRanking },
+    { grant: rankingWithFinalRejections(owner, [...best.keys()]) },
   );
   for (const { instance, host, fitness } of scored) {
     const ranking = addScores(appeal.on(host), fitness - (best.get(host) ?? 0));
@@ -120,6 +119,29 @@ function scoreCandidates(
     board.promotionScores.set(instance, fitness < 0 ? fitness : eligible);
   }
   return appeal;
+}
+
+/**
+ * A ranking rules out no node, so it would forget that a dependent cannot run on one. Neither the stickiness of the
+ * parts behind that dependent, nor that of a rival on the remaining nodes, may make up for the rejection.
+ */
+function rankingWithFinalRejections(owner: Instance, hosts: readonly Node[]): typeof asRanking {
+  const [byAny, byThis] = [new Set<number>(), new Set<number>()];
+  return (context, scores, link, wish) => {
+    if (link.primary === owner) byThis.clear();
+    const remaining = hosts.filter(({ index }) => !byAny.has(index));
+    const isVeto = remaining.every((node) => addScores(scores.on(node), wish[node.index] ?? 0) < 0);
+    if (link.score < 0 && isVeto && remaining.length < hosts.length) return undefined;
+    const next = asRanking(
+      context,
+      scores,
+      link,
+      wish.map((score, index) => (byThis.has(index) ? Math.min(0, score) : score)),
+    );
+    for (const [index, score] of wish.entries())
+      if (next !== undefined && link.score > 0 && score <= -INFINITY) for (const set of [byAny, byThis]) set.add(index);
+    return next;
+  };
 }
 
 /** An agent has to ask for promotion, so a missing score counts against it. */
@@ -135,12 +157,24 @@ function fitnessOf(context: Context, candidate: Candidate, primaries: readonly L
     if (location.role !== 'Promoted') continue;
     score = addScores(score, locationScore(location, node) ?? locationScore(location, host) ?? 0);
   }
-  const colocated = primaries.flatMap((link) => linkEffects(context, link, candidate)).reduce(addScores, 0);
+  const effects = primaries.flatMap((link) =>
+    linkEffects(context, link, candidate).map((effect) => ({ link, effect })),
+  );
+  const colocated = effects.map(({ effect }) => effect).reduce(addScores, 0);
+  const [worst] = effects.toSorted((a, b) => a.effect - b.effect);
+  const isDecisive = worst !== undefined && score >= 0 && addScores(score, colocated) < 0;
   score = addScores(score, colocated);
   // Release 0.4.0 demotes a group whose anti-colocations outweigh its priority, so promoting it would cause flapping.
   const isRepelled =
     instance.kind === 'group' && colocated + Math.max(0, instance.priority) < 0 && !isIncumbent(candidate);
-  return score >= 0 && (isRepelled || isBarred(context, candidate)) ? -INFINITY : score;
+  const bar =
+    whyBarred(context, candidate) ??
+    (worst !== undefined && (isDecisive || isRepelled)
+      ? `colocation ${worst.link.id} with ${worst.link.primary.id} rules out ${host.name}`
+      : undefined);
+  if (bar === undefined) return score;
+  board.promotionBars.set(instance, bar);
+  return score >= 0 ? -INFINITY : score;
 }
 
 function linkEffects(context: Context, link: Link, candidate: Candidate): readonly Score[] {
@@ -168,22 +202,31 @@ function linkEffect({ board }: Context, link: Link, candidate: Candidate, isNear
   // A clone may run everywhere, so it only permits a promotion. Releases up to 0.4.0 ignored such a constraint, and an
   // upgrade must not demote what they promoted.
   if (isNear) return 0;
-  if (!isIncumbent(candidate)) return -INFINITY;
+  if (!isIncumbent(candidate) || primary.activeNodes.includes(candidate.node)) return -INFINITY;
   board.tolerate(link, candidate.node);
   return 0;
 }
 
-function isBarred({ state, constraints, board }: Context, { instance, node }: Candidate): boolean {
+/** Why the instance may not be promoted, whatever its score. */
+function whyBarred(context: Context, { instance, node, host }: Candidate): string | undefined {
+  const { state, constraints, board, restrictions } = context;
   // A guest whose machine or container has no node, or depends on this very clone, cannot be relied on.
   const launcher = node.connection?.launcher;
-  if (launcher !== undefined && board.placeOf(launcher)?.node === undefined) return true;
-  if (node.isStandby) return true;
-  // A group is promoted as a whole.
-  if (instance.children.some((member) => board.placeOf(member)?.node === undefined)) return true;
-  if (inherited(constraints.ticketsOf, instance).some(forbidsPromotion)) return true;
+  if (launcher !== undefined && board.placeOf(launcher)?.node === undefined)
+    return `${launcher.id}, in which it runs, has no node`;
+  if (node.isStandby) return `${node.name} is in standby`;
+  const stopped = instance.children.find((member) => board.placeOf(member)?.node === undefined);
+  if (stopped !== undefined) return `its group is promoted as a whole, and ${stopped.id} will not run`;
+  const ticket = inherited(constraints.ticketsOf, instance).find(forbidsPromotion)?.ticket;
+  if (ticket !== undefined) return `ticket ${ticket} is not granted`;
   const policy = state.hasQuorum || instance.requires === 'nothing' ? undefined : state.options.noQuorumPolicy;
-  if (policy === 'demote' || (policy === 'freeze' && instance.role !== 'Promoted')) return true;
-  return primitivesOf(instance).some(
-    ({ targetRole, roleLimit }) => targetRole === 'Unpromoted' || roleLimit?.role === 'Unpromoted',
-  );
+  if (policy === 'demote' || (policy === 'freeze' && instance.role !== 'Promoted'))
+    return `this partition has no quorum, and no-quorum-policy is ${policy}`;
+  for (const primitive of primitivesOf(instance)) {
+    if (primitive.targetRole === 'Unpromoted') return 'target-role does not allow promotion';
+    if (primitive.roleLimit?.role === 'Unpromoted') return primitive.roleLimit.reason;
+    for (const { isForPromotion, nodes, reason } of restrictionsOn(restrictions, primitive))
+      if (isForPromotion && nodes.includes(host)) return reason;
+  }
+  return undefined;
 }

@@ -19,7 +19,11 @@ export interface Plan extends Outcomes {
 export function planTransition(situation: Situation): Plan {
   const decisions = decide(situation);
   const listed = listSteps(decisions);
-  const { steps, orderings, messages } = sequence(decisions, listed);
+  const { steps, orderings, messages, disordered } = sequence(decisions, listed);
+  // A live migration starts before it stops. If the orders do not allow that, the resource stops and starts instead.
+  const unmigratable = disordered.flatMap((step) => (step.task === 'migrate_to' ? step.instance : []));
+  if (unmigratable.length > 0)
+    return planTransition({ ...situation, unmigratable: [...(situation.unmigratable ?? []), ...unmigratable] });
   const actions = actionsOf(decisions, listed, steps);
   const pending = pendingDependents(decisions, listed, steps);
   const { accessOf, outcomeOf } = decisions;

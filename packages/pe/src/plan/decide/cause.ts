@@ -23,8 +23,10 @@ export type Cause =
   | { readonly type: 'unreachable' | 'unprobed' | 'unfencing' | 'fencing'; readonly node: Node }
   | { readonly type: 'violation'; readonly constraint: string }
   | { readonly type: 'partnerless'; readonly other: Instance }
-  /** Another resource performs an operation (`follows`), or cannot perform it (`lacks`). */
-  | { readonly type: 'follows' | 'lacks'; readonly other: Instance; readonly verb: Action };
+  /** Another resource performs an operation. */
+  | { readonly type: 'follows'; readonly other: Instance; readonly verb: Action }
+  /** Another resource cannot perform an operation. With `isLocal`, only its instance on the same node matters. */
+  | { readonly type: 'lacks'; readonly other: Instance; readonly verb: Action; readonly isLocal?: boolean };
 
 export const participles: Readonly<Record<Action, string>> = {
   start: 'started',
@@ -51,7 +53,7 @@ export function describeCause(cause: Cause): string {
     case 'partnerless':
       return `it needs an instance of ${cause.other.id} on the same node`;
     case 'lacks':
-      return `${cause.other.id} cannot be ${participles[cause.verb]}`;
+      return `${cause.other.id} cannot be ${participles[cause.verb]}${cause.isLocal === true ? ' there' : ''}`;
     default:
       return texts[cause.type];
   }

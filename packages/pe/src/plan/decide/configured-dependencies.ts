@@ -2,6 +2,7 @@
 import { type Action, INFINITY } from '@systole/cib';
 import type { ColocationRelation, OrderRelation, RoleFilter } from '../../constraints/relations.ts';
 import { type Instance, isReplicated, type Node, primitivesOf, topOf } from '../../observe/cluster-state.ts';
+import { tailOf } from '../../placement/links.ts';
 import { type Dependency, dependency, type Strength } from './dependency.ts';
 import type { Situation } from './situation.ts';
 import { isActivation } from './verbs.ts';
@@ -12,7 +13,7 @@ export function configuredDependencies(situation: Situation): readonly Dependenc
     ...orders.flatMap((order) =>
       fromOrder(situation, isInsideOut(situation, order) ? { ...order, kind: 'optional' } : order),
     ),
-    ...colocations.filter(({ score, dependent }) => score >= INFINITY && dependent.isManaged).map(fromColocation),
+    ...colocations.filter(({ dependent }) => dependent.isManaged).flatMap((one) => fromColocation(situation, one)),
   ];
 }
 
@@ -25,13 +26,15 @@ function isInsideOut({ targetOf }: Situation, { first, then, firstAction, thenAc
   return node?.connection?.launcher === outer;
 }
 
-function strengthOf({ kind, isSymmetric, isInverse, quorum, first, firstAction }: OrderRelation): Strength {
+function strengthOf(order: OrderRelation): Strength {
+  const { kind, isSymmetric, isInverse, quorum, first, firstAction, thenAction } = order;
   // `clone-min` is a requirement of the clone, whatever the kind of the constraint.
   const hasCloneMin = quorum !== undefined && first[0]?.parent?.kind === 'clone';
   if (kind !== 'mandatory' && !hasCloneMin) return 'none';
   // A constraint that was written about stops does not make one resource's start a condition for the other's.
   if (isInverse && isActivation(firstAction)) return 'none';
-  if (!isSymmetric || isInverse) return 'precondition';
+  // Only a running resource can be relied on, and only a running resource can rely on one. A stop is just an event.
+  if (!isSymmetric || isInverse || !isActivation(firstAction) || !isActivation(thenAction)) return 'precondition';
   return quorum === undefined ? 'lifetime' : 'presence';
 }
 
@@ -97,8 +100,34 @@ export function hostOf({ targetOf }: Situation, unit: Instance, verb: Action): N
 
 const verbFor = (role: RoleFilter): Action => (role === 'Promoted' ? 'promote' : 'start');
 
-/** Placement has put the two together. That is worthless if no part of the primary can actually start. */
-function fromColocation({ primary, primaryRole, dependent, dependentRole }: ColocationRelation): Dependency {
+/** Placement has put the two together. That is worthless if the primary, or its instance on that node, cannot start. */
+function fromColocation(situation: Situation, colocation: ColocationRelation): readonly Dependency[] {
+  const { primary, primaryRole, dependent, dependentRole, score } = colocation;
+  // To avoid unpromoted instances, a resource may join the one that is about to be promoted.
+  if (score <= -INFINITY && primaryRole === 'Unpromoted') return onEachNode(situation, colocation, 'Promoted');
+  if (score < INFINITY) return [];
   const parts = primary.kind === 'bundle' ? primary : primitivesOf(primary);
-  return { ...dependency([parts, verbFor(primaryRole)], [dependent, verbFor(dependentRole)], 'presence'), quorum: 1 };
+  const whole = dependency([parts, verbFor(primaryRole)], [dependent, verbFor(dependentRole)], 'presence');
+  return [...onEachNode(situation, colocation, primaryRole), { ...whole, quorum: 1 }];
+}
+
+/** Each part of the dependent needs the instances of a cloned primary that have been given its node and the role. */
+function onEachNode(
+  { roleOf, targetOf }: Situation,
+  colocation: ColocationRelation,
+  role: RoleFilter,
+): readonly Dependency[] {
+  const { primary, dependent, dependentRole, nodeAttribute } = colocation;
+  if (primary.kind !== 'clone' || nodeAttribute !== '#uname' || dependentRole === 'Unpromoted') return [];
+  const tails = primary.children.map(tailOf).flatMap(primitivesOf);
+  const partners = Map.groupBy(
+    tails.filter((one) => role === undefined || roleOf(one) === role),
+    targetOf,
+  );
+  return [...Map.groupBy(primitivesOf(dependent), targetOf)].flatMap(([node, parts]) => {
+    const local = node && partners.get(node);
+    if (local === undefined) return [];
+    const pair = dependency([local, verbFor(role)], [parts, verbFor(dependentRole)], 'presence');
+    return [{ ...pair, quorum: 1, isLocal: true }];
+  });
 }

@@ -14,6 +14,7 @@ import {
   type Node,
   type PrimitiveInstance,
   primitivesOf,
+  topOf,
 } from '../../observe/cluster-state.ts';
 import type { Cause } from './cause.ts';
 import { hostOf } from './configured-dependencies.ts';
@@ -124,8 +125,10 @@ class Derivation {
         if (cause?.type === 'blocked' && isColocation(one)) continue;
         const tolerated = one.first.length - (one.quorum ?? one.first.length);
         if (increment(this.#unmetFirsts, one) !== tolerated + 1) continue;
-        const isInherited = one.isLocal === true && cause?.type === 'partnerless';
-        this.#breach(one, isInherited ? cause : (one.explanation ?? { type: 'lacks', other: instance, verb }));
+        const { isLocal = false, explanation } = one;
+        const isInherited =
+          isLocal && cause?.type === 'partnerless' && isReplicated(topOf(one.then[0] ?? instance, true));
+        this.#breach(one, isInherited ? cause : (explanation ?? { type: 'lacks', other: instance, verb, isLocal }));
       }
     }
   }

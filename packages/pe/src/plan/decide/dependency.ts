@@ -37,7 +37,7 @@ export interface Dependency {
   readonly order: Firmness | undefined;
   /** How many of `first` are enough; undefined if all are required. */
   readonly quorum: number | undefined;
-  /** The dependency is between the instances of interleaved clones on one node. */
+  /** `first` has only the instances of a clone that are on the same node as `then`. */
   readonly isLocal?: boolean;
   /** Why the dependency cannot be satisfied, whatever else happens. */
   readonly defect?: Cause;

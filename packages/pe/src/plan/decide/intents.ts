@@ -127,9 +127,10 @@ function roleChange({ instance, wantsPromotion }: Intent): Intent['need'] {
   return wantsPromotion ? undefined : { verb: 'demote', cause: { type: 'unpromoted' } };
 }
 
-function canMigrate({ state, accessOf, targetOf }: Survey, { instance, target }: Intent, source: Node): boolean {
+function canMigrate(survey: Survey, { instance, target }: Intent, source: Node): boolean {
+  const { state, accessOf, targetOf, unmigratable } = survey;
   if (!instance.allowsMigration || instance.isFailed || instance.pending?.operation === 'start') return false;
-  if (instance.leftovers.length > 0) return false;
+  if (instance.leftovers.length > 0 || unmigratable?.includes(instance) === true) return false;
   if (instance.role === 'Promoted' || accessOf(source).type === 'unreachable') return false;
   // A remote node that is being disconnected is only emptied.
   if (source.kind === 'remote' && source.connection !== undefined && targetOf(source.connection) === undefined)

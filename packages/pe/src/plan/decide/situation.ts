@@ -12,6 +12,8 @@ export interface Situation {
   readonly forgotten: readonly Cleanup[];
   /** Secrets in the input may have been masked, so they must not count as changed. */
   readonly mayBeMasked: boolean;
+  /** The instances whose live migration would violate a mandatory order. */
+  readonly unmigratable?: readonly PrimitiveInstance[];
   /** Where the instance should run; undefined if it should be stopped. */
   readonly targetOf: (instance: PrimitiveInstance) => Node | undefined;
   readonly roleOf: (instance: PrimitiveInstance) => InstanceRole;

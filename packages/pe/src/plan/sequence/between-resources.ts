@@ -14,20 +14,17 @@ import type { Rule, Sequencer } from './sequencer.ts';
 
 export const orderDependencies: Rule = (sequencer, steps, { dependencies }) => {
   for (const dependency of dependencies.all) {
-    const { first, firstVerb, then, thenVerb, order, strength } = dependency;
+    const { first, firstVerb, then, thenVerb, order } = dependency;
     if (order === undefined || !first.some((one) => steps.of(one, firstVerb).length > 0)) continue;
-    // The stop after a migration only cleans up, so an optional constraint does not wait for it.
-    const skipsCleanup = firstVerb === 'stop' && strength === 'none' && order !== 'essential';
-    const awaited = skipsCleanup ? first.filter((one) => !migrates(steps, one)) : first;
-    const ends = awaited.flatMap((one) => sequencer.end(one, firstVerb));
+    const ends = first.flatMap((one) => sequencer.end(one, firstVerb));
     const beginnings = then.flatMap((one) => sequencer.beginning(one, thenVerb));
-    sequencer.order(ends, beginnings, order);
+    // A migration stops last, so it can rarely obey both directions of an optional order. That is no error.
+    const yields =
+      order === 'optional' && firstVerb === 'stop' && first.some((one) => steps.of(one, 'migrate_from').length > 0);
+    sequencer.order(ends, beginnings, yields ? 'advisory' : order);
     if (steps.has('migrate_from')) orderMigrations(sequencer, steps, dependency);
   }
 };
-
-const migrates = (steps: Steps, resource: Instance): boolean =>
-  resource.kind === 'primitive' && steps.of(resource, 'migrate_from').length > 0;
 
 /** A dependent that restarts because a clone loses an instance comes back only when that instance is gone. */
 export const orderWithdrawals: Rule = (sequencer, steps, { dependencies, outcomeOf }) => {

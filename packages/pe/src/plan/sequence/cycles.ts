@@ -7,8 +7,9 @@ export interface Untangled {
   /** Cycles of essential orderings. Their steps, and all that wait for them, are in `omitted`. */
   readonly deadlocks: readonly (readonly number[])[];
   readonly omitted: ReadonlySet<number>;
-  /** Cycles that were broken by dropping configured orderings. */
+  /** Cycles that were broken by dropping configured orderings, and by dropping only optional ones. */
   readonly conflicts: readonly (readonly number[])[];
+  readonly optionalConflicts: readonly (readonly number[])[];
 }
 
 export function untangle(
@@ -16,7 +17,8 @@ export function untangle(
   { essential, configured, optional, advisory }: Readonly<Record<Firmness, readonly Edge[]>>,
 ): Untangled {
   const all = essential.concat(configured, optional, advisory);
-  if (isAcyclic(count, all)) return { edges: all, deadlocks: [], omitted: new Set(), conflicts: [] };
+  if (isAcyclic(count, all))
+    return { edges: all, deadlocks: [], omitted: new Set(), conflicts: [], optionalConflicts: [] };
   const deadlocks = cycles(count, successorsIn(essential));
   const omitted = new Set(deadlocks.flat());
   const after = successorsIn(essential.concat(configured, optional));
@@ -28,7 +30,8 @@ export function untangle(
     edges: merge(count, requested.edges, advisory.filter(remains)).edges,
     deadlocks,
     omitted,
-    conflicts: required.broken.concat(requested.broken),
+    conflicts: required.broken,
+    optionalConflicts: requested.broken,
   };
 }
 

@@ -66,13 +66,15 @@ export interface Sequence {
   readonly steps: readonly Step[];
   readonly orderings: Transition['orderings'];
   readonly messages: readonly Message[];
+  /** The steps among which a mandatory order could not be enforced. */
+  readonly disordered: readonly Step[];
 }
 
 export function sequence(decisions: Decisions, steps: Steps): Sequence {
   const sequencer = new Sequencer(steps);
   const { vertices } = sequencer;
   if (vertices.length > 0) for (const rule of rules) rule(sequencer, steps, decisions);
-  const { edges, omitted, deadlocks, conflicts } = untangle(vertices.length, sequencer.edges);
+  const { edges, omitted, deadlocks, conflicts, optionalConflicts } = untangle(vertices.length, sequencer.edges);
   const report = (cycle: readonly number[], result: string): Message => {
     const names = new Set(
       cycle
@@ -87,9 +89,10 @@ export function sequence(decisions: Decisions, steps: Steps): Sequence {
   };
   const messages = [
     ...deadlocks.map((cycle) => report(cycle, 'they are not executed')),
-    ...conflicts.map((cycle) => report(cycle, 'their order is not enforced')),
+    ...[...conflicts, ...optionalConflicts].map((cycle) => report(cycle, 'their order is not enforced')),
   ];
-  return { ...without(vertices, edges, omitted.union(unusedBarriers(vertices, edges))), messages };
+  const disordered = conflicts.flat().flatMap((index) => vertices[index] ?? []);
+  return { ...without(vertices, edges, omitted.union(unusedBarriers(vertices, edges))), messages, disordered };
 }
 
 function nameOf(step: Step): string {
@@ -116,7 +119,7 @@ function without(
   vertices: readonly Step[],
   edges: readonly Edge[],
   removed: ReadonlySet<number>,
-): Omit<Sequence, 'messages'> {
+): Pick<Sequence, 'steps' | 'orderings'> {
   const steps: Step[] = [];
   const renumbered = vertices.map((step, index) => (removed.has(index) ? -1 : steps.push(step) - 1));
   const codes = new Float64Array(edges.length);

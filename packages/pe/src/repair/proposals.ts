@@ -1,0 +1,132 @@
+/** Proposes restrictions under which placement might run more. A proposal need not be right, because each one is tried. */
+import { INFINITY } from '@systole/cib';
+import {
+  type Instance,
+  isToBeStopped,
+  type Node,
+  type PrimitiveInstance,
+  primitivesOf,
+  topOf,
+} from '../observe/cluster-state.ts';
+import type { Restriction } from '../placement/adjustments.ts';
+import { inherited } from '../placement/scope.ts';
+import { type Cause, describeCause } from '../plan/decide/cause.ts';
+import { hostOf } from '../plan/decide/configured-dependencies.ts';
+import type { Outcomes } from '../plan/decide/outcomes.ts';
+import {
+  homesOf,
+  hostsIn,
+  mayStayOn,
+  rivalsOf,
+  seatLimit,
+  seatsOf,
+  type Service,
+  servicesOf,
+  type Support,
+  supportOf,
+} from './services.ts';
+import { refusalOf } from './supply.ts';
+
+/** The resource whose nodes are chosen when the instance is placed. */
+function subjectOf(instance: PrimitiveInstance): Instance {
+  const top = topOf(instance, true);
+  return top.kind === 'bundle' || instance.parent?.kind === 'clone' ? top : instance;
+}
+
+/** `movable` covers the instances that might run on another node. */
+export type Scope = 'movable' | 'all';
+
+const isLocal = (cause: Cause): boolean =>
+  cause.type === 'partnerless' || (cause.type === 'lacks' && cause.isLocal === true);
+
+/**
+ * Withholds the places that planning has refused. If the prerequisite is missing on that node only, the resource may
+ * take another one. Otherwise it may at most stay where it is, which only the scope `all` considers.
+ */
+export function withoutRefusedPlaces(plan: Outcomes, scope: Scope): readonly Restriction[] {
+  return plan.state.primitives.flatMap((instance): readonly Restriction[] => {
+    const noStart = refusalOf(plan, instance, 'start');
+    const cause = noStart ?? refusalOf(plan, instance, 'promote');
+    const host = cause && hostOf(plan, instance, 'start');
+    if (cause === undefined || host === undefined) return [];
+    const isPromoted = noStart === undefined;
+    const hosts = hostsIn(plan);
+    if (scope === 'movable' && (!isLocal(cause) || seatLimit({ instance, isPromoted }) >= hosts.length)) return [];
+    const subject = subjectOf(instance);
+    const nodes = hosts.filter((node) => node === host || !(isLocal(cause) || subject.activeNodes.includes(node)));
+    return [{ resource: subject.configId, isForPromotion: isPromoted, nodes, reason: describeCause(cause) }];
+  });
+}
+
+/** The dependents that lose a node on which they could have stayed, and what they must run with. */
+export function uprootedIn(plan: Outcomes): readonly PrimitiveInstance[] {
+  const { state, placement } = plan;
+  const dependents = state.primitives.filter((instance) => {
+    const [home] = instance.activeNodes;
+    if (home === undefined || placement.places[instance.index]?.node === home || instance.stickiness <= 0) return false;
+    return mayStayOn(plan, instance, home) && placement.links.toPrimaries(instance).length > 0;
+  });
+  return supportOf(
+    plan,
+    dependents.map((instance) => ({ instance, isPromoted: false })),
+  ).map(({ instance }) => instance);
+}
+
+/**
+ * Brings a service's support together on one node, by withholding one of the places of each part that is elsewhere.
+ * Returns nothing if a part may not go there, or if placement has already had that choice.
+ */
+export function gatheringOn(plan: Outcomes, support: readonly Support[], node: Node): readonly Restriction[] {
+  const reason = `${support[0]?.instance.configId} could not run on ${node.name} otherwise`;
+  const restrictions: Restriction[] = [];
+  let changesSomething = false;
+  for (const part of support) {
+    if (isToBeStopped(part.instance) || plan.placement.ownScores(part.instance).on(node) <= -INFINITY) return [];
+    const [seats, limit] = [seatsOf(plan, part), seatLimit(part)];
+    if (seats.length < limit) continue;
+    if (!seats.includes(node)) {
+      const homes = homesOf(part);
+      if (!part.mayMove && homes.length > 0 && !homes.includes(node)) return [];
+      changesSomething = true;
+    }
+    const kept = [node, ...seats.filter((seat) => seat !== node).slice(0, limit - 1)];
+    restrictions.push(confinement(plan, part, kept, reason));
+  }
+  if (!changesSomething) return [];
+  // A rival is neither displaced nor sent to a worse node. It is only kept from following the others.
+  return [...restrictions, ...rivalsOf(plan, support).flatMap((rival) => staying(plan, rival, reason) ?? [])];
+}
+
+const confinement = (plan: Outcomes, service: Service, kept: readonly Node[], reason: string): Restriction => ({
+  resource: subjectOf(service.instance).configId,
+  isForPromotion: service.isPromoted,
+  nodes: hostsIn(plan).filter((node) => !kept.includes(node)),
+  reason,
+});
+
+/** Keeps a service where it runs now, unless it has to leave, or the operator has sent it elsewhere. */
+function staying(plan: Outcomes, service: Service, reason: string): Restriction | undefined {
+  const { instance } = service;
+  const homes = homesOf(service);
+  const isSentAway = inherited(plan.constraints.locationsOf, instance).some(({ scores }) =>
+    scores.some(({ node, score }) => score >= INFINITY && !homes.includes(node)),
+  );
+  const isComplete = homes.length >= Math.max(1, seatsOf(plan, service).length);
+  if (isSentAway || !isComplete || !homes.every((node) => mayStayOn(plan, instance, node))) return undefined;
+  return confinement(plan, service, homes, reason);
+}
+
+/** Keeps the resources where they are, for the sake of a service. Returns nothing if the plan moves none of them. */
+export function standstillOf(
+  plan: Outcomes,
+  resources: Iterable<Instance>,
+  { instance }: Service,
+): readonly Restriction[] {
+  const reason = `${instance.configId} could not keep running otherwise`;
+  const held = servicesOf([...resources].flatMap(primitivesOf)).flatMap((service) => {
+    const restriction = staying(plan, service, reason);
+    const moves = seatsOf(plan, service).some((seat) => restriction?.nodes.includes(seat));
+    return restriction === undefined ? [] : [{ restriction, moves }];
+  });
+  return held.some(({ moves }) => moves) ? held.map(({ restriction }) => restriction) : [];
+}

@@ -1,0 +1,60 @@
+/** What a plan provides: the instances that have a node and a role, and whose mandatory prerequisites let them take it. */
+import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import type { Cause } from '../plan/decide/cause.ts';
+import type { Outcomes } from '../plan/decide/outcomes.ts';
+import { isActivation } from '../plan/decide/verbs.ts';
+
+/** The missing prerequisite of a start or promotion. Other obstacles, such as a pending probe, pass by themselves. */
+export function refusalOf(plan: Outcomes, instance: PrimitiveInstance, verb: 'start' | 'promote'): Cause | undefined {
+  const obstacle = plan.outcomeOf(instance)[verb]?.obstacle;
+  const isRefusal = obstacle?.type === 'partnerless' || (obstacle?.type === 'lacks' && isActivation(obstacle.verb));
+  return isRefusal ? obstacle : undefined;
+}
+
+/** Where the instance will run. */
+export const servingNode = (plan: Outcomes, instance: PrimitiveInstance): Node | undefined =>
+  refusalOf(plan, instance, 'start') === undefined ? plan.placement.places[instance.index]?.node : undefined;
+
+export const willBePromoted = (plan: Outcomes, instance: PrimitiveInstance): boolean =>
+  plan.roleOf(instance) === 'Promoted' && refusalOf(plan, instance, 'promote') === undefined;
+
+/** A primitive, or its promoted role, whichever instances provide it. */
+export const serviceKey = ({ configId }: PrimitiveInstance, isPromoted: boolean): string =>
+  isPromoted ? `${configId} promoted` : configId;
+
+/** By how many copies each service is provided. */
+export type Supply = ReadonlyMap<string, number>;
+
+export function supplyOf(plan: Outcomes): Supply {
+  const supply = new Map<string, number>();
+  const add = (key: string): unknown => supply.set(key, (supply.get(key) ?? 0) + 1);
+  for (const instance of plan.state.primitives) {
+    if (servingNode(plan, instance) === undefined) continue;
+    add(serviceKey(instance, false));
+    if (willBePromoted(plan, instance)) add(serviceKey(instance, true));
+  }
+  return supply;
+}
+
+export const copiesOf = (plan: Outcomes, instance: PrimitiveInstance): number =>
+  supplyOf(plan).get(serviceKey(instance, false)) ?? 0;
+
+/** The services that have a copy now. */
+export const runningServices = ({ primitives }: ClusterState): ReadonlySet<string> =>
+  new Set(
+    primitives
+      .filter(({ copies }) => copies.length > 0)
+      .flatMap((one) => [serviceKey(one, false), serviceKey(one, one.role === 'Promoted')]),
+  );
+
+/** The services of which `one` has more copies than `other`. */
+export const excess = (one: Supply, other: Supply): readonly string[] =>
+  [...one].flatMap(([key, copies]) => (copies > (other.get(key) ?? 0) ? key : []));
+
+/** What `after` provides that `before` does not: a service that would be down, or only another clone instance. */
+export function gainOf(before: Outcomes, after: Outcomes): 'service' | 'instance' | undefined {
+  const supply = supplyOf(before);
+  const gained = excess(supplyOf(after), supply);
+  if (gained.length === 0) return undefined;
+  return gained.some((key) => !supply.has(key)) ? 'service' : 'instance';
+}

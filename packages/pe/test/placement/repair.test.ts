@@ -1,0 +1,166 @@
+/** Layouts from published guides in which one choice at a time leaves a service down, or never settles. */
+import { explain } from '@systole/pe';
+import { describe, expect, test } from 'vitest';
+import { explainResource } from '../../../diagnostics/src/decision/explain.ts';
+import { next, running } from '../support/running.ts';
+import type { Scenario } from '../support/scenario.ts';
+
+const primitive = (id: string, more = ''): string => `primitive ${id} ocf:test:${id} ${more}`;
+const clone = (id: string, meta = ''): string => `${primitive(id)}\nclone ${id}s ${id} meta interleave=true ${meta}`;
+const idle = (...lines: readonly string[]): Scenario => running(lines.join('\n'));
+const nodesOf = (cluster: Scenario, id: string): readonly string[] | undefined =>
+  explain(cluster.decide(), id)?.instances.flatMap(({ before }) => before.nodes);
+const primaryOf = (cluster: Scenario): readonly string[] | undefined =>
+  explain(cluster.decide(), 'db')?.instances.flatMap(({ before }) => (before.role === 'Promoted' ? before.nodes : []));
+const sentences = (cluster: Scenario, id: string): string =>
+  explainResource(cluster.decide(), id)
+    .map(({ sentence }) => sentence)
+    .join('\n');
+
+/** The primary is on n1, and a replica that may be promoted is on n2. */
+const withDatabase = (...lines: readonly string[]): Scenario =>
+  idle(clone('db', 'promotable=true'))
+    .setAttribute('n1', 'master-db', '1001')
+    .setAttribute('n2', 'master-db', '1000')
+    .settle()
+    .configure(lines.join('\n'))
+    .settle();
+
+describe('with infinite stickiness, the promoted role', () => {
+  const sticky = 'rsc_defaults resource-stickiness=INFINITY';
+  const files = [
+    primitive('files'),
+    primitive('app'),
+    'group service files app',
+    'colocation on inf: service dbs:Promoted',
+  ];
+  const cron = [primitive('cron'), 'colocation too inf: cron dbs:Promoted'];
+
+  test('leaves a node on which its group cannot run', () => {
+    const cluster = withDatabase(sticky, ...files)
+      .configure('location ban files -inf: n1')
+      .settle();
+    expect([primaryOf(cluster), nodesOf(cluster, 'app')]).toEqual([['n2'], ['n2']]);
+  });
+
+  test('does so even if that displaces a test system', () => {
+    const rival = [
+      primitive('qa'),
+      'location a qa -inf: n1',
+      'location b qa -inf: n3',
+      'colocation off -inf: qa dbs:Promoted',
+    ];
+    const cluster = withDatabase(sticky, ...files, ...rival)
+      .configure('location ban files -inf: n1')
+      .settle();
+    expect([nodesOf(cluster, 'app'), nodesOf(cluster, 'qa')]).toEqual([['n2'], []]);
+  });
+
+  test.each(['files', 'cron'])('takes its other dependents along when %s is banned', (id) => {
+    const cluster = withDatabase(sticky, ...files, ...cron)
+      .configure(`location ban ${id} -inf: n1`)
+      .settle();
+    expect([primaryOf(cluster), nodesOf(cluster, 'app'), nodesOf(cluster, 'cron')]).toEqual([['n2'], ['n2'], ['n2']]);
+    expect(next(cluster).actions).toEqual([]);
+  });
+
+  test('stays if the other node would cost another service', () => {
+    const cluster = withDatabase(sticky, ...files, ...cron, 'location pin files -inf: n2');
+    expect(next(cluster.configure('location ban cron -inf: n1')).changes).toEqual(['stop cron n1']);
+  });
+
+  test('stays for a dependent that is not critical', () => {
+    const cluster = withDatabase(
+      sticky,
+      primitive('cron', 'meta critical=false'),
+      'colocation too inf: cron dbs:Promoted',
+    );
+    expect(next(cluster.configure('location ban cron -inf: n1')).changes).toEqual(['stop cron n1']);
+  });
+
+  test('never goes to a replica that its agent has ruled out', () => {
+    const cluster = withDatabase(sticky, ...files, ...cron).setAttribute('n2', 'master-db', '-INFINITY');
+    expect(primaryOf(cluster.configure('location ban cron -inf: n1').settle())).toEqual(['n1']);
+  });
+});
+
+test('an address on a replica does not draw the promoted role to its node', () => {
+  const cluster = withDatabase(
+    'location two dbs -inf: n3',
+    primitive('read'),
+    'colocation on inf: read dbs:Unpromoted',
+  );
+  expect([primaryOf(cluster), next(cluster).actions]).toEqual([['n1'], []]);
+});
+
+test('an advisory anti-colocation does not leave a database without a primary', () => {
+  const cluster = withDatabase(clone('agent'), 'colocation apart -5000: dbs:Promoted agents');
+  expect(primaryOf(cluster)).toEqual(['n1']);
+});
+
+describe('a file system that is only ordered after its lock manager', () => {
+  const stack = (): Scenario =>
+    idle(
+      clone('lock'),
+      clone('fs'),
+      primitive('web'),
+      'order a Mandatory: locks fss',
+      'colocation on inf: web fss',
+      'location home web 500: n1',
+    );
+
+  test('sends its service to a node on which it is mounted', () => {
+    const cluster = stack().configure('location ban locks -inf: n1').settle();
+    expect([nodesOf(cluster, 'web'), next(cluster).actions]).toEqual([['n2'], []]);
+    expect(sentences(cluster, 'fs')).toContain('cannot run on n1: it needs an instance of locks on the same node');
+  });
+
+  test('stops its service if that may run nowhere else', () => {
+    const cluster = stack().configure('location b web -inf: n2\nlocation c web -inf: n3\nlocation ban locks -inf: n1');
+    expect(nodesOf(cluster.settle(), 'web')).toEqual([]);
+  });
+});
+
+test('a resource is not moved if its asymmetric prerequisite would keep it from starting again', () => {
+  const cluster = idle(primitive('dns'), primitive('web'), 'order o Mandatory: dns web symmetrical=false');
+  const [home] = nodesOf(cluster, 'web') ?? [];
+  cluster.configure('location off dns rule -inf: defined #uname').settle().configure('location better web 500: n3');
+  expect([home === 'n3', next(cluster).changes]).toEqual([false, []]);
+});
+
+test('a demotion for lack of quorum is explained as that', () => {
+  const cluster = withDatabase('property no-quorum-policy=demote').inject({ hasQuorum: false });
+  expect(sentences(cluster, 'db')).toMatch(/on n1.*it is not promoted: this partition has no quorum/u);
+  expect(sentences(cluster, 'db')).not.toContain('colocation');
+});
+
+describe('an order that begins with a stop', () => {
+  const machine = [primitive('vm', 'meta allow-migrate=true'), 'location home vm 500: n1'];
+  const mirrored = (first: string): readonly string[] => [
+    `order up Mandatory: ${first}:start vm:start symmetrical=false`,
+    `order down Mandatory: vm:stop ${first}:stop symmetrical=false`,
+  ];
+
+  test('keeps interleaved storage until the machine has migrated', () => {
+    const plan = next(idle(clone('disk'), ...machine, ...mirrored('disks')).setAttribute('n1', 'standby', 'on'));
+    expect(plan.isBefore('migrate_from vm n2', 'stop disk:0 n1')).toBe(true);
+  });
+
+  test('restarts the machine if its only prerequisite moves too', () => {
+    const cluster = idle(primitive('disk'), ...machine, ...mirrored('disk'), 'colocation on inf: vm disk');
+    const plan = next(cluster.setAttribute('n1', 'standby', 'on'));
+    expect([plan.isBefore('stop vm n1', 'stop disk n1'), plan.isBefore('start disk n2', 'start vm n2')]).toEqual([
+      true,
+      true,
+    ]);
+    expect(plan.messages).toEqual([]);
+  });
+
+  test.each(['qa:stop dbs:promote', 'qa:stop dbs:stop', 'qa:stop dbs:start', 'qa:stop dbs:demote'])(
+    '%s does not disturb a primary when it stops',
+    (actions) => {
+      const cluster = withDatabase(primitive('qa'), 'location there qa inf: n2', `order room Mandatory: ${actions}`);
+      expect(next(cluster.configure('location off qa rule -inf: defined #uname')).changes).toEqual(['stop qa n2']);
+    },
+  );
+});
