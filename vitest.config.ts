@@ -143,7 +143,7 @@ export default defineConfig({
       project('property', ['packages/*/test/**/*.property.ts'], 120 * seconds),
       project('contract', ['packages/*/contract/**/*.test.ts'], 60 * seconds),
       project('transcripts', ['test/transcripts/**/*.test.ts'], 60 * seconds),
-      project('simulation', ['test/{model,simulation}/**/*.test.ts'], 120 * seconds),
+      project('simulation', ['test/{model,oracle,simulation}/**/*.test.ts'], 120 * seconds),
       project('conformance', ['test/conformance/**/*.test.ts'], 300 * seconds),
       project('terminal', ['test/terminal/**/*.test.ts'], 120 * seconds),
       project('tidy', ['test/tidy/**/*.test.ts'], 60 * seconds),

@@ -1,6 +1,6 @@
 /** Loads the policy engine of an earlier release, for comparisons with the current one. */
 import type { Cib } from '@systole/cib';
-import type * as pe from '@systole/pe';
+import * as pe from '@systole/pe';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,8 +13,10 @@ export interface Engine extends Pick<typeof pe, 'applyTransition' | 'inject'> {
   schedule(this: void, cib: Cib, options: { readonly now: number }): pe.Decision;
 }
 
-/** The commit of release 0.4.0. */
-export const releasedEngine = 'e982bc9e';
+export const currentEngine: Engine = pe;
+
+/** The commit of release 0.5.0. */
+export const releasedEngine = '856b967f';
 
 /** The engine gets its own versions of the packages that it imports, and this checkout's third-party modules. */
 const extract = `
