@@ -60,7 +60,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'fencing.late': 'A distrusted device reset its node shortly after reporting success, and is used again.',
   'fencing.ok': 'Fencing succeeded.',
   'fencing.pending': 'Fencing is in progress.',
-  'fencing.poweredOn': 'A fenced node was powered on again.',
+  'fencing.poweredOn': 'A node was powered on after it was fenced, or after a fencing operation was interrupted.',
   'fencing.proven': 'A fenced node has returned with a new boot, which proves its fence device.',
   'fencing.refused': 'Fencing was canceled, or was not attempted.',
   'fencing.requested': 'The DC requested the fencing of a node. The event includes the reason.',

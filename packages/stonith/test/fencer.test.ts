@@ -712,6 +712,25 @@ describe('the watchdog', () => {
     });
   });
 
+  test.for([
+    ['te', 'refused'],
+    ['root', 'failed'],
+  ] as const)('for %s is %s if quorum lapses during the wait', ([client, outcome]) => {
+    const fencers = cluster();
+    fencers.options({ watchdogTimeoutMs: 10_000 });
+    fencers.give('alpha', {
+      type: 'fence',
+      requestId: 'lost',
+      target: 'gamma',
+      action: 'reboot',
+      timeoutMs: 20_000,
+      client,
+    });
+    fencers.runFor(5000);
+    fencers.members(['alpha', 'beta'], false);
+    expect(fencers.answer('lost').outcome).toBe(outcome);
+  });
+
   test('confirms nothing if the daemon disarmed it and left resources running', () => {
     const fencers = cluster();
     fencers.options({ watchdogTimeoutMs: 10_000 });

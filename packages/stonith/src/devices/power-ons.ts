@@ -141,7 +141,11 @@ export class PowerOns {
       return true;
     }
     const { target, device } = record;
-    const text = `${target} was powered on again by ${device}`;
+    // After a takeover, the `off` may never have taken effect.
+    const text =
+      record.takeovers === 0
+        ? `${target} was powered on again by ${device}`
+        : `${device} ran its "on" action for ${target}, in case an interrupted fencing had left it off`;
     this.#context.emit({ type: 'report', level: 'info', event: 'fencing.poweredOn', text, fields: { target, device } });
     this.#publish({ ...record, state: 'done' });
     return true;

@@ -55,6 +55,7 @@ export interface FencingContext {
   readonly silentMs: number;
   /** If watchdog fencing is enabled: the reason, if any, why it cannot be relied on for the target. */
   readonly watchdogDoubt: string | undefined;
+  readonly isQuorate: boolean;
   readonly goneTimeoutMs: number;
   /** See `FencingPlan`. */
   readonly endsWhenOff: boolean;
@@ -195,10 +196,14 @@ export class FencingOperation {
     // Quorum lapses while the view changes, which is after the target's first heartbeat and before it is a member.
     const isJoining = this.#around().isTargetAlive && !this.#members.some((name) => sameName(name, target));
     const signOfLife = isBack ? 'has rejoined' : isJoining ? 'is responding again' : undefined;
+    // The view changes when the target resets. That is not a failure, and the DC asks again as soon as there is quorum.
+    const isInterrupted = !this.#around().isQuorate && this.#failures.length === 0;
     this.#failures.push(
       `${watchdogDevice}: ${signOfLife === undefined ? this.#whyUnconfirmed : `the target ${signOfLife}`}`,
     );
     if (signOfLife !== undefined && client === 'te') this.#end('refused', `cancelled: ${target} ${signOfLife}`);
+    else if (isInterrupted && client === 'te')
+      this.#end('refused', 'cancelled: the watchdog wait starts again once the membership has settled with quorum');
     else this.#giveUp();
   }
 

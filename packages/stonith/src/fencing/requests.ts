@@ -186,6 +186,7 @@ export class Requests {
         watchdogMs: action === 'on' ? 0 : this.#watchdogMs(target),
         silentMs: input.countsSilence === true ? this.#context.silentMs(target) : 0,
         watchdogDoubt: this.#context.watchdogDoubt(target),
+        isQuorate: this.#context.isQuorate,
         goneTimeoutMs: this.#context.goneTimeoutMs,
         endsWhenOff: this.#context.sharesRecords,
         failedBefore: this.#failedAttempts.against(target, this.#context.now),
