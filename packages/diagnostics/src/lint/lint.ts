@@ -26,6 +26,7 @@ import { probes } from './probes.ts';
 import { configuredChecks, unusedChecks } from './health-checks.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { configurationViolations } from './rules.ts';
+import { unsafeRetries } from './self-healing.ts';
 import { type QuorumFacts, split } from './split.ts';
 import { sharedLocks } from './storage.ts';
 import { tickets } from './tickets.ts';
@@ -79,6 +80,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...migrations(items, primitives),
     ...sharedLocks(items, primitives),
     ...promotable(configuration.resources, checks),
+    ...unsafeRetries(configuration),
     ...constraints(configuration, now, facts.timeZone ?? 'UTC'),
     ...connections(configuration),
     ...probes(configuration),

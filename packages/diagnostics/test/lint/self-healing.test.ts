@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { lint } from '../../src/lint/lint.ts';
+import { configured } from '../support.ts';
+
+test.each([
+  ['heartbeat:redis', '', 'true', true],
+  ['heartbeat:pgsqlms', 'self-healing=true', 'false', true],
+  ['heartbeat:redis', 'self-healing=false', 'true', false],
+  ['heartbeat:redis', '', 'false', false],
+  ['systole:stateful', '', 'true', false],
+])('retries of ocf:%s with "%s" and the default %s are unsafe: %s', (agent, meta, byDefault, isUnsafe) => {
+  const script = `primitive db ocf:${agent}\nclone store db meta promotable=true ${meta}\nrsc_defaults self-healing=${byDefault}`;
+  const found = lint(configured(script), 0).filter(({ text }) => text.startsWith('self-healing'));
+  expect(found.map(({ advice }) => advice)).toEqual(
+    isUnsafe ? ['systole resource meta store set self-healing false'] : [],
+  );
+});
