@@ -57,7 +57,8 @@ export const ownUnit = ({ class: kind, type }: AgentName): string | undefined =>
   return kind === 'systemd' || kind === 'service' ? unitName(type) : undefined;
 };
 
-function unitsOf(agent: AgentName): readonly string[] {
+/** The unit that the agent starts, or those with which the distribution would start the same server. */
+export function unitsOf(agent: AgentName): readonly string[] {
   const own = ownUnit(agent);
   if (own !== undefined) return [own];
   return agent.class === 'ocf' ? (unitsOfAgent.get(agent.type) ?? []).map(unitName) : [];

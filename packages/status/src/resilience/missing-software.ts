@@ -12,7 +12,7 @@ export interface Missing {
   readonly what?: string;
   /** The probe has failed, so the resource stays banned from the node until it is probed again. */
   readonly isProbed?: true;
-  /** A standby check fails, or a bundle could not start. */
+  /** A standby check fails, a port is in use, or a bundle could not start. */
   readonly failedCheck?: WeakPoint;
   /** The bundle that the resource is a part of. */
   readonly bundle?: string;
@@ -42,8 +42,15 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
       return failedCheck === undefined ? [] : parts.map((resource) => ({ resource, node, failedCheck, bundle }));
     }),
   );
+  const occupied = [...readiness].flatMap(([node, { portConflicts = [] }]) =>
+    portConflicts.map(({ resource, port, holder }) => {
+      const text = `port ${port} is in use on ${node} by a process in ${holder}`;
+      const fix = `stop that process on ${node}; to find it, run there: ss -ltnp sport = :${port}`;
+      return { resource, node, failedCheck: { text, fix } };
+    }),
+  );
   const merged = new Map<string, Missing>();
-  for (const one of [...failedProbes(cib), ...reported, ...failed, ...containers]) {
+  for (const one of [...failedProbes(cib), ...reported, ...occupied, ...failed, ...containers]) {
     const key = `${one.node} ${one.resource}`;
     merged.set(key, { ...merged.get(key), ...one });
   }

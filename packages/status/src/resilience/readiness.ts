@@ -5,12 +5,13 @@
 import type { UnitHazard } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { transientAttributes } from '@systole/crm';
+import type { PortFacts } from './port-conflicts.ts';
 import type { UnreadyBundle } from './unready-bundles.ts';
 
 export const readinessAttribute = '#readiness';
 
 /** Empty lists are omitted, and a node with nothing to report has no attribute. */
-export interface Readiness {
+export interface Readiness extends Partial<PortFacts> {
   readonly missing?: readonly MissingSoftware[];
   readonly unreadyBundles?: readonly UnreadyBundle[];
   /** The results of this node's checks of fence devices, by check id (`fence-checks.ts`). */
@@ -56,6 +57,8 @@ const lists = [
   'downLinks',
   'enabledUnits',
   'unitHazards',
+  'ports',
+  'portConflicts',
   'outdatedUnits',
 ] as const;
 

@@ -13,6 +13,7 @@ import type { Backend } from '../../http/request/backend.ts';
 import { BundleWatch } from './bundles.ts';
 import { type ConfiguredService, configuredServices } from './configured-services.ts';
 import { FenceHostWatch } from './fence-hosts.ts';
+import { PortWatch } from './listening-ports.ts';
 import { PendingUpdates } from './pending-updates.ts';
 import { SoftwareWatch } from './software.ts';
 import { daemonUnit, type UnitSupervisor } from './unit-supervisor.ts';
@@ -43,6 +44,7 @@ export class ReadinessReporter {
   readonly #software: SoftwareWatch;
   readonly #updates: PendingUpdates;
   readonly #bundles: BundleWatch;
+  readonly #ports = new PortWatch();
   readonly #fenceHosts: FenceHostWatch;
   #timer: NodeJS.Timeout | undefined;
   #isChecking = false;
@@ -144,6 +146,7 @@ export class ReadinessReporter {
         .filter(({ kind, unit, detail }) => kind === 'boot' && detail === unit)
         .map(({ unit, resource }) => ({ unit, resource })),
       ...(units.size === 0 ? {} : await this.#updates.check(own, at)),
+      ...(units.size === 0 ? {} : await this.#ports.check(this.#services, node.cib, node.self, at)),
       ...defined({ deviceProblem: this.#parts.deviceProblem() }),
       ...(units.get(daemonUnit)?.fileState === 'disabled' ? { isDisabledAtBoot: true } : {}),
     };
