@@ -55,7 +55,7 @@ const simulated: Commands = {
 const harmless: Commands = {
   'only reads, and at most writes its result to a file': `status, resilience, diff, backup, verify, simulate, explain, rule,
     availability, report, ls, pwd, help, completion, cluster status|health|wait_for_startup|diff, node show, remote key|check,
-    resource status|locate|constraints|operations|scores, cib export|list|diff, ra classes|list|providers|info|validate,
+    resource status|locate|logs|constraints|operations|scores, cib export|list|diff, ra classes|list|providers|info|validate,
     configure show|save|graph|diff|simulate|verify|get-property|describe|schema|validate-all, quorum status, sbd status,
     history events|resource|node|latest|transitions|transition|graph|peinputs|configurations|info|show|diff|fencing,
     net status|get|record, net link show, stonith list|level|verify|history|devices|test, site ticket show, key status,
