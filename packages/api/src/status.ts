@@ -1,6 +1,6 @@
 /** The response to `GET /v1/status`, in the format `systole-status/1`. Fields may be added but never removed. */
 import type { Procedure } from '@systole/cib';
-import type { AvailabilityRecord } from './availability.ts';
+import type { AvailabilityRecord, Period } from './availability.ts';
 import type { ConsoleNotice } from './console-notice.ts';
 import type { Incident } from './incident.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
@@ -249,6 +249,8 @@ export interface NodeRow {
   readonly unitHazards?: readonly UnitHazard[];
   /** An installed update requires a reboot. */
   readonly isRebootRequired?: true;
+  /** The latest period in which its state disk did not respond. */
+  readonly diskStall?: Period;
   /** Its latest reboot without a shutdown, until `stonith cleanup` dismisses it. */
   readonly uncleanReboot?: UncleanReboot;
   /** Why the node's watchdog is unreliable although `fencing-watchdog-timeout` depends on it. */

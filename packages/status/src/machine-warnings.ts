@@ -5,11 +5,17 @@ import { nodeState, transientAttributes } from '@systole/crm';
 import { defined } from '@systole/kernel';
 
 export const lowSpaceAttribute = '#low-disk-space';
+export const diskStallAttribute = '#disk-stall';
 export const linkTrackingAttribute = '#link-tracking-problem';
 
-export function machineWarningsOf(cib: Cib, node: string): Pick<NodeRow, 'lowDiskSpace' | 'linkTrackingProblem'> {
+export function machineWarningsOf(
+  cib: Cib,
+  node: string,
+): Pick<NodeRow, 'lowDiskSpace' | 'linkTrackingProblem' | 'diskStall'> {
   const attributes = transientAttributes(nodeState(cib, node));
+  const [, from, to] = /^(\d+);(\d+)$/.exec(attributes.get(diskStallAttribute) ?? '') ?? [];
   return defined({
+    diskStall: from === undefined ? undefined : { from: Number(from), to: Number(to) },
     lowDiskSpace: attributes.get(lowSpaceAttribute),
     linkTrackingProblem: attributes.get(linkTrackingAttribute),
   });

@@ -7,7 +7,7 @@ import type { Cib } from '@systole/cib';
 import { type DiskHealth, diskHealthAttribute, formatDiskHealth, nodeState, transientAttributes } from '@systole/crm';
 import type { NameProblem } from '@systole/node';
 import { diskProblemAttribute } from '@systole/status/disk-problems';
-import { linkTrackingAttribute, lowSpaceAttribute } from '@systole/status/machine-warnings';
+import { diskStallAttribute, linkTrackingAttribute, lowSpaceAttribute } from '@systole/status/machine-warnings';
 import { nameProblemAttribute } from '@systole/status/name-problems';
 import { formatPendingRestart, type PendingRestart, pendingRestartAttribute } from '@systole/status/pending-restart';
 import { dismissedReboot, formatUncleanReboot, uncleanRebootAttribute } from '@systole/status/unclean-reboots';
@@ -21,7 +21,7 @@ const namesListedMax = 3;
 
 interface HealthReporterParts {
   readonly self: string;
-  readonly disk: Pick<DiskWatch, 'check' | 'health' | 'lowSpace'>;
+  readonly disk: Pick<DiskWatch, 'check' | 'health' | 'lowSpace' | 'lastStall'>;
   readonly linkTrackingProblem?: () => string | undefined;
   readonly run?: Pick<RunRecord, 'uncleanReboot' | 'dismiss'>;
   readonly nameProblems: () => readonly NameProblem[];
@@ -135,11 +135,13 @@ export class HealthReporter {
     const known = transientAttributes(nodeState(cib(), self));
     if (known.get(uncleanRebootAttribute) === dismissedReboot) this.#parts.run?.dismiss();
     const reboot = this.#parts.run?.uncleanReboot;
+    const { lastStall } = this.#parts.disk;
     const wanted = {
       [uncleanRebootAttribute]: reboot === undefined ? null : formatUncleanReboot(reboot),
       [diskHealthAttribute]: disk === undefined ? null : formatDiskHealth(disk),
       [diskProblemAttribute]: disk === undefined || disk.state === 'slow' ? null : disk.description,
       [lowSpaceAttribute]: this.#parts.disk.lowSpace ?? null,
+      [diskStallAttribute]: lastStall === undefined ? null : `${lastStall.from};${lastStall.to}`,
       [linkTrackingAttribute]: this.#parts.linkTrackingProblem?.() ?? null,
       [nameProblemAttribute]: this.#names ?? null,
       [pendingRestartAttribute]: this.#restart === undefined ? null : formatPendingRestart(this.#restart),

@@ -6,6 +6,7 @@ import { exitCode } from '@systole/ra/exit-code';
 import { cleanUp } from '@systole/language/edits/remedies';
 import { isCheckFailure, slowCheckHints } from '../findings/health-checks.ts';
 import { failCountInfinity, logCommand } from '../findings/resources.ts';
+import { formatSpan } from '../text/time.ts';
 import { firstCause, hasTimedOut, lastLine } from './first-cause.ts';
 import { are, distinct, instruction, inWords, they } from './phrases.ts';
 import { isAllInStandby, isOutage, isStopped, namesOf, probeFailuresOf, type Service } from './services.ts';
@@ -136,6 +137,7 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
     details: [
       ...(failures.some(({ operation }) => operation !== 'stop') ? [] : probeFailuresOf(service)),
       ...causesOf(failures),
+      ...diskStallsDuring(failures, situation),
       ...(first === undefined ? [] : hintsFor(first)),
       ...consequencesOf(service, failures, blocked, situation),
       ...(dependents.length === 0 ? [] : [`As a result, ${are(namesOf(dependents))} stopped too.`]),
@@ -202,6 +204,19 @@ function causesOf(failures: readonly Failure[]): readonly string[] {
   return groups.slice(0, 2).map((group) => {
     const where = groups.length === 1 ? '' : `${inWords(distinct(group.map(({ node }) => node)))}: `;
     return `${where}${group[0]?.cause}`;
+  });
+}
+
+/** A stall is noticed up to this late, and a check that it has blocked may fail this much after it. */
+const stallMarginMs = 10_000;
+
+function diskStallsDuring(failures: readonly Failure[], { report }: Situation): readonly string[] {
+  return report.nodes.flatMap(({ name, diskStall: stall }) => {
+    const times = failures.filter(({ node }) => node === name).map(({ last }) => last * 1000);
+    if (stall === undefined || !times.some((at) => at >= stall.from - stallMarginMs && at <= stall.to + stallMarginMs))
+      return [];
+    const span = formatSpan(stall.to - stall.from);
+    return `Probable cause: the disk of ${name} did not respond for ${span} at that time, as when a backup freezes the file system.`;
   });
 }
 

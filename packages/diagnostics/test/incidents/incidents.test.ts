@@ -70,6 +70,15 @@ describe('failed resources', () => {
     ]);
   });
 
+  test.each([
+    [985_000, ['health check failed', expect.stringContaining('the disk of n1 did not respond for 25s')]],
+    [900_000, ['health check failed']],
+  ])('a disk that stalled at %i is named only if the failure happened then', (from, details) => {
+    const nodes = [node('n1', { diskStall: { from, to: from + 25_000 } }), node('n2')];
+    const failures = ['n1', 'n2'].map((on) => failure('www', on, error('health check failed')));
+    expect(incidents({ nodes, resources: [stopped('www')], failures })[0]?.details).toEqual(details);
+  });
+
   test('different causes name their nodes', () => {
     const failures = [failure('www', 'n1'), failure('www', 'n2', error('disk is full'))];
     expect(incidents({ resources: [stopped('www')], failures })[0]?.details).toEqual([

@@ -3,6 +3,7 @@ import { constants, type StatsFs } from 'node:fs';
 import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
+import type { Period } from '@systole/api';
 import type { DiskHealth } from '@systole/crm';
 import { type DiskProbe, DiskVerdict } from '@systole/node';
 import { systemClock } from '@systole/linux/system/clock';
@@ -76,12 +77,16 @@ interface DiskWatchParts {
   readonly probe?: (directory: string) => Promise<Probe>;
 }
 
+/** A write that takes this long has probably blocked the services on that disk for longer than their checks allow. */
+const stallMs = 8000;
+
 export class DiskWatch {
   readonly #parts: DiskWatchParts;
   readonly #verdict: DiskVerdict;
   #probingSince: number | undefined;
   #lastFlushMs = 0;
   #lowSpace: string | undefined;
+  #lastStall: Period | undefined;
 
   constructor(parts: DiskWatchParts) {
     this.#parts = parts;
@@ -96,6 +101,11 @@ export class DiskWatch {
   /** Set while the disk is nearly full. */
   get lowSpace(): string | undefined {
     return this.#lowSpace;
+  }
+
+  /** When the disk last stopped responding for a while, as a frozen file system does. */
+  get lastStall(): Period | undefined {
+    return this.#lastStall;
   }
 
   /** How long the last test write took, or the current one has taken so far if that is longer. */
@@ -113,6 +123,8 @@ export class DiskWatch {
     this.#lowSpace = result.type === 'written' ? result.lowSpace : undefined;
     this.#probingSince = undefined;
     if (result.type === 'written') this.#lastFlushMs = result.tookMs;
+    if (result.type === 'written' && result.tookMs >= stallMs)
+      this.#lastStall = { from: Math.round(systemClock.wall() - result.tookMs), to: systemClock.wall() };
     const error = result.type === 'written' ? saveProblem() : undefined;
     if (error === undefined) this.#verdict.take(result);
     else this.#verdict.take(/^(ENOSPC|EDQUOT)/u.test(error) ? { type: 'full' } : { type: 'failed', error });
