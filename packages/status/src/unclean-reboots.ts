@@ -17,10 +17,10 @@ export function uncleanRebootOf(cib: Cib, node: string): UncleanReboot | undefin
   return at === undefined ? undefined : { at: Number(at), ...(cause === '' ? {} : { cause }) };
 }
 
-/** The requests that dismiss the reboot of one node, or of all. */
+/** The requests that dismiss the reboot of one node, or of all. A member that has just joined may not have published it yet. */
 export const rebootDismissals = (cib: Cib, target: string | undefined): readonly NodeRequest[] =>
-  cib.status.nodes.flatMap(({ name: node = '' }) =>
-    (target ?? node) === node && uncleanRebootOf(cib, node) !== undefined
+  cib.status.nodes.flatMap(({ name: node = '', inCluster, isRemote = false }) =>
+    (target ?? node) === node && inCluster === 'true' && !isRemote
       ? { type: 'setAttributes', node, values: { [uncleanRebootAttribute]: dismissedReboot }, isPrivate: true }
       : [],
   );
