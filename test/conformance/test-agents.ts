@@ -1,5 +1,5 @@
 /** The agents for the executor cases, written to a temporary directory. */
-import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { AgentPlaces } from '@systole/ra';
 import { ownPlaces } from '../support/executor.ts';
@@ -70,11 +70,11 @@ export function testAgents(work: string): AgentPlaces {
   const own = ownPlaces();
   // The systemd driver, patched to use a test directory: this machine may have no systemd, or a real one.
   const systemdDriver = join(work, 'systemd-unit');
-  const driver = readFileSync(own.systemdDriver, 'utf8');
-  program(
-    systemdDriver,
-    driver.replaceAll('/run/systemd/system', state).replace('${0%/*}', dirname(own.systemdDriver)),
-  );
+  const drivers = dirname(own.systemdDriver);
+  for (const name of readdirSync(drivers).filter((one) => one.startsWith('systemd-'))) {
+    const text = readFileSync(join(drivers, name), 'utf8');
+    program(join(work, name), text.replaceAll('/run/systemd/system', state).replace('${0%/*}/..', dirname(drivers)));
+  }
   program(join(helpers, 'systemd-run'), '#!/bin/sh\nexit 0\n');
   return { ...own, systemdDriver, lsb: [lsb], helpers, ocf: [ocf, ...own.ocf] };
 }
