@@ -236,6 +236,7 @@ const controller = {
       },
     ],
     unlisted: 0,
+    remaining: { asOf: { view: 1, sequence: 2 }, running: [{ operation: 'start', resource: 'db', node: 'n1' }] },
   },
   settled: { type: 'settled', volatile: ['n1 master-db'], asOf: { view: 1, sequence: 2 }, transitionId: 'tr_1' },
 } satisfies OneOfEach<ControllerMessage, 'type'>;

@@ -82,6 +82,8 @@ export interface LossProblem extends WeakPoint {
   readonly isFailureOnly?: true;
   /** Set if only a drain of the node has this problem, and its failure does not. */
   readonly isDrainOnly?: true;
+  /** Set if the resources would be recovered by a retry on a node where they have recently failed. */
+  readonly needsRetry?: true;
 }
 
 /** `POST /v1/resilience/preview`: a planned operation. Nothing is changed. */

@@ -326,6 +326,13 @@ export interface TransitionReport {
   readonly waiting?: readonly WaitingAction[];
   /** Number of waiting actions beyond those listed. */
   readonly waitingUnlisted?: number;
+  /**
+   * All running and waiting actions, and the restarts, moves and relocations in progress. Resources that are not listed
+   * have settled. Absent while the cluster is idle or has to plan again, and if there are too many.
+   */
+  readonly remaining?: readonly WaitingAction[];
+  /** Set if the cluster is busy only with starting services that are down after a failure. */
+  readonly isOnlyRecovering?: true;
 }
 
 /**

@@ -100,7 +100,9 @@ export class ActionFlow {
     this.#enter({ at: 'working', plan });
     const after = await this.#until(
       (present) =>
-        present.transition.state === 'idle' && isAtLeast(present, done.version) && this.#isFenced(present, before),
+        (present.transition.state === 'idle' || present.transition.isOnlyRecovering === true) &&
+        isAtLeast(present, done.version) &&
+        this.#isFenced(present, before),
     );
     const known = new Set(before?.troubles.map(({ text }) => text));
     const kept = after.troubles.find(({ code, text }) => code === 'move.leftover' && !known.has(text));

@@ -158,6 +158,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       view: () => this.#agreement.view,
       context: this.#context,
       position: () => this.#applier.position,
+      isUnchangedSince: (position) => this.#applier.isUnchangedSince(position),
       compareCibs: () => this.#agreement.compareCibs(),
     });
     this.#executor = new LocalExecutor(this.#context, {
@@ -243,6 +244,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       waitingActions: this.#loop.waitingActions,
       isLeaving: this.#gracefulLeave.isUnderWay,
     };
+  }
+
+  /** All that a busy DC has left to do; undefined unless that is known. */
+  get remainingActions(): WaitingActions['actions'] | undefined {
+    return this.#loop.remainingActions;
   }
 
   /** Why the DC is not planning yet, as far as this node knows, and the latest time at which it will. */

@@ -101,6 +101,12 @@ export class MessageApplier {
     return view?.agreedAt !== undefined && this.#idle.isIdleIn(view.number);
   }
 
+  /** Whether nothing that could make the DC plan again has happened since this position. */
+  isUnchangedSince(position: Position): boolean {
+    const { view } = this.#deps.agreement;
+    return view?.agreedAt !== undefined && this.#idle.isUnchangedSince(position, view.number);
+  }
+
   viewInstalled(number: number): void {
     this.#position = { view: number, sequence: 0 };
     this.#idle.viewInstalled(this.#position);

@@ -38,6 +38,8 @@ import {
 } from '@systole/messaging';
 import { Fencer, type FencingAssessment, type FencingEvent, historyLengthMax, targetOf } from '@systole/stonith';
 import { Alerts } from '@systole/alerts/alerts';
+import { type WaitingAction } from '@systole/api';
+import { isRecovery } from '@systole/diagnostics/decision/remaining-actions';
 import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
 import { cibFormat, type NodeEffect, type NodeInput, type ProcessOwner } from './context/contract.ts';
 import { ChangeGate } from './routing/change-gate.ts';
@@ -369,6 +371,17 @@ export class ClusterNode {
   /** Whether the DC has nothing to do, and no restart, move or relocation is about to continue. */
   get isClusterIdle(): boolean {
     return this.#crm.state.isSettled && !this.#operations.hasWork;
+  }
+
+  /** All that a busy cluster has left to do; undefined unless that is known. */
+  get remainingActions(): readonly WaitingAction[] | undefined {
+    const remaining = this.#crm.remainingActions;
+    return remaining && [...remaining, ...this.#operations.inProgress];
+  }
+
+  /** Whether the cluster is busy only with starting services that are down after a failure. */
+  get isOnlyRecovering(): boolean {
+    return this.remainingActions?.every((action) => isRecovery(this.#crm.cib, action)) === true;
   }
 
   /** The quorum settings in effect. */

@@ -13,6 +13,7 @@ export interface Observation {
   readonly status: Pick<StatusReport, 'node' | 'quorate' | 'nodes' | 'resources' | 'timeZone'> & {
     readonly quorum: Pick<StatusReport['quorum'], 'state'>;
   };
+  /** The cluster has nothing to do, apart from the retries that `isOnlyRetrying` accepts. */
   readonly isIdle: boolean;
   readonly settings: ClusterSettings;
   /** Milliseconds of a monotonic clock. */

@@ -1,7 +1,7 @@
 /** Verifies that services are up while a node is out of service, and rolls the procedure back if they are not. */
 import { type Cib, policyInput, type Procedure, resourceIdOf, withProcedure } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
-import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { settled, settledWithRetries } from '@systole/diagnostics/decision/stranded-services';
 import { type ClusterState, readClusterState, servicesIn } from '@systole/pe';
 import { isUnavailable } from '@systole/pe/services';
 import { endStandby, failProcedure, mayEndStandby, withData } from './record.ts';
@@ -9,7 +9,7 @@ import { endStandby, failProcedure, mayEndStandby, withData } from './record.ts'
 export interface Snapshot {
   readonly cib: Cib;
   readonly present: Present;
-  /** The cluster has quorum and nothing to do. */
+  /** The cluster has quorum and nothing to do, apart from the retries that `isOnlyRetrying` accepts. */
   readonly isIdle: boolean;
 }
 
@@ -35,14 +35,19 @@ export function lostServices(
   return downIn(state).filter((name) => (down === undefined ? listed.has(name) : !listed.has(name)));
 }
 
-/** The resources whose start or promotion has failed during the procedure. */
-export const failedTakeovers = ({ startedAt }: Procedure, state: ClusterState): readonly string[] =>
+/** The resources whose start or promotion has failed during the procedure, unless they were down before it. */
+export const failedTakeovers = (procedure: Procedure, state: ClusterState): readonly string[] =>
   state.nodes
     .flatMap(({ failures }) => [...failures])
     .filter(([, all]) =>
-      all.some((one) => ['start', 'promote'].includes(one.operation) && one.lastFailure >= startedAt),
+      all.some((one) => ['start', 'promote'].includes(one.operation) && one.lastFailure >= procedure.startedAt),
     )
-    .map(([name]) => resourceIdOf(name));
+    .map(([name]) => resourceIdOf(name))
+    .filter((name) => !wasDown(procedure, name));
+
+/** Whether the service was down before the procedure, or may stop during it. */
+export const wasDown = ({ data }: Procedure, resource: string): boolean =>
+  data?.['down']?.split(' ').includes(resourceIdOf(resource)) === true;
 
 /** Records in `data.outageSince` when an idle cluster was first seen without a service. Returns the same object if that is current. */
 function timeOutage({ isIdle, present }: Snapshot, procedure: Procedure, state: ClusterState): Procedure {
@@ -65,9 +70,9 @@ export function lastingOutage(snapshot: Snapshot, procedure: Procedure, state: C
   return failed.some((name) => staysDown.includes(name)) ? staysDown : [];
 }
 
-/** Whether ending the procedure's standby would bring back one of these services. */
+/** Whether ending the procedure's standby may bring back one of these services. */
 export function wouldRecover({ cib, present }: Snapshot, procedure: Procedure, lost: readonly string[]): boolean {
-  const after = [...servicesIn(stateOf(settled(endStandby(cib, procedure), present), present)).values()];
+  const after = [...servicesIn(stateOf(settledWithRetries(endStandby(cib, procedure), present), present)).values()];
   // A replica's promotion score is known only once it runs.
   return after.some(
     ({ name, state, rows }) =>

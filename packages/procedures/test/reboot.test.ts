@@ -2,6 +2,7 @@ import type { StandbyProblem } from '@systole/api';
 import { type Cib, type Procedure, withProcedure } from '@systole/cib';
 import { type Injections, inject, servicesIn } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
+import { isOnlyRetrying } from '../src/retries.ts';
 import { cluster, edited, present, web } from '../../status/test/resilience-support.ts';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import type { ClusterFacts } from '../src/obstacles.ts';
@@ -358,4 +359,32 @@ test.each([
   [false, 'r-xs 00000000 00:01 5       /memfd:jit (deleted)'],
 ])('a process runs replaced code (%s) if it maps %s', (isReplaced, line) => {
   expect(runsReplacedCode(`7f00-7f10 ${line}\n`)).toBe(isReplaced);
+});
+
+describe('beside a service that was already down', () => {
+  const start = (resource: string) => ({ operation: 'start', resource, node: 'n2' });
+  const broken = (): Rollout =>
+    new Rollout(
+      cluster([...base, 'primitive shop ocf:systole:dummy', 'location never shop rule -inf: defined #uname']),
+    );
+
+  test('only its own starts count as idleness', () => {
+    const { cib } = broken().start();
+    const behindShop = { ...start('web'), waitsFor: start('shop') };
+    expect(isOnlyRetrying(cib, [start('shop')])).toBe(true);
+    for (const other of [start('web'), behindShop, { ...start('shop'), operation: 'stop' }, { operation: 'reboot' }])
+      expect(isOnlyRetrying(cib, [start('shop'), other])).toBe(false);
+    expect(isOnlyRetrying(cib, undefined)).toBe(false);
+  });
+
+  test('its failure on the rebooted node does not stop the rollout', () => {
+    const rollout = broken().update().boot().wait(1);
+    expect(phaseOf(rollout.procedure)).toBe('checking');
+    expect(
+      rollout
+        .wait(1)
+        .inject({ results: ['shop_start_0@n1=1'] })
+        .wait(6).procedure,
+    ).toBeUndefined();
+  });
 });

@@ -1,6 +1,6 @@
 /**
- * Runs the resilience analysis on demand and caches its result. It runs only while the cluster is idle, so it never competes
- * with a failover. A small cluster is analyzed in this thread, one node per turn of the event loop. A large one is analyzed in
+ * Runs the resilience analysis on demand and caches its result. It runs only while the cluster is idle or retrying, so it never
+ * competes with a failover. A small cluster is analyzed in this thread, one node per turn of the event loop. A large one is analyzed in
  * the low-priority query process, with one bounded question per node.
  */
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest, StatusReport } from '@systole/api';
@@ -10,6 +10,7 @@ import type { AnswerTo, Question } from '@systole/diagnostics/questions/answer-q
 import { epoch, SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
 import { watchdogDevice } from '@systole/stonith';
+import { isSteady } from '@systole/diagnostics/findings/running';
 import { withoutEmptyProbes } from './empty-probes.ts';
 import { memberFacts } from './finding-facts.ts';
 import { type Arrival, arrivalsIn, type Planner, previewResilience } from './resilience-preview.ts';
@@ -104,7 +105,7 @@ export class ResilienceMonitor {
       const isChecking =
         node.controller.checksFenceDevices &&
         report.quorate &&
-        report.transition.state === 'idle' &&
+        isSteady(report) &&
         !report.nodes.some(({ unclean }) => unclean === true);
       const all = isChecking ? pendingFenceChecks(this.#factsOf(node.cib, report)) : [];
       this.#pendingSince = new Map(all.map(({ id }) => [id, this.#pendingSince.get(id) ?? now()]));
@@ -119,7 +120,7 @@ export class ResilienceMonitor {
   async #analyze(report: StatusReport, mode: 'wait' | 'background'): Promise<Resilience> {
     const { node, now } = this.#parts.sources;
     if (!report.quorate) return unknownResilience('the cluster has no quorum');
-    if (report.transition.state !== 'idle') return unknownResilience('the cluster is busy');
+    if (!isSteady(report)) return unknownResilience('the cluster is busy');
     const unclean = report.nodes.find((row) => row.unclean === true);
     if (unclean !== undefined) return unknownResilience(`recovery is blocked until ${unclean.name} is fenced`);
     const facts = this.#factsOf(node.cib, report);
@@ -219,7 +220,7 @@ export class ResilienceMonitor {
     const predict: Predict = async (cib, lost) => {
       await this.#previews;
       await nextTurn();
-      isOutdated = this.#analysis !== analysis || !node.controller.state.isSettled;
+      isOutdated = this.#analysis !== analysis || !(node.controller.state.isSettled || node.isOnlyRecovering);
       if (isOutdated) throw new SystoleError('unavailable', 'the cluster changed during the analysis');
       return await (isSmall(facts) ? this.#predictHere(cib, lost) : this.#predictInBackground(cib, lost));
     };

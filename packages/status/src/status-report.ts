@@ -232,6 +232,8 @@ export function statusReport(
       ...(running.length === 0 ? {} : { running }),
       ...(waitingActions.actions.length === 0 ? {} : { waiting: waitingActions.actions }),
       ...(waitingActions.unlisted === 0 ? {} : { waitingUnlisted: waitingActions.unlisted }),
+      ...defined({ remaining: node.remainingActions }),
+      ...(node.isOnlyRecovering && { isOnlyRecovering: true }),
       ...(waiting === undefined || waiting.until - now() < 1000
         ? {}
         : { waitsFor: { reason: waiting.reason, until: wall() + Math.max(0, waiting.until - now()) } }),

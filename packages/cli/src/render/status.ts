@@ -6,6 +6,7 @@ import type { Incident, NodeRow, Resilience, ResourceRow, StatusReport, StatusFi
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { counted, printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
+import { isSteady } from '@systole/diagnostics/findings/running';
 import { table } from './table.ts';
 import { wrap } from './wrap.ts';
 import { incidentHeadline } from '@systole/diagnostics/incidents/format';
@@ -110,7 +111,7 @@ const weakPointsMax = 7;
 
 /** Nothing while the cluster is busy or has no quorum, which the headline reports. */
 function resilienceLines(report: StatusReport, resilience: Resilience | undefined, paint: Paint): readonly string[] {
-  if (resilience === undefined || !report.quorate || report.transition.state !== 'idle') return [];
+  if (resilience === undefined || !report.quorate || !isSteady(report)) return [];
   const { state, summary, fix, otherWeakPoints: others = [] } = printableValues(resilience);
   if (fix === undefined) return [paint(state === 'unknown' ? 'dim' : 'green', `${summary}.`)];
   const shown = [

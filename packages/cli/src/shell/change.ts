@@ -63,7 +63,7 @@ export async function changeConfiguration(
   await warnOfRiskyChange(context, cib, after);
   for (const update of attributes) await context.client.setAttributes(update);
   if (diff(cib, edited).edits.length > 0) return await commit(context, command, cib, edited, wanted);
-  await waitIfAsked(context, wanted);
+  await waitIfAsked(context, wanted, cib);
   return undefined;
 }
 
@@ -123,7 +123,7 @@ export async function commit(
   context.committed = text;
   if (context.copy === undefined && after.configuration.constraints.some(({ kind }) => kind === 'ticket'))
     await (await import('./ticket-warnings.ts')).warnOfTickets(context, before);
-  if (context.copy === undefined) await waitIfAsked(context, wanted);
+  if (context.copy === undefined) await waitIfAsked(context, wanted, before);
   return { version: text, cib: after };
 }
 

@@ -5,7 +5,7 @@ import { operationTimeoutMs } from '@systole/language/edits/restart';
 import { liveCib } from './change.ts';
 import type { Context } from './context.ts';
 import { present } from './time-zone.ts';
-import { waitUntilIdle } from './wait.ts';
+import { waitForResult } from './wait.ts';
 import type { WantedState } from './wanted-state.ts';
 
 export const operationFacts = (context: Context, status: OperationStatus): OperationFacts => ({
@@ -24,7 +24,7 @@ export function withoutWaiting(context: Context): Context {
 export async function untilFinished(context: Context, wanted?: WantedState): Promise<void> {
   const { waitMs = operationTimeoutMs } = context.options;
   // An idle cluster has finished its operations, unless its daemon has not been restarted since an upgrade from 0.3.0.
-  await waitUntilIdle(context, waitMs, wanted, async () => {
+  const isDone = async (): Promise<boolean> => {
     const cib = await liveCib(context);
     const [operation] = pendingOperations(cib.configuration);
     if (operation === undefined) return true;
@@ -36,5 +36,6 @@ export async function untilFinished(context: Context, wanted?: WantedState): Pro
     const finished = isKept ? { ...cib, configuration: withMoveKept(cib.configuration, operation) } : after;
     await context.client.change(diff(cib, finished), { command: `resource ${operation.kind} (done)` });
     return false;
-  });
+  };
+  await waitForResult(context, waitMs, { wanted, isDone });
 }

@@ -7,7 +7,7 @@ export interface GlobalOptions {
   readonly socket?: string;
   readonly config?: string;
   readonly format: 'text' | 'json';
-  /** If set, wait for the cluster to become idle, with this timeout. */
+  /** If set, wait for the command's effect, with this timeout. */
   readonly waitMs?: number;
   /** Do not prompt for confirmation. */
   readonly isForced: boolean;
@@ -30,7 +30,10 @@ export const optionHelp: readonly (readonly [string, string])[] = [
   ['--socket PATH', 'path of the daemon socket (default: /run/systole/systole.sock)'],
   ['--config FILE', 'configuration file to read the socket path from (default: /etc/systole/systole.yaml)'],
   ['--format text|json', 'output format; --json is short for --format json'],
-  ['--wait[=SECONDS], -w', 'wait until the cluster is idle, and fail if the requested state was not reached'],
+  [
+    '--wait[=SECONDS], -w',
+    'wait until the cluster has carried out the command, and fail if the requested state was not reached',
+  ],
   ['--dry-run, -n', 'show what would change and how the cluster would react, without changing anything'],
   ['--force, -F', 'do not prompt for confirmation'],
   ['--file FILE, -f', 'run the commands in FILE (- for standard input)'],

@@ -5,6 +5,7 @@ import { SystoleError } from '@systole/kernel';
 import type { ClusterSettings, ProcedureHost, Steps } from '@systole/procedures/host';
 import { Run } from '@systole/procedures/run';
 import { warnOfDeparture } from '@systole/procedures/take-out';
+import { isOnlyRetrying } from '@systole/procedures/retries';
 import type { Context } from './context.ts';
 import { interruptible } from './interrupt.ts';
 import { runIdentity } from './turn.ts';
@@ -44,7 +45,10 @@ function hostOf(context: Context, act: Host['act']): Host {
       const shown = versionOf(status.cibVersion);
       const isCurrent = shown.epoch >= cib.version.epoch && compareVersions(shown, written ?? shown) >= 0;
       if (isCurrent) written = undefined;
-      const isIdle = isCurrent && status.transition.state === 'idle';
+      const { state, remaining } = status.transition;
+      const isIdle =
+        isCurrent &&
+        (state === 'idle' || (compareVersions(shown, cib.version) === 0 && isOnlyRetrying(cib, remaining)));
       return { cib, status, settings, isIdle, now: performance.now(), wall: Date.now() };
     },
     assess: async (node) => {

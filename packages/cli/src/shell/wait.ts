@@ -1,7 +1,8 @@
-/** Waits until the cluster is idle, shows progress, and reports any requested state that was not reached. */
+/** Waits until the cluster has carried out a command or is idle, shows progress, and reports any requested state that was not reached. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StatusReport } from '@systole/api';
-import { ignoreCodes, SystoleError } from '@systole/kernel';
+import type { StatusReport, WaitingAction } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import { ignoreCodes, printable, SystoleError } from '@systole/kernel';
 import { ignoreRequestError } from './failure.ts';
 import { interruptible } from './interrupt.ts';
 import type { Context } from './context.ts';
@@ -15,12 +16,13 @@ const INTERRUPTED = 'interrupted; the cluster continues in the background. Check
 /**
  * With `--wait`, waits for the cluster. Otherwise reports any known obstacles to the request and returns.
  *
- * @throws SystoleError `timedOut` if the cluster is not idle in time, `failed` if it did not reach the wanted state.
+ * @param before The CIB before the command's change.
+ * @throws SystoleError `timedOut` if the cluster does not finish in time, `failed` if it did not reach the wanted state.
  */
-export async function waitIfAsked(context: Context, wanted?: WantedState): Promise<void> {
+export async function waitIfAsked(context: Context, wanted?: WantedState, before?: Cib): Promise<void> {
   const { waitMs } = context.options;
   if (waitMs !== undefined) {
-    await waitUntilIdle(context, waitMs, wanted);
+    await waitForResult(context, waitMs, { wanted, before });
     await printErrors(context, wanted);
   } else if (wanted !== undefined) await printObstacles(context, wanted);
 }
@@ -39,7 +41,9 @@ async function printErrors(context: Context, wanted: WantedState | undefined): P
     clones === undefined ? level === 'error' : code === 'resource.unpromoted' && clones.includes(about.resource),
   );
   for (const error of errors.slice(0, MAX_FINDINGS_SHOWN))
-    context.remark(`the cluster is idle but has an error: ${findingText(error)}`);
+    context.remark(
+      `the cluster ${report.transition.state === 'idle' ? 'is idle but ' : ''}has an error: ${findingText(error)}`,
+    );
 }
 
 /** Returns the status, or undefined if the daemon cannot provide it. */
@@ -69,19 +73,43 @@ const obstacles: ReadonlyMap<string, string> = new Map([
   ['maintenance', 'in maintenance'],
 ]);
 
+interface Expectation {
+  readonly wanted?: WantedState | undefined;
+  readonly before?: Cib | undefined;
+  /** Called when the cluster is idle. If it returns false, the wait starts again. */
+  readonly isDone?: () => Promise<boolean>;
+}
+
+/** The actions to wait for; undefined if it is not known what the cluster has left to do. */
+type Awaited = (report: StatusReport) => Promise<readonly WaitingAction[] | undefined>;
+
+/** Waits for everything, including retries. @throws SystoleError `timedOut` */
+export async function waitUntilIdle(context: Context, timeoutMs: number): Promise<void> {
+  await untilNothingAwaited(context, timeoutMs, ({ transition }) => Promise.resolve(transition.remaining));
+}
+
 /**
- * @param isDone Called when the cluster is idle. If it returns false, the wait starts again.
- * @throws SystoleError `timedOut`, or `failed` if the cluster becomes idle without reaching `wanted`.
+ * Waits for the actions that the command may have caused (`awaited-actions.ts`).
+ *
+ * @throws SystoleError `timedOut`, or `failed` if they end without reaching `wanted`.
  */
-export async function waitUntilIdle(
+export async function waitForResult(
   context: Context,
   timeoutMs: number,
-  wanted?: WantedState,
-  isDone?: () => Promise<boolean>,
+  { wanted, before, isDone }: Expectation,
 ): Promise<void> {
+  const since = Date.now();
+  let select: ((report: StatusReport) => readonly WaitingAction[] | undefined) | undefined;
+  const awaited: Awaited = async (report) => {
+    if (report.transition.remaining === undefined) return undefined;
+    if (select === undefined) {
+      const [{ awaitedActions }, after] = await Promise.all([import('./awaited-actions.ts'), context.client.cib()]);
+      select = awaitedActions({ before: before ?? after, after, resources: wanted?.resources, since });
+    }
+    return select(report);
+  };
   try {
-    do await untilIdle(context, timeoutMs);
-    while ((await isDone?.()) === false);
+    while ((await untilNothingAwaited(context, timeoutMs, awaited)) === 'idle' && (await isDone?.()) === false);
   } catch (error) {
     if (wanted === undefined || !(error instanceof SystoleError) || error.code !== 'timedOut') throw error;
     const report = await statusNow(context);
@@ -92,7 +120,7 @@ export async function waitUntilIdle(
   if (unmet.length > 0) throw await unreached(context, unmet);
 }
 
-/** The error for an idle cluster that has not done what it was asked to do. */
+/** The error for a cluster that has not done what it was asked to do. */
 export const unreached = async (context: Context, unmet: readonly string[]): Promise<SystoleError> =>
   await failure(await context.client.status(), 'failed', 'the cluster did not reach the requested state', unmet);
 
@@ -123,28 +151,49 @@ async function failure(
 const MAX_UNMET_SHOWN = 8;
 const MAX_FINDINGS_SHOWN = 5;
 
-async function untilIdle(context: Context, timeoutMs: number): Promise<void> {
-  const end = performance.now() + timeoutMs;
-  const showsProgress = context.terminal.isTerminal && !context.isJson;
-  let isProgressShown = false;
+/** The wait is divided into slices, so that the remaining actions can be checked and shown. */
+const SLICE_MS = 1000;
+/** Without a terminal, a wait is explained only once it has lasted this long. */
+const QUIET_MS = 15_000;
+
+async function untilNothingAwaited(context: Context, timeoutMs: number, awaited: Awaited): Promise<'idle' | 'busy'> {
+  const { terminal, isJson } = context;
+  const begin = performance.now();
+  let shown: string | undefined;
+  let subject: string | undefined;
   try {
     await sleep(SETTLE_MS);
     for (let calm = 0; calm < 2;) {
-      const left = end - performance.now();
-      if (left <= 0) throw timedOut(timeoutMs);
-      // Wait in short slices, so that progress can be shown.
-      const isIdle = await interruptible(turn(context, Math.min(left, 2000)), INTERRUPTED);
+      const left = begin + timeoutMs - performance.now();
+      if (left <= 0) throw timedOut(timeoutMs, subject);
+      const isIdle = await interruptible(turn(context, Math.min(left, SLICE_MS)), INTERRUPTED);
       calm = isIdle ? calm + 1 : 0;
       if (calm === 1) await sleep(SETTLE_MS / 2);
-      if (isIdle || !showsProgress) continue;
-      const { done = 0, pending } = (await context.client.status()).transition;
-      const steps = pending === undefined ? '' : `: ${done} done, ${pending} pending`;
-      context.terminal.progress(`waiting for the cluster${steps}`);
-      isProgressShown = true;
+      const report = isIdle ? undefined : await statusNow(context);
+      if (report === undefined) continue;
+      const actions = await awaited(report);
+      if (actions?.length === 0) return 'busy';
+      subject = describeActions(actions ?? report.transition.running ?? []) ?? subject;
+      const text = `waiting for ${subject ?? 'the cluster'}`;
+      if (isJson || text === shown || (!terminal.isTerminal && performance.now() - begin < QUIET_MS)) continue;
+      if (terminal.isTerminal) terminal.progress(text);
+      else terminal.error(`${text}\n`);
+      shown = text;
     }
+    return 'idle';
   } finally {
-    if (isProgressShown) context.terminal.progress();
+    if (shown !== undefined && terminal.isTerminal) terminal.progress();
   }
+}
+
+function describeActions([first, ...others]: readonly WaitingAction[]): string | undefined {
+  if (first === undefined) return undefined;
+  const name = ({ operation, resource, node }: WaitingAction): string =>
+    resource === undefined
+      ? `the ${operation}${node === undefined ? '' : ` of ${node}`}`
+      : `the ${operation} of ${resource}${node === undefined ? '' : ` on ${node}`}`;
+  const cause = first.waitsFor === undefined ? '' : `, which follows ${name(first.waitsFor)}`;
+  return printable(`${name(first)}${cause}${others.length === 0 ? '' : ` (and ${others.length} more)`}`);
 }
 
 /** Waits for one slice. A daemon that is too busy to respond counts as not idle. */
@@ -152,8 +201,8 @@ async function turn(context: Context, timeoutMs: number): Promise<boolean> {
   return (await context.client.waitUntilIdle(timeoutMs).catch(ignoreCodes('timedOut'))) ?? false;
 }
 
-const timedOut = (timeoutMs: number): SystoleError =>
+const timedOut = (timeoutMs: number, subject = 'the cluster to become idle'): SystoleError =>
   new SystoleError(
     'timedOut',
-    `timed out after ${Math.round(timeoutMs / 1000)} s waiting for the cluster to become idle; see systole status`,
+    `timed out after ${Math.round(timeoutMs / 1000)} s waiting for ${subject}; see systole status`,
   );

@@ -6,13 +6,15 @@ import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft';
 import { membersOf } from '@systole/language/items';
-import { isDown, isKnownToRun, servicesOf } from '@systole/pe/services';
+import { isDown, isKnownToRun, isUnavailable, servicesOf } from '@systole/pe/services';
 
 export interface WantedState {
   /** Describes each condition that is not met. */
   readonly unmet: (report: StatusReport) => readonly string[];
   /** The resources that the state applies to. */
   readonly concerns: (report: StatusReport) => readonly ResourceRow[];
+  /** The ids of the resources that the command is about. Absent if it may affect any. */
+  readonly resources?: readonly string[];
 }
 
 /** A resource that has its own status rows: a primitive, or a bundle with its contents. */
@@ -58,9 +60,11 @@ const concerning =
   ({ resources }) =>
     resources.filter((row) => subjects.some((subject) => isOf(row, subject)));
 
+const idsOf = (subjects: readonly Subject[]): readonly string[] => subjects.map(({ id }) => id);
+
 export function stopped(subjects: readonly Subject[]): WantedState {
   const concerns = concerning(subjects);
-  return { concerns, unmet: (report) => concerns(report).filter(isActive).map(described) };
+  return { concerns, resources: idsOf(subjects), unmet: (report) => concerns(report).filter(isActive).map(described) };
 }
 
 /**
@@ -89,7 +93,7 @@ export function started(
     const cloned = subjects.filter(({ isCloned }) => isCloned);
     return [...missing, ...failed, ...(before === undefined ? [] : newFailures(cloned, before, report))];
   };
-  return { concerns, unmet };
+  return { concerns, resources: idsOf(subjects), unmet };
 }
 
 /** The new primitive is not down because it failed. One that only waits for a later constraint is fine. */
@@ -97,13 +101,24 @@ export function created(id: string): WantedState {
   const concerns = concerning([{ id, kind: 'primitive', isCloned: false }]);
   const unmet = (report: StatusReport): readonly string[] =>
     [...servicesOf({ ...report, resources: concerns(report) }).values()]
-      .filter(isDown)
+      .filter((service) => isDown(service) || service.state === 'changing')
       .filter(
         ({ name, rows }) =>
           rows[0]?.failedProbes !== undefined || report.failures.some((one) => isFailureOf(one, name)),
       )
       .map(({ name }) => `${name} was created, but is not running`);
-  return { concerns, unmet };
+  return { concerns, resources: [id], unmet };
+}
+
+/** None of the new resources is down, for whatever reason. */
+export function deployed(subjects: readonly Subject[]): WantedState {
+  const concerns = concerning(subjects);
+  const unmet = (report: StatusReport): readonly string[] =>
+    [...servicesOf({ ...report, resources: concerns(report) }).values()]
+      // Many agents set their promotion score only in a later monitor.
+      .filter((service) => isUnavailable(service) && service.state !== 'no-primary')
+      .map(({ name }) => `${name} was created, but is not running`);
+  return { concerns, resources: idsOf(subjects), unmet };
 }
 
 /** No subject has failed again since the cleanup. */
@@ -112,6 +127,7 @@ export function withoutFailures(subjects: readonly Subject[], node: string | und
   const isThere = (nodes: readonly string[]): boolean => node === undefined || nodes.includes(node);
   return {
     concerns,
+    resources: idsOf(subjects),
     unmet: (report) => [
       ...report.failures
         .filter((one) => subjects.some(({ id }) => isFailureOf(one, id)) && isThere([one.node]))
@@ -143,6 +159,7 @@ export function promoted(subjects: readonly Subject[], isWanted: boolean): Wante
   const concerns = concerning(subjects);
   return {
     concerns,
+    resources: idsOf(subjects),
     unmet: (report) => {
       const there = concerns(report).filter(({ role }) => /^(?:Promoted|Promoting|Demoting)$/.test(role));
       if (!isWanted) return there.map(described);

@@ -48,7 +48,7 @@ export interface CommandContext {
   readonly planningCib?: () => Cib;
   readonly request: (request: NodeRequest) => Promise<Answer>;
   /** Resolves to true when the cluster is idle, or to false after the timeout. */
-  readonly untilIdle: (timeoutMs: number) => Promise<boolean>;
+  readonly untilIdle: (timeoutMs: number, resource?: string) => Promise<boolean>;
 }
 
 export interface LastChange {

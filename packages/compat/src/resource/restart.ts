@@ -47,7 +47,7 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
     return success();
   });
   if (begun.code !== exitCodes.ok) return begun;
-  if (!(await context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
+  if (!(await context.untilIdle(timeoutMs, id))) return stillBusy(timeoutMs);
   const names = (call.state.instancesByConfigId.get(id) ?? []).flatMap(primitivesOf).map(({ configId }) => configId);
   const remaining = notRestarted(status, context.cib.status, names).filter(
     (one) => one.node === (node?.name ?? one.node),

@@ -261,8 +261,16 @@ export interface WaitingActions {
   readonly unlisted: number;
 }
 
-interface Waiting extends WaitingActions {
+/** With the waiting actions, these operations are all that the DC has left to do, until something changes after `asOf`. */
+export interface RemainingWork {
+  readonly asOf: Position;
+  readonly running: readonly NamedOperation[];
+}
+
+export interface Waiting extends WaitingActions {
   readonly type: 'waiting';
+  /** Absent if the DC has to plan again, or if the lists would be too long. Earlier releases ignore it. */
+  readonly remaining?: RemainingWork;
 }
 
 export interface Outages {
@@ -447,6 +455,12 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
       }),
     ),
     unlisted: whole,
+    remaining: Type.Optional(
+      Type.Object({
+        asOf: Type.Object({ view: whole, sequence: whole }),
+        running: Type.Array(Type.Object(namedOperation)),
+      }),
+    ),
   }),
   outages: Type.Object({ down: Type.Array(text), begun: Type.Array(text), ended: Type.Array(text) }),
   settled: Type.Object({

@@ -11,13 +11,13 @@ import { type ControllerEvent, controllerMachine } from './controller.machine.ts
 import type { CrmContext } from '../contract/crm-context.ts';
 import type { DcTransitions } from './dc-transitions.ts';
 import { TransitionDelay } from './transition-delay.ts';
-import { noWaitingActions, waitingActions } from './waiting-actions.ts';
+import { listedMax, noWaitingActions, waitingActions } from './waiting-actions.ts';
 import { exclusivityBarrier, type PlanningReadiness } from './planning-readiness.ts';
 import { report } from '../contract/reports.ts';
 import type { FencingGrace } from '../member/fencing-grace.ts';
 import type { LocalQuorum } from '../member/local-quorum.ts';
 import type { View } from '../replication/view.ts';
-import type { Position, WaitingActions } from '../contract/messages.ts';
+import type { Position, RemainingWork, Waiting, WaitingAction, WaitingActions } from '../contract/messages.ts';
 
 /** Retry delay after a policy engine failure, if nothing changes sooner. Its thread may have been restarted by then. */
 const planRetryMs = 10_000;
@@ -44,6 +44,7 @@ export interface DcLoopParts {
   readonly context: CrmContext;
   /** The position of the last delivered message. */
   readonly position: () => Position;
+  readonly isUnchangedSince: (position: Position) => boolean;
   readonly compareCibs: () => void;
 }
 
@@ -60,6 +61,7 @@ export class DcLoop {
   #delayed: { readonly actions: readonly TransitionAction[]; readonly until: Instant } | undefined;
   /** The DC's last report, which every member keeps. */
   #waitingActions = noWaitingActions;
+  #remaining: RemainingWork | undefined;
   #requestedAt: Instant | undefined;
   /** The earliest time to plan again because operations have finished. */
   #replanAt: Instant | undefined;
@@ -93,9 +95,18 @@ export class DcLoop {
     return this.#waitingActions;
   }
 
+  get remainingActions(): readonly WaitingAction[] | undefined {
+    const remaining = this.#remaining;
+    return remaining !== undefined && this.#parts.isUnchangedSince(remaining.asOf)
+      ? [...remaining.running, ...this.#waitingActions.actions]
+      : undefined;
+  }
+
   /** Stores the DC's report of waiting actions. Called without a report when the cluster becomes idle. */
-  waitingDelivered(from: string, { actions, unlisted }: WaitingActions = noWaitingActions): void {
-    if (from === this.dcName) this.#waitingActions = { actions, unlisted };
+  waitingDelivered(from: string, { actions, unlisted, remaining }: Omit<Waiting, 'type'> = noWaitingActions): void {
+    if (from !== this.dcName) return;
+    this.#waitingActions = { actions, unlisted };
+    this.#remaining = remaining;
   }
 
   get dcName(): string | undefined {
@@ -332,17 +343,35 @@ export class DcLoop {
   }
 
   #checkProgress(): void {
-    const { dc, context } = this.#parts;
     this.#isProgressTimerRunning = false;
     if (!this.#machine.matches('dc') || this.state === 'dc.idle') return;
     this.#startProgressTimer();
+    this.#reportProgress();
+    this.#replanIfStalled();
+  }
+
+  #reportProgress(): void {
+    const { dc, context, position } = this.#parts;
     const waiting = waitingActions({
       held: dc.pending.held,
       blocked: dc.blocked,
       delayed: this.#delayed?.actions ?? [],
     });
-    if (JSON.stringify(waiting) !== JSON.stringify(this.#waitingActions)) context.post({ type: 'waiting', ...waiting });
-    this.#replanIfStalled();
+    const running = waiting.unlisted === 0 ? this.#lastOperations() : undefined;
+    const reported = this.remainingActions && this.#remaining?.running;
+    if (JSON.stringify([waiting, running]) === JSON.stringify([this.#waitingActions, reported])) return;
+    context.post({ type: 'waiting', ...waiting, ...(running && { remaining: { asOf: position(), running } }) });
+  }
+
+  /** The operations in flight, if the current plan is up to date and so contains everything that follows them. */
+  #lastOperations(): RemainingWork['running'] | undefined {
+    const { dc, grace } = this.#parts;
+    const hasPlan = this.state === 'dc.waiting' || (this.state === 'dc.executing' && !this.#machine.context.isStale);
+    if (!hasPlan || dc.pending.finished() !== undefined || grace.forPlanning().length > 0) return undefined;
+    const running = dc.pending
+      .inFlight()
+      .map(({ operation, resource = '', node }) => ({ operation, ...(resource !== '' && { resource }), node }));
+    return running.length > 0 && running.length <= listedMax ? running : undefined;
   }
 
   /** Work that was deferred until after the transition must not wait for a long operation in it. */

@@ -6,7 +6,7 @@ import { historyName } from '../contract/transition-action.ts';
 import type { HeldAction } from './hold-back.ts';
 
 /** Limits the list, which is sent to all members. */
-const listedMax = 50;
+export const listedMax = 50;
 
 export const noWaitingActions: WaitingActions = { actions: [], unlisted: 0 };
 

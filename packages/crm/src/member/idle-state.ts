@@ -10,7 +10,10 @@ export class IdleState {
   #hasActivity = false;
 
   isIdleIn(view: number): boolean {
-    const asOf = this.#announced?.asOf;
+    return this.isUnchangedSince(this.#announced?.asOf, view);
+  }
+
+  isUnchangedSince(asOf: Position | undefined, view: number): boolean {
     return asOf?.view === view && asOf.sequence >= this.#lastChange.sequence;
   }
 

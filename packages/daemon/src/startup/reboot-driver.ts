@@ -8,6 +8,7 @@ import { advanceReboot, factsNeeded } from '@systole/procedures/reboot/reboot';
 import { bootId } from '@systole/linux/system/boot';
 import type { Logger } from '@systole/linux/system/log';
 import { compareReports } from '@systole/status/standby/compare-reports';
+import { isOnlyRetrying } from '@systole/procedures/retries';
 import type { PeriodicCheck } from '../host/periodic-check.ts';
 import type { Backend } from '../http/request/backend.ts';
 import { checkStandbys, problemsAhead } from '../http/request/standby-checks.ts';
@@ -55,7 +56,9 @@ async function step(
   const observe = (): ClusterFacts => ({
     cib: withQuorum(node.cib, true),
     present: { now: wall(), timeZone },
-    isIdle: node.isClusterIdle && node.controller.state.quorum === 'held',
+    isIdle:
+      (node.isClusterIdle || isOnlyRetrying(node.cib, node.remainingActions)) &&
+      node.controller.state.quorum === 'held',
   });
   // Read before the checks, whose result says nothing about an update that was still running.
   const machine = { bootId: bootId(), isClientAlive: existsSync(`/proc/${procedure.data?.['client']}`) };

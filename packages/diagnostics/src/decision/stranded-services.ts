@@ -19,6 +19,8 @@ export interface StrandedServices {
   readonly resources: readonly string[];
   /** For the first few of them. */
   readonly causes: readonly StrandedCause[];
+  /** Resources that would be recovered only by a retry, on nodes where they have failed although they work on the lost one. */
+  readonly retried?: { readonly resources: readonly string[]; readonly nodes: readonly string[] };
   /** Resources that follow a role check. The role moves if its node fails, but not if the node is drained. */
   readonly followingRole?: { readonly check: string; readonly resources: readonly string[] };
 }
@@ -42,6 +44,8 @@ export interface Obstacle {
   /** The node check that the constraint tests. */
   readonly check?: string;
 }
+
+type Planning = Parameters<typeof schedule>[1];
 
 export const noneStranded: StrandedServices = { resources: [], causes: [] };
 
@@ -83,16 +87,29 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
   );
   invariant(failed.ok, 'the lost node is part of the cluster');
 
-  let resources: readonly string[] = [];
-  for (let [after, round] = [failed.value, 0]; round < transitionsMax; round++) {
-    const next = afterTransition(after, present);
-    services = servicesIn(readClusterState(policyInput(next, 'recorded'), present));
-    resources = before.filter((name) => services.get(name)?.servers.some((node) => node !== lostNode) !== true);
-    if (resources.length === 0 || next === after) break;
-    after = next;
-  }
-  if (resources.length === 0) return noneStranded;
-  const decision = schedule(policyInput(failed.value, 'recorded'), { ...present, omitsRetries: true });
+  const missingAfter = (when: Planning): readonly string[] => {
+    let missing: readonly string[] = [];
+    for (let [after, round] = [failed.value, 0]; round < transitionsMax; round++) {
+      const next = afterTransition(after, when);
+      services = servicesIn(readClusterState(policyInput(next, 'recorded'), when));
+      missing = before.filter((name) => services.get(name)?.servers.some((node) => node !== lostNode) !== true);
+      if (missing.length === 0 || next === after) break;
+      after = next;
+    }
+    return missing;
+  };
+  const withoutRetries = missingAfter({ ...present, omitsRetries: true });
+  if (withoutRetries.length === 0) return noneStranded;
+  const later = whenRetriesAreDue(state, present);
+  const hasSetbacks = state.primitives.some(({ setbacks }) => setbacks.size > 0);
+  let resources = hasSetbacks ? missingAfter(later) : withoutRetries;
+  const retried = doubtfulRetries(
+    state,
+    withoutRetries.filter((name) => !resources.includes(name)),
+    lostNode,
+  );
+  if (resources.length === 0) return { ...noneStranded, ...retried };
+  const decision = schedule(policyInput(failed.value, 'recorded'), later);
   // A bundle is placed through its containers, so they have the cause.
   resources = resources.flatMap((name) => {
     const { rows = [], state: after } = services.get(name) ?? {};
@@ -105,14 +122,47 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
     isUnpromoted: services.get(resource)?.state === 'no-primary',
     ...causeOf(decision, resource, lostNode),
   }));
-  return { resources, causes };
+  return { resources, causes, ...retried };
 }
 
-/** The CIB after the cluster has carried out everything that it has to do. */
-export function settled(given: Cib, present: Present): Cib {
+/** If a resource has also failed on the node where it now works, the cause was not in the nodes, and has ended. */
+function doubtfulRetries(
+  state: ClusterState,
+  names: readonly string[],
+  host: string,
+): Pick<StrandedServices, 'retried'> {
+  const doubtful = names.flatMap((name) => {
+    const nodes = state.primitives
+      .filter(({ configId }) => configId === name)
+      .flatMap(({ setbacks }) => [...setbacks.keys()].map((node) => node.name));
+    return nodes.length === 0 || nodes.includes(host) ? [] : [{ name, nodes }];
+  });
+  if (doubtful.length === 0) return {};
+  return {
+    retried: {
+      resources: doubtful.map(({ name }) => name),
+      nodes: [...new Set(doubtful.flatMap(({ nodes }) => nodes))],
+    },
+  };
+}
+
+/** Every retry is due within a minute. */
+function whenRetriesAreDue({ primitives }: ClusterState, present: Present): Present {
+  const times = primitives.flatMap(({ setbacks }) => [...setbacks.values()].map(({ retryAt }) => retryAt * 1000));
+  return { ...present, now: times.reduce((a, b) => Math.max(a, b), present.now) };
+}
+
+/** The CIB after the cluster has carried out everything that it has to do, without counting on a retry. */
+export const settled = (cib: Cib, present: Present): Cib => afterTransitions(cib, { ...present, omitsRetries: true });
+
+/** The same, if the retries on nodes where resources have failed succeed too. */
+export const settledWithRetries = (cib: Cib, present: Present): Cib =>
+  afterTransitions(cib, whenRetriesAreDue(readClusterState(policyInput(cib, 'recorded'), present), present));
+
+function afterTransitions(given: Cib, when: Planning): Cib {
   let cib = given;
   for (let round = 0; round < transitionsMax; round++) {
-    const next = afterTransition(cib, present);
+    const next = afterTransition(cib, when);
     if (next === cib) break;
     cib = next;
   }
@@ -120,8 +170,8 @@ export function settled(given: Cib, present: Present): Cib {
 }
 
 /** Returns the same object if there is nothing to do. */
-function afterTransition(cib: Cib, present: Present): Cib {
-  const { transition, clusterState } = schedule(policyInput(cib, 'recorded'), { ...present, omitsRetries: true });
+function afterTransition(cib: Cib, when: Planning): Cib {
+  const { transition, clusterState } = schedule(policyInput(cib, 'recorded'), when);
   return transition.actions.length === 0 ? cib : applyTransition(cib, transition, { at: clusterState.now }).cib;
 }
 

@@ -9,7 +9,7 @@ import type { FindingFacts } from './facts.ts';
 import { healthCheckFinding } from './health-checks.ts';
 import { listed, groupNames } from './names.ts';
 import { requestedBy } from './requested-by.ts';
-import { isFailureIgnored } from './running.ts';
+import { isFailureIgnored, isSteady } from './running.ts';
 
 /** The fail count INFINITY, which bans the resource from the node. */
 export const failCountInfinity = 1_000_000;
@@ -192,7 +192,7 @@ function unplacedFindings(
   report: StatusReport,
   { endings, leftovers, leftRunning }: FindingFacts,
 ): readonly StatusFinding[] {
-  if (report.transition.state !== 'idle' || !report.quorate || report.modes?.includes('stop-all') === true) return [];
+  if (!isSteady(report) || !report.quorate || report.modes?.includes('stop-all') === true) return [];
   const running = new Set(
     report.resources.filter(({ nodes, inside }) => nodes.length > 0 && inside === undefined).map((row) => row.id),
   );
@@ -202,6 +202,7 @@ function unplacedFindings(
   );
   const unplanned = idle.filter((row) => !awaitsTicket(row) && row.timeRule === undefined);
   const rows = new Map(unplanned.map((row) => [resourceIdOf(row.id), row]));
+  for (const id of aboutToStart(report)) rows.delete(id);
   for (const id of [...(leftRunning?.values() ?? [])].flat()) rows.delete(id);
   const nowhere = groupNames([...rows.keys()]).map((names): StatusFinding => {
     const [name = ''] = names;
@@ -238,6 +239,9 @@ function unplacedFindings(
   return [...nowhere, ...ticketNotes(idle.filter(awaitsTicket)), ...timeRuleNotes(idle)];
 }
 
+const aboutToStart = ({ transition: { remaining = [] } }: StatusReport): readonly string[] =>
+  remaining.map(({ resource = '' }) => resourceIdOf(resource));
+
 const awaitsTicket = ({ flags }: ResourceRow): boolean => flags.includes('awaits-ticket');
 
 /** Waiting for a ticket is only a note, because it is the normal state at all sites but one. */
@@ -258,9 +262,9 @@ const timeRuleNotes = (stopped: readonly ResourceRow[]): readonly StatusFinding[
 
 /** While the cluster is busy, a promotion may be about to begin. */
 function unpromotedFindings(report: StatusReport): readonly StatusFinding[] {
-  if (report.transition.state !== 'idle' || !report.quorate) return [];
+  if (!isSteady(report) || !report.quorate) return [];
   const clones = [...servicesOf(report).values()]
-    .filter(({ state }) => state === 'no-primary')
+    .filter(({ name, state }) => state === 'no-primary' && !aboutToStart(report).includes(name))
     .map(({ name, rows }) => rows[0]?.within ?? name);
   return [...new Set(clones)].map((clone) => ({
     code: 'resource.unpromoted',

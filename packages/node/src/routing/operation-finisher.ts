@@ -1,10 +1,11 @@
 /**
  * Finishes the restarts, moves and relocations that the configuration records (`pending-operations.ts` in `cib`). A
- * restart ends its stop phase as soon as its resources have stopped. Everything ends when the cluster is idle, whether
- * or not it succeeded, so nothing temporary outlives the work that it caused.
+ * restart ends its stop phase as soon as its resources have stopped. Everything ends when the resources that it affects
+ * have settled, whether or not it succeeded, so nothing temporary outlives the work that it caused.
  *
  * The DC does this. The other members step in after a delay, which matters when the DC runs an earlier release.
  */
+import type { WaitingAction } from '@systole/api';
 import {
   type Cib,
   type Configuration,
@@ -18,6 +19,7 @@ import {
   withoutOperations,
 } from '@systole/cib';
 import { type Answer, clusterAuthor, type Controller, isActive } from '@systole/crm';
+import { affectedBy, isRecovery } from '@systole/diagnostics/decision/remaining-actions';
 import type { Epoch } from '@systole/kernel';
 import type { NodeInput } from '../context/contract.ts';
 import type { NodeContext } from './node-context.ts';
@@ -43,6 +45,7 @@ export class OperationFinisher {
   #read: { readonly configuration: Configuration; readonly operations: readonly PendingOperation[] } | undefined;
   /** The CIB in which no operation was due, although the cluster was busy. */
   #nothingDueIn: Cib | undefined;
+  #settledIn: { readonly key: string; readonly operations: readonly PendingOperation[] } | undefined;
   #state: 'watching' | 'leftToDc' | 'overdue' | 'sending' = 'watching';
   /** The move whose constraints the policy engine is deciding without. */
   #trial: { readonly scheduleId: number; readonly move: PendingOperation } | undefined;
@@ -61,6 +64,13 @@ export class OperationFinisher {
     return this.#operations.length > 0 && this.#crm.state.quorum === 'held';
   }
 
+  /** One entry for each resource of an unfinished operation. A relocation concerns all resources. */
+  get inProgress(): readonly WaitingAction[] {
+    return this.#operations.flatMap(({ kind: operation, resources }) =>
+      resources.length === 0 ? [{ operation }] : resources.map((resource) => ({ operation, resource })),
+    );
+  }
+
   get #operations(): readonly PendingOperation[] {
     const { configuration } = this.#crm.cib;
     if (this.#read?.configuration !== configuration)
@@ -68,10 +78,18 @@ export class OperationFinisher {
     return this.#read.operations;
   }
 
+  /** What the DC has left to do. One that is planning again must not have its request replaced by a trial. */
+  get #remaining(): readonly WaitingAction[] | undefined {
+    const { isSettled, state, dc } = this.#crm.state;
+    const isIn = (...states: readonly string[]): boolean => dc !== this.#self || states.includes(state);
+    if (isSettled) return isIn('dc.idle') ? [] : undefined;
+    return isIn('dc.waiting', 'dc.executing') ? this.#crm.remainingActions : undefined;
+  }
+
   /** Called after each step. */
   check(): void {
-    // Any change that matters to the policy engine ends the idle state, and with it the trial.
-    if (this.#trial !== undefined && !this.#crm.state.isSettled) this.#resume();
+    // Any change that matters to the policy engine ends the trial.
+    if (this.#trial !== undefined && this.#remaining === undefined) this.#resume();
     if (this.#state === 'sending') return;
     const due = this.#due();
     if (due === undefined) return this.#state === 'watching' ? undefined : this.#resume();
@@ -97,8 +115,13 @@ export class OperationFinisher {
     const { move } = this.#trial;
     const { cib } = this.#crm;
     this.#trial = undefined;
+    // A retry may interrupt other resources, with or without the constraints.
+    const isAffected = affectedBy(cib.configuration, move.resources);
     const wouldStay =
-      outcome.type === 'transition' && !outcome.transition.actions.some(({ operation }) => interrupting.has(operation));
+      outcome.type === 'transition' &&
+      !outcome.transition.actions.some(
+        ({ operation, resource = '' }) => interrupting.has(operation) && isAffected({ operation, resource }),
+      );
     this.#send(move, wouldStay ? withoutOperations(cib.configuration, [move]) : withMoveKept(cib.configuration, move));
     return true;
   }
@@ -120,13 +143,28 @@ export class OperationFinisher {
   #due(): PendingOperation | undefined {
     if (!this.hasWork) return undefined;
     const { cib, state } = this.#crm;
-    // A DC that is planning again must not have its request to the policy engine replaced by a trial.
-    if (state.isSettled && (state.state === 'dc.idle' || state.dc !== this.#self))
-      return this.#operations.find(({ kind }) => kind !== 'move') ?? this.#operations[0];
+    const remaining = this.#remaining;
+    const settled = remaining && this.#settledOperations(remaining);
+    if (settled?.[0] !== undefined) return settled.find(({ kind }) => kind !== 'move') ?? settled[0];
     if (cib === this.#nothingDueIn || !state.isAgreed) return undefined;
     const due = this.#operations.find((operation) => hasStopped(cib, operation));
     if (due === undefined) this.#nothingDueIn = cib;
     return due;
+  }
+
+  /** An operation whose resource has failed does not wait for its retries. */
+  #settledOperations(remaining: readonly WaitingAction[]): readonly PendingOperation[] {
+    const { cib } = this.#crm;
+    if (remaining.length === 0) return this.#operations;
+    const key = JSON.stringify([cib.version, remaining]);
+    if (this.#settledIn?.key !== key) {
+      const awaited = remaining.filter((action) => !isRecovery(cib, action));
+      const operations = this.#operations.filter(({ kind, resources }) =>
+        kind === 'relocate' ? awaited.length === 0 : !awaited.some(affectedBy(cib.configuration, resources)),
+      );
+      this.#settledIn = { key, operations };
+    }
+    return this.#settledIn.operations;
   }
 
   /** Removing these elements restores a configuration that was admitted, so it bypasses admission control. */

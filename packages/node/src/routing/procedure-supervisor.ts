@@ -4,6 +4,7 @@ import { clusterAuthor, type Controller } from '@systole/crm';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { turnObstacle } from '@systole/procedures/obstacles';
 import { needsSupervision, supervise, type Supervisor } from '@systole/procedures/supervise';
+import { isOnlyRetrying } from '@systole/procedures/retries';
 import type { NodeContext } from './node-context.ts';
 
 /** The id of the timer and of the requests. Their answers are not needed, because the next tick sees the result. */
@@ -43,8 +44,9 @@ export class ProcedureSupervisor {
   #tick(): void {
     this.#isTimerSet = false;
     this.#ticks += 1;
-    const [procedure, present, isIdle] = [this.#procedure, this.#present(), this.#crm.state.isSettled];
+    const [procedure, present] = [this.#procedure, this.#present()];
     if (procedure === undefined) return;
+    const isIdle = this.#crm.state.isSettled || isOnlyRetrying(this.#crm.cib, this.#crm.remainingActions);
     if ((!isIdle || turnObstacle(procedure, present.now).code === 'stuck') && this.#ticks % slowTicks !== 0) return;
     const cib = withQuorum(this.#crm.cib, true);
     const next = supervise({ cib, present, isIdle }, procedure, this.#self);

@@ -12,7 +12,15 @@ import { formatDuration } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { type ClusterFacts, firstOf, obstaclesTo } from '../obstacles.ts';
 import { beginStandby, endStandby, failProcedure, mayEndStandby, withData } from '../record.ts';
-import { failedTakeovers, lastingOutage, lostServices, rescueServices, stateOf, wouldRecover } from '../services.ts';
+import {
+  failedTakeovers,
+  lastingOutage,
+  lostServices,
+  rescueServices,
+  stateOf,
+  wasDown,
+  wouldRecover,
+} from '../services.ts';
 import { dataOf, inPhase, phaseOf, postponement, type RebootPhase } from './phases.ts';
 import { isServing, missingRedundancy, replicaMonitorMs, withoutReplica } from './redundancy.ts';
 import { obstacleTo } from './start.ts';
@@ -174,7 +182,7 @@ function afterChecks({ cib, present: { now }, procedure, machine: { problems } }
 function afterSync({ cib, present: { now }, procedure, state }: Reboot): Cib | undefined {
   const { node, startedAt } = procedure;
   const { redundancy, since } = dataOf(procedure);
-  const failures = [...(state.nodeByName.get(node)?.failures ?? [])];
+  const failures = [...(state.nodeByName.get(node)?.failures ?? [])].filter(([name]) => !wasDown(procedure, name));
   const [failed] = failures.find(([, all]) => all.some((one) => one.count > 0 && one.lastFailure >= startedAt)) ?? [];
   if (failed !== undefined)
     return failProcedure(

@@ -10,10 +10,11 @@ import { quorumOn } from '@systole/status/disk-problems';
 import { quorumReport } from '@systole/status/messaging-facts';
 import { networkReport } from '@systole/status/network-report';
 import type { LossFacts } from '@systole/status/resilience/loss-facts';
-import { placementProblems } from '@systole/status/resilience/placement';
+import { drainProblems, placementProblems } from '@systole/status/resilience/placement';
 import { missingSoftware } from '@systole/status/resilience/missing-software';
 import { quorumProblems } from '@systole/status/resilience/quorum';
 import { type CibReading, readCib } from '@systole/status/status-report';
+import { isOnlyRetrying } from '@systole/procedures/retries';
 import type { EventQueue } from '../determinism/event-queue.ts';
 import { between } from '../determinism/random-choices.ts';
 import type { FaultPlan } from '../plan/fault-plan.ts';
@@ -228,7 +229,7 @@ export class Terminal {
       cib: node.cib,
       status,
       settings,
-      isIdle: node.isClusterIdle,
+      isIdle: node.isClusterIdle || isOnlyRetrying(node.cib, node.remainingActions),
       now: this.#parts.events.now,
       wall: machine.wall(),
     };
@@ -237,7 +238,7 @@ export class Terminal {
   /** The part of the resilience analysis that a drain reads. The daemon's own entry point is asynchronous. */
   #assess(node: ClusterNode, lost: string): Loss | string {
     const reading = this.#reading(node);
-    if (!node.controller.state.isSettled) return 'the cluster is busy';
+    if (!node.controller.state.isSettled && !node.isOnlyRecovering) return 'the cluster is busy';
     if (reading.nodes.some(({ unclean }) => unclean === true)) return 'a node is unclean';
     const [now, at] = [instant(this.#machine.monotonic()), epoch(this.#machine.wall())];
     const facts = lossFacts(node, reading, now, at);
@@ -247,7 +248,12 @@ export class Terminal {
       ...quorumProblems(facts, others),
       ...placementProblems(facts, lost, stranded, missingSoftware(facts)),
     ];
-    return { kind: 'node', name: lost, isSurvived: problems.length === 0, problems };
+    return {
+      kind: 'node',
+      name: lost,
+      isSurvived: problems.length === 0,
+      problems: [...problems, ...drainProblems(stranded)],
+    };
   }
 }
 

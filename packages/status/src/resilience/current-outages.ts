@@ -7,6 +7,7 @@ import { listed } from './loss-facts.ts';
 const descriptions: Partial<Record<ServiceState, string>> = {
   'no-primary': 'not promoted',
   'crash-loop': 'in a crash loop',
+  changing: 'being restarted after a failure',
 };
 
 /** The services that are down or blocked. */
@@ -16,7 +17,8 @@ function outages(report: StatusReport): ReadonlyMap<string, string> {
     const { name, state, rows, isFenceDevice } = service;
     if (isFenceDevice) continue;
     if (rows.some(({ flags }) => flags.includes('blocked'))) found.set(name, 'blocked');
-    else if (isDown(service)) found.set(name, descriptions[state] ?? 'not running');
+    else if (isDown(service) || (state === 'changing' && report.transition.isOnlyRecovering === true))
+      found.set(name, descriptions[state] ?? 'not running');
   }
   return found;
 }

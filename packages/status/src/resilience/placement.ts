@@ -66,7 +66,21 @@ export function placementProblems(
   });
 }
 
-export function drainProblems({ followingRole }: StrandedServices): readonly LossProblem[] {
+export const drainProblems = (stranded: StrandedServices): readonly LossProblem[] => [
+  ...retryProblems(stranded),
+  ...roleProblems(stranded),
+];
+
+/** After a failure, a retry is the best that the cluster can do. A planned drain should not depend on one. */
+function retryProblems({ retried }: StrandedServices): readonly LossProblem[] {
+  if (retried === undefined) return [];
+  const { resources, nodes } = retried;
+  const text = `${listed(resources)} would depend on a retry on ${listed(nodes)}, after a recent failure there`;
+  const fix = `fix the failure on ${listed(nodes)}, then run: ${sh`systole resource cleanup ${resources[0] ?? ''}`}`;
+  return [{ kind: 'placement', text, fix, resources, isDrainOnly: true, needsRetry: true }];
+}
+
+function roleProblems({ followingRole }: StrandedServices): readonly LossProblem[] {
   if (followingRole === undefined) return [];
   const { check, resources } = followingRole;
   const text = `${listed(resources)} would move only when the role check ${check} passes on another node`;

@@ -29,7 +29,12 @@ export function summarizeLosses(losses: readonly Loss[], risks: readonly WeakPoi
         : ` or ${more.length === 1 ? more[0]?.name : `any of ${counted(more.length, 'other node')}`}`;
     return { text: `would not survive the loss of ${first?.name}${others}: ${first?.text}`, fix };
   });
-  const [weakest, ...others] = [...fatal, ...risks].filter(
+  const retries = losses.flatMap(({ name, problems: own }) =>
+    own
+      .filter(({ needsRetry }) => needsRetry === true)
+      .map(({ text, fix }) => ({ text: `without ${name}, ${text}`, fix })),
+  );
+  const [weakest, ...others] = [...fatal, ...retries, ...risks].filter(
     ({ fix }, index, all) => all.findIndex((one) => one.fix === fix) === index,
   );
   const survives = 'Survives the loss of any one node';

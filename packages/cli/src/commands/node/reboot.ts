@@ -13,6 +13,7 @@ import { failProcedure } from '@systole/procedures/record';
 import { TurnWaiter } from '@systole/procedures/reboot/turn-waiter';
 import { parseDuration, printable, sh, SystoleError } from '@systole/kernel';
 import { testWitness } from '@systole/procedures/take-out';
+import { isOnlyRetrying } from '@systole/procedures/retries';
 import { rebootOptions } from '../../options/node-reboot.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
@@ -150,7 +151,8 @@ async function factsOf({ context, request }: Reboot, needsAnalysis: (cib: Cib) =
   const { client } = context;
   const [stored, { quorate, transition, timeZone = 'UTC' }] = await Promise.all([client.cib(), client.status()]);
   const cib = withQuorum(stored, quorate);
-  const facts = { cib, present: { now: Date.now(), timeZone }, isIdle: quorate && transition.state === 'idle' };
+  const isIdle = quorate && (transition.state === 'idle' || isOnlyRetrying(cib, transition.remaining));
+  const facts = { cib, present: { now: Date.now(), timeZone }, isIdle };
   if (!facts.isIdle || !needsAnalysis(cib)) return facts;
   const { standbyProblems = [] } = await client.previewResilience({ stoppedNode: request.node });
   const { losses } = await client.resilience({ wait: true });

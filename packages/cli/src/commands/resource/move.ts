@@ -64,6 +64,7 @@ async function effectsOf(cib: Cib, configuration: Cib['configuration']): Promise
 
 const bannedFrom = (id: string, node: string): WantedState => ({
   concerns: ({ resources }) => rowsNamed(resources, id),
+  resources: [id],
   unmet: ({ resources }) => (edits.placesOf(resources, id).includes(node) ? [`${id} is still on ${node}`] : []),
 });
 
@@ -72,6 +73,7 @@ function placedElsewhere({ id, node, at }: edits.Target): WantedState {
   const isAsked = (place: string): boolean => (node === undefined ? !at.includes(place) : place === node);
   return {
     concerns: ({ resources }) => rowsNamed(resources, id),
+    resources: [id],
     unmet: ({ resources }) => {
       const places = edits.placesOf(resources, id);
       if (places.length > 0 && places.every(isAsked)) return [];

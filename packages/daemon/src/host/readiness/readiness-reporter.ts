@@ -92,8 +92,9 @@ export class ReadinessReporter {
   }
 
   get #isIdle(): boolean {
-    const { isSettled, quorum } = this.#parts.sources.node.controller.state;
-    return isSettled && quorum === 'held';
+    const { node } = this.#parts.sources;
+    const { isSettled, quorum } = node.controller.state;
+    return (isSettled || node.isOnlyRecovering) && quorum === 'held';
   }
 
   #schedule(delayMs: number): void {

@@ -220,6 +220,7 @@ export class CallerAccess {
 const withoutRunning = ({
   running: _running,
   waiting: _waiting,
+  remaining: _remaining,
   ...rest
 }: StatusReport['transition']): StatusReport['transition'] => rest;
 

@@ -87,7 +87,7 @@ export function periodicStandbyCheck(
     const { isSettled } = node.controller.state;
     const { configuration } = node.cib;
     const isDue = last?.configuration !== configuration || now() - last.at >= checkEveryMs;
-    if (!isSettled || !isDue || isChecking) return;
+    if (!(isSettled || node.isOnlyRecovering) || !isDue || isChecking) return;
     last = { at: now(), configuration };
     isChecking = true;
     checkStandbys(cluster)

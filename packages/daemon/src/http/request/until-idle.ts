@@ -1,16 +1,25 @@
 /** Waits until the cluster is idle. */
+import { affectedBy } from '@systole/diagnostics/decision/remaining-actions';
 import type { Backend } from './backend.ts';
 
-/** Checks after every turn of the daemon. Resolves to false on a timeout or abort. */
+/**
+ * Checks after every turn of the daemon. Resolves to false on a timeout or abort.
+ *
+ * @param resource Limits the wait to the actions that a change to this resource may cause.
+ */
 export async function untilIdle(
   { node, afterTurn }: Backend,
   timeoutMs: number,
   signal: AbortSignal,
+  resource?: string,
 ): Promise<boolean> {
-  if (node.isClusterIdle) return true;
+  const isAffected = resource === undefined ? undefined : affectedBy(node.cib.configuration, [resource]);
+  const isDone = (): boolean =>
+    node.isClusterIdle || (isAffected !== undefined && node.remainingActions?.some(isAffected) === false);
+  if (isDone()) return true;
   const done = Promise.withResolvers<boolean>();
   const stop = afterTurn(() => {
-    if (node.isClusterIdle) done.resolve(true);
+    if (isDone()) done.resolve(true);
   });
   const timer = setTimeout(() => done.resolve(false), timeoutMs);
   signal.addEventListener('abort', () => done.resolve(false));

@@ -86,7 +86,7 @@ async function answered(
     lastChange: () => (access.isBound ? undefined : node.controller.replica.state.records.at(-1)),
     wall: options.now,
     membership: () => membershipOf(backend),
-    untilIdle: (timeoutMs) => untilIdle(backend, timeoutMs, signal),
+    untilIdle: (timeoutMs, resource) => untilIdle(backend, timeoutMs, signal, resource),
     planningCib,
     request,
   });
