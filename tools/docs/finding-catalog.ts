@@ -89,6 +89,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.several': 'A resource is active on several nodes.',
   'resource.stray':
     'The health check of a resource passes on a node where it is stopped, so a second copy may be running.',
+  'resource.starting': 'Resources have been starting for more than a second, and are not available yet.',
   'resource.twice': 'A resource ran on several nodes at the same time. Check its data.',
   'resource.unhealthy': 'A health check fails on every node, so the resource is left running.',
   'resource.unmanaged': 'A resource is unmanaged.',

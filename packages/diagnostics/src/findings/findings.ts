@@ -20,8 +20,8 @@ import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
 import { quorumDeviceFindings } from './quorum-device.ts';
 import { uncleanRebootFindings } from './unclean-reboots.ts';
-import { waitingNotes } from './waiting-actions.ts';
 import { preventionAdvice } from './unit-hazards.ts';
+import { startingNotes, waitingNotes } from './waiting-actions.ts';
 
 /** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */
 export function statusFindings(report: StatusReport, now: number): readonly StatusFinding[] {
@@ -52,6 +52,7 @@ export function collectFindings(
     ...resourceFindings(report, facts),
     ...procedureFindings(report, now),
     ...moveNotes(report, facts),
+    ...startingNotes(report),
     ...waitingNotes(report),
     ...linkFindings(report, facts),
     ...configurationFindings(facts),

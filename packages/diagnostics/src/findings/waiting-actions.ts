@@ -1,5 +1,6 @@
-/** Reports the actions that have not started, grouped by what they are waiting for. */
+/** Reports slow starts, and the actions that have not started, grouped by what they are waiting for. */
 import type { StatusReport, StatusFinding } from '@systole/api';
+import { resourceIdOf } from '@systole/cib';
 import { listed } from './names.ts';
 
 type WaitingAction = NonNullable<StatusReport['transition']['waiting']>[number];
@@ -14,6 +15,22 @@ export function waitingNotes({
   return waitingUnlisted === undefined || notes.length === 0
     ? notes
     : [...notes, note(`${waitingUnlisted} more actions are waiting`, {})];
+}
+
+/** A service that is warming up is not available yet, even if it has no failure or move to report. */
+export function startingNotes({
+  transition: { remaining = [] },
+  failures,
+  moving = [],
+}: StatusReport): readonly StatusFinding[] {
+  const reported = new Set([...failures, ...moving].map(({ resource }) => resourceIdOf(resource)));
+  const starts = remaining.filter(
+    ({ operation, resource = '', waitsFor, cause }) =>
+      operation === 'start' && (waitsFor ?? cause) === undefined && !reported.has(resourceIdOf(resource)),
+  );
+  if (starts.length === 0) return [];
+  const text = `still starting: ${listed(starts.map(({ resource, node }) => `${resource} on ${node}`))}`;
+  return [{ code: 'resource.starting', level: 'note', text, about: {}, cures: [] }];
 }
 
 const note = (text: string, about: StatusFinding['about']): StatusFinding => ({

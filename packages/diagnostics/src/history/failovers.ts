@@ -61,19 +61,47 @@ const totals = (outages: readonly (Outage & { readonly resource: string })[], no
     ...(own.some(({ to }) => to >= now) ? { isOngoing: true } : {}),
   }));
 
-/** Groups the events from each triggering failure until the cluster is idle. */
+/** Failures that are this close together probably have the same cause. */
+const commonCauseMs = 5000;
+/** A resource or node that fails this soon after its last event has not recovered from the earlier failure. */
+const relapseMs = 60_000;
+
+/**
+ * Groups the events from each triggering failure until the cluster is idle. Retries may keep it busy for long, so several
+ * groups can be open. An event belongs to the one that last mentioned its resource, or else to the newest.
+ */
 function groups(rows: readonly TimelineRow[]): readonly (readonly TimelineRow[])[] {
   const found: TimelineRow[][] = [];
-  let open: TimelineRow[] | undefined;
+  let newest: TimelineRow[] | undefined;
+  const byResource = new Map<unknown, TimelineRow[]>();
   for (const row of rows) {
-    if (open === undefined && triggers.has(row.event)) {
-      open = [];
-      found.push(open);
+    const { resource } = row.fields;
+    let group = byResource.get(resource) ?? newest;
+    if (triggers.has(row.event) && (group === undefined || !continues(group, row))) {
+      group = [];
+      found.push(group);
+      newest = group;
     }
-    open?.push(row);
-    if (row.event === 'cluster.settled') open = undefined;
+    group?.push(row);
+    if (group !== undefined && resource !== undefined) byResource.set(resource, group);
+    if (row.event !== 'cluster.settled') continue;
+    newest = undefined;
+    byResource.clear();
   }
   return found;
+}
+
+/** Whether a further failure is part of a failover. Only monitors and lost nodes reveal new failures. */
+function continues(group: readonly TimelineRow[], { event, at, fields }: TimelineRow): boolean {
+  if (event === 'resource.failed' && fields['operation'] !== 'monitor') return true;
+  if (at - (group[0]?.at ?? at) <= commonCauseMs) return true;
+  const recent = group.slice(group.findLastIndex((row) => at - row.at > relapseMs) + 1);
+  return event === 'resource.failed'
+    ? recent.some((row) => row.fields['resource'] === fields['resource'])
+    : recent.some(
+        (row) =>
+          row.event === 'node.lost' || (row.event === 'fencing.requested' && row.fields['target'] === fields['node']),
+      );
 }
 
 /** An operation that began before the failure is not part of the failover, however late it finishes. */

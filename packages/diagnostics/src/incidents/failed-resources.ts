@@ -22,6 +22,8 @@ const failureCodes: ReadonlySet<string> = new Set([
 /** Failures that precede the latest one by more than this belong to an earlier incident. */
 const incidentS = 300;
 
+const recovering = 'The cluster is recovering it.';
+
 interface Failure extends FailureRow {
   readonly output: readonly string[];
   readonly cause: string | undefined;
@@ -125,6 +127,7 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
   // A failed probe has no fail count, so only its finding names the node.
   const uncounted = blocked.length > 0 || nodes.length === 0 ? undefined : `it failed on ${inWords(nodes)}`;
   const reason = first === undefined ? uncounted : `${they(names)} ${whatFailed(first, failures)}`;
+  const step = nextStep(service, { failures, nodes, isBlocked: blocked.length > 0, isOver }, remedies);
   return {
     ...summary,
     key: `resource ${service.name}`,
@@ -143,11 +146,9 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
       ...(dependents.length === 0 ? [] : [`As a result, ${are(namesOf(dependents))} stopped too.`]),
     ],
     ...(first === undefined || first.output.length === 0 ? {} : { output: first.output }),
-    next: [
-      ...nextAttemptOf(failures, situation.now),
-      nextStep(service, { failures, nodes, isBlocked: blocked.length > 0, isOver }, remedies),
-    ].join(' '),
-    remedies,
+    next: [...nextAttemptOf(failures, situation.now), step].join(' '),
+    // A cleanup would only disturb the recovery.
+    remedies: step === recovering ? [] : remedies,
     resources: [...names, ...namesOf(dependents)],
     nodes,
   };
@@ -289,7 +290,7 @@ function nextStep(
     const isStarting = rows.some(({ role }) => role === 'Starting');
     if (isStarting && failures.some(({ result }) => isCheckFailure(result?.exitReason)))
       return `The start waits until its health check passes. To move it now, run: ${sh`systole resource move ${top}`} NODE`;
-    if (!isRetry) return 'The cluster is recovering it.';
+    if (!isRetry) return recovering;
   }
   const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;
   const where = nodes.length === 1 ? inWords(nodes) : 'the nodes';

@@ -48,3 +48,24 @@ test('a failover does not include an unrelated start that was already in flight'
   ];
   expect(failoversIn(rows, [resource('www')], at + 600_000)).toMatchObject([{ from: at, to: at + 1000 }]);
 });
+
+test('unrelated failures are separate, even while retries keep the cluster busy', () => {
+  const failed = (ms: number, name: string, operation: string): TimelineRow =>
+    row(ms, 'resource.failed', { resource: name, node: 'n1', operation });
+  const rows = [
+    failed(0, 'shop', 'monitor'),
+    failed(1000, 'cart', 'monitor'),
+    failed(30_000, 'www', 'monitor'),
+    started(31_000, 'n1', 400),
+    failed(100_000, 'shop', 'start'),
+    row(150_000, 'node.lost', { node: 'n3', silentMs: 0 }),
+    row(200_000, 'operation.done', { resource: 'shop', node: 'n2', operation: 'start', exitCode: 0, execMs: 1000 }),
+    row(200_100, 'cluster.settled'),
+  ];
+  const found = failoversIn(rows, [resource('www')], at + 600_000);
+  expect(found.map(({ from, to }) => [from - at, to - at])).toEqual([
+    [150_000, 200_100],
+    [30_000, 31_000],
+    [0, 200_000],
+  ]);
+});

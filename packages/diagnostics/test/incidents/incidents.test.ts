@@ -70,6 +70,24 @@ describe('failed resources', () => {
     ]);
   });
 
+  describe('during a slow start', () => {
+    const remaining = [{ operation: 'start', resource: 'www', node: 'n2' }];
+    const starting = {
+      resources: [resource('www', { role: 'Starting', nodes: ['n2'] })],
+      transition: { state: 'busy', controller: 'following', remaining },
+    } as const;
+
+    test('no cleanup is offered while the cluster is recovering the service', () => {
+      expect(incidents({ ...starting, failures: [failure('www', 'n1')] })).toMatchObject([
+        { next: 'The cluster is recovering it.', remedies: [] },
+      ]);
+    });
+
+    test('the service is still listed after a cleanup', () => {
+      expect(incidents(starting)).toMatchObject([{ title: 'still starting: www on n2' }]);
+    });
+  });
+
   test.each([
     [985_000, ['health check failed', expect.stringContaining('the disk of n1 did not respond for 25s')]],
     [900_000, ['health check failed']],
