@@ -2,8 +2,8 @@
 import { type Cib, policyInput, type Procedure, resourceIdOf, withProcedure } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { settled, settledWithRetries } from '@systole/diagnostics/decision/stranded-services';
-import { type ClusterState, readClusterState, servicesIn } from '@systole/pe';
-import { isUnavailable } from '@systole/pe/services';
+import { type ClusterState, isPrimitive, readClusterState, servicesIn } from '@systole/pe';
+import { isUnavailable, type Service } from '@systole/pe/services';
 import { endStandby, failProcedure, mayEndStandby, withData } from './record.ts';
 
 export interface Snapshot {
@@ -19,9 +19,18 @@ const graceMs = { stopped: 3000, noPrimary: 30_000 };
 export const stateOf = (cib: Cib, present: Present): ClusterState =>
   readClusterState(policyInput(cib, 'recorded'), present);
 
-/** The services that should be up and are not known to be. */
+/** The services that should be up and are not known to be, or whose health check fails wherever they run. */
 export const downIn = (state: ClusterState): readonly string[] =>
-  [...servicesIn(state).values()].filter((one) => isUnavailable(one) && !one.isFenceDevice).map(({ name }) => name);
+  [...servicesIn(state).values()]
+    .filter((one) => (isUnavailable(one) || isUnhealthy(one, state)) && !one.isFenceDevice)
+    .map(({ name }) => name);
+
+function isUnhealthy({ name, servers }: Service, { instancesByConfigId }: ClusterState): boolean {
+  const sick = (instancesByConfigId.get(name) ?? [])
+    .flatMap((instance) => (isPrimitive(instance) ? [...instance.setbacks.values()] : []))
+    .filter((setback) => setback.isUnhealthy);
+  return sick.length > 0 && servers.every((server) => sick.some(({ node }) => node.name === server));
+}
 
 /**
  * The services that have gone down during the procedure. `data.down` lists those that were down before or may stop. A drain of

@@ -6,7 +6,7 @@ import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft';
 import { membersOf } from '@systole/language/items';
-import { isDown, isKnownToRun, isUnavailable, servicesOf } from '@systole/pe/services';
+import { isKnownToRun, isUnavailable, type Service, servicesOf } from '@systole/pe/services';
 
 export interface WantedState {
   /** Describes each condition that is not met. */
@@ -60,6 +60,30 @@ const concerning =
   ({ resources }) =>
     resources.filter((row) => subjects.some((subject) => isOf(row, subject)));
 
+const isUnhealthy = ({ degraded = [], resources }: StatusReport, id: string): boolean => {
+  const sick = degraded.filter(
+    ({ resource, healthCheck }) => healthCheck === 'unhealthy' && resourceIdOf(resource) === id,
+  );
+  const nodes = resources.filter((row) => resourceIdOf(row.id) === id).flatMap((row) => row.nodes);
+  return sick.length > 0 && nodes.every((node) => sick.some((one) => one.node === node));
+};
+
+/** Describes the new services that are unhealthy, or down in a way that `hasFailed` accepts. */
+function failedCreations(
+  subjects: readonly Subject[],
+  hasFailed: (service: Service<ResourceRow>, report: StatusReport) => boolean,
+): WantedState {
+  const concerns = concerning(subjects);
+  const unmet = (report: StatusReport): readonly string[] =>
+    [...servicesOf({ ...report, resources: concerns(report) }).values()].flatMap((service) => {
+      if (isUnhealthy(report, service.name)) return `${service.name} was created, but its health check fails`;
+      return isUnavailable(service) && hasFailed(service, report)
+        ? `${service.name} was created, but is not running`
+        : [];
+    });
+  return { concerns, resources: idsOf(subjects), unmet };
+}
+
 const idsOf = (subjects: readonly Subject[]): readonly string[] => subjects.map(({ id }) => id);
 
 export function stopped(subjects: readonly Subject[]): WantedState {
@@ -83,6 +107,7 @@ export function started(
       const places = placesOf(report, subject);
       const { state } = services.get(subject.id) ?? {};
       if (state === 'crash-loop') return [`${subject.id} is in a crash loop`];
+      if (isUnhealthy(report, subject.id)) return [`${subject.id} is running, but its health check fails`];
       if (places === 0) return [`${subject.id} is not running`];
       const earlier = isRestart && before !== undefined ? placesOf(before, subject) : 0;
       return places < earlier ? [`${subject.id} has ${places} of ${earlier} instances running`] : [];
@@ -97,29 +122,18 @@ export function started(
 }
 
 /** The new primitive is not down because it failed. One that only waits for a later constraint is fine. */
-export function created(id: string): WantedState {
-  const concerns = concerning([{ id, kind: 'primitive', isCloned: false }]);
-  const unmet = (report: StatusReport): readonly string[] =>
-    [...servicesOf({ ...report, resources: concerns(report) }).values()]
-      .filter((service) => isDown(service) || service.state === 'changing')
-      .filter(
-        ({ name, rows }) =>
-          rows[0]?.failedProbes !== undefined || report.failures.some((one) => isFailureOf(one, name)),
-      )
-      .map(({ name }) => `${name} was created, but is not running`);
-  return { concerns, resources: [id], unmet };
-}
+export const created = (id: string): WantedState =>
+  failedCreations([{ id, kind: 'primitive', isCloned: false }], hasFailures);
 
-/** None of the new resources is down, for whatever reason. */
-export function deployed(subjects: readonly Subject[]): WantedState {
-  const concerns = concerning(subjects);
-  const unmet = (report: StatusReport): readonly string[] =>
-    [...servicesOf({ ...report, resources: concerns(report) }).values()]
-      // Many agents set their promotion score only in a later monitor.
-      .filter((service) => isUnavailable(service) && service.state !== 'no-primary')
-      .map(({ name }) => `${name} was created, but is not running`);
-  return { concerns, resources: idsOf(subjects), unmet };
-}
+const hasFailures = ({ name, rows }: Service<ResourceRow>, { failures }: StatusReport): boolean =>
+  rows[0]?.failedProbes !== undefined || failures.some((one) => isFailureOf(one, name));
+
+/** None of the new resources is down, unless they wait for a primary: many agents choose one only in a later monitor. */
+export const deployed = (subjects: readonly Subject[]): WantedState =>
+  failedCreations(subjects, (service, report) => {
+    const services = servicesOf({ ...report, resources: concerning(subjects)(report) });
+    return hasFailures(service, report) || services.values().every(({ state }) => state !== 'no-primary');
+  });
 
 /** No subject has failed again since the cleanup. */
 export function withoutFailures(subjects: readonly Subject[], node: string | undefined): WantedState {

@@ -44,6 +44,7 @@ const running = [
 ];
 
 interface World {
+  readonly degraded?: NonNullable<StatusReport['degraded']>;
   readonly resources?: readonly ResourceRow[];
   readonly failures?: readonly FailureRow[];
   readonly modes?: StatusReport['modes'];
@@ -73,6 +74,7 @@ function clusterOf(...worlds: readonly World[]) {
     transition: { state: world().isBusy === true ? 'busy' : 'idle', controller: 'dc' },
     fencing: [],
     failures: world().failures ?? [],
+    degraded: world().degraded ?? [],
     messages: [],
   });
   return {
@@ -165,6 +167,15 @@ describe.concurrent('a command that waits', () => {
     const { status, error } = await run(line, clusterOf({}, after));
     expect(status).toBe(1);
     expect(error).toContain(`error: the cluster did not reach the requested state: ${text}`);
+  });
+
+  test('does not consider an unhealthy copy started', async () => {
+    const world = {
+      degraded: [{ resource: 'a', node: 'n1', reason: 'status 503', healthCheck: 'unhealthy' }],
+    } as const;
+    const { status, error } = await run('--wait resource start a', clusterOf(world, world));
+    expect(status).toBe(1);
+    expect(error).toContain('a is running, but its health check fails');
   });
 
   test('has a distinct exit status on timeout, and reports what is still pending', async () => {

@@ -3,7 +3,7 @@
  * procedures wait only for the actions that concern them.
  */
 import type { WaitingAction } from '@systole/api';
-import { type Cib, type Configuration, type OperationRecord, parseScore, resourceIdOf } from '@systole/cib';
+import { type Cib, type Configuration, healthOf, type OperationRecord, parseScore, resourceIdOf } from '@systole/cib';
 import { dependenciesOf } from './dependencies.ts';
 
 /** The stop that belongs to a recovery begins within this time of the failure. */
@@ -24,17 +24,25 @@ export function unrecoveredFailures({ status }: Cib, resource: string): number {
       .map(({ value = '' }) => value);
   const count = valuesOf('fail-count-').reduce((sum, value) => sum + (parseScore(value) ?? 0), 0);
   if (count === 0) return 0;
-  const failedAt = Math.max(0, ...valuesOf('last-failure-').map((value) => Number(value) || 0));
+  const records = status.nodes
+    .flatMap(({ history }) => history.filter((one) => resourceIdOf(one.id) === id))
+    .flatMap(({ operations }) => operations);
+  const endOf = ({ lastChange = 0, execMs = 0 }: OperationRecord): number => lastChange + Math.ceil(execMs / 1000);
+  // The attribute has the time at which the failed operation began.
+  const failedAt = Math.max(
+    ...valuesOf('last-failure-').map((value) => Number(value) || 0),
+    ...records.filter((record) => record.id.endsWith('_last_failure_0')).map(endOf),
+  );
   // A node keeps only its last operation, so a later stop is all that remains of a successful start.
-  const hasRun = ({ operation, exitCode, lastChange = 0, execMs = 0 }: OperationRecord): boolean =>
-    operation === 'stop'
-      ? lastChange > failedAt + recoveryStopSeconds
-      : isActivation({ operation }) && exitCode === 0 && lastChange + Math.floor(execMs / 1000) > failedAt;
-  const records = status.nodes.flatMap(({ history }) => history.filter((one) => resourceIdOf(one.id) === id));
-  return records.some(({ operations }) => operations.some(hasRun)) ? 0 : count;
+  const hasRun = (record: OperationRecord): boolean =>
+    record.operation === 'stop'
+      ? (record.lastChange ?? 0) > failedAt + recoveryStopSeconds
+      : isActivation(record) && record.exitCode === 0 && healthOf(record) === undefined && endOf(record) > failedAt;
+  return records.some(hasRun) ? 0 : count;
 }
 
-export const isActivation = ({ operation }: WaitingAction): boolean => operation === 'start' || operation === 'promote';
+export const isActivation = ({ operation }: Pick<WaitingAction, 'operation'>): boolean =>
+  operation === 'start' || operation === 'promote';
 
 /** Whether the action starts a resource that is down after at least `failuresMin` failures, or one that waits for it. */
 export function isRecovery(cib: Cib, action: WaitingAction, failuresMin = 1): boolean {

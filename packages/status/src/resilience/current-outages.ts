@@ -20,6 +20,8 @@ function outages(report: StatusReport): ReadonlyMap<string, string> {
     else if (isDown(service) || (state === 'changing' && report.transition.isOnlyRecovering === true))
       found.set(name, descriptions[state] ?? 'not running');
   }
+  for (const { resource, healthCheck } of report.degraded ?? [])
+    if (healthCheck === 'unhealthy') found.set(resource, 'unhealthy');
   return found;
 }
 
