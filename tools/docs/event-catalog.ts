@@ -132,6 +132,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'resource.failed': 'A resource operation failed.',
   'resource.found': 'A probe found a resource that was already active.',
   'resource.hint': 'A process, address or mount of a resource disappeared, so its monitor runs early (debug).',
+  'resource.killed': 'A unit did not stop within its timeout, so its processes were killed.',
   'resource.suspect': 'A monitor of a self-healing resource failed, and is repeated to confirm the failure.',
   'resource.twice': 'A resource was active on several nodes.',
   'run.failed': 'A file in the run directory could not be written.',

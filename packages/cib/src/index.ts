@@ -157,3 +157,4 @@ export {
 } from './model/health-records.ts';
 export { isCrashLooping, withCrashCount } from './model/crash-loop.ts';
 export { externalStartIn, externalStartOf } from './model/external-start.ts';
+export { isForcedStop } from './model/forced-stop.ts';

@@ -344,7 +344,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     const state = this.#context.resources.get(resource);
     if (state?.lastChecked === undefined || state.startedWith !== undefined) return;
     if ([state.current, ...state.queue].some((queued) => queued?.request.intervalMs === 0)) return;
-    const request = ownProbe(state.lastChecked, responds);
+    const request = ownProbe(state.lastChecked, responds === true ? 'check' : 'unit');
     state.queue = [...state.queue, { request, queuedAt: this.#context.now, isAdoption: false }];
     this.#begin(state);
   }

@@ -13,6 +13,7 @@ import {
   digestWithout,
   type Health,
   healthName,
+  isForcedStop,
   isRemoteAgent,
   machineName,
   type OperationRecord,
@@ -158,7 +159,8 @@ function body(run: Run, operation: string, key: string, failed: boolean): Omit<O
     callId: run.callId,
     exitCode: result.exitCode,
     status: result.status,
-    ...((failed || isDegraded || externalStartIn(result) !== undefined) && result.exitReason !== undefined
+    ...((failed || isDegraded || isForcedStop(result) || externalStartIn(result) !== undefined) &&
+    result.exitReason !== undefined
       ? { exitReason: result.exitReason }
       : {}),
     transitionKey: request.transitionKey,

@@ -1,7 +1,7 @@
 /** Accessors for operation requests (timeout, meta attributes, secrets), and construction of internal probes. */
 import { operationAttributes, optionValue } from '@systole/cib';
 import { byCodeUnit } from '@systole/kernel';
-import { exitCode, respondsMeta } from '@systole/ra';
+import { exitCode, strayMeta } from '@systole/ra';
 import type { Execute } from './contract.ts';
 
 /** The timeout of an operation that has none configured. */
@@ -54,11 +54,11 @@ export const withoutDelay = (request: Execute): Execute => {
 const ownPrefix = 'look/';
 
 /** Builds an internal probe, which checks the state of the resource that `origin` acted on. */
-export const ownProbe = (origin: Execute, responds = false): Execute => ({
+export const ownProbe = (origin: Execute, stray?: 'unit' | 'check'): Execute => ({
   ...withoutDelay(origin),
   meta: {
-    ...Object.fromEntries(Object.entries(origin.meta).filter(([name]) => name !== respondsMeta)),
-    ...(responds ? { [respondsMeta]: 'true' } : {}),
+    ...Object.fromEntries(Object.entries(origin.meta).filter(([name]) => name !== strayMeta)),
+    ...(stray === undefined ? {} : { [strayMeta]: stray }),
   },
   operationId: `${ownPrefix}${origin.resource}`,
   operation: 'monitor',

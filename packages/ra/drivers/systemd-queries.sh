@@ -128,6 +128,8 @@ has_processes() {
 # Polls until the unit has reached a stable state. During `systemctl restart`, a unit is briefly inactive with a queued job.
 settle() {
 	ask
+	# A second copy should be stopped before it is ready. In a crash loop, it never would be.
+	[ -z "$SYSTOLE_STRAY" ] || [ "$active" != activating ] || active=active
 	while [ -n "$active" ] && ! is_up && ! has_crashed; do
 		! is_down || { [ "${job:-0}" != 0 ] && is_ours; } || return 0
 		wait_a_little || return 0

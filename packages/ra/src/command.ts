@@ -13,8 +13,8 @@ export interface AgentCommand {
   readonly stdin: string;
 }
 
-/** Set in the meta attributes of a probe if the resource's health check passes although it should be stopped. */
-export const respondsMeta = 'probe:responds';
+/** The meta attribute of a probe that says why a stopped resource seems to be running: its `unit`, or its `check`. */
+export const strayMeta = 'probe:stray';
 
 const unitEnvironment = (
   { timeoutMs, intervalMs, meta }: OperationContext,
@@ -25,7 +25,7 @@ const unitEnvironment = (
   SYSTOLE_INTERVAL_MS: String(intervalMs),
   ...defined({
     SYSTOLE_ON_FAIL: (meta['on_fail'] ?? meta['on-fail'])?.toLowerCase(),
-    SYSTOLE_RESPONDS: meta[respondsMeta],
+    SYSTOLE_STRAY: meta[strayMeta],
   }),
 });
 

@@ -4,10 +4,10 @@
  * the low-priority query process, with one bounded question per node.
  */
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest, StatusReport } from '@systole/api';
-import { allPrimitives, applyChange, type Cib, hasSelfHealingDefault, withQuorum } from '@systole/cib';
+import { allPrimitives, applyChange, type Cib, withQuorum } from '@systole/cib';
 import { noneStranded, settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import type { AnswerTo, Question } from '@systole/diagnostics/questions/answer-question';
-import { epoch, SystoleError } from '@systole/kernel';
+import { defined, epoch, SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
 import { watchdogDevice } from '@systole/stonith';
 import { isSteady } from '@systole/diagnostics/findings/running';
@@ -23,7 +23,7 @@ import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
 import { withQuorumSettings } from './resilience/planned-settings.ts';
 import { readinessIn } from './resilience/readiness.ts';
-import { enableSelfHealing, risksOf } from './resilience/risks.ts';
+import { risksOf, suggestionFor } from './resilience/risks.ts';
 import { summarizeLosses, unknownResilience } from './resilience/summary.ts';
 import { publishedProblems, standbyProblems } from './standby/published-problems.ts';
 import type { StatusSources } from './status-sources.ts';
@@ -92,7 +92,9 @@ export class ResilienceMonitor {
       ...(fencing === undefined ? {} : { fencing }),
       ...(problems.length === 0 ? {} : { standbyProblems: problems }),
       ...(recent.length === 0 ? {} : { recentDifferences: recent }),
-      ...(hasSelfHealingDefault(cib.configuration) ? {} : { suggestion: enableSelfHealing }),
+      ...defined({
+        suggestion: suggestionFor(cib, { now: this.#parts.sources.wall(), timeZone: this.#parts.sources.timeZone }),
+      }),
     };
   }
 

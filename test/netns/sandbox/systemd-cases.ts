@@ -228,6 +228,11 @@ async function unitCases(): Promise<void> {
     (await tryRun(['env', 'SYSTOLE_INTERVAL_MS=1000', ...driver])).code,
   );
 
+  await run(['systemctl', 'start', '--no-block', 'slow@1000']);
+  await until('it is on its way', async () => (await show('slow@1000', 'ActiveState')) === 'activating');
+  const stray = await tryRun(['env', 'SYSTOLE_STRAY=unit', ownPlaces().systemdDriver, 'monitor', 'slow@1000.service']);
+  found('a stray copy that is still starting: probe', `${stray.code} ${stray.stderr}`);
+
   mkdirSync('/etc/systemd/system/lab@7.service.d');
   writeFileSync('/etc/systemd/system/lab@7.service.d/override.conf', '[Service]\nRestart=always\n');
   await results('systemd:lab@7', 'start');
@@ -235,7 +240,8 @@ async function unitCases(): Promise<void> {
 
   const stops = ['draining', 'immortal', 'stuck-launcher'].map(async (unit) => {
     await results(`systemd:${unit}`, 'start');
-    return (await operate(`systemd:${unit}`, 'stop', { timeoutMs: 15_000 })).result;
+    const { result, reason } = await operate(`systemd:${unit}`, 'stop', { timeoutMs: 15_000 });
+    return `${result} ${reason.replace(/:.*/u, '')}`;
   });
   found('stops that hang: a server, one without SIGKILL, a launcher', await Promise.all(stops));
   found('processes that are left', (await tryRun(['pgrep', '-cfx', 'sleep 1003'])).stdout.trim());

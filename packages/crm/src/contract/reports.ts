@@ -1,6 +1,5 @@
 /** Events for the log and the timeline, each with a human-readable text and structured fields. */
-import { isReloadRecord } from '@systole/cib';
-import { type Cib, formatVersion } from '@systole/cib';
+import { type Cib, formatVersion, isForcedStop, isReloadRecord } from '@systole/cib';
 import { confirmedManually, describeOutcome, type Report } from '@systole/kernel';
 import type { DepartedMember } from './contract.ts';
 import type { ChangeMessage, Fenced, ResultMessage } from './messages.ts';
@@ -47,6 +46,7 @@ export function operationEnded(from: string, message: ResultMessage): Report {
   const took = execMs === undefined ? {} : { execMs };
   const fields = { resource, node: from, operation, intervalMs, exitCode, status: record.status, ...took };
   const name = operationName(from, message);
+  if (isForcedStop(record)) return report('warn', 'resource.killed', `${name}: ${record.exitReason}`, fields);
   if (hasSucceeded) {
     const level = isProbe || intervalMs > 0 ? 'debug' : 'info';
     return report(level, 'operation.done', `${name} done`, fields);

@@ -1,11 +1,14 @@
 /** Weak points that do not make the loss of a node fatal, but cause an outage or a second copy in another way. */
 import type { WeakPoint } from '@systole/api';
-import { clusterOption, watchdogTimeoutMs } from '@systole/cib';
+import { type Cib, clusterOption, hasSelfHealingDefault, watchdogTimeoutMs } from '@systole/cib';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { describeHazards } from '@systole/diagnostics/findings/unit-hazards';
 import { outletViolations } from '@systole/diagnostics/lint/fence-outlets';
 import { unconfirmedCycles } from '@systole/diagnostics/lint/fence-parameters';
 import { quorumFacts } from '@systole/diagnostics/lint/split';
 import { unfencedWait } from '@systole/diagnostics/lint/unfenced-wait';
+import { sh } from '@systole/kernel';
 import { standbyProblems } from '../standby/published-problems.ts';
 import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
@@ -25,7 +28,19 @@ export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
 ];
 
 /** Only a suggestion, so that an upgrade changes no cluster's summary or alerts. */
-export const enableSelfHealing: WeakPoint = {
+export function suggestionFor(cib: Cib, present: Present): WeakPoint | undefined {
+  if (!hasSelfHealingDefault(cib.configuration)) return enableSelfHealing;
+  const exposed = unitServices(cib, '', present)
+    .filter((one) => one.unit !== undefined && one.isSingle && one.isManaged && !one.preventsExternalStart)
+    .map(({ id }) => id);
+  if (exposed[0] === undefined) return undefined;
+  return {
+    text: `systemctl, a package update or a deployment tool could start a second copy of ${listed(exposed)}`,
+    fix: sh`systole resource meta ${exposed[0]} set prevent-external-start true`,
+  };
+}
+
+const enableSelfHealing: WeakPoint = {
   text: 'self-healing is not enabled by default, so a service that fails on all nodes may stay down until you clean it up',
   fix: 'systole configure rsc_defaults self-healing=true',
 };
