@@ -6,10 +6,10 @@ import type { Observer } from './observer.ts';
 import type { Subject } from './subjects.ts';
 
 /** When the resource was locked to the node, in seconds since the Unix epoch; 0 if it was not. */
-export const lockTime = ({ source }: History): number => wholeNumber(source.shutdownLock) ?? 0;
+const lockTime = ({ source }: History): number => wholeNumber(source.shutdownLock) ?? 0;
 
 /** The first second in which the lock no longer applies. */
-export const lockEnd = ({ shutdownLockLimitMs }: Options, since: number): number =>
+const lockEnd = ({ shutdownLockLimitMs }: Options, since: number): number =>
   shutdownLockLimitMs === 0 ? Infinity : since + secondsOf(shutdownLockLimitMs) + 1;
 
 type Lock = PrimitiveInstance['lock'];
