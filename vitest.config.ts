@@ -58,14 +58,14 @@ const slow = [
   'packages/{ra,stonith}/contract/agents.test.ts',
   'test/conformance/{adoption,crm-mon,place}.test.ts',
   'test/conformance/{executor,fencing-disk}.test.ts',
-  'test/model/**',
+  'test/{model,oracle}/**',
   'test/simulation/!(sample).test.ts',
   'test/terminal/**',
   'test/tidy/reference.test.ts',
   'test/tidy/unused.test.ts',
   'test/transcripts/agent-state.test.ts',
   'test/transcripts/options/effects.test.ts',
-  'test/transcripts/{causes,parity,sick-service}.test.ts',
+  'test/transcripts/{causes,parity,predictions,sick-service}.test.ts',
 ];
 
 const maySkip = (file: string): boolean => /\b(?:skip|skipIf|runIf)\b/u.test(readFileSync(file, 'utf8'));
