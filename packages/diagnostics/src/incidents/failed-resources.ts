@@ -39,12 +39,11 @@ interface Failed {
 export function failedResources(situation: Situation): readonly Incident[] {
   const { services, report } = situation;
   const rows = Map.groupBy(report.failures, ({ resource }) => resourceIdOf(resource));
-  // A service that recovered and was stopped later is not stopped because of its failures.
+  // A service that recovered, and later was stopped or lost its node, is not down because of its failures.
   const isUnrelated = (service: Service): boolean =>
-    isStopped(service) &&
-    report.transition.state === 'idle' &&
     situation.facts.restarted?.has(service.name) === true &&
-    rows.get(service.name)?.some(isBan) !== true;
+    ((service.state === 'unknown' && service.rows.some(({ flags }) => flags.includes('unclean'))) ||
+      (isStopped(service) && report.transition.state === 'idle' && rows.get(service.name)?.some(isBan) !== true));
   const serviceOf = ({ about }: StatusFinding): Service | undefined => services.named(about.resource ?? '');
   const found = situation.claimFindings((finding) => {
     const service = serviceOf(finding);

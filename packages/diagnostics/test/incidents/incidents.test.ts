@@ -167,6 +167,13 @@ describe('a lost node', () => {
     ...more,
   });
 
+  test('comes before the failures from which its service had recovered', () => {
+    const found = incidents({ ...lost, failures: [failure('www', 'n1')] }, { restarted: new Set(['www']) });
+    expect(found.filter(({ level }) => level === 'down')).toMatchObject([
+      { key: 'node n2', title: 'www is probably down' },
+    ]);
+  });
+
   test('needs no action while it is being fenced, but offers one', () => {
     const [incident] = incidents({ ...lost, fencing: [fencing({ actsFrom: now - 1 })] });
     expect(incident).toMatchObject({
