@@ -88,8 +88,6 @@ function followPartner(
   permitted: ScoreSheet,
 ): ScoreSheet {
   const { board } = context;
-  // Avoiding only the partner would drive the instance off whichever node it is on.
-  if (link.score < 0 && !isMandatory(link)) return heed(board, scores, link, copies);
   const isRuledOut = (node: Node): number => Number(link.score >= INFINITY && permitted.on(node) <= -INFINITY);
   const isBetter = (a: Node, b: Node): boolean =>
     (isRuledOut(a) - isRuledOut(b) || scores.on(b) - scores.on(a) || compareEquals(context, a, b, undefined)) < 0;
@@ -98,6 +96,9 @@ function followPartner(
     if (copy.node === undefined || !board.slot(copy.node).isAvailable || board.isBlocked(unitOf(copy))) continue;
     if (partner?.node === undefined || isBetter(copy.node, partner.node)) partner = copy;
   }
+  // Avoiding only the partner on its own node would drive the instance off each node that it goes to.
+  const isAtHome = link.dependent.activeNodes.some((node) => node === partner?.node);
+  if (isAtHome && link.score < 0 && !isMandatory(link)) return heed(board, scores, link, copies);
   return follow(board, scores, link, partner === undefined ? [] : [wholeOf(board, link, partner)]);
 }
 

@@ -95,9 +95,11 @@ class Repairer {
     // A place that cannot be taken must not cost a running service, even if a stopped one would benefit from that.
     const running = runningServices(plan.state);
     const saves = excess(supplyOf(plan), this.#supply).some((key) => running.has(key) && !this.#supply.has(key));
+    // One more instance of a working clone is worth no interruption.
+    const isHarmless = disturbedBy(this.plan, plan).length === 0;
     return this.#adopt(
       plan,
-      (gained) => gained.length > 0,
+      (gained) => gained.some((key) => isHarmless || !this.#supply.has(key)),
       (key) => saves && !running.has(key),
     );
   }

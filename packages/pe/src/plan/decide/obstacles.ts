@@ -49,7 +49,9 @@ function whyNoStart(survey: Survey, { instance, target }: Intent): Cause | undef
   if (lacksQuorum(survey, instance) && (mayHaveLeft(survey, instance) || isRedefined(survey, instance)))
     return { type: 'quorum' };
   const { type } = survey.accessOf(target);
-  const isGone = type === 'unreachable' || (type === 'fenced' && target.kind === 'member');
+  // A bundled resource may stay on a replica that is in standby, but may not start there again.
+  const isClosed = target.isStandby && target.connection?.replica !== undefined;
+  const isGone = isClosed || type === 'unreachable' || (type === 'fenced' && target.kind === 'member');
   return isGone ? { type: 'unreachable', node: target } : undefined;
 }
 
