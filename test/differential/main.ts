@@ -1,17 +1,14 @@
 /** Compares the policy engine with that of an earlier release on thousands of situations: `npm run differential`. */
-import * as current from '@systole/pe';
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { engineModule, loadEngine, releasedEngine } from '../support/released-engine.ts';
+import { currentEngine, engineModule, loadEngine, releasedEngine } from '../support/released-engine.ts';
 import { actionFacts, aspects, compare, type Difference } from './compare.ts';
+import { intendedKinds, intentionOf } from './intended.ts';
 import { describeCib, shrink } from './shrink.ts';
 import { situationsOf, type Source, sources } from './situations.ts';
-
-/** The corrections in `packages/pe/DIFFERENCES.md` account for 5.4%. The margin allows for changes of the simulator. */
-const differingMaxPercent = 6;
 
 const usage = `Usage: npm run differential -- [OPTION...] [SITUATION...]
 
@@ -20,10 +17,10 @@ const usage = `Usage: npm run differential -- [OPTION...] [SITUATION...]
   --count N         the number of situations from all sources together (default: 20000)
   --sources LIST    any of ${sources.map(({ name }) => name).join(',')}
   --aspects LIST    any of ${aspects.join(',')}
-  --examples N      print a reduced example of the N most frequent kinds of difference (default: 5)
+  --examples N      print a reduced example of the N most frequent kinds of unlisted difference (default: 5)
   --cache DIR       where situations and examples are stored; delete it after changing a generator
 
-Exit status: 1 if the engine crashes, a plan is unsafe, or more than ${differingMaxPercent}% of the situations have different actions.`;
+Exit status: 1 if the engine crashes, a plan is unsafe, or a difference is not listed in packages/pe/DIFFERENCES.md.`;
 
 const { values: options, positionals: named } = parseArgs({
   allowPositionals: true,
@@ -33,7 +30,7 @@ const { values: options, positionals: named } = parseArgs({
     sources: { type: 'string' },
     aspects: { type: 'string' },
     examples: { type: 'string', default: '5' },
-    cache: { type: 'string', default: join(tmpdir(), 'systole-differential') },
+    cache: { type: 'string', default: join(tmpdir(), `systole-differential-${releasedEngine}`) },
     help: { type: 'boolean', default: false },
   },
 });
@@ -53,16 +50,27 @@ const sourceNamed = (text: string): Source => sources.find(({ name }) => name ==
 const wanted =
   options.aspects?.split(',').map((text) => aspects.find((aspect) => aspect === text) ?? refuse(text)) ?? aspects;
 const [count, examples] = [numberOf(options.count), numberOf(options.examples)];
-const engines = { current, released: await loadEngine(engineModule(options.release)) };
+const engines = { current: currentEngine, released: await loadEngine(engineModule(options.release)) };
 
 interface Finding extends Difference {
   readonly name: string;
+  readonly intention: string | undefined;
 }
 
-function printExample({ name, aspect, kind, situation: { cib, now } }: Finding): void {
+function intentionIn(difference: Difference): string | undefined {
+  if (difference.aspect === 'crash' || difference.aspect === 'unsafe') return undefined;
+  const { cib, now } = difference.situation;
+  return intentionOf({
+    ...difference,
+    before: engines.released.schedule(cib, { now }),
+    after: engines.current.schedule(cib, { now }),
+  });
+}
+
+function printExample({ name, aspect, kind, intention, situation: { cib, now } }: Finding): void {
   const differenceIn = (smaller: typeof cib): Difference | undefined =>
-    compare(engines, { cib: smaller, now }, [aspect === 'idle' ? 'actions' : aspect]).find((one) =>
-      one.kind.startsWith(kind),
+    compare(engines, { cib: smaller, now }, [aspect === 'idle' ? 'actions' : aspect]).find(
+      (one) => one.kind.startsWith(kind) && intentionIn(one) === intention,
     );
   const example = shrink(cib, (smaller) => differenceIn(smaller) !== undefined);
   const file = join(options.cache, `${name}.json`);
@@ -93,7 +101,11 @@ async function compareSource(source: Source): Promise<{ total: number; findings:
     const situations = (await situationsOf(source, seed, engines.released, options.cache)).slice(0, total - done);
     for (const [index, situation] of situations.entries())
       findings.push(
-        ...compare(engines, situation, wanted).map((one) => ({ ...one, name: `${source.name}-${seed}.${index}` })),
+        ...compare(engines, situation, wanted).map((one) => ({
+          ...one,
+          intention: intentionIn(one),
+          name: `${source.name}-${seed}.${index}`,
+        })),
       );
     done += situations.length;
   }
@@ -109,7 +121,18 @@ async function compareAll(): Promise<void> {
   for (const source of options.sources?.split(',').map(sourceNamed) ?? sources)
     results.push(await compareSource(source));
   const findings = results.flatMap((result) => result.findings);
-  const kinds = [...Map.groupBy(findings, ({ aspect, kind }) => `${aspect} ${kind}`)].toSorted(
+  for (const kind of intendedKinds) {
+    const own = findings.filter(({ intention }) => intention === kind);
+    console.log(
+      `${String(own.length).padStart(6)}  intended, ${kind} (disruptive on upgrade ${disruptions(own, '+')}): ${own
+        .toSorted((a, b) => disruptions([b], '+') - disruptions([a], '+'))
+        .slice(0, 8)
+        .map(({ name }) => name)
+        .join(' ')}`,
+    );
+  }
+  const unlisted = findings.filter(({ intention }) => intention === undefined);
+  const kinds = [...Map.groupBy(unlisted, ({ aspect, kind }) => `${aspect} ${kind}`)].toSorted(
     ([, a], [, b]) => b.length - a.length,
   );
   for (const [kind, group] of kinds)
@@ -121,12 +144,8 @@ async function compareAll(): Promise<void> {
     );
   for (const [, [first]] of kinds.slice(0, examples)) if (first !== undefined) printExample(first);
   const total = results.reduce((sum, result) => sum + result.total, 0);
-  const differing = findings.filter(({ aspect }) => aspect === 'actions').length;
-  const percent = (100 * differing) / total;
-  if (wanted.includes('actions'))
-    console.log(`\nSame actions in ${(100 - percent).toFixed(2)}% of ${total} situations`);
-  if (percent > differingMaxPercent || findings.some(({ aspect }) => aspect === 'crash' || aspect === 'unsafe'))
-    process.exitCode = 1;
+  console.log(`\n${total} situations, ${unlisted.length} unlisted differences`);
+  if (unlisted.length > 0) process.exitCode = 1;
 }
 
 async function compareOne(name: string): Promise<void> {
@@ -134,7 +153,7 @@ async function compareOne(name: string): Promise<void> {
   const situations = await situationsOf(sourceNamed(source), Number(seed), engines.released, options.cache);
   const found = compare(engines, situations[Number(index)] ?? refuse(name), wanted);
   if (found.length === 0) console.log(`${name}: no difference`);
-  for (const difference of found) printExample({ ...difference, name });
+  for (const difference of found) printExample({ ...difference, name, intention: intentionIn(difference) });
 }
 
 if (named.length === 0) await compareAll();

@@ -22,6 +22,7 @@ const optionalLists = new Set([
 /** Every variant of a value that lacks one optional element. */
 function withOneDropped(value: unknown, name = ''): readonly (() => unknown)[] {
   if (typeof value !== 'object' || value === null || name === 'history' || name === 'parameters') return [];
+  if ('id' in value && value.id === 'systole-facts') return [];
   if (!Array.isArray(value))
     return Object.entries(value).flatMap(([key, inner]) =>
       withOneDropped(inner, key).map((variant) => () => ({ ...value, [key]: variant() })),

@@ -1,5 +1,5 @@
 /** The situations on which two engines are compared. They are generated once and then read from a cache. */
-import { importCib } from '@systole/cib';
+import { connectionsFact, importCib } from '@systole/cib';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -13,7 +13,11 @@ type Generate = (seed: number, engine: Engine) => readonly Situation[];
 function randomSituations(seed: number): readonly Situation[] {
   const imported = importCib(randomCib(seed, { isRich: seed % 2 === 0 }));
   if (!imported.ok) throw new Error(imported.error.message);
-  return [{ cib: imported.value.cib, now: Date.UTC(2026, 6, 1, 12) }];
+  // Without the DC's facts, release 0.5.0 plans in a mode that no cluster has.
+  const { cib } = imported.value;
+  const facts = { id: 'systole-facts', pairs: [{ name: connectionsFact, value: 'remote guest bundle' }] };
+  const configuration = { ...cib.configuration, options: [...cib.configuration.options, facts] };
+  return [{ cib: { ...cib, configuration }, now: Date.UTC(2026, 6, 1, 12) }];
 }
 
 export interface Source {
@@ -25,8 +29,9 @@ export interface Source {
 }
 
 export const sources: readonly Source[] = [
-  { name: 'incident', share: 0.5, load: async () => (await import('./incidents.ts')).incidentSituations },
-  { name: 'simulator', share: 0.3, load: async () => (await import('./simulated.ts')).simulatedSituations },
+  { name: 'incident', share: 0.4, load: async () => (await import('./incidents.ts')).incidentSituations },
+  { name: 'experiment', share: 0.2, load: async () => (await import('./experiments.ts')).experimentSituations },
+  { name: 'simulator', share: 0.2, load: async () => (await import('./simulated.ts')).simulatedSituations },
   { name: 'random', share: 0.2, load: () => Promise.resolve(randomSituations) },
 ];
 

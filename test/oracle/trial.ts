@@ -1,6 +1,6 @@
 /** Follows each event of an experiment to its fixed point, applies the laws, and reduces an experiment that violates one. */
 import type { TransitionAction } from '@systole/pe';
-import type { Engine } from '../support/released-engine.ts';
+import { currentEngine, type Engine } from '../support/released-engine.ts';
 import { PaperCluster } from './cluster.ts';
 import {
   constraintsHold,
@@ -53,7 +53,8 @@ export function tryExperiment(engine: Engine, experiment: Experiment, onPlan?: (
       const decision = cluster.scenario.decide();
       const actions = PaperCluster.sequenceOf(decision);
       if (actions.length === 0) {
-        violations.push(...explanationsAreTrue(decision, cluster));
+        // This checkout's explanations do not fit the decisions of another release.
+        if (engine === currentEngine) violations.push(...explanationsAreTrue(decision, cluster));
         break;
       }
       if (round > TRANSITIONS_MAX) {
