@@ -94,7 +94,8 @@ const others: Readonly<Record<string, Test>> = {
       ? only(one, /^\+stop \S+ < /u)
       : changesActions(one) && one.before.messages.some(({ text }) => text.startsWith('ordering cycle'))),
   'a guest stays with its machine': (one) => machinesOf(one.before) !== machinesOf(one.after),
-  'the engine orders a shutdown': (one) => one.aspect === 'order' && only(one, /^\+.* < do_shutdown/u),
+  'the engine orders a shutdown': (one) =>
+    (one.aspect === 'order' || one.aspect === 'pending') && only(one, /^\+(?:.* < )?do_shutdown/u),
 };
 
 export const intendedKinds = Object.keys({ ...corrections, ...others });

@@ -85,7 +85,7 @@ export type World = ReadonlyMap<Service, readonly Copy[]>;
 
 export const isActivation = (verb: Verb): boolean => verb === 'start' || verb === 'promote';
 
-export const opposite = { start: 'stop', stop: 'start', promote: 'demote', demote: 'promote' } as const;
+const opposite = { start: 'stop', stop: 'start', promote: 'demote', demote: 'promote' } as const;
 
 export const scoreText = (score: number): string =>
   Number.isFinite(score) ? String(score) : `${score < 0 ? '-' : ''}INFINITY`;
