@@ -153,7 +153,7 @@ describe('a rolling upgrade', skipIf(reason), () => {
 
     await cluster.runsOn('www');
     await change('n1');
-    // Older daemons do not finish operations, so the newer shell does, and later any newer member.
+    // The newer shell first operates older daemons.
     await lab.systole('n1', '--wait=60', 'configure', 'primitive', 'spare', 'ocf:systole:dummy');
     const operate = async (target: string): Promise<void> => {
       await lab.systole('n1', 'resource', 'restart', 'spare');
@@ -183,12 +183,13 @@ describe('a rolling upgrade', skipIf(reason), () => {
   }, 300_000);
 
   test(
-    'does not restart the services of a dead remote node that was deleted before the upgrade',
+    'does not restart the services of a dead remote node that was deleted under 0.4.0',
     { ...skipIf(tooSlow), timeout: 300_000 },
     async () => {
-      await using cluster = await openCluster(withoutRemoteFencing, { programs: released.programs });
+      const { programs } = await buildReleased('e982bc9e');
+      await using cluster = await openCluster(withoutRemoteFencing, { programs });
       const { lab } = cluster;
-      await RemoteMachine.add(lab, 'r1', released.programs);
+      await RemoteMachine.add(lab, 'r1', programs);
       await lab.systole('n1', 'remote', 'add', 'r1', lab.address('r1'));
       await lab.systole('n1', 'configure', 'location', 'app-on-r1', 'app', '100:', 'r1');
       expect(await cluster.runsOn('app', 'n1', 'n1')).toBe('r1');
