@@ -13,6 +13,7 @@ import type { Context } from './context.ts';
 import { considerDependents } from './dependents.ts';
 import { affectsNodes, isMandatory, type Link } from './links.ts';
 import { besidePartners, followPrimaries } from './primaries.ts';
+import { descending } from './ranking.ts';
 import type { ScoreSheet, Source } from './score-sheet.ts';
 
 export function placePrimitive(context: Context, instance: PrimitiveInstance, own = context.ownScores(instance)): void {
@@ -28,7 +29,10 @@ export function assess(
   dependents = context.links.fromDependents(instance),
 ): Fit {
   const { state, board, links } = context;
-  const primaries = links.toPrimaries(instance).filter(affectsNodes);
+  // A link of the promoted role only guides an instance, so it must not use up a node that the others require.
+  const primaries = descending(links.toPrimaries(instance).filter(affectsNodes), (link) => [
+    Number(link.dependentRole !== 'Promoted' || !isMandatory(link)),
+  ]);
   let scores = instance.isPromotable ? besidePartners(board, own, links.toPrimaries(instance)) : own;
   let isHeard = false;
   // Requirements come before preferences, which must not use up the last node.

@@ -45,6 +45,8 @@ class Repairer {
   #uprooted: Adjustments['uprooted'] = new Set();
   /** The restrictions that keep services running. Refused places are found again in each trial, as they change. */
   #adopted: readonly Restriction[] = [];
+  /** For each top-level resource, the restrictions that merely hold it and its relatives in place. */
+  readonly #holds = new Map<Instance, readonly Restriction[]>();
   #scope: Scope = 'movable';
   #trialsLeft: number;
   #proposalWork = 0;
@@ -75,14 +77,14 @@ class Repairer {
 
   /** No preference is worth a running service. This also keeps an earlier repair from being undone. */
   hold(): void {
-    const seen = new Set<Instance>();
     for (const service of this.#missing()) {
       const { instance } = service;
       const couldStay = homesOf(service).some((node) => mayStayOn(this.plan, instance, node));
-      if (!couldStay || !instance.isCritical || seen.has(topOf(instance, true))) continue;
+      if (!couldStay || !instance.isCritical || this.#holds.has(topOf(instance, true))) continue;
       const relatives = relativesOf(this.plan.constraints, instance);
-      for (const relative of relatives) seen.add(relative);
-      this.#try(standstillOf(this.plan, relatives, service), service);
+      const standstill = standstillOf(this.plan, relatives, service);
+      for (const relative of relatives) this.#holds.set(relative, standstill);
+      this.#try(standstill, service);
     }
   }
 
@@ -133,12 +135,16 @@ class Repairer {
     return descending(missing, (service) => [Math.sign(homesOf(service).length), service.instance.priority]);
   }
 
-  /** Adopts the proposal if it lets the service run. It replaces earlier restrictions of the same resources. */
+  /** Adopts the proposal if it lets the service run. It replaces earlier restrictions of the same resources, and their hold. */
   #try(proposal: readonly Restriction[], service: Service): boolean {
     if (proposal.length === 0) return false;
     const subjectOf = ({ resource, isForPromotion }: Restriction): string => `${resource} ${isForPromotion}`;
     const replaced = new Set(proposal.map(subjectOf));
-    const restrictions = [...this.#adopted.filter((one) => !replaced.has(subjectOf(one))), ...proposal];
+    const held = new Set(this.#holds.get(topOf(service.instance, true)));
+    const restrictions = [
+      ...this.#adopted.filter((one) => !replaced.has(subjectOf(one)) && !held.has(one)),
+      ...proposal,
+    ];
     const plan = this.#planWith(restrictions);
     if (plan === undefined || !this.#adopt(plan, (gained) => gained.includes(keyOf(service)))) return false;
     this.#adopted = restrictions;
