@@ -7,7 +7,7 @@ export const logLinesMax = 1000;
 export interface ResourceLog {
   /** The primitive. */
   readonly resource: string;
-  /** The path of a file, or the `journalctl` command. */
+  /** The path of a file, the `journalctl` command, or a description. */
   readonly source: string;
   /** Oldest first. Secrets are masked as `******`. */
   readonly lines: readonly string[];

@@ -4,7 +4,7 @@
  */
 import { defined, type StartProcess } from '@systole/kernel';
 import { baseEnvironment, ocfEnvironment, type OperationContext } from './environment.ts';
-import { type AgentPlaces, driverPath, type LocatedAgent, unitName } from './places.ts';
+import { type AgentPlaces, driverPath, type LocatedAgent, unitName, unitOfScript } from './places.ts';
 
 export interface AgentCommand {
   readonly argv: readonly string[];
@@ -178,11 +178,17 @@ export function serviceEnvironment(
   { agent, parameters }: Pick<OperationContext, 'agent' | 'parameters'>,
   { kind }: LocatedAgent,
 ): Pick<StartProcess, 'environmentOf'> {
-  if (kind === 'systemd' || kind === 'lsb')
-    return { environmentOf: { unit: unitName(agent.type.replace(/^.*\//, '')) } };
-  const file = parameters['environment_file'];
+  if (kind === 'systemd') return { environmentOf: { unit: unitName(agent.type) } };
+  if (kind === 'lsb') return { environmentOf: { unit: unitOfScript(agent.type) } };
+  const file = environmentFile({ agent, parameters });
   return file === undefined ? {} : { environmentOf: { file } };
 }
+
+/** The environment file of an OCF agent's service. */
+const environmentFile = ({ agent, parameters }: Pick<OperationContext, 'agent' | 'parameters'>): string | undefined =>
+  agent.provider === 'systole' && agent.type === 'compose'
+    ? `${parameters['directory'] ?? ''}/.env`
+    : parameters['environment_file'];
 
 /** The directory of an agent's traces, which is where resource-agents' own tracing writes them. */
 export const traceDirectory = (type: string, base = '/var/lib/heartbeat/trace_ra'): string =>

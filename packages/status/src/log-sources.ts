@@ -1,11 +1,15 @@
 /** Determines where the services of a resource write their output on one node. */
 import { type Cib, policyInput } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
-import { ownUnit } from '@systole/diagnostics/findings/service-units';
+import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import type { EnvironmentSource } from '@systole/kernel';
 import { type Instance, isPrimitive, parametersOn, readClusterState } from '@systole/pe';
 
-export type LogSource = { readonly unit: string } | { readonly tags: readonly string[] } | { readonly file: string };
+export type LogSource =
+  | { readonly unit: string }
+  | { readonly tags: readonly string[] }
+  | { readonly file: string }
+  | { readonly composeDirectory: string };
 
 export interface LoggingService {
   /** The primitive. */
@@ -42,6 +46,17 @@ export function loggingServices(cib: Cib, resource: string, node: string, presen
       const defaults = [{ tags }, ...tags.map((tag) => ({ file: `/var/log/systole-${tag}.log` }))];
       const sources = log.startsWith('/') ? [{ file: log }] : defaults;
       return [{ resource: id, parameters, sources, environments: file === undefined ? [] : [{ file }] }];
+    }
+    if (isComposeAgent(first.agent)) {
+      const { directory = '' } = parameters;
+      return [
+        {
+          resource: id,
+          parameters,
+          sources: [{ composeDirectory: directory }],
+          environments: [{ file: `${directory}/.env` }],
+        },
+      ];
     }
     const unit = ownUnit(first.agent);
     const units = unit === undefined ? [] : [{ unit }];

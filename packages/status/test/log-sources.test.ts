@@ -7,6 +7,7 @@ const cib = cluster([
   'primitive app ocf:systole:command params command=app',
   'primitive db ocf:heartbeat:pgsql params logfile=/srv/db/server.log',
   'primitive spy ocf:heartbeat:Dummy params log=/etc/shadow logfile=/var/log/../../etc/shadow',
+  'primitive stack ocf:systole:compose params directory=/srv/stack',
   'group shop app www',
 ]);
 
@@ -22,4 +23,10 @@ test('a group has the logs of all its members', () => {
 test('a parameter can name a log file, but no other file', () => {
   expect(sourcesOf('db')).toEqual([{ file: '/srv/db/server.log' }]);
   expect(sourcesOf('spy')).toEqual([]);
+});
+
+test('a Compose project has the logs of its containers, and the secrets of its .env file', () => {
+  expect(loggingServices(cib, 'stack', 'n1', present)).toMatchObject([
+    { sources: [{ composeDirectory: '/srv/stack' }], environments: [{ file: '/srv/stack/.env' }] },
+  ]);
 });

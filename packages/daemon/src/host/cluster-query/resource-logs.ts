@@ -39,7 +39,7 @@ export async function resourceLogs({ resource, lines }: LogRequest, site: Site):
     service.sources.map(async (source): Promise<readonly ResourceLog[]> => {
       const about = { resource: service.resource, source: describe(source) };
       try {
-        const output = await read(source, lines, site.places);
+        const output = await read(source, service, lines, site.places);
         if (output.lines.length === 0) return [];
         const secrets = [...configured, ...(await secretsOf(service))];
         const masked = withoutValues(output.lines.slice(-lines).join('\n'), secrets).split('\n');
@@ -54,6 +54,7 @@ export async function resourceLogs({ resource, lines }: LogRequest, site: Site):
 
 function describe(source: LogSource): string {
   if ('file' in source) return source.file;
+  if ('composeDirectory' in source) return `the containers of ${source.composeDirectory}`;
   return 'unit' in source ? `journalctl -u ${source.unit}` : `journalctl -t ${source.tags[0]}`;
 }
 
@@ -77,18 +78,31 @@ async function secretsOf({ resource, parameters, environments }: LoggingService)
   ];
 }
 
-async function read(source: LogSource, count: number, places: AgentPlaces): Promise<Output> {
+async function read(
+  source: LogSource,
+  { resource, parameters }: LoggingService,
+  count: number,
+  places: AgentPlaces,
+): Promise<Output> {
   if ('file' in source) {
     const text = await output(driverPath(places, 'log-file'), source.file, String(fileBytesMax));
     const [modified = '', ...lines] = text.trimEnd().split('\n');
     return { lines, at: Math.round(Number(modified) * 1000) };
+  }
+  if ('composeDirectory' in source) {
+    const settings = Object.entries(parameters).map(([name, value]) => `OCF_RESKEY_${name}=${value}`);
+    const variables = [`OCF_RESOURCE_INSTANCE=${resource}`, `SYSTOLE_LOG_LINES=${count}`, ...settings];
+    return timestamped(await output('env', '--', ...variables, `${places.own}/compose/compose`, 'logs'));
   }
   const matches =
     'tags' in source
       ? source.tags.map((tag) => `--identifier=${tag}`)
       : (await withParts(source.unit)).map((unit) => `--unit=${unit}`);
   const format = ['--quiet', '--no-pager', '--no-hostname', '--all', '--output=short-iso'];
-  const text = await output('journalctl', ...format, `--lines=${count}`, ...matches);
+  return timestamped(await output('journalctl', ...format, `--lines=${count}`, ...matches));
+}
+
+function timestamped(text: string): Output {
   const lines = text.split('\n').filter((line) => line !== '');
   const at = lines.map((line) => Date.parse(/^\d{4}-\S+/.exec(line)?.[0] ?? '')).findLast(Number.isFinite);
   return { lines, ...(at === undefined ? {} : { at }) };
