@@ -386,6 +386,8 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     // After a restart, only recovery probes run until recovery is complete.
     const next = state.queue.find(({ isAdoption }) => isAdoption || this.#recovery === undefined);
     if (next === undefined) return;
+    // The executor's own probes, such as the one after a refresh, record digests too.
+    if (isOwnProbe(next.request)) this.#describe(next.request.agent);
     // The metadata says which reload action the agent implements.
     if (next.request.operation === 'reload-agent' && this.#descriptions.isBeingRead(next.request.agent)) return;
     if (isProbe(next.request)) {

@@ -367,6 +367,15 @@ describe('digests', () => {
     expect(endedOf(host.finish('web', 0))).toMatchObject([{ record: { other: { 'is-reload': 'true' } } }]);
   });
 
+  test("a refresh reads an updated agent's metadata", () => {
+    const host = new VirtualHost();
+    host.give(execute('start', { parameters: { fast: '1' } }));
+    host.finish('web', 0);
+    Object.assign(host, { agentVersion: '2', describes: false });
+    host.give({ type: 'forget', resource: 'web', looksAfterwards: true });
+    expect([...host.running.keys()]).toContain('lrm/describe/ocf:test:Dummy');
+  });
+
   test('use the previous metadata while an updated agent prints none', () => {
     const host = new VirtualHost();
     host.give(execute('start', { parameters: { fast: '1' } }));
