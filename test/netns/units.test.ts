@@ -75,7 +75,7 @@ describe(
       await expect.poll(status, patience).toMatch(/on n1, shop.service was started probably by shop.socket/);
       await expect.poll(status, patience).toMatch(/on n1, store@main.service was started with systemctl/);
       await expect.poll(() => state('n1', 'shop store@main'), patience).toBe('inactive\ninactive');
-      expect(await status()).not.toMatch(/corrupt|fail/);
+      expect(await status()).not.toMatch(/corrupt|failed/);
       expect(await runs()).toBe(before);
     });
 

@@ -1,6 +1,6 @@
 /** Collects what systemd knows about some units, their parts, and the units that start them. The caller runs `systemctl`. */
 
-export interface UnitFacts {
+interface UnitFacts {
   /** The unit's real name, which differs from that of an alias. */
   readonly id: string;
   /** False if the unit does not exist, is masked or cannot be parsed. */

@@ -1,0 +1,61 @@
+/** `ocf:systole:compose` with Podman. The service fault table runs it in a cluster, with Docker. */
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { Machine } from '../lab/namespaces.ts';
+import { Podman } from '../lab/podman.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
+import { notHere } from './cluster.ts';
+
+const service = (name: string, command: string, more = ''): string =>
+  `  ${name}:\n    image: localhost/shop\n    command: [sh, -c, '${command}']\n${more}`;
+
+const lasting = (name: string): string => `trap "exit 0" TERM; until [ -e /${name}-done ]; do sleep 0.2; done`;
+
+const project = `services:\n${service('web', lasting('web'), '    restart: unless-stopped\n')}${service('worker', lasting('worker'))}${service('migration', 'true')}`;
+
+const skipped = skipIf(tooSlow, notHere, needs('podman', 'podman-compose', 'runc', '/bin/busybox').unmet);
+
+test(
+  'a Compose project is judged by its containers, and stops even if its file is broken',
+  { ...skipped, timeout: 400_000 },
+  async () => {
+    await using podman = await Podman.with({ shop: {} });
+    const machine = new Machine('n1', podman.prepare);
+    await machine.boot();
+    const sh = (script: string): Promise<string> =>
+      machine.run('sh', '-ec', `mkdir -p /run/shop; cd /run/shop; ${script}`);
+    const act = async (action: string, intervalMs = 0): Promise<string> => {
+      const { code, stderr } = await machine.tryRun([join(root, 'packages/ra/agents/compose/compose'), action], {
+        environment: {
+          PATH: '/usr/sbin:/usr/bin:/sbin:/bin',
+          OCF_RESKEY_directory: '/run/shop',
+          OCF_RESKEY_engine: 'podman',
+          OCF_RESKEY_CRM_meta_interval: String(intervalMs),
+          OCF_RESKEY_CRM_meta_timeout: '100000',
+        },
+        timeoutMs: 100_000,
+      });
+      return `${code} ${[...stderr.matchAll(/ocf-exit-reason:(.*)/gu)].at(-1)?.[1] ?? ''}`.trim();
+    };
+    try {
+      await sh(`cat >compose.yaml <<'END'\n${project}END`);
+      expect([await act('monitor'), await act('start'), await act('monitor', 5000)]).toEqual(['7', '0', '0']);
+      await sh('podman stop shop_web_1');
+      expect(await act('monitor', 5000)).toBe('1 service web is not running');
+      expect([await act('stop'), await act('start')]).toEqual(['0', '0']);
+      await sh('podman kill shop_worker_1; podman wait shop_worker_1');
+      expect(await act('monitor', 5000)).toBe('1 service worker exited with status 137');
+
+      await sh('echo typo >>compose.yaml');
+      expect([await act('stop'), await sh('podman ps --quiet'), await act('monitor')]).toEqual(['0', '', '7']);
+      expect(await act('start')).toBe('1 Compose could not start the project in /run/shop');
+      expect(await act('stop')).toBe('0');
+      await sh('podman start shop_web_1');
+      expect(await act('monitor')).toMatch(/^0 started outside the cluster/u);
+    } finally {
+      await machine.powerOff();
+    }
+  },
+);

@@ -1,0 +1,141 @@
+/** The rows of the service fault table, in the order in which they run on one cluster. */
+import { sleep } from '../lab/command.ts';
+import type { SystemdCluster } from '../lab/systemd-cluster.ts';
+import type { Expectation } from './judge.ts';
+import type { Observer } from './observer.ts';
+import type { Condition, Setup } from './setup.ts';
+
+export interface Scene {
+  readonly cluster: SystemdCluster;
+  readonly setup: Setup;
+  readonly observer: Observer;
+  /** The node that was serving when the fault began, and the other one. */
+  readonly active: string;
+  readonly standby: string;
+  /** Begins a condition, and returns a function that ends it. Otherwise it ends after the verdict. */
+  readonly impose: (nodes: readonly string[], condition: Condition) => Promise<() => Promise<void>>;
+  /** Records something that the cluster claims although it is false. */
+  readonly falseClaim: (text: string) => void;
+}
+
+export interface Fault extends Expectation {
+  readonly name: string;
+  /** False if the fault has no meaning for a set-up. */
+  readonly appliesTo?: (setup: Setup) => boolean;
+  readonly inject: (scene: Scene) => Promise<unknown>;
+}
+
+/** Long enough for the cluster to react, if it is going to. */
+const reactionMs = 20_000;
+
+const signal = ({ cluster, observer, active }: Scene, name: string, pids: readonly number[]): Promise<string> => {
+  if (pids.length === 0)
+    throw new Error(`no process to signal on ${active}, only: ${JSON.stringify(observer.copies())}`);
+  return cluster.sh(active, `kill -${name} ${pids.join(' ')} || test ${pids.length} -gt 1`);
+};
+
+const processesOf = ({ observer, active }: Scene, pattern: RegExp | undefined): readonly number[] =>
+  pattern === undefined ? [] : observer.processes(active, pattern);
+
+async function errorsEverywhere({ cluster, setup, impose }: Scene, durationMs: number): Promise<void> {
+  const end = await impose(cluster.nodes, setup.errors);
+  await sleep(durationMs);
+  await end();
+}
+
+/** The surviving node powers the other one on again when it fences it. */
+const cutPower = ({ cluster, active }: Scene): Promise<void> => cluster.lab.powerOff(active);
+
+/** The command's exit status is not judged, because only the client and the processes count. */
+async function move({ cluster, setup, active, standby }: Scene): Promise<void> {
+  await cluster.trySh(active, `timeout 120 systole resource move ${setup.resource} ${standby}`);
+  await cluster.sh(active, `systole resource clear ${setup.resource}`);
+}
+
+const fullDisk = (directory: string): Condition => ({
+  begin: `cat /dev/zero >${directory}/filler 2>/dev/null || :`,
+  end: `rm -f ${directory}/filler`,
+});
+
+export const faults: readonly Fault[] = [
+  {
+    name: 'process killed',
+    inject: (scene) => signal(scene, 'KILL', processesOf(scene, scene.setup.mainProcess).slice(0, 1)),
+  },
+  {
+    name: 'one worker killed',
+    appliesTo: ({ worker }) => worker !== undefined,
+    startsMax: 0,
+    inject: (scene) =>
+      signal(scene, 'KILL', processesOf(scene, scene.setup.worker).slice(0, 1)).then(() => sleep(reactionMs)),
+  },
+  { name: 'move', inject: move },
+  { name: 'move back', inject: move },
+  {
+    name: 'standby',
+    inject: ({ cluster, active }) =>
+      cluster.sh(active, `timeout 120 systole --wait node standby ${active} || :; systole node online ${active}`),
+  },
+  {
+    name: 'restart on every node',
+    startsCopy: true,
+    inject: async ({ cluster, setup }) => {
+      await Promise.all(cluster.nodes.map((node) => cluster.trySh(node, setup.restart)));
+      await sleep(reactionMs);
+    },
+  },
+  {
+    name: 'update that restarts it on the standby',
+    startsCopy: true,
+    startsMax: 0,
+    inject: async ({ cluster, setup, standby }) => {
+      await cluster.trySh(standby, `timeout 120 systole --force node reboot --if-needed --run '${setup.restart}'`);
+      await sleep(reactionMs);
+    },
+  },
+  {
+    name: 'reboot of the standby',
+    startsMax: 0,
+    inject: ({ cluster, standby }) => cluster.reboot(standby).then(() => sleep(reactionMs)),
+  },
+  { name: 'power cut, and the node returns', inject: cutPower },
+  { name: "then the other node's power cut", inject: cutPower },
+  {
+    name: 'errors on all nodes for 5 s',
+    startsMax: 0,
+    inject: (scene) => errorsEverywhere(scene, 5000).then(() => sleep(reactionMs)),
+  },
+  {
+    name: 'frozen',
+    inject: (scene) =>
+      signal(scene, 'STOP', [
+        ...processesOf(scene, scene.setup.mainProcess),
+        ...processesOf(scene, scene.setup.worker),
+      ]),
+  },
+  { name: 'errors on one node', inject: ({ setup, active, impose }) => impose([active], setup.errors) },
+  {
+    name: 'broken configuration on the target, then a move',
+    inject: async (scene) => {
+      const { cluster, setup, active, standby, impose, falseClaim } = scene;
+      // The failed start would keep the status critical, and so hide a false claim in a later cell.
+      const { begin, end } = setup.brokenConfiguration;
+      await impose([standby], { begin, end: `${end}\nsystole resource cleanup ${setup.resource}` });
+      const { stdout } = await cluster.trySh(active, 'systole resilience');
+      if (/^Survives/mu.test(stdout)) falseClaim(`"Survives", although the service cannot start on ${standby}`);
+      await move(scene);
+    },
+  },
+  {
+    name: 'full data disk for 20 s',
+    appliesTo: ({ dataDirectory }) => dataDirectory !== undefined,
+    inject: async ({ cluster, setup, active, impose }) => {
+      const disk = fullDisk(setup.dataDirectory ?? '');
+      await impose([active], { ...disk, end: ':' });
+      await sleep(reactionMs);
+      await cluster.onAll(disk.end);
+    },
+  },
+  // Every node may be tried once, and the first one again, before the cluster concludes that restarts do not help.
+  { name: 'errors on all nodes for 2 min', startsMax: 3, inject: (scene) => errorsEverywhere(scene, 120_000) },
+];

@@ -1,0 +1,49 @@
+/** The `database` recipe with its default service, Debian's PostgreSQL. A loop device is the shared disk. */
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { run } from '../../lab/command.ts';
+import { serviceAddress, type Setup } from '../setup.ts';
+
+const settings = '/etc/postgresql/15/main';
+const psql = `PGCONNECT_TIMEOUT=2 timeout 5 /usr/lib/postgresql/15/bin/psql -XAt -h ${serviceAddress} -U postgres`;
+const reload = 'pg_ctlcluster --skip-systemctl-redirect 15 main reload || :';
+
+/** The machines have no udev, so the device file is created at each boot. */
+const attach = (deviceNumber: string): string => `
+echo 'b /dev/sdb 0660 root disk - ${deviceNumber}' >/etc/tmpfiles.d/sdb.conf
+echo 'ExecStart=systemd-tmpfiles --create sdb.conf' >>/etc/systemd/system/systemd-tmpfiles-setup.service.d/lab.conf
+systemd-tmpfiles --create sdb.conf`;
+
+export const database: Setup = {
+  name: 'database',
+  needs: ['/usr/lib/postgresql/15/bin/postgres', '/usr/lib/ocf/resource.d/heartbeat/Filesystem', 'losetup'],
+  install: async (cluster, cleanUp) => {
+    const image = join(cluster.machines.shared, 'disk');
+    await run(['truncate', '-s', '200M', image]);
+    const loop = (await run(['losetup', '--find', '--show', image])).trim();
+    cleanUp.defer(async () => void (await run(['losetup', '--detach', loop])));
+    await cluster.onAll(`${attach(readFileSync(`/sys/block/${basename(loop)}/dev`, 'utf8').trim())}
+systemctl disable --now postgresql
+echo "listen_addresses = '*'" >${settings}/conf.d/cluster.conf
+echo 'host all all 10.77.0.0/24 trust' >>${settings}/pg_hba.conf
+systemctl daemon-reload`);
+    await cluster.sh(
+      'n1',
+      `pg_ctlcluster 15 main start; runuser -u postgres -- psql -c 'CREATE TABLE orders (number int)'; pg_ctlcluster 15 main stop
+mkfs.ext4 -q /dev/sdb; mount /dev/sdb /mnt; cp -a /var/lib/postgresql/. /mnt/; umount /mnt`,
+    );
+  },
+  configure: `systole --wait --force script run database device=/dev/sdb directory=/var/lib/postgresql fstype=ext4 ip=${serviceAddress}`,
+  resource: 'db',
+  request: `${psql} -c "INSERT INTO orders VALUES ($n)"`,
+  readBack: `${psql} -c 'SELECT number FROM orders'`,
+  mainProcess: /^\/usr\/lib\/postgresql\/15\/bin\/postgres -D/u,
+  worker: /^postgres: 15\/main: background writer/u,
+  errors: {
+    begin: `sed -i '1i host all all all reject' ${settings}/pg_hba.conf; ${reload}`,
+    end: `sed -i 1d ${settings}/pg_hba.conf; ${reload}`,
+  },
+  brokenConfiguration: { begin: `echo typo >${settings}/conf.d/typo.conf`, end: `rm ${settings}/conf.d/typo.conf` },
+  restart: 'systemctl restart postgresql',
+  dataDirectory: '/var/lib/postgresql',
+};

@@ -1,0 +1,63 @@
+/** The columns of the service fault table, what is not in it yet, and the cells that are known to fail. */
+import type { Rule } from './judge.ts';
+import type { Setup } from './setup.ts';
+import { application } from './setups/application.ts';
+import { compose } from './setups/compose.ts';
+import { database } from './setups/database.ts';
+import { webServer } from './setups/web-server.ts';
+
+export const setups: readonly Setup[] = [application, compose, webServer, database];
+
+const ownTest = (file: string): string => `it has no set-up yet; test/netns/${file}.test.ts covers its failover`;
+const ownKernel = 'it needs machines with their own kernel, which the table does not provide';
+
+/** Why a recipe or example has no column. A recipe and the example that is generated from it share an entry. */
+export const leftOut: Readonly<Record<string, string>> = {
+  vip: 'it runs no service, and is part of every other set-up',
+  'fence-ipmi': 'it runs no service; every set-up fences with the same agent',
+  ansible: 'it installs a cluster, and runs no service of its own',
+  demo: 'it is a demonstration without a real service',
+  'two-sites': 'it needs two clusters and an arbiter',
+  'remote-node': 'it needs a remote node',
+  lvs: ownKernel,
+  'lvs-pair': ownKernel,
+  nfs: ownKernel,
+  drbd: ownKernel,
+  'guest-node': ownKernel,
+  'virtual-machine': ownKernel,
+  bgp: ownTest('examples-bgp'),
+  bundle: ownTest('examples-containers'),
+  container: ownTest('examples-containers'),
+  'crossed-pair': ownTest('examples-web'),
+  haproxy: ownTest('examples-web'),
+  web: ownTest('examples-web'),
+  'web-content': ownTest('examples-web'),
+  mariadb: ownTest('examples-replication'),
+  postgresql: ownTest('examples-replication'),
+  redis: ownTest('examples-replication'),
+};
+
+interface KnownFailure {
+  readonly setup: string;
+  readonly fault: string;
+  readonly rules: readonly Rule[];
+  readonly reason: string;
+}
+
+const brokenTarget = 'broken configuration on the target, then a move';
+const noStandbyCheck = 'the recipe has no standby check';
+const noLogin = "the recipe's default check, pg_isready, does not log in";
+
+/** The test fails if such a cell breaks another rule, or if it passes. */
+export const knownFailures: readonly KnownFailure[] = [
+  { setup: 'application', fault: brokenTarget, rules: ['the truth'], reason: noStandbyCheck },
+  { setup: 'compose', fault: brokenTarget, rules: ['the truth'], reason: noStandbyCheck },
+  {
+    setup: 'database',
+    fault: brokenTarget,
+    rules: ['the truth'],
+    reason: 'the recipe only compares files, and a new difference is tolerated while a change is rolled out',
+  },
+  { setup: 'database', fault: 'errors on one node', rules: ['no operator', 'the truth'], reason: noLogin },
+  { setup: 'database', fault: 'errors on all nodes for 2 min', rules: ['the truth'], reason: noLogin },
+];

@@ -1,0 +1,46 @@
+/** The service fault table covers everything that is published, and its judge notices each violation. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { recipes } from '../../packages/cli/src/recipes/recipes.ts';
+import { faults } from '../service-faults/faults.ts';
+import { judge, type Observations } from '../service-faults/judge.ts';
+import { knownFailures, leftOut, setups } from '../service-faults/table.ts';
+import { root } from '../support/repository.ts';
+
+test('every recipe and example has a set-up, or a reason why not', () => {
+  const examples = readdirSync(join(root, 'examples'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  const published = new Set([...recipes, ...examples].map(({ name }) => name));
+  expect([...setups.map(({ name }) => name), ...Object.keys(leftOut)].toSorted()).toEqual([...published].toSorted());
+});
+
+test('every known failure names a cell', () => {
+  const cells = setups.flatMap((setup) => faults.map((fault) => `${setup.name}: ${fault.name}`));
+  expect(cells).toEqual(expect.arrayContaining(knownFailures.map(({ setup, fault }) => `${setup}: ${fault}`)));
+});
+
+/** Each sample lists its copies as `NODE:PID`. */
+const seen = (...samples: readonly string[]): Observations => ({
+  requests: [true, false, false, true, true].map((isOk, number) => ({ at: number * 1000, number, isOk })),
+  samples: samples.map((text, at) => ({
+    at,
+    copies: [...text.matchAll(/(\w+):(\d+)/gu)].map(([, node = '', pid]) => ({ node, pid: Number(pid) })),
+  })),
+  hasRecovered: true,
+  lostWrites: [],
+  falseClaims: [],
+});
+
+test('the judge measures the outage, and applies each rule', () => {
+  const broken = (...args: Parameters<typeof judge>): readonly string[] => Object.keys(judge(...args).violations);
+  expect(judge({}, seen('n1:1', '', 'n2:2'))).toEqual({ outageMs: 3000, violations: {} });
+  expect(broken({}, seen('n1:1', 'n1:1 n2:2', 'n2:2'))).toEqual(['one copy']);
+  expect(broken({ startsCopy: true, startsMax: 0 }, seen('n2:2', 'n1:1 n2:2', 'n2:2'))).toEqual([]);
+  expect(broken({ startsCopy: true }, seen('n1:1', 'n1:1 n2:2'))).toEqual(['one copy']);
+  expect(broken({ startsMax: 0 }, seen('n1:1', '', 'n1:2'))).toEqual(['no harm']);
+  expect(broken({}, { ...seen('n1:1'), hasRecovered: false, lostWrites: [3], falseClaims: ['OK'] })).toEqual([
+    'no lost write',
+    'no operator',
+    'the truth',
+  ]);
+});
