@@ -27,7 +27,7 @@ property fencing-enabled=false
 op_defaults timeout=100s
 `;
 
-const patience = { timeout: 90_000, interval: 1000 };
+const polling = { timeout: 90_000, interval: 1000 };
 
 describe(
   'managed units',
@@ -58,7 +58,7 @@ describe(
     test('every node reports what else could start a service, and what cannot be watched', async () => {
       await sh('n1', 'systemctl enable --now shop.socket; systemctl enable store');
       await expect
-        .poll(() => output('n2', 'systole verify'), patience)
+        .poll(() => output('n2', 'systole verify'), polling)
         .toMatch(/store.service is enabled at boot on n1/);
       for (const command of ['verify', 'cluster health', 'resilience']) {
         const text = await output('n2', `systole ${command}`);
@@ -72,9 +72,9 @@ describe(
     test('a copy on the standby is stopped and explained, and the serving copy keeps running', async () => {
       const before = await runs();
       await sh('n1', 'exec 3<>/dev/tcp/127.0.0.1/8090; systemctl start store@main');
-      await expect.poll(status, patience).toMatch(/on n1, shop.service was started probably by shop.socket/);
-      await expect.poll(status, patience).toMatch(/on n1, store@main.service was started with systemctl/);
-      await expect.poll(() => state('n1', 'shop store@main'), patience).toBe('inactive\ninactive');
+      await expect.poll(status, polling).toMatch(/on n1, shop.service was started probably by shop.socket/);
+      await expect.poll(status, polling).toMatch(/on n1, store@main.service was started with systemctl/);
+      await expect.poll(() => state('n1', 'shop store@main'), polling).toBe('inactive\ninactive');
       expect(await status()).not.toMatch(/corrupt|failed/);
       expect(await runs()).toBe(before);
     });
@@ -83,9 +83,9 @@ describe(
       const before = await runs();
       await sh('n1', 'systemctl disable shop.socket; touch /run/stack');
       await sh('n2', "systole --wait resource meta stack set health-check 'test -e /run/stack'");
-      await expect.poll(status, patience).toContain('the health check of stack passes on n1');
+      await expect.poll(status, polling).toContain('the health check of stack passes on n1');
       await sh('n2', 'systole --wait resource meta all set prevent-external-start true');
-      await expect.poll(() => output('n1', 'ls /run | grep stack'), patience).toBe('');
+      await expect.poll(() => output('n1', 'ls /run | grep stack'), polling).toBe('');
       expect(await runs()).toBe(before);
     });
 
@@ -108,11 +108,21 @@ describe(
       ['cluster stop', 'cluster start'],
     ])('"%s" lifts it', async (begin, end) => {
       await sh('n1', `systole --wait ${begin}`);
-      await expect.poll(canStart, patience).toBe(true);
+      await expect.poll(canStart, polling).toBe(true);
       await sh('n1', `systole --wait ${end}`);
       await expect
-        .poll(() => output('n1', 'ls /run/systole-guard; systemctl show -p DropInPaths shop'), patience)
+        .poll(() => output('n1', 'ls /run/systole-guard; systemctl show -p DropInPaths shop'), polling)
         .toMatch(/^shop.service$.*guard.conf/ms);
+    });
+
+    test("a reboot stops them gracefully, even if systemd's order contradicts the cluster's", async () => {
+      const dropIn = '/run/systemd/system/shop.service.d';
+      await sh('n2', `mkdir -p ${dropIn}; printf '[Unit]\\nAfter=stack.service\\n' >${dropIn}/order.conf`);
+      await sh('n2', 'systemctl daemon-reload');
+      expect(await state('n2', 'shop stack')).toBe('active\nactive');
+      await cluster.reboot('n2');
+      expect(await output('n1', 'systole history events 5min')).not.toMatch(/forced stop|stop of \w+ on n2 failed/);
+      await expect.poll(() => state('n2', 'shop stack'), polling).toBe('active\nactive');
     });
 
     test('deleting the resource leaves nothing behind', async () => {
@@ -121,7 +131,7 @@ describe(
         'systole --wait resource stop all; systole --wait --force configure delete all shop store stack last',
       );
       await expect
-        .poll(() => output('n1', 'find /etc/systemd/system /run/systole-guard -path "*guard*" -type f'), patience)
+        .poll(() => output('n1', 'find /etc/systemd/system /run/systole-guard -path "*guard*" -type f'), polling)
         .toBe('');
       expect(await canStart()).toBe(true);
     });
