@@ -6,15 +6,26 @@ import { faults } from './faults.ts';
 import { setups } from './table.ts';
 import { runFaults } from './trial.ts';
 
+const usage = `Usage: npm run faults -- [OPTION...]
+
+  --setup REGEX    run only the set-ups whose name matches
+  --fault REGEX    cause only the faults whose name matches
+  --package FILE   test this Debian package, such as that of a release, instead of the checkout
+
+Exit status: 1 if a cell breaks a rule, even if that is a known failure.`;
+
 const { values } = parseArgs({
   options: {
-    /** Regular expressions that select columns and rows. */
     setup: { type: 'string' },
     fault: { type: 'string' },
-    /** The Debian package to test, such as that of a release. */
     package: { type: 'string' },
+    help: { type: 'boolean' },
   },
 });
+if (values.help === true) {
+  process.stdout.write(`${usage}\n`);
+  process.exit(0);
+}
 
 const debianPackage: string = values.package ?? (await buildPrograms().then(() => buildDebianPackage()));
 const selected = faults.filter(({ name }) => new RegExp(values.fault ?? '', 'u').test(name));

@@ -258,7 +258,13 @@ describe('S11', () => {
 
 describe.for<WorldEvent>([
   { type: 'takingDown', target: 'all', runId: 'a' },
-  { type: 'remarked', machine: 2, text: 'warning: without n2, the cluster would lose quorum', runId: 'a' },
+  {
+    type: 'remarked',
+    machine: 2,
+    text: 'warning: without n2, the cluster would lose quorum',
+    runId: 'a',
+    outageWithout: 'n2',
+  },
 ])('S41 after the announcement $type', (announcement) => {
   const departureCostsQuorum = (...between: readonly WorldEvent[]): string | undefined =>
     feed(
