@@ -55,6 +55,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'commands commands/backup commands/report commands/takeover',
     'commands/cib commands/configure commands/node commands/quorum commands/ra commands/stonith',
     'commands/cluster commands/history commands/resource interpreter recipes',
+    'interpreter/pcs',
     'editing',
     'shell',
     'options render',

@@ -2,7 +2,6 @@
 import { type Alert, type Configuration, emptyConfiguration, type Primitive, type Resource } from '@systole/cib';
 import { remoteMachines } from '../plan/machine-numbers.ts';
 import type { ClusterSettings, FenceDelay, ResourceSettings } from '../plan/settings.ts';
-import { checkFor } from '../world/health-checks.ts';
 import { firstNameOf } from '../world/services/services.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
@@ -256,4 +255,9 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     alerts: settings.alerts === true ? [people] : [],
     constraints: resources.flatMap((one) => [...preferenceOf(one), ...dependencyOf(one)]),
   };
+}
+
+/** The value of `health-check` for a service with this warm-up time, which `world/health-checks.ts` reads. */
+function checkFor(warmUpMs: number): string {
+  return `warm-up ${warmUpMs}`;
 }

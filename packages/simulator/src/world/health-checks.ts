@@ -16,9 +16,6 @@ const RESERVE_MS = 300;
 
 export const isHealthCheck = ({ argv }: StartProcess): boolean => argv[0]?.endsWith('/health-check') === true;
 
-/** The value of `health-check` for a service with this warm-up time. */
-export const checkFor = (warmUpMs: number): string => `warm-up ${warmUpMs}`;
-
 export class HealthChecks {
   readonly #services: Services;
   readonly #agents: Agents;
