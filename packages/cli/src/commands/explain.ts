@@ -67,8 +67,7 @@ async function withLockWaits(
   );
   const isLive = xml === undefined && transition === undefined && at === undefined;
   if (!isLive || !answers.some(({ resource }) => locking.has(resource))) return answers;
-  const { lockspaces } = await context.client.status();
-  const waits = lockWaits(lockspaces).map(({ text }) => text);
+  const waits = lockWaits(await context.client.status()).map(({ text }) => text);
   return answers.map((answer) =>
     locking.has(answer.resource) ? { ...answer, obstacles: [...answer.obstacles, ...waits] } : answer,
   );

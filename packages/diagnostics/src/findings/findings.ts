@@ -62,7 +62,7 @@ export function collectFindings(
     ...certificateFindings(report, facts),
     ...siteFindings(report),
     ...outdatedFindings(report),
-    ...lockWaits(report.lockspaces),
+    ...lockWaits(report),
     ...report.messages.map(({ level, text }) => ({ code: 'configuration.message', level, text, about: {}, cures: [] })),
     ...fencingFindings(report, now),
     ...uncleanRebootFindings(report, now),

@@ -1,7 +1,7 @@
 /**
  * Findings about DLM lockspaces that are blocked. Cluster file systems and shared volume groups hang in the meantime.
  */
-import type { LockspaceRow, StatusFinding } from '@systole/api';
+import type { LockspaceRow, StatusFinding, StatusReport } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { formatSpan } from '../text/time.ts';
 
@@ -11,12 +11,19 @@ const shortMs = 1000;
 /** Agents of resources that use DLM locks. */
 export const lockingAgents: readonly string[] = ['controld', 'lvmlockd', 'LVM-activate', 'Filesystem'];
 
-export const lockWaits = (lockspaces: readonly LockspaceRow[] = []): readonly StatusFinding[] =>
+export const lockWaits = ({
+  lockspaces = [],
+  nodes,
+}: Pick<StatusReport, 'lockspaces' | 'nodes'>): readonly StatusFinding[] =>
   lockspaces.flatMap(({ name, waitsFor }) =>
-    waitsFor === undefined || waitsFor.forMs < shortMs ? [] : [lockWait(name, waitsFor)],
+    waitsFor === undefined || waitsFor.forMs < shortMs ? [] : [lockWait(name, waitsFor, nodes)],
   );
 
-function lockWait(name: string, { what, nodes, forMs }: NonNullable<LockspaceRow['waitsFor']>): StatusFinding {
+function lockWait(
+  name: string,
+  { what, nodes, forMs }: NonNullable<LockspaceRow['waitsFor']>,
+  configured: StatusReport['nodes'],
+): StatusFinding {
   const [first = ''] = nodes;
   const nodeList = nodes.join(', ');
   const since = `lockspace ${name} has been blocked for ${formatSpan(forMs)}`;
@@ -28,7 +35,10 @@ function lockWait(name: string, { what, nodes, forMs }: NonNullable<LockspaceRow
         code: 'locks.proof',
         level: 'error',
         text: `${since}: waiting until ${nodeList} ${nodes.length === 1 ? 'is' : 'are'} fenced or back online`,
-        advice: sh`check whether fencing is in progress: systole stonith history. If ${first} cannot be fenced, power it off and run: systole node clearstate ${first}`,
+        // A removed node cannot be fenced, and has no finding of its own that would say what to do.
+        advice: configured.some((node) => node.name === first)
+          ? 'check whether fencing is in progress: systole stonith history'
+          : sh`${first} is no longer configured, so power it off manually and run: systole node clearstate ${first}`,
       };
     case 'quorum':
       return {

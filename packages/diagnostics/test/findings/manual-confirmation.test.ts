@@ -71,3 +71,8 @@ test('in maintenance mode, no remedy gets a node fenced whose daemon may merely 
   expect(text).toContain('on n2, run: systole cluster start');
   expect(text).not.toMatch(/clearstate|node fence|maintenance off/);
 });
+
+test('is offered for a lockspace that waits for a removed node', () => {
+  const lockspaces = [{ name: 'data', members: ['n1'], waitsFor: { what: 'proof', nodes: ['n9'], forMs: 5000 } }];
+  expect(output({ lockspaces } as Partial<StatusReport>)).toMatch(/power it off manually.*systole node clearstate n9/u);
+});
