@@ -6,7 +6,7 @@ import {
   excess,
   gainOf,
   runningServices,
-  servingNode,
+  plannedNode,
   supplyOf,
   willBePromoted,
 } from '../../packages/pe/src/repair/supply.ts';
@@ -31,11 +31,11 @@ function breaksColocation({ constraints, plan }: Decision): boolean {
     const tails = primary.children.flatMap((unit) => primitivesOf(unit).slice(-1));
     const served = tails
       .filter((one) => primaryRole !== 'Promoted' || willBePromoted(plan, one))
-      .map((one) => servingNode(plan, one));
+      .map((one) => plannedNode(plan, one));
     return primitivesOf(dependent)
       .filter((one) => one.replica === undefined || one.replica.container === one)
       .filter((one) => dependentRole !== 'Promoted' || willBePromoted(plan, one))
-      .map((one) => servingNode(plan, one))
+      .map((one) => plannedNode(plan, one))
       .some((node) => node !== undefined && !served.includes(node));
   });
 }

@@ -25,7 +25,7 @@ import type { Placement } from '../placement/placement.ts';
 import type { Plan } from '../plan/plan.ts';
 import { activatedBy, disturbedBy } from '../repair/compare-plans.ts';
 import { planWithRepairs } from '../repair/repair.ts';
-import { copiesOf, gainOf, servingNode } from '../repair/supply.ts';
+import { copiesOf, gainOf, plannedNode } from '../repair/supply.ts';
 import { activeSince, passingSince, stableSeconds } from '../observe/setbacks.ts';
 import { withStartLimits } from './start-limits.ts';
 
@@ -222,7 +222,7 @@ class Healer {
   #retry(root: Instance, includesRecent: boolean): void {
     const { placement } = this.plan;
     const isMissing = (one: PrimitiveInstance): boolean =>
-      one.isManaged && one.targetRole !== 'Stopped' && servingNode(this.plan, one) === undefined;
+      one.isManaged && one.targetRole !== 'Stopped' && plannedNode(this.plan, one) === undefined;
     const isUrgent = includesRecent && primitivesOf(root).some(isMissing);
     // For the sake of another resource, a healthy one returns only to a node whose failures are old.
     const options = optionsOf(setbacksIn(root).filter((one) => one.excludesNode && this.#obeyed.has(one)))

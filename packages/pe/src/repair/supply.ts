@@ -12,7 +12,7 @@ export function refusalOf(plan: Outcomes, instance: PrimitiveInstance, verb: 'st
 }
 
 /** Where the instance will run. */
-export const servingNode = (plan: Outcomes, instance: PrimitiveInstance): Node | undefined =>
+export const plannedNode = (plan: Outcomes, instance: PrimitiveInstance): Node | undefined =>
   refusalOf(plan, instance, 'start') === undefined ? plan.placement.places[instance.index]?.node : undefined;
 
 export const willBePromoted = (plan: Outcomes, instance: PrimitiveInstance): boolean =>
@@ -29,7 +29,7 @@ export function supplyOf(plan: Outcomes): Supply {
   const supply = new Map<string, number>();
   const add = (key: string): unknown => supply.set(key, (supply.get(key) ?? 0) + 1);
   for (const instance of plan.state.primitives) {
-    if (servingNode(plan, instance) === undefined) continue;
+    if (plannedNode(plan, instance) === undefined) continue;
     add(serviceKey(instance, false));
     if (willBePromoted(plan, instance)) add(serviceKey(instance, true));
   }
