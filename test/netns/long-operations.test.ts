@@ -124,7 +124,10 @@ describe('a change of the configuration during an operation', skipIf(notHere), (
     // spelled folder keeps this service from looking like the same one.
     await lab.systole('n1', 'configure', 'primitive', 'other', 'ocf:trial:gated', 'params', `folder=${lab.folder}/.`);
     await until('an independent service starts', () => begun().some((line) => line.startsWith('start other')), 30_000);
-    expect((await lab.trySystole('n1', ['status'])).stdout).toContain(note);
+    // The DC reports what is waiting periodically.
+    await expect
+      .poll(async () => (await lab.trySystole('n1', ['status'])).stdout, { timeout: 30_000, interval: 500 })
+      .toContain(note);
     expect(begun()).not.toContain('start renamed n2');
     release();
     expect(await cluster.runsOn('renamed')).toBe('n2');

@@ -102,6 +102,20 @@ describe('patching', skipIf(tooSlow, notHere, needs(...required, paf).unmet), ()
     expect((await cluster.bootIds()).filter((id) => before.includes(id))).toEqual([]);
   });
 
+  test('all nodes reboot beside a service that is down and being retried', { timeout }, async () => {
+    await using cluster = await PatchedCluster.open(debianPackage, { nodes: three, hasDatabase: false });
+    await cluster.run(
+      'n1',
+      'systole configure primitive sick ocf:systole:command params command=/bin/false meta self-healing=true op monitor interval=5s',
+    );
+    await cluster.untilStatus(/sick is not running/);
+    const before = await cluster.bootIds();
+    await startOnAll(cluster, 'systole node reboot');
+    await untilLogged(cluster, /> n\d: rebooting/g, three.length);
+    await cluster.untilStatus(/^(?![\s\S]*(?:reboot of|standby|offline))[\s\S]*www +Started/, 180_000);
+    expect((await cluster.bootIds()).filter((id) => before.includes(id))).toEqual([]);
+  });
+
   test('a bad update stops at the first node, and drift is reported', { timeout }, async () => {
     await using cluster = await PatchedCluster.open(debianPackage, { nodes: three, hasDatabase: false });
     await cluster.run('n1', 'systole --wait resource move web n1');

@@ -52,6 +52,7 @@ test('the RPM installs into an empty root, and its programs run there', skipIf(r
   expect(readdirSync(join(root, 'usr/lib/systemd/system')).toSorted()).toEqual([
     'systole-arbiter.service',
     'systole-console.service',
+    'systole-guard.service',
     'systole-reboot.service',
     'systole-reboot.timer',
     'systole-remote.service',
