@@ -50,7 +50,9 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
 function isLeftStopped(state: ClusterState, { failed, flags }: ResourceStatusRow, name: string): boolean {
   const isTakenOver = state.options.isMaintenance || flags.includes('unmanaged') || flags.includes('maintenance');
   if (failed || !isTakenOver) return false;
-  return !state.failedOperations.some(({ instance }) => instance.configId === name);
+  // A monitor that finds an unmanaged resource stopped leaves only a fail count.
+  const hasFailCount = state.instancesByConfigId.get(name)?.some((one) => isPrimitive(one) && one.failCounts.size > 0);
+  return hasFailCount !== true && !state.failedOperations.some(({ instance }) => instance.configId === name);
 }
 
 /** The resource's history on the nodes of the row. */
