@@ -232,6 +232,8 @@ test('shellcheck accepts every script', { ...skipIf(linter.unmet), timeout: 120_
   const paths = new Map(
     scripts.map((script) => join(root, 'packages', script)).map((path) => [codeOf(path), path]),
   ).values();
-  const { code, stdout } = await tryRun(['shellcheck', '--check-sourced', '--format=gcc', ...paths]);
+  const { code, stdout } = await tryRun(['shellcheck', '--check-sourced', '--format=gcc', ...paths], {
+    timeoutMs: 120_000,
+  });
   expect({ code, stdout }).toEqual({ code: 0, stdout: '' });
 });
