@@ -102,7 +102,8 @@ export const faults: readonly Fault[] = [
   { name: "then the other node's power cut", inject: cutPower },
   {
     name: 'errors on all nodes for 5 s',
-    startsMax: 0,
+    // Self-healing tolerates a failing check only for one start time, so a service that starts faster may restart once.
+    startsMax: 1,
     inject: (scene) => errorsEverywhere(scene, 5000).then(() => sleep(reactionMs)),
   },
   {
