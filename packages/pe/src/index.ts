@@ -1,7 +1,7 @@
 /** The policy engine: a pure function from a CIB and a time to a transition and its explanation. */
 export { expectedExitCode } from './observe/records.ts';
 export { selfHealingGroup } from './healing/configured.ts';
-export { nextAttempt } from './observe/setbacks.ts';
+export { nextAttempt } from './observe/failure-backoff.ts';
 export { failCount } from './observe/fail-counts.ts';
 export {
   type BundleInstance,

@@ -27,8 +27,8 @@ export const downIn = (state: ClusterState): readonly string[] =>
 
 function isUnhealthy({ name, servers }: Service, { instancesByConfigId }: ClusterState): boolean {
   const sick = (instancesByConfigId.get(name) ?? [])
-    .flatMap((instance) => (isPrimitive(instance) ? [...instance.setbacks.values()] : []))
-    .filter((setback) => setback.isUnhealthy);
+    .flatMap((instance) => (isPrimitive(instance) ? [...instance.backoffs.values()] : []))
+    .filter((backoff) => backoff.isUnhealthy);
   return sick.length > 0 && servers.every((server) => sick.some(({ node }) => node.name === server));
 }
 

@@ -751,7 +751,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a clone that became anonymous adopts a numbered instance',
-    file: 'pe/src/observe/subjects.ts',
+    file: 'pe/src/observe/observed-resources.ts',
     find: 'isAnonymous && !wasUnique(history)',
     replace: 'isAnonymous',
     seeds: 300,

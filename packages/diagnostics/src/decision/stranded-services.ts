@@ -101,8 +101,8 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
   const withoutRetries = missingAfter({ ...present, omitsRetries: true });
   if (withoutRetries.length === 0) return noneStranded;
   const later = whenRetriesAreDue(state, present);
-  const hasSetbacks = state.primitives.some(({ setbacks }) => setbacks.size > 0);
-  let resources = hasSetbacks ? missingAfter(later) : withoutRetries;
+  const hasBackoffs = state.primitives.some(({ backoffs }) => backoffs.size > 0);
+  let resources = hasBackoffs ? missingAfter(later) : withoutRetries;
   const retried = doubtfulRetries(
     state,
     withoutRetries.filter((name) => !resources.includes(name)),
@@ -134,7 +134,7 @@ function doubtfulRetries(
   const doubtful = names.flatMap((name) => {
     const nodes = state.primitives
       .filter(({ configId }) => configId === name)
-      .flatMap(({ setbacks }) => [...setbacks.keys()].map((node) => node.name));
+      .flatMap(({ backoffs }) => [...backoffs.keys()].map((node) => node.name));
     return nodes.length === 0 || nodes.includes(host) ? [] : [{ name, nodes }];
   });
   if (doubtful.length === 0) return {};
@@ -148,7 +148,7 @@ function doubtfulRetries(
 
 /** Every retry is due within a minute. */
 function whenRetriesAreDue({ primitives }: ClusterState, present: Present): Present {
-  const times = primitives.flatMap(({ setbacks }) => [...setbacks.values()].map(({ retryAt }) => retryAt * 1000));
+  const times = primitives.flatMap(({ backoffs }) => [...backoffs.values()].map(({ retryAt }) => retryAt * 1000));
   return { ...present, now: times.reduce((a, b) => Math.max(a, b), present.now) };
 }
 

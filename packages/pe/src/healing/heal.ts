@@ -15,7 +15,7 @@ import {
   type PrimitiveInstance,
   primitivesOf,
   type Recheck,
-  type Setback,
+  type FailureBackoff,
   topOf,
 } from '../observe/cluster-state.ts';
 import type { Cleanup } from '../operations/cleanups.ts';
@@ -26,7 +26,7 @@ import type { Plan } from '../plan/plan.ts';
 import { activatedBy, disturbedBy } from '../repair/compare-plans.ts';
 import { planWithRepairs } from '../repair/repair.ts';
 import { copiesOf, gainOf, plannedNode } from '../repair/supply.ts';
-import { activeSince, passingSince, stableSeconds } from '../observe/setbacks.ts';
+import { activeSince, passingSince, stableSeconds } from '../observe/failure-backoff.ts';
 import { withStartLimits } from './start-limits.ts';
 
 /** Limits the trial placements of one run, in resources times nodes, so that retries cannot delay a failover much. */
@@ -38,10 +38,10 @@ const recoverySpreadSeconds = 30;
 
 type Planner = (placement: Placement, forgotten?: readonly Cleanup[]) => Plan;
 
-/** The setbacks of one top-level resource on one node. They are waived together, because a group moves as a whole. */
+/** The backoffs of one top-level resource on one node. They are waived together, because a group moves as a whole. */
 interface Option {
   readonly node: Node;
-  readonly setbacks: readonly Setback[];
+  readonly backoffs: readonly FailureBackoff[];
   readonly failedAt: number;
   readonly retryAt: number;
 }
@@ -52,14 +52,14 @@ interface Trial extends Option {
   readonly disturbed: readonly PrimitiveInstance[];
 }
 
-/** Without setbacks, this is a single placement and its plan. */
+/** Without backoffs, this is a single placement and its plan. */
 export function planWithHealing(
   state: ClusterState,
   constraints: Constraints,
   planner: Planner,
   retriesRecent: boolean,
 ): { readonly plan: Plan; readonly recheck: Recheck | undefined } {
-  const roots = new Set(state.primitives.filter(({ setbacks }) => setbacks.size > 0).map((one) => topOf(one, true)));
+  const roots = new Set(state.primitives.filter(({ backoffs }) => backoffs.size > 0).map((one) => topOf(one, true)));
   if (roots.size === 0) return { plan: planObeying(state, constraints, planner, new Set()), recheck: undefined };
   const healer = new Healer(state, constraints, planner, [...roots]);
   healer.keepUnhealthy();
@@ -71,20 +71,20 @@ const planObeying = (
   state: ClusterState,
   constraints: Constraints,
   planner: Planner,
-  setbacks: ReadonlySet<Setback>,
+  backoffs: ReadonlySet<FailureBackoff>,
 ): Plan =>
-  planWithRepairs((adjustments) => planner(place(state, constraints, setbacks, setbacks.size > 0, adjustments)));
+  planWithRepairs((adjustments) => planner(place(state, constraints, backoffs, backoffs.size > 0, adjustments)));
 
-const setbacksIn = (root: Instance): readonly Setback[] => [
-  ...new Set(primitivesOf(root).flatMap(({ setbacks }) => [...setbacks.values()])),
+const backoffsIn = (root: Instance): readonly FailureBackoff[] => [
+  ...new Set(primitivesOf(root).flatMap(({ backoffs }) => [...backoffs.values()])),
 ];
 
 /** The node that failed longest ago comes first, so that all nodes get their turn. */
-function optionsOf(setbacks: readonly Setback[]): readonly Option[] {
-  return [...Map.groupBy(setbacks, ({ node }) => node)]
+function optionsOf(backoffs: readonly FailureBackoff[]): readonly Option[] {
+  return [...Map.groupBy(backoffs, ({ node }) => node)]
     .map(([node, own]) => ({
       node,
-      setbacks: own,
+      backoffs: own,
       failedAt: Math.max(...own.map(({ failedAt }) => failedAt)),
       retryAt: Math.max(...own.map(({ retryAt }) => retryAt)),
     }))
@@ -93,12 +93,12 @@ function optionsOf(setbacks: readonly Setback[]): readonly Option[] {
 
 /** The nodes that have not been tried since the resource last worked. Their failures say nothing about the current fault. */
 function untriedOptions(root: Instance): readonly Option[] {
-  const all = setbacksIn(root);
+  const all = backoffsIn(root);
   const workedUntil = Math.max(...all.map((one) => one.workedUntil));
   return optionsOf(all.filter(({ excludesNode }) => excludesNode)).filter(
-    ({ setbacks, failedAt }) =>
-      !setbacks.some(({ isUnhealthy }) => isUnhealthy) &&
-      (failedAt < workedUntil || setbacks.every(({ isForgotten }) => isForgotten)),
+    ({ backoffs, failedAt }) =>
+      !backoffs.some(({ isUnhealthy }) => isUnhealthy) &&
+      (failedAt < workedUntil || backoffs.every(({ isForgotten }) => isForgotten)),
   );
 }
 
@@ -126,10 +126,10 @@ class Healer {
   readonly #constraints: Constraints;
   readonly #planner: Planner;
   readonly #roots: readonly Instance[];
-  /** The setbacks that `plan` obeys. */
-  #obeyed: ReadonlySet<Setback>;
-  /** The setbacks that keep something from running. They explain that to the operator, so they are not forgotten. */
-  readonly #obstacles = new Set<Setback>();
+  /** The backoffs that `plan` obeys. */
+  #obeyed: ReadonlySet<FailureBackoff>;
+  /** The backoffs that keep something from running. They explain that to the operator, so they are not forgotten. */
+  readonly #obstacles = new Set<FailureBackoff>();
   #work = 0;
 
   constructor(state: ClusterState, constraints: Constraints, planner: Planner, roots: readonly Instance[]) {
@@ -139,7 +139,7 @@ class Healer {
     this.#roots = roots;
     this.#obeyed = new Set(
       roots.flatMap((root) =>
-        setbacksIn(root).filter(
+        backoffsIn(root).filter(
           (one) => one.isExhausted && !(one.isForgotten && isRequested(constraints, root, one.node)),
         ),
       ),
@@ -152,18 +152,18 @@ class Healer {
     const undecided = new Map(
       this.#state.primitives.flatMap((instance) =>
         instance.activeNodes.flatMap((node) => {
-          const setback = instance.setbacks.get(node);
-          return setback?.isUnhealthy === true ? [[setback, instance] as const] : [];
+          const backoff = instance.backoffs.get(node);
+          return backoff?.isUnhealthy === true ? [[backoff, instance] as const] : [];
         }),
       ),
     );
     for (let count = Infinity; undecided.size < count;) {
       count = undecided.size;
-      for (const [setback, instance] of undecided)
-        if (!this.#obeyed.has(setback) || this.#keepOrReplace(instance, setback.node)) undecided.delete(setback);
+      for (const [backoff, instance] of undecided)
+        if (!this.#obeyed.has(backoff) || this.#keepOrReplace(instance, backoff.node)) undecided.delete(backoff);
     }
     // The others are stopped. The DC does not plan again after a transition that went as planned.
-    if (undecided.keys().some((setback) => this.#obeyed.has(setback)) && this.plan.steps.length > 0)
+    if (undecided.keys().some((backoff) => this.#obeyed.has(backoff)) && this.plan.steps.length > 0)
       this.#isDue(this.#state.now + postponementSeconds, 'an unhealthy copy may be due for another attempt');
   }
 
@@ -175,7 +175,7 @@ class Healer {
     if (this.#isDue(healthySince + recoverySpreadSeconds, `${root.id} has a healthy instance`)) return false;
     const addsCopy = (trial: Trial | undefined): trial is Trial =>
       trial !== undefined && copiesOf(trial.plan, instance) > copiesOf(this.plan, instance);
-    const [own] = optionsOf(setbacksIn(root).filter((one) => one.node === node));
+    const [own] = optionsOf(backoffsIn(root).filter((one) => one.node === node));
     const kept = own && this.#try(own);
     if (!addsCopy(kept)) return false;
     // A clone with a spare instance can try other nodes without giving up this copy.
@@ -186,25 +186,25 @@ class Healer {
     return true;
   }
 
-  #adopt({ setbacks, plan }: Trial): void {
-    for (const setback of setbacks) this.#obstacles.add(setback);
-    this.#obeyed = this.#without(setbacks);
+  #adopt({ backoffs, plan }: Trial): void {
+    for (const backoff of backoffs) this.#obstacles.add(backoff);
+    this.#obeyed = this.#without(backoffs);
     this.plan = plan;
   }
 
   /** Whether a start is part of a recovery, and the resource would have another node to try or to run on. */
   mayGiveUp(instance: PrimitiveInstance, node: Node): boolean {
-    if (instance.setbacks.values().every(({ isForgotten }) => isForgotten) || this.#work > trialWorkMax) return false;
+    if (instance.backoffs.values().every(({ isForgotten }) => isForgotten) || this.#work > trialWorkMax) return false;
     const root = topOf(instance, true);
-    const untried = untriedOptions(root).flatMap(({ setbacks }) => setbacks);
-    const tried = setbacksIn(root).filter((one) => one.excludesNode && !untried.includes(one));
-    if (tried.some((one) => one.node === node && instance.setbacks.get(node) === one)) return false;
+    const untried = untriedOptions(root).flatMap(({ backoffs }) => backoffs);
+    const tried = backoffsIn(root).filter((one) => one.excludesNode && !untried.includes(one));
+    if (tried.some((one) => one.node === node && instance.backoffs.get(node) === one)) return false;
     const obeyed = new Set([...this.#without(untried), ...tried]);
     const assumedFailure = { configId: instance.configId, node };
     return copiesOf(this.#trialPlan(obeyed, assumedFailure), instance) > 0;
   }
 
-  /** Waives the setbacks that are due for a retry. Returns false if some have to wait for the next run. */
+  /** Waives the backoffs that are due for a retry. Returns false if some have to wait for the next run. */
   retry(includesRecent: boolean): boolean {
     for (let before: Plan | undefined; before !== this.plan;) {
       before = this.plan;
@@ -225,14 +225,14 @@ class Healer {
       one.isManaged && one.targetRole !== 'Stopped' && plannedNode(this.plan, one) === undefined;
     const isUrgent = includesRecent && primitivesOf(root).some(isMissing);
     // For the sake of another resource, a healthy one returns only to a node whose failures are old.
-    const options = optionsOf(setbacksIn(root).filter((one) => one.excludesNode && this.#obeyed.has(one)))
+    const options = optionsOf(backoffsIn(root).filter((one) => one.excludesNode && this.#obeyed.has(one)))
       .filter(({ node }) => placement.nodes[node.index]?.isAvailable === true)
-      .filter(({ setbacks }) => !setbacks.some(({ isUnhealthy }) => isUnhealthy))
+      .filter(({ backoffs }) => !backoffs.some(({ isUnhealthy }) => isUnhealthy))
       .filter((option) => isUrgent || (this.#isOld(option) && this.#state.primitives.some(isMissing)));
     const reason = `${root.id} is due for another attempt`;
     if (options.filter(({ retryAt }) => this.#isDue(retryAt, reason)).length === 0) return;
     const trials = options.flatMap((option) => this.#try(option) ?? []);
-    for (const { setbacks } of trials) for (const setback of setbacks) this.#obstacles.add(setback);
+    for (const { backoffs } of trials) for (const backoff of backoffs) this.#obstacles.add(backoff);
     const chosen = trials.find((trial) => {
       const allowedAt =
         trial.gain === 'service' ? this.#whenRestored(root, trial, trials) : this.#whenAdded(root, trial);
@@ -241,7 +241,7 @@ class Healer {
     if (chosen !== undefined) this.#adopt(chosen);
   }
 
-  #trialPlan(obeyed: ReadonlySet<Setback>, assumedFailure?: Context['assumedFailure']): Plan {
+  #trialPlan(obeyed: ReadonlySet<FailureBackoff>, assumedFailure?: Context['assumedFailure']): Plan {
     return planWithRepairs((adjustments) => {
       this.#work += this.#state.primitives.length * this.#state.nodes.length;
       return this.#planner(place(this.#state, this.#constraints, obeyed, true, adjustments, assumedFailure));
@@ -249,7 +249,7 @@ class Healer {
   }
 
   #try(option: Option): Trial | undefined {
-    const plan = this.#trialPlan(this.#without(option.setbacks));
+    const plan = this.#trialPlan(this.#without(option.backoffs));
     const gain = gainOf(this.plan, plan);
     if (gain === undefined) return undefined;
     return { ...option, plan, gain, disturbed: disturbedBy(this.plan, plan) };
@@ -282,56 +282,56 @@ class Healer {
   forget(): void {
     // A start begins a stable period, and the DC does not plan again after a transition that went as planned.
     if (this.plan.steps.length > 0) this.#isDue(this.#state.now + stableSeconds, 'failures may be due to be forgotten');
-    const owners = new Map<Setback, PrimitiveInstance>();
+    const owners = new Map<FailureBackoff, PrimitiveInstance>();
     for (const root of this.#roots) {
       for (const instance of primitivesOf(root).filter(({ isManaged }) => isManaged)) {
-        for (const setback of instance.setbacks.values())
-          if (!owners.has(setback) && this.#mayForget(root, setback)) owners.set(setback, instance);
+        for (const backoff of instance.backoffs.values())
+          if (!owners.has(backoff) && this.#mayForget(root, backoff)) owners.set(backoff, instance);
       }
     }
     if (owners.size === 0) return;
-    const attracting = this.#causesOfFailback([...owners.keys()].filter((setback) => this.#obeyed.has(setback)));
-    const cleanups = [...owners].flatMap(([setback, instance]): readonly Cleanup[] => {
-      const { node, failedAt, isClearable } = setback;
+    const attracting = this.#causesOfFailback([...owners.keys()].filter((backoff) => this.#obeyed.has(backoff)));
+    const cleanups = [...owners].flatMap(([backoff, instance]): readonly Cleanup[] => {
+      const { node, failedAt, isClearable } = backoff;
       const cleanup = {
         task: 'clear_failcount',
         instance,
         node,
         reason: 'it has been stable since it failed',
       } as const;
-      if (!attracting.includes(setback)) return [cleanup];
+      if (!attracting.includes(backoff)) return [cleanup];
       return isClearable ? [{ ...cleanup, movedAt: failedAt }] : [];
     });
     if (cleanups.length > 0) this.plan = this.#planner(this.plan.placement, cleanups);
   }
 
-  #mayForget(root: Instance, setback: Setback): boolean {
-    const { node, isForgotten, isClearable, excludesNode, forgetAt } = setback;
-    if (!node.isOnline || this.#obstacles.has(setback)) return false;
+  #mayForget(root: Instance, backoff: FailureBackoff): boolean {
+    const { node, isForgotten, isClearable, excludesNode, forgetAt } = backoff;
+    if (!node.isOnline || this.#obstacles.has(backoff)) return false;
     if (isForgotten) return true;
     // A move overrides the note, so an earlier move would bring the resource back.
     if (excludesNode && isRequested(this.#constraints, root, node)) return false;
     return isClearable && this.#isDue(forgetAt, `the failures of ${root.id} are forgotten`);
   }
 
-  /** Those of the setbacks without which a running resource would move. */
-  #causesOfFailback(setbacks: readonly Setback[]): readonly Setback[] {
-    if (setbacks.length === 0) return [];
-    const plan = planObeying(this.#state, this.#constraints, this.#planner, this.#without(setbacks));
+  /** Those of the backoffs without which a running resource would move. */
+  #causesOfFailback(backoffs: readonly FailureBackoff[]): readonly FailureBackoff[] {
+    if (backoffs.length === 0) return [];
+    const plan = planObeying(this.#state, this.#constraints, this.#planner, this.#without(backoffs));
     if (disturbedBy(this.plan, plan).length === 0) return [];
     const targets = activatedBy(this.plan, plan);
-    const causes = setbacks.filter(({ node }) => targets.has(node));
-    if (causes.length === 0) return setbacks;
+    const causes = backoffs.filter(({ node }) => targets.has(node));
+    if (causes.length === 0) return backoffs;
     // With its favourite node excluded, the resource may still prefer another one to its current node.
-    return [...causes, ...this.#causesOfFailback(setbacks.filter(({ node }) => !targets.has(node)))];
+    return [...causes, ...this.#causesOfFailback(backoffs.filter(({ node }) => !targets.has(node)))];
   }
 
-  #without(waived: readonly Setback[]): ReadonlySet<Setback> {
-    return new Set([...this.#obeyed].filter((setback) => !waived.includes(setback)));
+  #without(waived: readonly FailureBackoff[]): ReadonlySet<FailureBackoff> {
+    return new Set([...this.#obeyed].filter((backoff) => !waived.includes(backoff)));
   }
 
-  #isOld({ setbacks }: Option): boolean {
-    return setbacks.every(({ forgetAt }) => forgetAt <= this.#state.now);
+  #isOld({ backoffs }: Option): boolean {
+    return backoffs.every(({ forgetAt }) => forgetAt <= this.#state.now);
   }
 
   /** If the time is still to come, a recheck is scheduled for it. */

@@ -201,7 +201,7 @@ export interface Ban {
 }
 
 /** The failures of a self-healing resource on a node, if they need no operator. Times are in seconds since the Unix epoch. */
-export interface Setback {
+export interface FailureBackoff {
   readonly node: Node;
   readonly count: number;
   readonly failedAt: number;
@@ -287,7 +287,7 @@ export interface PrimitiveInstance extends CommonInstance {
   /** The fail count that `migration-threshold` applies to, for the nodes where it is not 0. */
   readonly failCounts: ReadonlyMap<Node, number>;
   /** On these nodes, self-healing decides instead of `failCounts` and `bans`. Anonymous instances share them. */
-  readonly setbacks: ReadonlyMap<Node, Setback>;
+  readonly backoffs: ReadonlyMap<Node, FailureBackoff>;
   /** The latest failure on each node that is neither expired nor ignored, even if it has been recovered from. */
   readonly lastFailures: ReadonlyMap<Node, OperationRecord>;
   /** Where the instance is blocked because fencing the node would only spread a configuration error. */

@@ -4,7 +4,7 @@ import { type History, isActiveRole, type Node } from './cluster-state.ts';
 import { withMigrations } from './migrations.ts';
 import { isInService, mayFence, wasFenced } from './node-conditions.ts';
 import type { Observer } from './observer.ts';
-import { mayBeActive, type Subject } from './subjects.ts';
+import { mayBeActive, type ObservedResource } from './observed-resources.ts';
 
 export interface Link {
   readonly condition: Pick<Node, 'isOnline' | 'isFenceable' | 'isMaintenance' | 'isShutdown'>;
@@ -17,10 +17,10 @@ export interface Link {
   readonly resetReason: string | undefined;
 }
 
-const copiesOf = (observer: Observer, subject: Subject | undefined): readonly History[] =>
-  subject === undefined
+const copiesOf = (observer: Observer, observed: ObservedResource | undefined): readonly History[] =>
+  observed === undefined
     ? []
-    : withMigrations(observer, subject).filter(({ observation }) => isActiveRole(observation.role));
+    : withMigrations(observer, observed).filter(({ observation }) => isActiveRole(observation.role));
 
 const hasFailed = ({ observation }: History): boolean => observation.failure !== undefined;
 
@@ -28,18 +28,18 @@ const hasFailed = ({ observation }: History): boolean => observation.failure !==
  * The machine or container in which a resource lives. A guest stays with the machine that it was connected to for as long
  * as it may be in use there, even if that resource was renamed or the configuration now names another one.
  */
-export function launcherOf(observer: Observer, subject: Subject | undefined): Subject | undefined {
-  const { subjects, nodeByName } = observer;
-  const configured = subjects.named(subject?.definition.launcherId);
-  if (subject?.definition.isConnection !== true || subject.isBundled || configured === undefined) return configured;
-  const { other, history = [] } = nodeByName.get(subject.name)?.status ?? {};
-  const recorded = subjects.named(other?.[machineName]);
+export function launcherOf(observer: Observer, observed: ObservedResource | undefined): ObservedResource | undefined {
+  const { observedResources, nodeByName } = observer;
+  const configured = observedResources.named(observed?.definition.launcherId);
+  if (observed?.definition.isConnection !== true || observed.isBundled || configured === undefined) return configured;
+  const { other, history = [] } = nodeByName.get(observed.name)?.status ?? {};
+  const recorded = observedResources.named(other?.[machineName]);
   if (recorded === configured || copiesOf(observer, recorded).length === 0) return configured;
-  return history.some(mayBeActive) || copiesOf(observer, subject).length > 0 ? recorded : configured;
+  return history.some(mayBeActive) || copiesOf(observer, observed).length > 0 ? recorded : configured;
 }
 
 export function linkOf(observer: Observer, node: Node): Link {
-  const connection = observer.subjects.named(node.name);
+  const connection = observer.observedResources.named(node.name);
   const launcher = launcherOf(observer, connection);
   const { state, resetReason, isFenceable } =
     node.kind === 'guest' ? guestLink(observer, connection, launcher) : remoteLink(observer, node, connection);
@@ -61,7 +61,7 @@ export function linkOf(observer: Observer, node: Node): Link {
 
 type Assessment = Omit<Link, 'condition'> & Pick<Node, 'isFenceable'>;
 
-function remoteLink(observer: Observer, node: Node, connection: Subject | undefined): Assessment {
+function remoteLink(observer: Observer, node: Node, connection: ObservedResource | undefined): Assessment {
   const { options, nodes } = observer;
   const members = nodes.filter(({ kind }) => kind === 'member');
   const copies = copiesOf(observer, connection);
@@ -80,7 +80,11 @@ function remoteLink(observer: Observer, node: Node, connection: Subject | undefi
 }
 
 /** A guest is fenced by stopping its machine, which needs no fence device. */
-function guestLink(observer: Observer, connection: Subject | undefined, launcher: Subject | undefined): Assessment {
+function guestLink(
+  observer: Observer,
+  connection: ObservedResource | undefined,
+  launcher: ObservedResource | undefined,
+): Assessment {
   const copies = copiesOf(observer, connection);
   const machines = copiesOf(observer, launcher);
   const isFenceable = machines.every(({ node }) => node.isOnline || node.isFenceable);

@@ -11,7 +11,7 @@ import { failCountsOf, totalOf } from './fail-counts.ts';
 import { wasFenced } from './node-conditions.ts';
 import type { Observer } from './observer.ts';
 import { hasSucceeded, isFailureRecord, isPending } from './records.ts';
-import type { Subject } from './subjects.ts';
+import type { ObservedResource } from './observed-resources.ts';
 
 export interface Expiry {
   readonly hasExpired: (failure: OperationRecord) => boolean;
@@ -25,13 +25,13 @@ const never: Expiry = { hasExpired: () => false, isCountVoid: false, clearReason
 
 export function expiryOf(
   observer: Observer,
-  subject: Subject,
+  observed: ObservedResource,
   node: Node,
   records: readonly OperationRecord[],
 ): Expiry {
-  const expiry = expiryByTime(observer, subject, node, records);
+  const expiry = expiryByTime(observer, observed, node, records);
   const isWorthClearing = (record: OperationRecord): boolean =>
-    isOutdated(observer, subject, node, record) && isClearable(subject, node, record, records);
+    isOutdated(observer, observed, node, record) && isClearable(observed, node, record, records);
   return expiry.clearReason === undefined && records.some(isWorthClearing)
     ? { ...expiry, isCountVoid: true, clearReason: 'its parameters have changed since it failed' }
     : expiry;
@@ -42,7 +42,7 @@ export function expiryOf(
  * neither, it would be repeated at every recheck.
  */
 function isClearable(
-  { name, definition, isBundled }: Subject,
+  { name, definition, isBundled }: ObservedResource,
   node: Node,
   failure: OperationRecord,
   records: readonly OperationRecord[],
@@ -53,13 +53,18 @@ function isClearable(
   return !isBundled && records.some(supersedes);
 }
 
-function expiryByTime(observer: Observer, subject: Subject, node: Node, records: readonly OperationRecord[]): Expiry {
-  const { name, definition } = subject;
+function expiryByTime(
+  observer: Observer,
+  observed: ObservedResource,
+  node: Node,
+  records: readonly OperationRecord[],
+): Expiry {
+  const { name, definition } = observed;
   const timeout = secondsOf(definition.reconnectIntervalMs || definition.settings.failureTimeoutMs);
   if (timeout === 0) return never;
   const { count, lastFailure } = totalOf(failCountsOf(node, name, definition.settings.isUnique));
   if (count > 0) {
-    if (lastFailure === 0 || records.some((record) => awaitsOperator(subject, record))) return never;
+    if (lastFailure === 0 || records.some((record) => awaitsOperator(observed, record))) return never;
     observer.recheckAt(lastFailure + timeout + 1, `the failures of ${name} expire`);
     if (observer.now <= lastFailure + timeout) return never;
   }
@@ -69,7 +74,7 @@ function expiryByTime(observer: Observer, subject: Subject, node: Node, records:
     lastChange !== undefined &&
     observer.now >= Math.min(lastChange, lastFailure || Infinity) + timeout;
   const hasExpired = (record: OperationRecord): boolean =>
-    isOld(record) && !awaitsFencing(observer, subject, record) && !isStillDown(record, records);
+    isOld(record) && !awaitsFencing(observer, observed, record) && !isStillDown(record, records);
   // Clearing a lost connection also removes the record that delays its reconnection.
   const isDue =
     count > 0
@@ -85,7 +90,7 @@ const isStillDown = (record: OperationRecord, records: readonly OperationRecord[
   record.exitCode === exit.notRunning &&
   records.every((other) => other.callId < record.callId || (other.callId === record.callId && !hasSucceeded(other)));
 
-function awaitsOperator({ definition }: Subject, record: OperationRecord): boolean {
+function awaitsOperator({ definition }: ObservedResource, record: OperationRecord): boolean {
   const { operation: name, intervalMs } = record;
   const onFail = findOperation(definition, { name, intervalMs })?.source.onFail;
   return onFail?.toLowerCase() === 'block' && !isPending(record) && !hasSucceeded(record);
@@ -94,7 +99,7 @@ function awaitsOperator({ definition }: Subject, record: OperationRecord): boole
 /** The failure of a connection is the only evidence that its node must be fenced. */
 function awaitsFencing(
   { options, nodeByName }: Observer,
-  { name, definition }: Subject,
+  { name, definition }: ObservedResource,
   record: OperationRecord,
 ): boolean {
   const isLoss = definition.reconnectIntervalMs > 0 && record.intervalMs > 0;
@@ -102,11 +107,11 @@ function awaitsFencing(
 }
 
 /** New parameters may well be the fix, so they get a new chance on the node. */
-function isOutdated(observer: Observer, subject: Subject, node: Node, record: OperationRecord): boolean {
-  if (subject.isRemoved || !isFailureRecord(record) || record.digest === undefined) return false;
+function isOutdated(observer: Observer, observed: ObservedResource, node: Node, record: OperationRecord): boolean {
+  if (observed.isRemoved || !isFailureRecord(record) || record.digest === undefined) return false;
   if (record.operation !== 'start' && record.operation !== 'monitor') return false;
-  const { definition } = subject;
-  const parameters = Object.fromEntries(parametersOn(observer, subject, node));
+  const { definition } = observed;
+  const parameters = Object.fromEntries(parametersOn(observer, observed, node));
   // This address is only known after placement.
   if (definition.isConnection && parameters['addr'] === containerHost) return false;
   return (

@@ -5,7 +5,7 @@ import { resolveOperation } from '../configuration/operations.ts';
 import type { Ban, Failure, Node, RecordedFailure, Response } from './cluster-state.ts';
 import type { Observer } from './observer.ts';
 import { isProbe, isSameOperation, verdictOf } from './records.ts';
-import type { Subject } from './subjects.ts';
+import type { ObservedResource } from './observed-resources.ts';
 
 /** From mildest to most severe. A lasting response stays in effect after recovery, until cleanup or expiry. */
 const responses: Readonly<Record<Response, { readonly severity: number; readonly isLasting: boolean }>> = {
@@ -28,25 +28,30 @@ export const moreSevere = <Kind extends Failure>(a: Kind | undefined, b: Kind): 
 
 export function judgeFailure(
   observer: Observer,
-  subject: Subject,
+  observed: ObservedResource,
   node: Node,
   record: OperationRecord,
 ): RecordedFailure {
-  const reason = `the ${isProbe(record) ? 'probe' : record.operation} of ${subject.name} failed`;
-  const response = responseTo(observer, subject, node, record);
+  const reason = `the ${isProbe(record) ? 'probe' : record.operation} of ${observed.name} failed`;
+  const response = responseTo(observer, observed, node, record);
   if (response !== 'fence' || node.isUnclean || node.kind === 'guest') return { response, record, reason };
-  const why = whyNotFenced(observer.fencingFailures, subject.name, node.name);
+  const why = whyNotFenced(observer.fencingFailures, observed.name, node.name);
   return why === undefined ? { response, record, reason } : { response: 'block', record, reason, whyNotFenced: why };
 }
 
 /** Whatever an expired failure may have left running gets an ordinary stop. */
-export const expiredFailure = ({ name }: Subject, record: OperationRecord): RecordedFailure => ({
+export const expiredFailure = ({ name }: ObservedResource, record: OperationRecord): RecordedFailure => ({
   response: 'restart',
   record,
   reason: `an earlier ${record.operation} of ${name} failed`,
 });
 
-function responseTo(observer: Observer, { definition }: Subject, node: Node, record: OperationRecord): Response {
+function responseTo(
+  observer: Observer,
+  { definition }: ObservedResource,
+  node: Node,
+  record: OperationRecord,
+): Response {
   const { operation: name, intervalMs } = record;
   const { isFencingEnabled } = observer.options;
   const { onFail } = resolveOperation(observer, definition, { name, intervalMs }, node);
@@ -65,7 +70,11 @@ function responseTo(observer: Observer, { definition }: Subject, node: Node, rec
 }
 
 /** Whether a later successful operation shows that the response has been executed, or is no longer needed. */
-export function isResolvedBy({ definition }: Subject, failure: RecordedFailure, success: OperationRecord): boolean {
+export function isResolvedBy(
+  { definition }: ObservedResource,
+  failure: RecordedFailure,
+  success: OperationRecord,
+): boolean {
   const { response, record } = failure;
   if (success.operation === 'monitor' && success.exitCode === exit.notRunning) return true;
   if (isLasting(response) || (response === 'reconnect' && definition.reconnectIntervalMs > 0)) return false;
@@ -103,7 +112,7 @@ export function banAfter(failure: RecordedFailure, node: Node): Ban | undefined 
 
 /** The highest role that the resource may have while the failure is outstanding. */
 export function roleLimitAfter(
-  { definition }: Subject,
+  { definition }: ObservedResource,
   { response, record }: Failure,
 ): 'Stopped' | 'Unpromoted' | undefined {
   if (response === 'stop' || (response === 'reconnect' && definition.reconnectIntervalMs > 0)) return 'Stopped';

@@ -24,7 +24,7 @@ import {
   roleAfter,
   verdictOf,
 } from './records.ts';
-import type { Subject } from './subjects.ts';
+import type { ObservedResource } from './observed-resources.ts';
 
 export const unknown: Observation = {
   role: 'Unknown',
@@ -47,7 +47,7 @@ type Event =
 
 export function observeHistory(
   observer: Observer,
-  subject: Subject,
+  observed: ObservedResource,
   node: Node,
   history: ResourceHistory,
 ): Observation {
@@ -55,11 +55,11 @@ export function observeHistory(
   // Nearly all histories in a large cluster are a single probe that found nothing.
   const isBlank = operations.length === 1 && operations.every(findsStopped);
   if (isBlank && node.failures.size === 0) return stopped;
-  const expiry = expiryOf(observer, subject, node, operations);
+  const expiry = expiryOf(observer, observed, node, operations);
   if (isBlank && expiry.clearReason === undefined) return stopped;
 
   const records = chronological(operations);
-  const events = records.filter(describesState).map((record) => interpret(observer, subject, node, record, expiry));
+  const events = records.filter(describesState).map((record) => interpret(observer, observed, node, record, expiry));
   const recordsOf = (test: (event: Event) => boolean): readonly OperationRecord[] =>
     events.some(test) ? events.filter(test).map(({ record }) => record) : none;
   const failures = events.filter((event) => event.type === 'failed').map(({ failure }) => failure);
@@ -70,7 +70,7 @@ export function observeHistory(
   return {
     role,
     isKnown: isActiveRole(role) || events.some(({ type }) => type === 'succeeded' || type === 'failed'),
-    failure: failures.length === 0 ? undefined : outstanding(subject, events),
+    failure: failures.length === 0 ? undefined : outstanding(observed, events),
     failures: failures.length === 0 ? none : failures.filter(({ record }) => !expiry.hasExpired(record)),
     warnings: recordsOf(isWarning),
     expired: recordsOf(({ type }) => type === 'expired'),
@@ -88,27 +88,33 @@ const activates = ({ operation }: OperationRecord): boolean => operation === 'st
 const isWarning = ({ type, record }: Event): boolean =>
   type === 'succeeded' && (record.exitCode !== verdictOf(record) || findsNothingInstalled(record));
 
-function interpret(observer: Observer, subject: Subject, node: Node, record: OperationRecord, expiry: Expiry): Event {
+function interpret(
+  observer: Observer,
+  observed: ObservedResource,
+  node: Node,
+  record: OperationRecord,
+  expiry: Expiry,
+): Event {
   if (isPending(record)) return { type: 'pending', record };
   // An operator may stop an unmanaged resource at any time.
-  const isStoppedByHand = !subject.definition.settings.isManaged && verdictOf(record) === exit.notRunning;
+  const isStoppedByHand = !observed.definition.settings.isManaged && verdictOf(record) === exit.notRunning;
   if (hasSucceeded(record) || isStoppedByHand) return { type: 'succeeded', record };
   const hasExpired = expiry.hasExpired(record);
-  if (hasExpired && willBeChecked(observer, subject, node, record)) return { type: 'expired', record };
+  if (hasExpired && willBeChecked(observer, observed, node, record)) return { type: 'expired', record };
   if (hasExpired && record.intervalMs === 0)
-    return { type: 'failed', record, failure: expiredFailure(subject, record) };
+    return { type: 'failed', record, failure: expiredFailure(observed, record) };
   if (findsNothingInstalled(record)) return { type: 'succeeded', record };
-  return { type: 'failed', record, failure: judgeFailure(observer, subject, node, record) };
+  return { type: 'failed', record, failure: judgeFailure(observer, observed, node, record) };
 }
 
 /** A failure may have left the resource running. Forgetting it is safe only if a monitor or probe will find out. */
-function willBeChecked(observer: Observer, subject: Subject, node: Node, record: OperationRecord): boolean {
+function willBeChecked(observer: Observer, observed: ObservedResource, node: Node, record: OperationRecord): boolean {
   const { operation, intervalMs, isClosed } = record;
   const isReachable = node.isOnline && !node.isUnclean;
   if (intervalMs > 0) return isReachable;
   if (operation === 'migrate_to') return isClosed === true;
   if (operation !== 'start' && operation !== 'stop' && operation !== 'migrate_from') return true;
-  const isProbed = !subject.isRemoved && subject.definition.launcherId === undefined && !observer.restrictsProbes;
+  const isProbed = !observed.isRemoved && observed.definition.launcherId === undefined && !observer.restrictsProbes;
   return isProbed && isReachable && node.allowsProbes && !node.isShutdown && node.kind !== 'guest';
 }
 
@@ -143,12 +149,12 @@ function roleOnFailure(role: InstanceRole, { record, response }: RecordedFailure
   return isActiveRole(role) ? role : 'Started';
 }
 
-function outstanding(subject: Subject, events: readonly Event[]): RecordedFailure | undefined {
+function outstanding(observed: ObservedResource, events: readonly Event[]): RecordedFailure | undefined {
   let open: RecordedFailure | undefined;
   for (const event of events) {
     if (event.type === 'failed' && event.failure.response !== 'ignore') open = moreSevere(open, event.failure);
     else if (event.type === 'expired' || event.type === 'pending') continue;
-    else if (open !== undefined && isResolvedBy(subject, open, event.record)) open = undefined;
+    else if (open !== undefined && isResolvedBy(observed, open, event.record)) open = undefined;
   }
   return open;
 }

@@ -18,7 +18,7 @@ import { withMigrations } from './migrations.ts';
 import { numberHistories } from './numbering.ts';
 import type { Observer } from './observer.ts';
 import { highestRole, type Knowledge, knowledgeOf, primitiveState } from './primitive-state.ts';
-import type { Subject } from './subjects.ts';
+import type { ObservedResource } from './observed-resources.ts';
 
 export class InstanceBuilder {
   readonly #observer: Observer;
@@ -52,8 +52,8 @@ export class InstanceBuilder {
    * A removed resource may have been a clone, so a blocked copy must not keep the others running. They form a second
    * instance, which can be stopped.
    */
-  removed(subject: Subject): readonly PrimitiveInstance[] {
-    const knowledge = this.#knowledge(subject);
+  removed(observed: ObservedResource): readonly PrimitiveInstance[] {
+    const knowledge = this.#knowledge(observed);
     const whole = primitiveState(this.#observer, knowledge, knowledge.histories, undefined);
     const stoppable = new Set(whole.copies.flatMap(({ node, failure }) => (failure?.response === 'block' ? [] : node)));
     if (!whole.isBlocked || stoppable.size === 0) return [whole];
@@ -66,14 +66,16 @@ export class InstanceBuilder {
     });
   }
 
-  #knowledge(subject: Subject | undefined): Knowledge {
-    invariant(subject !== undefined, 'every configured primitive has a subject');
-    this.#latest = knowledgeOf(this.#observer, subject, withMigrations(this.#observer, subject), this.#latest);
+  #knowledge(observed: ObservedResource | undefined): Knowledge {
+    invariant(observed !== undefined, 'every configured primitive is an observed resource');
+    this.#latest = knowledgeOf(this.#observer, observed, withMigrations(this.#observer, observed), this.#latest);
     return this.#latest;
   }
 
   #primitive({ id }: Definition, number?: number): PrimitiveInstance {
-    const knowledge = this.#knowledge(this.#observer.subjects.named(number === undefined ? id : `${id}:${number}`));
+    const knowledge = this.#knowledge(
+      this.#observer.observedResources.named(number === undefined ? id : `${id}:${number}`),
+    );
     return primitiveState(this.#observer, knowledge, knowledge.histories, number);
   }
 
@@ -103,7 +105,7 @@ export class InstanceBuilder {
     replicas: ReadonlyMap<string, number> | undefined,
   ): readonly (readonly PrimitiveInstance[])[] {
     const observer = this.#observer;
-    const known = members.map(({ id }) => this.#knowledge(observer.subjects.named(id)));
+    const known = members.map(({ id }) => this.#knowledge(observer.observedResources.named(id)));
     const needsFencing = members.some(({ settings }) => settings.requires.endsWith('fencing'));
     const numbers = numberHistories(
       known.map(({ histories }) => histories),

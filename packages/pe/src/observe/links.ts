@@ -64,7 +64,9 @@ function linkLauncher(observer: Observer, instance: Draft<PrimitiveInstance>, by
   const { launcherId } = instance.definition;
   if (launcherId === undefined) return;
   const configured: Draft<Instance> | undefined = byId.get(launcherId);
-  const actualId = instance.isConnection ? launcherOf(observer, observer.subjects.named(instance.id))?.name : undefined;
+  const actualId = instance.isConnection
+    ? launcherOf(observer, observer.observedResources.named(instance.id))?.name
+    : undefined;
   const launcher: Draft<Instance> | undefined = byId.get(actualId ?? launcherId);
   if (launcher?.kind !== 'primitive') {
     if (!instance.isRemoved)

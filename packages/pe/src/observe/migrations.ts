@@ -8,7 +8,7 @@ import { type History, isActiveRole, type Node, none, type Observation } from '.
 import { unknown } from './history.ts';
 import type { Observer } from './observer.ts';
 import { chronological, hasSucceeded, isPending, isProbe } from './records.ts';
-import type { Subject } from './subjects.ts';
+import type { ObservedResource } from './observed-resources.ts';
 
 type Correction = 'unchanged' | 'active' | 'failed' | 'leftover' | 'departing';
 
@@ -41,10 +41,10 @@ const isDeparture = ({ operation }: OperationRecord): boolean => operation === '
 const hasDeparture = ({ source, observation }: History): boolean =>
   observation.current.length > 0 && source.operations.some(isDeparture);
 
-/** The subject's histories, corrected for its migrations. */
-export function withMigrations(observer: Observer, subject: Subject): readonly History[] {
-  if (!subject.histories.some(hasDeparture)) return subject.histories;
-  const histories = [...subject.histories];
+/** The resource's histories, corrected for its migrations. */
+export function withMigrations(observer: Observer, observed: ObservedResource): readonly History[] {
+  if (!observed.histories.some(hasDeparture)) return observed.histories;
+  const histories = [...observed.histories];
   const correct = (node: Node, correction: Correction, migration: Migration): void => {
     if (correction === 'unchanged') return;
     const index = histories.findIndex((one) => one.node === node);
@@ -55,8 +55,8 @@ export function withMigrations(observer: Observer, subject: Subject): readonly H
       observation: corrected(observation, correction, migration),
     };
   };
-  for (const migration of subject.histories.flatMap((history) => migrationsFrom(observer, subject, history))) {
-    const { source, target } = corrections[progressOf(observer, subject, migration)];
+  for (const migration of observed.histories.flatMap((history) => migrationsFrom(observer, observed, history))) {
+    const { source, target } = corrections[progressOf(observer, observed, migration)];
     if (!migration.isSourceSettled) correct(migration.source.node, source, migration);
     if (
       !migration.isTargetSettled &&
@@ -74,13 +74,13 @@ const settles = (record: OperationRecord): boolean =>
     ? record.operation === 'start'
     : /^(?:start|stop|migrate_to|migrate_from)$/.test(record.operation) || (isProbe(record) && hasSucceeded(record));
 
-function migrationsFrom(observer: Observer, subject: Subject, source: History): readonly Migration[] {
+function migrationsFrom(observer: Observer, observed: ObservedResource, source: History): readonly Migration[] {
   const here = chronological(source.source.operations);
   return here.flatMap((departure, index) => {
     const target = isDeparture(departure) ? observer.nodeByName.get(departure.migrateTarget ?? '') : undefined;
     if (target === undefined || target === source.node || source.observation.expired.includes(departure)) return [];
     const since = here.slice(index + 1).filter(settles);
-    const known = subject.histories.find(({ node }) => node === target);
+    const known = observed.histories.find(({ node }) => node === target);
     const there = chronological(known?.source.operations ?? none);
     const newer = newerRecords(departure, since, there);
     const arrival = newer.findLast((one) => one.operation === 'migrate_from' && one.migrateSource === source.node.name);
@@ -98,7 +98,7 @@ function migrationsFrom(observer: Observer, subject: Subject, source: History): 
       isTargetKnown:
         known?.observation.isKnown === true ||
         arrival !== undefined ||
-        ((subject.isRemoved || observer.restrictsProbes || !target.allowsProbes) && departure.isClosed !== true),
+        ((observed.isRemoved || observer.restrictsProbes || !target.allowsProbes) && departure.isClosed !== true),
     };
   });
 }
@@ -136,7 +136,11 @@ function newerRecords(
   return there.filter((one) => one === latest || isPending(one));
 }
 
-function progressOf(observer: Observer, { definition }: Subject, migration: Migration): keyof typeof corrections {
+function progressOf(
+  observer: Observer,
+  { definition }: ObservedResource,
+  migration: Migration,
+): keyof typeof corrections {
   const { source, target, departure, arrival } = migration;
   if (isPending(departure)) return source.node.isUnclean ? 'sourceLost' : 'running';
   if (!hasSucceeded(departure)) return 'broken';

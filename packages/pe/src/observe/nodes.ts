@@ -15,13 +15,13 @@ const naturalKey = ({ name }: ConfiguredNode): string =>
   name.toLowerCase().replaceAll(/\d+/g, (digits) => digits.padStart(20, '0'));
 
 export function readNodes(setting: Setting): readonly Draft<Node>[] {
-  const { cib, subjects, reportError } = setting;
+  const { cib, observedResources, reportError } = setting;
   const byName = new Map<string, ConfiguredNode>();
   for (const node of cib.configuration.nodes) {
     if (node.type === 'ping') reportError(`node ${node.name} is ignored: nodes of type ping are not supported`);
     else byName.set(node.name, node);
   }
-  for (const { name } of subjects.connections)
+  for (const { name } of observedResources.connections)
     if (!byName.has(name)) byName.set(name, { id: name, name, type: 'remote', attributes: [], utilization: [] });
 
   const ids = new Set(Array.from(byName.values(), ({ id }) => id.toLowerCase()));
@@ -54,9 +54,9 @@ export function inStatusOrder({ cib, nodes }: Observer): readonly Node[] {
 }
 
 function readNode(setting: Setting, configured: ConfiguredNode, index: number, status: NodeState | undefined): Node {
-  const { cib, options, subjects, ruleContext } = setting;
+  const { cib, options, observedResources, ruleContext } = setting;
   const { id, name } = configured;
-  const connection = subjects.named(name);
+  const connection = observedResources.named(name);
   const outside = connection?.definition.launcherId === undefined ? 'remote' : 'guest';
   const kind = configured.type === 'remote' ? outside : 'member';
   const isDc = id === cib.header.dcId;

@@ -18,7 +18,7 @@ export function numberingOrder(observer: Observer): readonly Node[] {
   const connects = ({ node, observation }: History): boolean =>
     isActiveRole(observation.role) && observation.isArriving !== true && ordered.has(node);
   for (const node of [...listed, ...listed]) {
-    const connection = observer.subjects.named(node.name);
+    const connection = observer.observedResources.named(node.name);
     if (node.kind === 'member' || (connection !== undefined && withMigrations(observer, connection).some(connects)))
       ordered.add(node);
   }

@@ -2,13 +2,13 @@
 import type { FencingFailure } from '@systole/cib';
 import type { ReadContext } from '../configuration/context.ts';
 import type { Node } from './cluster-state.ts';
-import type { Subjects } from './subjects.ts';
+import type { ObservedResources } from './observed-resources.ts';
 
 export interface Setting extends ReadContext {
   /** Seconds since the Unix epoch. */
   readonly now: number;
   readonly hasQuorum: boolean;
-  readonly subjects: Subjects;
+  readonly observedResources: ObservedResources;
   /** Notes that the result may be different at a later time. */
   readonly recheckAt: (at: number, reason: string) => void;
 }

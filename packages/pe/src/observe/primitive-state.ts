@@ -20,53 +20,53 @@ import type { Observer } from './observer.ts';
 import { describesState, findsNothingInstalled, isProbe } from './records.ts';
 import { servingNode } from './serving-copy.ts';
 import { lockOf } from './shutdown-locks.ts';
-import type { Subject } from './subjects.ts';
-import { hasUnhealthyCopy, setbacksOf } from './setbacks.ts';
+import type { ObservedResource } from './observed-resources.ts';
+import { hasUnhealthyCopy, backoffsOf } from './failure-backoff.ts';
 
 const nowhere: ReadonlyMap<Node, never> = new Map<Node, never>();
 
-/** What all instances of a subject have in common. */
-export interface Knowledge extends Pick<PrimitiveInstance, 'probedNodes' | 'failCounts' | 'setbacks' | 'histories'> {
-  readonly subject: Subject;
+/** What all instances of an observed resource have in common. */
+export interface Knowledge extends Pick<PrimitiveInstance, 'probedNodes' | 'failCounts' | 'backoffs' | 'histories'> {
+  readonly observed: ObservedResource;
   readonly hasFailedToMigrate: boolean;
 }
 
 export function knowledgeOf(
   observer: Observer,
-  subject: Subject,
+  observed: ObservedResource,
   histories: readonly History[],
   previous?: Knowledge,
 ): Knowledge {
   const known = histories.filter(({ observation }) => observation.isKnown).map(({ node }) => node);
   // Most resources have been probed on the same nodes, and can share one set.
-  const shared = subject.clone === undefined ? previous?.probedNodes : undefined;
+  const shared = observed.clone === undefined ? previous?.probedNodes : undefined;
   const probedNodes =
     shared?.size === known.length && known.every((node) => shared.has(node)) ? shared : new Set(known);
   let failCounts: Map<Node, number> | undefined;
   let hasFailedToMigrate = false;
   for (const node of observer.nodes) {
     if (node.failures.size === 0) continue;
-    const counts = failCountsOf(node, subject.name, subject.definition.settings.isUnique);
+    const counts = failCountsOf(node, observed.name, observed.definition.settings.isUnique);
     if (counts.length === 0) continue;
     const records = histories.find((one) => one.node === node)?.source.operations ?? none;
     const { count } = totalOf(counts);
-    if (count <= 0 || expiryOf(observer, subject, node, records).isCountVoid) continue;
+    if (count <= 0 || expiryOf(observer, observed, node, records).isCountVoid) continue;
     (failCounts ??= new Map()).set(node, count);
     hasFailedToMigrate ||= counts.some((one) => one.count > 0 && one.operation.startsWith('migrate_'));
   }
-  const heals = subject.definition.settings.isSelfHealing && !subject.isRemoved;
-  const setbacks = heals ? setbacksOf(subject, observer.nodes, histories, failCounts ?? nowhere) : nowhere;
-  return { subject, histories, probedNodes, failCounts: failCounts ?? nowhere, setbacks, hasFailedToMigrate };
+  const heals = observed.definition.settings.isSelfHealing && !observed.isRemoved;
+  const backoffs = heals ? backoffsOf(observed, observer.nodes, histories, failCounts ?? nowhere) : nowhere;
+  return { observed, histories, probedNodes, failCounts: failCounts ?? nowhere, backoffs, hasFailedToMigrate };
 }
 
 /** Links to other instances are left empty. */
 export function primitiveState(
   observer: Observer,
-  { subject, probedNodes, failCounts, setbacks, hasFailedToMigrate }: Knowledge,
+  { observed, probedNodes, failCounts, backoffs, hasFailedToMigrate }: Knowledge,
   histories: readonly History[],
   number: number | undefined,
 ): Draft<PrimitiveInstance> {
-  const { definition, clone } = subject;
+  const { definition, clone } = observed;
   const { settings } = definition;
   const id = number === undefined ? definition.id : `${definition.id}:${number}`;
   const active = histories.filter(({ observation }) => isActiveRole(observation.role));
@@ -79,7 +79,7 @@ export function primitiveState(
     kind: 'primitive',
     index: 0,
     id,
-    configId: subject.isRemoved ? resourceIdOf(id) : definition.id,
+    configId: observed.isRemoved ? resourceIdOf(id) : definition.id,
     historyId: number === undefined ? id : historyIdOf(id, definition.id, histories),
     number,
     definition,
@@ -120,18 +120,18 @@ export function primitiveState(
     isManaged: settings.isManaged && !isMaintenance,
     isMaintenance,
     isDisabled: settings.targetRole !== undefined,
-    isRemoved: subject.isRemoved || (number ?? 0) >= (clone?.clone.max ?? 1),
+    isRemoved: observed.isRemoved || (number ?? 0) >= (clone?.clone.max ?? 1),
     role: highestRole(copies),
     activeNodes: copies.map(({ node }) => node),
     copies,
     histories,
     probedNodes,
     failCounts,
-    setbacks,
+    backoffs,
     migration: departing && target && { source: departing.node, target },
     leftovers: histories.some(isLeftover) ? histories.filter(isLeftover).map(({ node }) => node) : none,
     pending: pendingOf(histories),
-    lock: lockOf(observer, subject, histories, copies),
+    lock: lockOf(observer, observed, histories, copies),
     isBlocked: false,
     isFailed: false,
     hasIgnoredFailure: false,
@@ -141,7 +141,7 @@ export function primitiveState(
     withheldFencing: none,
   };
   if (histories.some(isTroubled))
-    Object.assign(instance, failureState(subject, histories.filter(isTroubled), setbacks));
+    Object.assign(instance, failureState(observed, histories.filter(isTroubled), backoffs));
   return instance;
 }
 
@@ -178,9 +178,9 @@ function pendingOf(histories: readonly History[]): PrimitiveInstance['pending'] 
 }
 
 function failureState(
-  subject: Subject,
+  observed: ObservedResource,
   histories: readonly History[],
-  setbacks: Knowledge['setbacks'],
+  backoffs: Knowledge['backoffs'],
 ): Partial<PrimitiveInstance> {
   const open = histories.flatMap(({ node, observation: { failure, role } }) =>
     failure ? { ...failure, node, role } : [],
@@ -191,7 +191,7 @@ function failureState(
   // There is nothing to wait for on a node that is fenced anyway.
   const blocking = open.filter(({ response, node }) => response === 'block' && !(node.isUnclean && node.isFenceable));
   const limits = open.flatMap((failure) => {
-    const role = roleLimitAfter(subject, failure);
+    const role = roleLimitAfter(observed, failure);
     return role === undefined ? [] : { role, reason: failure.reason };
   });
   const absences = histories.flatMap(({ node, observation }): readonly Ban[] => {
@@ -201,9 +201,9 @@ function failureState(
       { node, reason: `a probe found that it cannot run here${probe.exitReason ? `: ${probe.exitReason}` : ''}` },
     ];
   });
-  const lasting = all.filter(({ node }) => !setbacks.has(node));
+  const lasting = all.filter(({ node }) => !backoffs.has(node));
   // A bundled primitive has no other node. Once its failure has been handled, a ban there would only keep it down.
-  const isHandled = subject.isBundled && subject.clone !== undefined && open.length === 0;
+  const isHandled = observed.isBundled && observed.clone !== undefined && open.length === 0;
   const isRunning = histories.some(({ observation }) => isActiveRole(observation.role));
   const bans = [...lasting.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences].filter(
     ({ node }) => !isHandled || (node === undefined && !isRunning),

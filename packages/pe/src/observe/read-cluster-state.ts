@@ -32,7 +32,7 @@ import { numberingOrder } from './numbering.ts';
 import type { Observer, Setting } from './observer.ts';
 import { isTroubled } from './primitive-state.ts';
 import { isSameOperation } from './records.ts';
-import { Subjects } from './subjects.ts';
+import { ObservedResources } from './observed-resources.ts';
 import { survey } from './survey.ts';
 
 export interface ReadOptions {
@@ -62,14 +62,20 @@ export function readClusterState(
 
   const definitions = readDefinitions(context);
   const hasQuorum = cib.header.hasQuorum === true;
-  const setting: Setting = { now, hasQuorum, recheckAt, subjects: new Subjects(context, definitions), ...context };
+  const setting: Setting = {
+    now,
+    hasQuorum,
+    recheckAt,
+    observedResources: new ObservedResources(context, definitions),
+    ...context,
+  };
   const observer = observerOf(setting, mayBeMasked);
   const { nodes, nodeByName } = observer;
   survey(observer);
   const surveyed = numberingOrder(observer);
   const builder = new InstanceBuilder(observer, surveyed);
   const configured = definitions.map((definition) => builder.build(definition));
-  const removed = setting.subjects.removed.flatMap((subject) => builder.removed(subject));
+  const removed = setting.observedResources.removed.flatMap((observed) => builder.removed(observed));
   const index = linkInstances(observer, [...configured, ...removed]);
 
   watchDeferredRules(context, index.primitives);

@@ -3,7 +3,7 @@ import type { Options } from '../configuration/options.ts';
 import { secondsOf, wholeNumber } from '../configuration/values.ts';
 import type { Copy, History, PrimitiveInstance } from './cluster-state.ts';
 import type { Observer } from './observer.ts';
-import type { Subject } from './subjects.ts';
+import type { ObservedResource } from './observed-resources.ts';
 
 /** When the resource was locked to the node, in seconds since the Unix epoch; 0 if it was not. */
 const lockTime = ({ source }: History): number => wholeNumber(source.shutdownLock) ?? 0;
@@ -16,14 +16,15 @@ type Lock = PrimitiveInstance['lock'];
 
 export function lockOf(
   observer: Observer,
-  subject: Subject,
+  observed: ObservedResource,
   histories: readonly History[],
   copies: readonly Copy[],
 ): Lock {
   const { options, recheckAt } = observer;
-  const { isFenceDevice, isConnection } = subject.definition;
+  const { isFenceDevice, isConnection } = observed.definition;
   // The remaining nodes need the fence devices and connections, and a clone runs on them anyway.
-  if (!options.hasShutdownLock || isFenceDevice || isConnection || subject.clone || subject.isBundled) return undefined;
+  if (!options.hasShutdownLock || isFenceDevice || isConnection || observed.clone || observed.isBundled)
+    return undefined;
   const lock = copies.length === 0 ? recordedLock(observer, histories) : newLock(observer, copies);
   if (lock !== undefined) recheckAt(lockEnd(options, lock.since), 'shutdown lock expiration');
   return lock;

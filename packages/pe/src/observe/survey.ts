@@ -11,11 +11,11 @@ import { observeHistory, unknown } from './history.ts';
 import { wasFenced } from './node-conditions.ts';
 import { inStatusOrder } from './nodes.ts';
 import type { Observer } from './observer.ts';
-import type { Subject } from './subjects.ts';
+import type { ObservedResource } from './observed-resources.ts';
 
 /** A history that shows more than a stopped resource. */
 interface Finding extends History {
-  readonly subject: Subject;
+  readonly observed: ObservedResource;
 }
 
 export function survey(observer: Observer): void {
@@ -23,16 +23,16 @@ export function survey(observer: Observer): void {
   let findings: readonly Finding[] = none;
   // A bundle's container may itself run in a guest.
   const layerOf = ({ kind, name }: Node): string =>
-    kind === 'guest' && observer.subjects.named(name)?.isBundled === true ? 'replica' : kind;
+    kind === 'guest' && observer.observedResources.named(name)?.isBundled === true ? 'replica' : kind;
   for (const layer of ['member', 'remote', 'guest', 'replica']) {
     findings = findings.concat(
       listed.filter((node) => layerOf(node) === layer).flatMap((node) => surveyNode(observer, node)),
     );
-    for (const { subject, observation } of findings) {
+    for (const { observed, observation } of findings) {
       const { failure } = observation;
       // A removed resource needs no recovery, so its machine restarts only if nothing else can stop it.
-      if (failure?.response === 'restart-container' && (!subject.isRemoved || failure.record?.operation === 'stop'))
-        fail(launcherOf(observer, subject), { reason: failure.reason, isHealthy: true });
+      if (failure?.response === 'restart-container' && (!observed.isRemoved || failure.record?.operation === 'stop'))
+        fail(launcherOf(observer, observed), { reason: failure.reason, isHealthy: true });
     }
   }
 }
@@ -50,7 +50,7 @@ function surveyNode(observer: Observer, node: Draft<Node>): readonly Finding[] {
   // Without fencing, all that can be done about a remote node is to reconnect it.
   const isTrusted =
     node.isOnline || node.isMaintenance || (node.kind === 'remote' && !observer.options.isFencingEnabled);
-  const stranded = isTrusted ? undefined : findings.find(isManagedCopy)?.subject.name;
+  const stranded = isTrusted ? undefined : findings.find(isManagedCopy)?.observed.name;
   const doubt = stranded && `it is unreachable, and ${stranded} may still be running there`;
   if (link === undefined) node.uncleanReason ??= fault ?? doubt;
   else settleConnectedNode(observer, node, link, { fault, doubt, isCutOff: findings.some(wasNotDelivered) });
@@ -58,8 +58,8 @@ function surveyNode(observer: Observer, node: Draft<Node>): readonly Finding[] {
   return findings;
 }
 
-const isManagedCopy = ({ subject, observation }: Finding): boolean =>
-  isActiveRole(observation.role) && subject.definition.settings.isManaged;
+const isManagedCopy = ({ observed, observation }: Finding): boolean =>
+  isActiveRole(observation.role) && observed.definition.settings.isManaged;
 
 const wasNotDelivered = ({ observation }: Finding): boolean =>
   observation.failure?.record?.status === executionStatus.notConnected;
@@ -74,8 +74,8 @@ interface Evidence {
 }
 
 function settleConnectedNode(observer: Observer, node: Draft<Node>, link: Link, evidence: Evidence): void {
-  const { subjects } = observer;
-  const connection = subjects.named(node.name);
+  const { observedResources } = observer;
+  const connection = observedResources.named(node.name);
   if (evidence.isCutOff) fail(connection, { reason: `an operation could not be sent to ${node.name}` });
   const doubt =
     evidence.doubt ?? (isUnseen(observer, node, link) ? 'it has not been seen since the cluster started' : undefined);
@@ -93,33 +93,37 @@ function settleConnectedNode(observer: Observer, node: Draft<Node>, link: Link, 
 }
 
 /** Whether `startup-fencing` applies to a remote node. */
-function isUnseen({ options, subjects }: Observer, { kind, name, status, isOnline }: Node, link: Link): boolean {
+function isUnseen(
+  { options, observedResources }: Observer,
+  { kind, name, status, isOnline }: Node,
+  link: Link,
+): boolean {
   if (kind !== 'remote' || isOnline || !options.isFencingEnabled || !options.isStartupFencing) return false;
-  const isRetired = subjects.named(name)?.isRemoved !== false && link.state === 'detached';
+  const isRetired = observedResources.named(name)?.isRemoved !== false && link.state === 'detached';
   if (isRetired || wasFenced(status)) return false;
   return status?.inCluster === undefined;
 }
 
 /** Marks the copies of a resource as failed because of something that depends on it. */
-function fail(subject: Subject | undefined, cause: Pick<Failure, 'reason' | 'isHealthy'>): void {
-  subject?.histories.forEach((history, index) => {
+function fail(observed: ObservedResource | undefined, cause: Pick<Failure, 'reason' | 'isHealthy'>): void {
+  observed?.histories.forEach((history, index) => {
     const { observation } = history;
     if (!isActiveRole(observation.role)) return;
     const own = observation.failure;
     const implied: Failure = { response: 'restart', record: undefined, ...cause };
     const failure = own === undefined || own.isHealthy ? implied : moreSevere(implied, own);
-    subject.histories[index] = { ...history, observation: { ...observation, failure } };
+    observed.histories[index] = { ...history, observation: { ...observation, failure } };
   });
 }
 
-/** Adds the node's histories to their subjects. */
+/** Adds the node's histories to their resources. */
 function observeNode(observer: Observer, node: Node, link: Link | undefined): readonly Finding[] {
-  const { options, subjects, nodeByName } = observer;
+  const { options, observedResources, nodeByName } = observer;
   const isGuest = node.kind === 'guest';
   // Without fencing, the cluster has to assume that an unreachable node runs nothing.
   const hasConnection =
     link !== undefined &&
-    subjects.named(node.name)?.histories.some(({ observation }) => isActiveRole(observation.role)) === true;
+    observedResources.named(node.name)?.histories.some(({ observation }) => isActiveRole(observation.role)) === true;
   const counts = node.isOnline || options.isFencingEnabled || hasConnection || (isGuest && link?.state === 'detached');
   const hasLostResources = isGuest && (link?.state === 'broken' || link?.state === 'down');
   const findings: Finding[] = [];
@@ -127,17 +131,17 @@ function observeNode(observer: Observer, node: Node, link: Link | undefined): re
     if ((!counts || source.operations.length === 0) && source.shutdownLock === undefined) continue;
     if (isRemoteAgent(source.agent) && (options.connections.size === 0 || nodeByName.get(source.id)?.whyUnsupported))
       continue;
-    const subject = subjects.of(source);
-    let observation = counts ? observeHistory(observer, subject, node, source) : unknown;
+    const observed = observedResources.of(source);
+    let observation = counts ? observeHistory(observer, observed, node, source) : unknown;
     const isActive = isActiveRole(observation.role);
     // Fencing replaces every other response.
     if (node.isUnclean && observation.failure !== undefined) observation = { ...observation, failure: undefined };
-    if (hasLostResources && isActive && subject.definition.settings.isManaged && !node.isMaintenance) {
+    if (hasLostResources && isActive && observed.definition.settings.isManaged && !node.isMaintenance) {
       const failure: Failure = { response: 'restart', record: undefined, reason: `${node.name} is down` };
       observation = { ...observation, failure: observation.failure ?? failure };
     }
-    subject.histories.push({ node, source, observation });
-    if (isActive || observation.failure !== undefined) findings.push({ node, source, observation, subject });
+    observed.histories.push({ node, source, observation });
+    if (isActive || observation.failure !== undefined) findings.push({ node, source, observation, observed });
   }
   return findings;
 }

@@ -11,7 +11,7 @@ import {
   resolveOperation,
 } from '../configuration/operations.ts';
 import { type Parameters, passable } from '../configuration/digests.ts';
-import { failuresMax } from '../observe/setbacks.ts';
+import { failuresMax } from '../observe/failure-backoff.ts';
 import { evaluate, mayHaveRule, parametersOn } from '../configuration/parameters.ts';
 
 /** The observed state, and where each instance should run. */

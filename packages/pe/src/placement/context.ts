@@ -1,6 +1,6 @@
 /** What every placement rule may consult. */
 import type { Constraints } from '../constraints/relations.ts';
-import type { ClusterState, Instance, Node, Setback } from '../observe/cluster-state.ts';
+import type { ClusterState, Instance, Node, FailureBackoff } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
 import type { Links } from './links.ts';
 import type { Restrictions } from './adjustments.ts';
@@ -11,8 +11,8 @@ export interface Context {
   readonly constraints: Constraints;
   readonly links: Links;
   readonly board: Board;
-  /** The setbacks to obey. Self-healing leaves out those that it retries. */
-  readonly setbacks: ReadonlySet<Setback>;
+  /** The backoffs to obey. Self-healing leaves out those that it retries. */
+  readonly backoffs: ReadonlySet<FailureBackoff>;
   /** For a trial placement: a node on which a primitive is assumed to have failed as well. */
   readonly assumedFailure: { readonly configId: string; readonly node: Node } | undefined;
   readonly restrictions: Restrictions;

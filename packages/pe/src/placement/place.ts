@@ -18,7 +18,7 @@ import { ticketLoss } from './ticket-loss.ts';
 export function place(
   state: ClusterState,
   constraints: Constraints,
-  setbacks: Context['setbacks'],
+  backoffs: Context['backoffs'],
   isHealing: boolean,
   adjustments: Adjustments,
   assumedFailure?: Context['assumedFailure'],
@@ -27,7 +27,7 @@ export function place(
   const board = new Board(state, loss);
   const links = new Links(state, constraints.colocations);
   const restrictions = Map.groupBy(adjustments.restrictions, ({ resource }) => resource);
-  const inputs = { state, constraints, board, setbacks, assumedFailure, restrictions };
+  const inputs = { state, constraints, board, backoffs, assumedFailure, restrictions };
   const { uprooted } = adjustments;
   const ownScores = preferences(inputs);
   const wishes =

@@ -8,7 +8,7 @@ import {
   type Node,
   type PrimitiveInstance,
   primitivesOf,
-  type Setback,
+  type FailureBackoff,
   topOf,
 } from '../observe/cluster-state.ts';
 import { servingNode } from '../observe/serving-copy.ts';
@@ -32,7 +32,7 @@ interface Inputs {
   readonly state: ClusterState;
   readonly constraints: Constraints;
   readonly board: Board;
-  readonly setbacks: ReadonlySet<Setback>;
+  readonly backoffs: ReadonlySet<FailureBackoff>;
   readonly assumedFailure: { readonly configId: string; readonly node: Node } | undefined;
   readonly restrictions: Restrictions;
   readonly uprooted?: ReadonlySet<Instance>;
@@ -132,17 +132,17 @@ function failCounts(given: ScoreSheet, instance: Instance, { state }: Inputs): S
     const threshold = subject.migrationThreshold;
     if (threshold === 0 || (subject.hasIgnoredFailure && (subject.isUnique || isBundled(subject)))) continue;
     for (const [node, count] of subject.failCounts)
-      if (count >= threshold && count !== subject.setbacks.get(node)?.count && !isWrittenOff(state, node))
+      if (count >= threshold && count !== subject.backoffs.get(node)?.count && !isWrittenOff(state, node))
         scores = scores.plusOn(node, { type: 'failures', count, threshold }, -INFINITY);
   }
   return scores;
 }
 
-function selfHealing(given: ScoreSheet, instance: Instance, { setbacks, assumedFailure }: Inputs): ScoreSheet {
-  if (setbacks.size === 0 && assumedFailure === undefined) return given;
+function selfHealing(given: ScoreSheet, instance: Instance, { backoffs, assumedFailure }: Inputs): ScoreSheet {
+  if (backoffs.size === 0 && assumedFailure === undefined) return given;
   return sharingFailures(instance)
     .flatMap((subject) => [
-      ...subject.setbacks.values().filter((setback) => setback.excludesNode && setbacks.has(setback)),
+      ...subject.backoffs.values().filter((backoff) => backoff.excludesNode && backoffs.has(backoff)),
       ...(subject.configId === assumedFailure?.configId ? [assumedFailure] : []),
     ])
     .reduce((scores, { node }) => scores.plusOn(node, { type: 'selfHealing' }, -INFINITY), given);

@@ -79,10 +79,10 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
 }
 
 /** An instance that self-healing has brought back is promoted only if no other can be. */
-const keptFailing = ({ setbacks }: Context, { instance, node }: Candidate): boolean =>
+const keptFailing = ({ backoffs }: Context, { instance, node }: Candidate): boolean =>
   primitivesOf(instance)
-    .flatMap((member) => member.setbacks.get(node) ?? [])
-    .some((setback) => setbacks.has(setback) || (setback.excludesNode && !setback.isForgotten));
+    .flatMap((member) => member.backoffs.get(node) ?? [])
+    .some((backoff) => backoffs.has(backoff) || (backoff.excludesNode && !backoff.isForgotten));
 
 const isIncumbent = ({ instance, node }: Candidate): boolean =>
   instance.role === 'Promoted' && !instance.isFailed && instance.activeNodes.includes(node);

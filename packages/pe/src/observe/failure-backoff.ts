@@ -11,12 +11,12 @@ import {
   type Node,
   type PrimitiveInstance,
   type RecordedFailure,
-  type Setback,
+  type FailureBackoff,
 } from './cluster-state.ts';
 import { failCountsOf, totalOf } from './fail-counts.ts';
 import { banAfter } from './failure-policy.ts';
 import { hasSucceeded, isFailureRecord, isProbe } from './records.ts';
-import type { Subject } from './subjects.ts';
+import type { ObservedResource } from './observed-resources.ts';
 
 /** The delays before the first retries on a node. After a short outage, the wait is shorter than the outage was. */
 const firstDelaysSeconds = [2, 4, 8, 10, 15, 20, 30, 45];
@@ -26,24 +26,29 @@ const delayMaxSeconds = 60;
 export const stableSeconds = 300;
 
 /** `counts` are the fail counts that have not expired. */
-export function setbacksOf(
-  subject: Subject,
+export function backoffsOf(
+  observed: ObservedResource,
   nodes: readonly Node[],
   histories: readonly History[],
   counts: ReadonlyMap<Node, number>,
-): ReadonlyMap<Node, Setback> {
+): ReadonlyMap<Node, FailureBackoff> {
   const troubled = new Set(
     histories.filter((one) => one.observation.failures.length > 0 || hasUnhealthyCopy(one)).map(({ node }) => node),
   );
-  const setbacks = nodes
+  const backoffs = nodes
     .filter((node) => node.failures.size > 0 || troubled.has(node))
-    .flatMap((node) => setbackOn(subject, node, histories, counts.get(node) ?? 0) ?? []);
-  return new Map(setbacks.map((setback) => [setback.node, setback]));
+    .flatMap((node) => backoffOn(observed, node, histories, counts.get(node) ?? 0) ?? []);
+  return new Map(backoffs.map((backoff) => [backoff.node, backoff]));
 }
 
-function setbackOn(subject: Subject, node: Node, histories: readonly History[], count: number): Setback | undefined {
-  const { meta, isUnique } = subject.definition.settings;
-  const entries = failCountsOf(node, subject.name, isUnique);
+function backoffOn(
+  observed: ObservedResource,
+  node: Node,
+  histories: readonly History[],
+  count: number,
+): FailureBackoff | undefined {
+  const { meta, isUnique } = observed.definition.settings;
+  const entries = failCountsOf(node, observed.name, isUnique);
   const note = (name: string): number => entries.find(({ operation }) => operation === name)?.lastFailure ?? 0;
   const history = histories.find((one) => one.node === node);
   const failures = history?.observation.failures ?? [];
@@ -56,7 +61,7 @@ function setbackOn(subject: Subject, node: Node, histories: readonly History[], 
   const isForgotten = count === 0 && !isUnhealthy && note(healingNotes.moved) > 0;
   if (failedAt === 0 || (count === 0 && lastRecord === undefined && !isForgotten)) return undefined;
 
-  const threshold = failuresMax(subject.definition.settings);
+  const threshold = failuresMax(observed.definition.settings);
   const isHardError = failures.some((failure) => banAfter(failure, node) !== undefined);
   const isExhausted = isForgotten || isHardError || isUnhealthy || count >= threshold;
   const counted = totalOf(entries.filter((one) => one.count < INFINITY)).count;
@@ -136,10 +141,10 @@ function hasObsoleteFailure({ source: { id, operations } }: History): boolean {
 
 /** When a resource that is stopped because of its failures is tried again, in seconds since the Unix epoch. */
 export function nextAttempt({ now, options }: ClusterState, instance: PrimitiveInstance): number | undefined {
-  const { copies, isManaged, targetRole, roleLimit, setbacks } = instance;
+  const { copies, isManaged, targetRole, roleLimit, backoffs } = instance;
   const isHeld = !isManaged || targetRole === 'Stopped' || roleLimit?.role === 'Stopped' || options.stopsAll;
   if (copies.length > 0 || isHeld) return undefined;
-  const times = [...setbacks.values()]
+  const times = [...backoffs.values()]
     .filter(({ node, excludesNode, retryAt }) => excludesNode && retryAt >= now && node.isOnline && !node.isStandby)
     .map(({ retryAt }) => retryAt);
   return times.length === 0 ? undefined : Math.min(...times);

@@ -1,5 +1,5 @@
 /**
- * Matches the names in the status section with the configuration. A *subject* is whatever a node keeps one history of:
+ * Matches the names in the status section with the configuration. An *observed resource* is whatever a node keeps one history of:
  * a primitive, one instance of a unique clone, or all instances of an anonymous clone. A history that matches nothing
  * belongs to a removed resource, which gets a definition of its own so that it can be stopped.
  */
@@ -21,7 +21,7 @@ import { wholeNumber } from '../configuration/values.ts';
 import type { History } from './cluster-state.ts';
 import { chronological, describesState, hasSucceeded } from './records.ts';
 
-export interface Subject {
+export interface ObservedResource {
   readonly name: string;
   readonly definition: PrimitiveDefinition;
   readonly clone: CloneDefinition | undefined;
@@ -31,10 +31,10 @@ export interface Subject {
   readonly histories: History[];
 }
 
-export class Subjects {
+export class ObservedResources {
   readonly #context: Context;
-  readonly #configured = new Map<string, Subject>();
-  readonly #removed = new Map<string, Subject>();
+  readonly #configured = new Map<string, ObservedResource>();
+  readonly #removed = new Map<string, ObservedResource>();
 
   #histories: ReadonlyMap<string, readonly ResourceHistory[]> | undefined;
 
@@ -45,24 +45,24 @@ export class Subjects {
   }
 
   /** Connections come last, after the machines that they connect to. */
-  get removed(): readonly Subject[] {
+  get removed(): readonly ObservedResource[] {
     return [...this.#removed.values()].sort(
       (a, b) => Number(a.definition.isConnection) - Number(b.definition.isConnection),
     );
   }
 
-  get connections(): readonly Subject[] {
+  get connections(): readonly ObservedResource[] {
     return [...this.#configured.values(), ...this.#removed.values()].filter(
       ({ definition, clone }) => definition.isConnection && clone === undefined,
     );
   }
 
-  named(name: string | undefined): Subject | undefined {
+  named(name: string | undefined): ObservedResource | undefined {
     return name === undefined ? undefined : (this.#configured.get(name) ?? this.#removed.get(name));
   }
 
-  /** Returns the subject of a history, after defining it as a removed resource if necessary. */
-  of(history: ResourceHistory): Subject {
+  /** Returns the resource of a history, after defining it as a removed resource if necessary. */
+  of(history: ResourceHistory): ObservedResource {
     const exact = this.#configured.get(history.id);
     if (exact !== undefined) return exact;
     const id = resourceIdOf(history.id);
@@ -103,7 +103,7 @@ export class Subjects {
     }
   }
 
-  #addRemoved(history: ResourceHistory, namesake: Subject | undefined): Subject {
+  #addRemoved(history: ResourceHistory, namesake: ObservedResource | undefined): ObservedResource {
     const { id: name } = history;
     const agent = { class: '', type: '', ...history.agent };
     // An operator who has told the cluster to leave a resource alone means its former instances too.
@@ -120,9 +120,9 @@ export class Subjects {
       agent,
       topLevel,
     );
-    const subject = { name, definition, clone: undefined, isBundled: false, isRemoved: true, histories: [] };
-    this.#removed.set(name, subject);
-    return subject;
+    const observed = { name, definition, clone: undefined, isBundled: false, isRemoved: true, histories: [] };
+    this.#removed.set(name, observed);
+    return observed;
   }
 
   #historiesOf(name: string): readonly ResourceHistory[] {
