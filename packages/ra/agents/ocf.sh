@@ -1,5 +1,5 @@
 # shellcheck disable=SC2034 # each agent uses only some of the variables
-# Common code of the bundled resource agents: exit codes, exit reasons and the dispatch of actions.
+# Common code of the bundled resource agents: exit codes, exit reasons, replication reports and the dispatch of actions.
 #
 # Source this file. It is POSIX sh and starts no process when loaded, because an agent's start adds to every failover.
 # An agent defines agent_start, agent_stop, agent_monitor, agent_validate and agent_metadata, and then calls `run`.
@@ -67,6 +67,52 @@ need_state_dir() {
 read_clock() {
 	read -r uptime _ </proc/uptime
 	now_ms=$((${uptime%.*} * 1000 + (1${uptime#*.} - 100) * 10))
+}
+
+# An unchanged replication report is repeated after this time, in case something else has changed the attribute.
+replication_repeat_ms=30000
+
+# report_replication STATE [LAG] [CAUSE] [NODE]: publishes the state of the replica on NODE, by default this node.
+#
+# STATE is in-sync, catching-up or broken, or empty to withdraw the report, as a stop should. LAG is a number with the unit s or B.
+# Call it in every monitor: the daemon replicates only changes. It never fails, because the cluster may be unavailable.
+report_replication() {
+	_value=$1${2:+ lag=$2}${3:+: $3} _sent=$state_dir/replication-${instance%%:*}
+	case $1 in '' | in-sync) _value=$1 ;; esac
+	has_cluster || return 0
+	# A node's attributes are lost when it leaves the cluster. It is then probed, but other nodes cannot tell, so they always send.
+	if [ -z "${4:-}" ]; then
+		read_clock
+		! is_replication_sent || return 0
+		need_state_dir
+	fi
+	[ ! -s "$_sent" ] || [ -n "${4:-}" ] || : >"$_sent"
+	if [ -n "$_value" ]; then set -- "${4:-}" -U "$_value"; else set -- "${4:-}" -D; fi
+	if ! attrd_updater -n "replication-${instance%%:*}" ${1:+-N "$1"} "$2" ${3:+"$3"} >&2; then
+		log "cannot report the replication state"
+	elif [ -z "$1" ]; then
+		printf '%s %s\n' "$now_ms" "$_value" >"$_sent"
+	fi
+	return 0
+}
+
+# Whether a recurring monitor has recently sent $_value to the daemon that is running now. It starts no process.
+is_replication_sent() {
+	# shellcheck disable=SC3013 # dash, bash and BusyBox have -nt
+	! is_probe && [ "$_sent" -nt "${SYSTOLE_SOCKET:-/run/systole/systole.sock}" ] && read -r _at _last <"$_sent" &&
+		[ "$_last" = "$_value" ] && is_number "$_at" && [ "$_at" -le "$now_ms" ] && [ $((now_ms - _at)) -lt $replication_repeat_ms ]
+}
+
+# A database cannot allocate its next log segment with less free space than this.
+full_disk_kib=16384
+
+# full_disk DIRECTORY: prints the cause if its file system has no space or inodes left, and fails otherwise. It starts processes, so
+# call it only to explain a failure: reason "$(full_disk "$data" || echo "the server does not respond")"
+full_disk() {
+	{ df -Pk "$1" && df -Pi "$1"; } 2>/dev/null | awk -v least=$full_disk_kib '
+		{ for (i = 4; i <= NF && $i !~ /^[0-9]+%$/; i++); }
+		i <= NF && $(i - 1) < $(i - 2) && $(i - 1) <= (NR == 2 ? least : 0) { full = 1 }
+		END { exit !full }' && printf 'the disk of %s is full\n' "$1"
 }
 
 # Formats milliseconds as an argument for sleep.
