@@ -48,7 +48,7 @@ function healingOf(
   node: Node,
 ): Pick<FailureRow, 'isSelfHealing' | 'nextAttempt'> {
   const instances = (state.instancesByConfigId.get(resourceIdOf(resource)) ?? []).filter(isPrimitive);
-  const healing = instances.find(({ backoffs, isManaged }) => isManaged && setbacks.has(node));
+  const healing = instances.find(({ backoffs, isManaged }) => isManaged && backoffs.has(node));
   if (healing === undefined) return {};
   const isStopped = instances.every(({ copies }) => copies.length === 0);
   return { isSelfHealing: true, ...(isStopped && defined({ nextAttempt: nextAttempt(state, healing) })) };
