@@ -100,7 +100,7 @@ report_replication() {
 is_replication_sent() {
 	# shellcheck disable=SC3013 # dash, bash and BusyBox have -nt
 	! is_probe && [ "$_sent" -nt "${SYSTOLE_SOCKET:-/run/systole/systole.sock}" ] && read -r _at _last <"$_sent" &&
-		[ "$_last" = "$_value" ] && is_number "$_at" && [ "$_at" -le "$now_ms" ] && [ $((now_ms - _at)) -lt $replication_repeat_ms ]
+		[ "$_last" = "$_value" ] && is_number "$_at" && [ "$_at" -le "$now_ms" ] && [ $((now_ms - _at)) -lt "$replication_repeat_ms" ]
 }
 
 # A database cannot allocate its next log segment with less free space than this.
@@ -109,7 +109,7 @@ full_disk_kib=16384
 # full_disk DIRECTORY: prints the cause if its file system has no space or inodes left, and fails otherwise. It starts processes, so
 # call it only to explain a failure: reason "$(full_disk "$data" || echo "the server does not respond")"
 full_disk() {
-	{ df -Pk "$1" && df -Pi "$1"; } 2>/dev/null | awk -v least=$full_disk_kib '
+	{ df -Pk "$1" && df -Pi "$1"; } 2>/dev/null | awk -v least="$full_disk_kib" '
 		{ for (i = 4; i <= NF && $i !~ /^[0-9]+%$/; i++); }
 		i <= NF && $(i - 1) < $(i - 2) && $(i - 1) <= (NR == 2 ? least : 0) { full = 1 }
 		END { exit !full }' && printf 'the disk of %s is full\n' "$1"
