@@ -1,7 +1,7 @@
 /** Reduces a CIB to a small example that still shows a difference, and prints it. */
 import { allPrimitives, type Cib, type OperationRecord, resourceIdOf } from '@systole/cib';
-import { fromConfiguration } from '../../packages/language/src/items.ts';
-import { printItems } from '../../packages/language/src/print.ts';
+import { fromConfiguration } from '../../packages/language/src/model/items.ts';
+import { printItems } from '../../packages/language/src/print/print.ts';
 
 /** Lists whose elements can be dropped. Single operation records are kept, so that histories remain realistic. */
 const optionalLists = new Set([

@@ -78,7 +78,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'host/runtime',
   ],
   diagnostics: ['questions incidents', 'admission decision findings history', 'lint', 'text'],
-  language: ['edits', '.'],
+  language: ['edits', '.', 'draft', 'print', 'grammar', 'model', 'text'],
   linux: ['native', 'processes', 'system'],
   messaging: [
     '. corosync keys',

@@ -1,7 +1,7 @@
 /** Three complete nodes in virtual time, whose n1 takes commands from the shell, the console and Pacemaker's tools. */
 import { Client, consoleRoutes, type Draft, type Plan, routes } from '@systole/api';
-import { fromConfiguration } from '@systole/language/items';
-import { printItems } from '@systole/language/print';
+import { fromConfiguration } from '@systole/language/model/items';
+import { printItems } from '@systole/language/print/print';
 import { vi } from 'vitest';
 import { topOf } from '../../packages/cli/src/interpreter/command-tree.ts';
 import { runWords } from '../../packages/cli/src/interpreter/run.ts';

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { readText } from '../../language/src/words.ts';
+import { readText } from '../../language/src/text/words.ts';
 import { ServerEventReader } from '../page/server-events.ts';
 import { csvOf } from '../page/model/csv.ts';
 import { linesOfText, quoted } from '../page/model/form-lines.ts';

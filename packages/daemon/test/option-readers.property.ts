@@ -1,6 +1,6 @@
 /** Whatever sets, rules, names and letter case a configuration has, all parts of the cluster read the same options from it. */
-import { clusterOptionsOf } from '@systole/language/cluster-options';
-import { fromConfiguration } from '@systole/language/items';
+import { clusterOptionsOf } from '@systole/language/model/cluster-options';
+import { fromConfiguration } from '@systole/language/model/items';
 import { lint } from '@systole/diagnostics/lint/lint';
 import {
   type AttributeSet,

@@ -2,7 +2,7 @@ import { emptyConfiguration, withoutSecrets } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { diffItems } from '../src/decision/diff.ts';
 import { cleanUp, manage, switchOn } from '../../language/src/edits/remedies.ts';
-import { fromConfiguration } from '../../language/src/items.ts';
+import { fromConfiguration } from '../../language/src/model/items.ts';
 
 test('a diff marks a changed password without showing it', () => {
   const withPassword = (value: string) =>

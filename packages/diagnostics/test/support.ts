@@ -1,6 +1,6 @@
 /** Shared helpers for tests that use the configuration language. */
 import { type Configuration, emptyConfiguration } from '@systole/cib';
-import { LanguageProblem, LanguageProblems } from '../../language/src/problem.ts';
+import { LanguageProblem, LanguageProblems } from '../../language/src/text/problem.ts';
 import { Session, type SessionHost } from '../../language/src/session.ts';
 
 export const noFiles: SessionHost = {

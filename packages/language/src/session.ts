@@ -3,18 +3,18 @@
  * access to files and programs goes through `SessionHost`.
  */
 import { type Configuration, importCib } from '@systole/cib';
-import { Draft } from './draft.ts';
-import type { Edit } from './grammar-edits.ts';
-import { edits, statements as grammar } from './grammar.ts';
-import { fromConfiguration, type Item } from './items.ts';
-import { definitionWords, parseDefinition, parseEdit } from './parse.ts';
-import { commentLines, printItems } from './print.ts';
-import { LanguageProblem, LanguageProblems, type Place } from './problem.ts';
-import { changedItems, selectItems } from './select.ts';
-import { didYouMean } from './suggest.ts';
-import { placeOf, readText, type Statement } from './words.ts';
-import { ignoredText, overridesIn, withAgentState } from './agent-state.ts';
-import { keepSelfHealing } from './self-healing-default.ts';
+import { Draft } from './draft/draft.ts';
+import type { Edit } from './grammar/edits.ts';
+import { edits, statements as grammar } from './grammar/grammar.ts';
+import { fromConfiguration, type Item } from './model/items.ts';
+import { definitionWords, parseDefinition, parseEdit } from './grammar/parse.ts';
+import { commentLines, printItems } from './print/print.ts';
+import { LanguageProblem, LanguageProblems, type Place } from './text/problem.ts';
+import { changedItems, selectItems } from './draft/select.ts';
+import { didYouMean } from './text/suggest.ts';
+import { placeOf, readText, type Statement } from './text/words.ts';
+import { ignoredText, overridesIn, withAgentState } from './draft/agent-state.ts';
+import { keepSelfHealing } from './draft/self-healing-default.ts';
 
 export interface SessionHost {
   /** Reads a file, or standard input for `-`. @throws LanguageProblem if it cannot be read. */

@@ -1,8 +1,8 @@
 import { type Configuration, emptyConfiguration } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { declaredState } from '../src/edits/declared-state.ts';
-import { fromConfiguration } from '../src/items.ts';
-import { printItems } from '../src/print.ts';
+import { fromConfiguration } from '../src/model/items.ts';
+import { printItems } from '../src/print/print.ts';
 import { Session } from '../src/session.ts';
 
 function load(base: Configuration, text: string, method: 'update' | 'replace'): Session {

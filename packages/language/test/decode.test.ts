@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { decodeText } from '../src/decode.ts';
-import { isUnfinished, readText } from '../src/words.ts';
+import { decodeText } from '../src/text/decode.ts';
+import { isUnfinished, readText } from '../src/text/words.ts';
 
 const text = 'primitive vip IPaddr2 \\\n\tparams description="Zürich"\n';
 const swapped = (bytes: Buffer): Buffer => Buffer.from(bytes).swap16();

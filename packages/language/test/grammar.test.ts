@@ -1,12 +1,12 @@
 /** The less common forms of the grammar, its error messages, and selectors. */
 import { describe, expect, test } from 'vitest';
-import { abbreviatePath, expandPath, shortForms } from '../src/acl-paths.ts';
-import { statements } from '../src/grammar.ts';
-import { editingWords, parseDefinition, parseEdit } from '../src/parse.ts';
-import { printItems } from '../src/print.ts';
-import { selectItems } from '../src/select.ts';
+import { abbreviatePath, expandPath, shortForms } from '../src/grammar/acl-paths.ts';
+import { statements } from '../src/grammar/grammar.ts';
+import { editingWords, parseDefinition, parseEdit } from '../src/grammar/parse.ts';
+import { printItems } from '../src/print/print.ts';
+import { selectItems } from '../src/draft/select.ts';
 import { Session } from '../src/session.ts';
-import { readText } from '../src/words.ts';
+import { readText } from '../src/text/words.ts';
 import { configured, noFiles, problemsOf } from '../../diagnostics/test/support.ts';
 
 const parsed = (text: string) =>

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { emptyConfiguration } from '@systole/cib';
-import { printItems } from '../src/print.ts';
-import { LanguageProblem } from '../src/problem.ts';
+import { printItems } from '../src/print/print.ts';
+import { LanguageProblem } from '../src/text/problem.ts';
 import { printConfiguration, Session } from '../src/session.ts';
-import { readText } from '../src/words.ts';
-import { quote } from '../src/quote.ts';
+import { readText } from '../src/text/words.ts';
+import { quote } from '../src/text/quote.ts';
 import { configured, filesOf, noFiles } from '../../diagnostics/test/support.ts';
 
 const name = fc.stringMatching(/^[a-z][a-z0-9_-]{0,5}$/);

@@ -1,7 +1,7 @@
 import { type Configuration, emptyConfiguration, importCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { fromConfiguration } from '../src/items.ts';
-import { printItems } from '../src/print.ts';
+import { fromConfiguration } from '../src/model/items.ts';
+import { printItems } from '../src/print/print.ts';
 import { printConfiguration, Session } from '../src/session.ts';
 import { configured, filesOf, noFiles, problemsOf } from '../../diagnostics/test/support.ts';
 

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { exportCib, importCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { skipIf } from '../../../test/support/needs.ts';
-import { formatProblem, LanguageProblem, LanguageProblems } from '../src/problem.ts';
+import { formatProblem, LanguageProblem, LanguageProblems } from '../src/text/problem.ts';
 import { printConfiguration, Session } from '../src/session.ts';
 
 const suiteDirectory = join(import.meta.dirname, '../../../../shared/cli-suite');

@@ -7,7 +7,7 @@ import {
   readResourceName,
   readTagMember,
   readTagName,
-} from '../src/tokens.ts';
+} from '../src/text/tokens.ts';
 
 interface Table {
   read: (text: string) => unknown;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { fromConfiguration } from '../src/items.ts';
-import { upgradeItem } from '../src/upgrade.ts';
+import { fromConfiguration } from '../src/model/items.ts';
+import { upgradeItem } from '../src/draft/upgrade.ts';
 import { configured } from '../../diagnostics/test/support.ts';
 
 const upgraded = (script: string) => fromConfiguration(configured(script)).map(upgradeItem);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { isUnfinished, readText } from '../src/words.ts';
+import { isUnfinished, readText } from '../src/text/words.ts';
 
 const words = (text: string): readonly (readonly string[])[] =>
   readText(text).statements.map((statement) => statement.words.map((word) => word.text));

@@ -5,7 +5,7 @@
 import type { NetworkChange } from '@systole/api';
 import { clusterOption, mayStillRun } from '@systole/cib';
 import { clusterMembersMax, sh, SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import { drain, type DrainPlan, lacksTieRule, planDrain } from './drain.ts';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
 import { type Claim, isOnline, refused, type Run } from './run.ts';

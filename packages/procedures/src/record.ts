@@ -1,6 +1,6 @@
 /** Pure edits of the stored procedure, and of the standby that belongs to it. */
 import { type Cib, parseBoolean, type Procedure, unconditionalValues, withProcedure } from '@systole/cib';
-import { Draft } from '@systole/language/draft';
+import { Draft } from '@systole/language/draft/draft';
 import { setNodeAttribute } from '@systole/language/edits/edits';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 

@@ -13,7 +13,7 @@ import {
   withProcedure,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/language/draft';
+import { Draft } from '@systole/language/draft/draft';
 import { call, type Observation, type Steps } from './host.ts';
 import { beginStandby, failProcedure, isTemporary, leaving, mayEndStandby, released, withData } from './record.ts';
 

@@ -3,7 +3,7 @@ import type { Cib } from '@systole/cib';
 import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
 import { declaredState } from '@systole/language/edits/declared-state';
-import { isResource } from '@systole/language/items';
+import { isResource } from '@systole/language/model/items';
 import { Session } from '@systole/language/session';
 import { printNewFindings } from '../editing/commit.ts';
 import { host } from '../editing/editing-session.ts';
@@ -13,7 +13,7 @@ import type { Context } from '../shell/context.ts';
 import { exitStatus } from '../shell/failure.ts';
 import { warnOfRiskyChange } from '../shell/resilience.ts';
 import { present } from '../shell/time-zone.ts';
-import { ignoredText } from '@systole/language/agent-state';
+import { ignoredText } from '@systole/language/draft/agent-state';
 
 interface Comparison {
   readonly before: Cib;

@@ -4,7 +4,7 @@ import { type Availability, outageCount, verdictOn } from '@systole/api/availabi
 import { mergeTimelines } from '@systole/diagnostics/history/timeline';
 import { servicesOf } from '@systole/pe/services';
 import { SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import { measure } from '@systole/diagnostics/history/availability';
 import { table } from '../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';

@@ -4,7 +4,7 @@
  */
 import type { InstanceAnswer } from '@systole/api';
 import { type Decision, schedule } from '@systole/pe';
-import { noSuch } from '@systole/language/suggest';
+import { noSuch } from '@systole/language/text/suggest';
 import { explainResource, renderExplanation } from '@systole/diagnostics/decision/explain';
 import { explainNode } from '@systole/diagnostics/decision/explain-node';
 import { lockingAgents, lockWaits } from '@systole/diagnostics/findings/lock-waits';

@@ -1,6 +1,6 @@
 /** `systole options`: the shell's own settings. */
 import { SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import type { Context } from '../shell/context.ts';
 import { UsageError } from '../shell/failure.ts';
 import { defaultSettings, readSettings, settingNames, valuesOf, writeSettings } from '../shell/settings.ts';

@@ -13,8 +13,8 @@ import {
   writtenParameters,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { parseDefinition } from '@systole/language/parse';
-import { readText } from '@systole/language/words';
+import { parseDefinition } from '@systole/language/grammar/parse';
+import { readText } from '@systole/language/text/words';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { table } from '../render/table.ts';
 import { changeConfiguration } from '../shell/change.ts';

@@ -1,11 +1,11 @@
 /** `systole rule check`: evaluates rules on each node. */
 import { evaluateRule, policyInput, type Rule } from '@systole/cib';
 import { schedule } from '@systole/pe';
-import { fromConfiguration } from '@systole/language/items';
-import { noSuch } from '@systole/language/suggest';
+import { fromConfiguration } from '@systole/language/model/items';
+import { noSuch } from '@systole/language/text/suggest';
 import { timeArgument } from '../shell/arguments.ts';
 import { clusterTimeZone } from '../shell/time-zone.ts';
-import { mapRules } from '@systole/language/walk';
+import { mapRules } from '@systole/language/model/walk';
 import { table } from '../render/table.ts';
 import { liveCib } from '../shell/change.ts';
 import { readCommandOptions } from '../shell/command-options.ts';

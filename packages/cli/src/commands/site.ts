@@ -16,7 +16,7 @@ import {
   type TicketState,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import { table } from '../render/table.ts';
 import { formatTime } from '@systole/diagnostics/text/time';
 import { liveCib } from '../shell/change.ts';

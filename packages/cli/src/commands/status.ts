@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Resilience, StatusReport } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
-import { didYouMean, noSuch } from '@systole/language/suggest';
+import { didYouMean, noSuch } from '@systole/language/text/suggest';
 import { healthOf, simpleStatus } from '@systole/diagnostics/incidents/simple-status';
 import { renderStatus, type StatusView } from '../render/status.ts';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
@@ -186,7 +186,7 @@ async function query(context: Context, args: readonly string[]): Promise<number>
 }
 
 async function kindOf(context: Context, id: string): Promise<string> {
-  const { fromConfiguration } = await import('@systole/language/items');
+  const { fromConfiguration } = await import('@systole/language/model/items');
   const { configuration } = await context.client.cib();
   return fromConfiguration(configuration).find((item) => item.id === id)?.kind ?? 'instance';
 }

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { type Configuration, emptyCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { verifyConfiguration } from '../editing/verify-findings.ts';
-import { decodeText } from '@systole/language/decode';
+import { decodeText } from '@systole/language/text/decode';
 import { Session } from '@systole/language/session';
 import { readCibXml } from '../shell/cib-xml.ts';
 import type { Context } from '../shell/context.ts';

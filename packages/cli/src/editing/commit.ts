@@ -1,6 +1,6 @@
 /** Commits, discards, compares, simulates and verifies pending edits. */
 import { type Cib, type Configuration, emptyCib, policyInput } from '@systole/cib';
-import { changedItems } from '@systole/language/select';
+import { changedItems } from '@systole/language/draft/select';
 import type { Session } from '@systole/language/session';
 import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { commit } from '../shell/change.ts';

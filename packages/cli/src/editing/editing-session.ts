@@ -1,11 +1,11 @@
 /** The editing session. It starts with the first edit and stays in the context until it is committed or discarded. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { decodeText } from '@systole/language/decode';
-import { LanguageProblem } from '@systole/language/problem';
-import { quote } from '@systole/language/quote';
+import { decodeText } from '@systole/language/text/decode';
+import { LanguageProblem } from '@systole/language/text/problem';
+import { quote } from '@systole/language/text/quote';
 import { Session, type SessionHost } from '@systole/language/session';
-import { placeOf, printedQuote, Source, type Statement } from '@systole/language/words';
+import { placeOf, printedQuote, Source, type Statement } from '@systole/language/text/words';
 import { liveCib } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 

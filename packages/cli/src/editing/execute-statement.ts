@@ -1,7 +1,7 @@
 /** Executes a configuration statement in the current editing session. */
-import { definitionWords, editingWords } from '@systole/language/parse';
+import { definitionWords, editingWords } from '@systole/language/grammar/parse';
 import { completeWord } from '@systole/language/session';
-import type { Statement } from '@systole/language/words';
+import type { Statement } from '@systole/language/text/words';
 import type { Context } from '../shell/context.ts';
 import { openSession, printRemarks } from './editing-session.ts';
 

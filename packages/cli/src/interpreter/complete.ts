@@ -77,7 +77,7 @@ async function statement(
   names: CompletionNames,
 ): Promise<readonly string[]> {
   const [{ completeStatement }, { filesBeginning }] = await Promise.all([
-    import('@systole/language/complete'),
+    import('@systole/language/grammar/complete'),
     import('./complete-files.ts'),
   ]);
   return await completeStatement({
@@ -120,9 +120,9 @@ async function ofKind(
     case 'agent':
       return await names.agents();
     case 'meta':
-      return (await import('@systole/language/candidates')).commonMetaNames();
+      return (await import('@systole/language/grammar/candidates')).commonMetaNames();
     case 'option':
-      return (await import('@systole/language/candidates')).clusterOptionNames();
+      return (await import('@systole/language/grammar/candidates')).clusterOptionNames();
     case 'parameter':
       return await parametersOf(args[0] ?? '', names);
     default:
@@ -145,7 +145,7 @@ async function ofKind(
     case 'id':
       return ids(() => true);
     case 'selection': {
-      const { wordOf } = await import('@systole/language/items');
+      const { wordOf } = await import('@systole/language/model/items');
       return ['xml', 'json', 'changed', ...new Set(items.map((item) => `type:${wordOf(item)}`)), ...ids(() => true)];
     }
   }

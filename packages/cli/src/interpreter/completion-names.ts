@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Cib } from '@systole/cib';
-import type { Item } from '@systole/language/items';
+import type { Item } from '@systole/language/model/items';
 import type { Context } from '../shell/context.ts';
 
 export interface CompletionNames {
@@ -27,7 +27,7 @@ export function namesOf(context: Context): CompletionNames {
       // In the interactive shell, fetch the CIB again for the next completion.
       if (context.isShell) cib = undefined;
       if (found === undefined) return [];
-      const { fromConfiguration } = await import('@systole/language/items');
+      const { fromConfiguration } = await import('@systole/language/model/items');
       return fromConfiguration(found.configuration);
     },
     shadows: async () => (await import('../shell/shadow-copies.ts')).shadowNames(),

@@ -1,7 +1,7 @@
 /** `systole configure` with a script: runs the script in the `configure` level and commits at the end. */
 import { collectEdits, host } from '../editing/editing-session.ts';
 import { leaveConfigure } from '../editing/uncommitted.ts';
-import { readText } from '@systole/language/words';
+import { readText } from '@systole/language/text/words';
 import type { Context } from '../shell/context.ts';
 import { type Level, topOf } from './command-tree.ts';
 import { isQuitting, step } from './script.ts';

@@ -1,5 +1,5 @@
 /** Resolves a command line to an entry of the command tree. */
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import { UsageError } from '../shell/failure.ts';
 import { type Command, findEntry, isLevel, type Level, type Position, wordsOf } from './command-tree.ts';
 import { translateOtherTool } from './other-tools.ts';
@@ -93,7 +93,7 @@ export async function unquoted(root: Level, words: readonly string[]): Promise<r
       continue;
     }
     if (!/\s/.test(word)) return words;
-    const { readText } = await import('@systole/language/words');
+    const { readText } = await import('@systole/language/text/words');
     const [statement, ...more] = readText(word).statements;
     if (more.length > 0)
       throw new UsageError(

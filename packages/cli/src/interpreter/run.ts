@@ -1,6 +1,6 @@
 /** Looks up a command in the command tree, validates its arguments and runs it. */
 import { SystoleError } from '@systole/kernel';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import type { Context } from '../shell/context.ts';
 import { DryRunStop } from '../shell/dry-run.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';

@@ -4,10 +4,10 @@
  * discards uncommitted edits.
  */
 import { readFileSync } from 'node:fs';
-import { decodeText } from '@systole/language/decode';
-import { LanguageProblem } from '@systole/language/problem';
+import { decodeText } from '@systole/language/text/decode';
+import { LanguageProblem } from '@systole/language/text/problem';
 import { withoutPrompt } from '@systole/language/session';
-import { placeOf, readText, type Statement } from '@systole/language/words';
+import { placeOf, readText, type Statement } from '@systole/language/text/words';
 import { findEntry, isLevel, isOffered, type Level, nameOf, type Position, topOf } from './command-tree.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, UsageError } from '../shell/failure.ts';

@@ -6,7 +6,7 @@ import process from 'node:process';
 import { styleText } from 'node:util';
 import { printable } from '@systole/kernel';
 import { collectEdits } from '../editing/editing-session.ts';
-import { isUnfinished } from '@systole/language/words';
+import { isUnfinished } from '@systole/language/text/words';
 import { onOneLine, readHistory, remember } from './history-file.ts';
 import { type Input, LineReader } from './line-reader.ts';
 import { runPaste, runTyped, type Shell } from './run-input.ts';

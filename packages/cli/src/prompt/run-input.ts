@@ -1,5 +1,5 @@
 /** Executes interactive input: typed statements one by one, and a paste as a unit. */
-import { readText, type Statement, type Text } from '@systole/language/words';
+import { readText, type Statement, type Text } from '@systole/language/text/words';
 import type { Context } from '../shell/context.ts';
 import { exitStatus, reportFailure } from '../shell/failure.ts';
 import { findEntry, type Position } from '../interpreter/command-tree.ts';

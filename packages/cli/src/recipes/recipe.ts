@@ -3,8 +3,8 @@
  * value is given. A placeholder may also be part of a string in double quotes.
  */
 import { SystoleError } from '@systole/kernel';
-import { quote } from '@systole/language/quote';
-import { didYouMean } from '@systole/language/suggest';
+import { quote } from '@systole/language/text/quote';
+import { didYouMean } from '@systole/language/text/suggest';
 
 export interface Recipe {
   readonly name: string;

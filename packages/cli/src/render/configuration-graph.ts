@@ -8,8 +8,8 @@
  * A constraint that one arrow cannot express (resource sets, tickets, rules and patterns) is drawn as a diamond.
  */
 import { type Constraint, formatScore, type ResourceSet } from '@systole/cib';
-import { isResource, type Item, membersOf } from '@systole/language/items';
-import { words } from '@systole/language/print-sets';
+import { isResource, type Item, membersOf } from '@systole/language/model/items';
+import { words } from '@systole/language/print/sets';
 
 interface Box {
   readonly name: string;

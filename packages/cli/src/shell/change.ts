@@ -2,7 +2,7 @@
 import type { Override } from '@systole/api';
 import { type Cib, diff, secretsIn, withoutSecrets, withQuorum } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/language/draft';
+import { Draft } from '@systole/language/draft/draft';
 import { namesWithin, untagged } from '@systole/language/edits/find';
 import type { Context } from './context.ts';
 import { present, setTimeZone } from './time-zone.ts';

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { SystoleError, withErrorContext } from '@systole/kernel';
-import { decodeText } from '@systole/language/decode';
+import { decodeText } from '@systole/language/text/decode';
 import { readStandardInput, type Terminal } from './terminal.ts';
 
 /** Limit on the decompressed size; larger than any CIB. */

@@ -3,7 +3,7 @@ import type { Conflict } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
 import type { StatusFinding } from '@systole/api';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
-import { formatProblem, LanguageProblem, LanguageProblems } from '@systole/language/problem';
+import { formatProblem, LanguageProblem, LanguageProblems } from '@systole/language/text/problem';
 import { ArgumentError } from '@systole/language/edits/operation';
 import type { Terminal } from './terminal.ts';
 

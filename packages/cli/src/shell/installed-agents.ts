@@ -15,7 +15,7 @@ import {
   standardPlaces,
 } from '@systole/ra';
 import { agentsIn, describeLocated, fileProblem, parameterValidator } from '@systole/ra/installed';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import { type AgentMetadata, metadataTimeoutMs } from '@systole/diagnostics/lint/parameters';
 import { agentDirectories } from './agent-directories.ts';
 

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Cib } from '@systole/cib';
 import { checkCib } from '@systole/cib/schema';
 import { ignoringCodes, SystoleError } from '@systole/kernel';
-import { didYouMean, noSuch } from '@systole/language/suggest';
+import { didYouMean, noSuch } from '@systole/language/text/suggest';
 
 /** A shadow copy and the live CIB that it was created from, which allows a three-way merge on commit. */
 interface ShadowFile {

@@ -2,7 +2,7 @@
 import { fstatSync, readSync, writeSync } from 'node:fs';
 import process from 'node:process';
 import { printable, SystoleError } from '@systole/kernel';
-import { decodeText } from '@systole/language/decode';
+import { decodeText } from '@systole/language/text/decode';
 import { forTerminal } from '../render/terminal-text.ts';
 
 export interface Terminal {

@@ -4,8 +4,8 @@
  */
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
-import type { Draft } from '@systole/language/draft';
-import { membersOf } from '@systole/language/items';
+import type { Draft } from '@systole/language/draft/draft';
+import { membersOf } from '@systole/language/model/items';
 import { isKnownToRun, isUnavailable, type Service, servicesOf } from '@systole/pe/services';
 
 export interface WantedState {

@@ -11,7 +11,7 @@ import { afterConfigurationChange, applyChange, type Cib, exportCib, formatVersi
 import { defined, SystoleError, withErrorContext } from '@systole/kernel';
 import { version as ownVersion } from '@systole/kernel/version';
 import { readClusterState, reportStatus, resourceRows } from '@systole/pe';
-import { decodeText } from '@systole/language/decode';
+import { decodeText } from '@systole/language/text/decode';
 import { readCibXml } from './cib-xml.ts';
 import { ignoreRequestError } from './failure.ts';
 import { readShadow, writeShadow } from './shadow-copies.ts';

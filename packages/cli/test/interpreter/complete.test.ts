@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { topOf } from '../../src/interpreter/command-tree.ts';
 import { complete } from '../../src/interpreter/complete.ts';
 import type { CompletionNames } from '../../src/interpreter/completion-names.ts';
-import { fromConfiguration } from '@systole/language/items';
+import { fromConfiguration } from '@systole/language/model/items';
 import { root } from '../../src/tree/root.ts';
 import { configured } from '../support.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { readText } from '@systole/language/words';
+import { readText } from '@systole/language/text/words';
 import { readOnlyEquivalent, translateOtherTool } from '../../src/interpreter/other-tools.ts';
 import { translatePcs } from '../../src/interpreter/pcs/translate.ts';
 import { topOf } from '../../src/interpreter/command-tree.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readGraphArguments } from '../../src/commands/configure/graph.ts';
-import { fromConfiguration } from '@systole/language/items';
+import { fromConfiguration } from '@systole/language/model/items';
 import { configurationGraph } from '../../src/render/configuration-graph.ts';
 import { UsageError } from '../../src/shell/failure.ts';
 import { configured } from '../support.ts';

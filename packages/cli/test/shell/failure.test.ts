@@ -1,6 +1,6 @@
 import { SystoleError } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
-import { LanguageProblem } from '@systole/language/problem';
+import { LanguageProblem } from '@systole/language/text/problem';
 import { describeFailure, UsageError } from '../../src/shell/failure.ts';
 
 describe('failures', () => {

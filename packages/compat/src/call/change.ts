@@ -2,8 +2,8 @@
 import type { Override } from '@systole/api';
 import { type Cib, diff } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/language/draft';
-import { LanguageProblem, LanguageProblems } from '@systole/language/problem';
+import { Draft } from '@systole/language/draft/draft';
+import { LanguageProblem, LanguageProblems } from '@systole/language/text/problem';
 import {
   type CommandContext,
   type CommandOutput,
@@ -13,7 +13,7 @@ import {
   success,
   unnamedCaller,
 } from './command-context.ts';
-import { externalCommand, withAgentMarks } from '@systole/language/agent-state';
+import { externalCommand, withAgentMarks } from '@systole/language/draft/agent-state';
 
 /** How often a change is attempted if it conflicts with a concurrent one. */
 const attemptsMax = 5;

@@ -1,10 +1,10 @@
 /** `crm_resource --get-parameter`, `--set-parameter` and `--delete-parameter`. */
 import { type AttributeSet, expandIncrement, mergeSets, OptionValues, resourceMeta } from '@systole/cib';
-import type { Draft } from '@systole/language/draft';
+import type { Draft } from '@systole/language/draft/draft';
 import { findResource } from '@systole/language/edits/find';
 import { findPairs, type PairAddress, withPair } from '@systole/language/edits/named-values';
 import { metaOwners } from '@systole/language/edits/resource-values';
-import { hasField, setsOf, withSets } from '@systole/language/values';
+import { hasField, setsOf, withSets } from '@systole/language/model/values';
 import { type ClusterState, type Instance, type Node, parametersOn, readConstraints, topOf } from '@systole/pe';
 import { changeDraft } from '../call/change.ts';
 import {

@@ -1,7 +1,7 @@
 /** Compares two configurations statement by statement. */
 import { hidden, isEqual, type Json, maskSecrets } from '@systole/cib';
-import { byKey, type Item, wordOf } from '@systole/language/items';
-import { printItems } from '@systole/language/print';
+import { byKey, type Item, wordOf } from '@systole/language/model/items';
+import { printItems } from '@systole/language/print/print';
 
 /**
  * Returns a diff with `-` for removed and `+` for added lines, omitting unchanged statements; empty if there are no

@@ -1,8 +1,8 @@
 /** Previews a configuration change: the statements that differ, and the actions that the cluster would take. */
 import { type Cib, policyInput, resourceIdOf, restartId } from '@systole/cib';
 import { type Change, schedule, summarize } from '@systole/pe';
-import { fromConfiguration, type Item } from '@systole/language/items';
-import { readValue, setsOf } from '@systole/language/values';
+import { fromConfiguration, type Item } from '@systole/language/model/items';
+import { readValue, setsOf } from '@systole/language/model/values';
 import { changedStatements, diffItems } from './diff.ts';
 
 /** The time for which the policy engine plans. */

@@ -3,7 +3,7 @@ import type { Remedy, InstanceAnswer, Why } from '@systole/api';
 import { type Cib, isTemporary, policyInput, temporaryConstraint } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import { type Decision, schedule } from '@systole/pe';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import { cleanUp, manage, start, removeConstraint } from '@systole/language/edits/remedies';
 import { explainNode } from './explain-node.ts';
 import { explainResource } from './explain.ts';

@@ -1,7 +1,7 @@
 /** Finds who last changed a setting, using the stored configuration history. */
 import type { AttributeSet, Configuration, ReplicaState } from '@systole/cib';
-import { fromConfiguration } from '@systole/language/items';
-import { mapSets } from '@systole/language/walk';
+import { fromConfiguration } from '@systole/language/model/items';
+import { mapSets } from '@systole/language/model/walk';
 
 export interface Author {
   readonly user: string;

@@ -4,7 +4,7 @@
  */
 import { isWebhookFormat, webhookFormats } from '@systole/api/webhook-formats';
 import type { Alert, Configuration } from '@systole/cib';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import { type Finding, values } from './finding.ts';
 import { warning } from './violation.ts';
 

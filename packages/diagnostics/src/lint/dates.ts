@@ -1,6 +1,6 @@
 /** Finds dates in rules that are invalid or can never occur. */
-import type { Item } from '@systole/language/items';
-import { dateProblems } from '@systole/language/rule-dates';
+import type { Item } from '@systole/language/model/items';
+import { dateProblems } from '@systole/language/grammar/rule-dates';
 import type { Finding } from './finding.ts';
 import { warning } from './violation.ts';
 

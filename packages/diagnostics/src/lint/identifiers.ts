@@ -2,9 +2,9 @@
 import { type AgentName, type AttributeSet, type Pair, valueLengthMax } from '@systole/cib';
 import { nodeNameLengthMax, nodeNamePattern, printable } from '@systole/kernel';
 import { agentClasses, checkAgentName, formatAgentName } from '@systole/ra';
-import { idPattern, type Item } from '@systole/language/items';
-import { nearest } from '@systole/language/suggest';
-import { mapSets } from '@systole/language/walk';
+import { idPattern, type Item } from '@systole/language/model/items';
+import { nearest } from '@systole/language/text/suggest';
+import { mapSets } from '@systole/language/model/walk';
 import { excerpt, invalid, type Violation } from './violation.ts';
 
 export const identifierViolations = (item: Item): readonly Violation[] => [

@@ -4,7 +4,7 @@
  */
 import type { Bundle, Configuration, Resource } from '@systole/cib';
 import { clusterMembersMax } from '@systole/kernel';
-import { nearest } from '@systole/language/suggest';
+import { nearest } from '@systole/language/text/suggest';
 import { excerpt, invalid, type Violation, warning } from './violation.ts';
 
 export const cloneInstancesMax = 1000;

@@ -13,8 +13,8 @@ import {
   temporaryConstraint,
   unconditionalValues,
 } from '@systole/cib';
-import { problemsOf } from '@systole/language/checks';
-import { type Item, fromConfiguration, isOptions } from '@systole/language/items';
+import { problemsOf } from '@systole/language/draft/checks';
+import { type Item, fromConfiguration, isOptions } from '@systole/language/model/items';
 import { connections } from './connections.ts';
 import { constraints } from './constraints.ts';
 import { outletViolations } from './fence-outlets.ts';

@@ -10,9 +10,9 @@ import {
   optionProblems,
 } from '@systole/cib';
 import { parseDuration } from '@systole/kernel';
-import { fromConfiguration, isOptions, type Item, wordOf } from '@systole/language/items';
-import { nearest } from '@systole/language/suggest';
-import { mapSets } from '@systole/language/walk';
+import { fromConfiguration, isOptions, type Item, wordOf } from '@systole/language/model/items';
+import { nearest } from '@systole/language/text/suggest';
+import { mapSets } from '@systole/language/model/walk';
 import { values } from './finding.ts';
 import { excerpt, invalid, suspicious, type Violation, warning } from './violation.ts';
 

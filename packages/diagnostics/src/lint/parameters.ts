@@ -17,7 +17,7 @@ import {
   templatesIn,
 } from '@systole/cib';
 import { type AgentDescription, checkAgentName, formatAgentName, type ParameterDescription } from '@systole/ra';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import { addedOutletViolations } from './fence-outlets.ts';
 import { addedFindings, isNo, isYes } from './finding.ts';
 import { intendedAttribute } from './names.ts';

@@ -13,10 +13,10 @@ import {
   type Rule,
 } from '@systole/cib';
 import { compilePosixRegex } from '@systole/kernel/posix-regex';
-import { danglingMembers } from '@systole/language/checks';
-import { fromConfiguration } from '@systole/language/items';
-import { nearest } from '@systole/language/suggest';
-import { forEachReference } from '@systole/language/walk';
+import { danglingMembers } from '@systole/language/draft/checks';
+import { fromConfiguration } from '@systole/language/model/items';
+import { nearest } from '@systole/language/text/suggest';
+import { forEachReference } from '@systole/language/model/walk';
 import { excerpt, invalid, type Violation, warning } from './violation.ts';
 
 export function patternViolations({ constraints, fencingLevels }: Configuration): readonly Violation[] {

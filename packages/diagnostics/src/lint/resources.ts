@@ -1,7 +1,7 @@
 /** Lint checks for fencing, quorum policy, monitors, live migration and promotable clones. */
 import type { Primitive, Resource } from '@systole/cib';
-import { clusterOptionsOf } from '@systole/language/cluster-options';
-import type { Item } from '@systole/language/items';
+import { clusterOptionsOf } from '@systole/language/model/cluster-options';
+import type { Item } from '@systole/language/model/items';
 import { type Finding, isYes, values } from './finding.ts';
 import { error, warning } from './violation.ts';
 

@@ -3,7 +3,7 @@
  * `verify` and `status` apply them to the whole configuration.
  */
 import { changedElements, type Configuration } from '@systole/cib';
-import { fromConfiguration } from '@systole/language/items';
+import { fromConfiguration } from '@systole/language/model/items';
 import { dates } from './dates.ts';
 import { addedFindings } from './finding.ts';
 import { identifierViolations } from './identifiers.ts';

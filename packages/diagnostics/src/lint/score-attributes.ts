@@ -1,7 +1,7 @@
 /** Finds negative rule scores whose minus sign was pasted as a typographic dash, which makes them attribute names. */
 import { parseScore } from '@systole/cib';
-import type { Item } from '@systole/language/items';
-import { mapRules } from '@systole/language/walk';
+import type { Item } from '@systole/language/model/items';
+import { mapRules } from '@systole/language/model/walk';
 import { type Violation, warning } from './violation.ts';
 
 /** Hyphens, dashes and minus signs other than the ASCII one. */

@@ -6,8 +6,8 @@
 import { type Configuration, fenceDevicesIn, optionValue, type Resource, resourceMeta } from '@systole/cib';
 import type { StatusReport } from '@systole/api';
 import { defined } from '@systole/kernel';
-import { clusterOptionsOf } from '@systole/language/cluster-options';
-import { fromConfiguration, type Item } from '@systole/language/items';
+import { clusterOptionsOf } from '@systole/language/model/cluster-options';
+import { fromConfiguration, type Item } from '@systole/language/model/items';
 import { agentDelayMs, type DeviceDefinition, firstAttempts, levelsFor, totalDelays } from '@systole/stonith/devices';
 import { configuredDevices, fenceTargets } from './configured-fencing.ts';
 import { type Finding, values } from './finding.ts';

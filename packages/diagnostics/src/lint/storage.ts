@@ -1,7 +1,7 @@
 /** Lint checks for shared storage: a missing lock manager, and DRBD settings that can promote stale data. */
 import { type Element, parseTree, type Primitive } from '@systole/cib';
-import { clusterOptionsOf } from '@systole/language/cluster-options';
-import type { Item } from '@systole/language/items';
+import { clusterOptionsOf } from '@systole/language/model/cluster-options';
+import type { Item } from '@systole/language/model/items';
 import { type Finding, isYes, values } from './finding.ts';
 
 const warning = (id: string, text: string, advice: string): Finding => ({

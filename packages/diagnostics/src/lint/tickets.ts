@@ -14,8 +14,8 @@ import {
   unconditionalValues,
 } from '@systole/cib';
 import { formatDuration, readDuration } from '@systole/kernel';
-import { clusterOptionsOf } from '@systole/language/cluster-options';
-import type { Item } from '@systole/language/items';
+import { clusterOptionsOf } from '@systole/language/model/cluster-options';
+import type { Item } from '@systole/language/model/items';
 import type { Finding } from './finding.ts';
 
 export function tickets(configuration: Configuration, items: readonly Item[]): readonly Finding[] {

@@ -14,7 +14,7 @@ import {
 } from '@systole/cib';
 import { formatDuration } from '@systole/kernel';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
-import { fromConfiguration, templatesOf } from '@systole/language/items';
+import { fromConfiguration, templatesOf } from '@systole/language/model/items';
 import type { Finding } from './finding.ts';
 import { warning } from './violation.ts';
 

@@ -3,8 +3,8 @@ import type { AgentForm, PrimitiveValues } from '@systole/api';
 import { hidden, isSecretName, withoutSecrets } from '@systole/cib';
 import { formatDuration, type Result, SystoleError } from '@systole/kernel';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
-import type { Item } from '@systole/language/items';
-import { readValues } from '@systole/language/values';
+import type { Item } from '@systole/language/model/items';
+import { readValues } from '@systole/language/model/values';
 import type { Validate } from '../lint/own-agents.ts';
 
 /** The agents installed on the local node. */

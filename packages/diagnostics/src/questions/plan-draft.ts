@@ -34,8 +34,8 @@ import {
   withAttributeUpdate,
 } from '@systole/language/edits/operation';
 import { beyondOperating } from '@systole/language/edits/operating';
-import { fromConfiguration, type Item, keyOf, toConfiguration } from '@systole/language/items';
-import { mapSets } from '@systole/language/walk';
+import { fromConfiguration, type Item, keyOf, toConfiguration } from '@systole/language/model/items';
+import { mapSets } from '@systole/language/model/walk';
 import { addedFindings } from '../lint/finding.ts';
 import { type LintFacts, newFindings } from '../lint/lint.ts';
 import type { AgentLookup } from '../lint/parameters.ts';

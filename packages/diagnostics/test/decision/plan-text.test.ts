@@ -1,6 +1,6 @@
 import { type Cib, emptyCib } from '@systole/cib';
-import { fromConfiguration } from '@systole/language/items';
-import { formatProblem, LanguageProblem } from '@systole/language/problem';
+import { fromConfiguration } from '@systole/language/model/items';
+import { formatProblem, LanguageProblem } from '@systole/language/text/problem';
 import { expect, test } from 'vitest';
 import { diffItems } from '../../src/decision/diff.ts';
 import { changeText, renderPlan } from '../../src/decision/plan.ts';

@@ -17,13 +17,13 @@ import {
   pendingOperations,
   withoutOperations,
 } from '@systole/cib';
-import { Draft } from '../draft.ts';
-import { inheritIds } from '../ids.ts';
-import { byKey, fromConfiguration, isOptions, type Item, type ItemOf, type OptionsKind } from '../items.ts';
-import { LanguageProblem } from '../problem.ts';
-import { didYouMean } from '../suggest.ts';
-import { readValue, readValues, setsOf, type ValueField, valuesByRule, withSets, withValue } from '../values.ts';
-import { withAgentState, withoutAgentState } from '../agent-state.ts';
+import { Draft } from '../draft/draft.ts';
+import { inheritIds } from '../model/ids.ts';
+import { byKey, fromConfiguration, isOptions, type Item, type ItemOf, type OptionsKind } from '../model/items.ts';
+import { LanguageProblem } from '../text/problem.ts';
+import { didYouMean } from '../text/suggest.ts';
+import { readValue, readValues, setsOf, type ValueField, valuesByRule, withSets, withValue } from '../model/values.ts';
+import { withAgentState, withoutAgentState } from '../draft/agent-state.ts';
 
 /** The meta attributes that `resource stop`, `unmanage` and `maintenance` set. */
 const operationalMeta: ReadonlySet<string> = new Set(['target-role', 'is-managed', 'maintenance']);

@@ -1,8 +1,8 @@
 /** Edits that change single values, the standby of nodes, and cluster-wide maintenance mode. */
-import type { Draft } from '../draft.ts';
-import { defaultSetIds, type Item } from '../items.ts';
-import { didYouMean } from '../suggest.ts';
-import { hasField, readValues, type ValueField, withValue } from '../values.ts';
+import type { Draft } from '../draft/draft.ts';
+import { defaultSetIds, type Item } from '../model/items.ts';
+import { didYouMean } from '../text/suggest.ts';
+import { hasField, readValues, type ValueField, withValue } from '../model/values.ts';
 import { nodeItem } from './find.ts';
 import type { AttributeUpdate } from './operation.ts';
 import type { Cib } from '@systole/cib';

@@ -1,9 +1,9 @@
 /** Looks up nodes and resources in a draft by the names used in commands. */
 import { isRemoteAgent, resourceIdOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import type { Draft } from '../draft.ts';
-import { type Item, type ItemOf, membersOf } from '../items.ts';
-import { didYouMean } from '../suggest.ts';
+import type { Draft } from '../draft/draft.ts';
+import { type Item, type ItemOf, membersOf } from '../model/items.ts';
+import { didYouMean } from '../text/suggest.ts';
 import type { ResourceRow } from '@systole/api';
 
 export type Find = (draft: Draft, name: string) => Item;

@@ -1,12 +1,12 @@
 /** Runs the shell commands that operate the cluster or edit its configuration, for the console. Each line is one command. */
 import type { Cib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import type { Draft } from '../draft.ts';
-import { definitionWords } from '../parse.ts';
-import { LanguageProblem } from '../problem.ts';
+import type { Draft } from '../draft/draft.ts';
+import { definitionWords } from '../grammar/parse.ts';
+import { LanguageProblem } from '../text/problem.ts';
 import { completeWord, Session } from '../session.ts';
-import { didYouMean } from '../suggest.ts';
-import { type Statement, readText } from '../words.ts';
+import { didYouMean } from '../text/suggest.ts';
+import { type Statement, readText } from '../text/words.ts';
 import { assignValue, beginStandby, endStandby, setMaintenance, setNodeAttribute, standbyArguments } from './edits.ts';
 import { findResource } from './find.ts';
 import { ban, move, readTarget } from './move.ts';

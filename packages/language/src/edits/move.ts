@@ -1,7 +1,7 @@
 /** The commands `resource move` and `resource ban`: their arguments, defaults and refusals. */
 import type { ResourceRow } from '@systole/api';
 import { parseDuration, SystoleError } from '@systole/kernel';
-import type { Draft } from '../draft.ts';
+import type { Draft } from '../draft/draft.ts';
 import { rowsNamed } from './find.ts';
 import { ArgumentError, noNode, type OperationFacts } from './operation.ts';
 import { banResource, moveResource } from './placement.ts';

@@ -4,8 +4,8 @@
  * unless it has the `configure` permission.
  */
 import { type AttributeSet, type Configuration, isTemporary } from '@systole/cib';
-import { fromConfiguration, type Item, keyOf } from '../items.ts';
-import { mapSets, type SetKind } from '../walk.ts';
+import { fromConfiguration, type Item, keyOf } from '../model/items.ts';
+import { mapSets, type SetKind } from '../model/walk.ts';
 
 const free: Readonly<Partial<Record<SetKind, readonly string[]>>> = {
   meta: ['target-role', 'is-managed', 'maintenance'],

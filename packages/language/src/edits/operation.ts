@@ -2,7 +2,7 @@
 import type { ResourceRow, StatusReport } from '@systole/api';
 import { type Cib, withAssignment } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { noSuch } from '../suggest.ts';
+import { noSuch } from '../text/suggest.ts';
 
 export interface OperationFacts {
   /** Unix time in milliseconds. */

@@ -10,9 +10,9 @@ import {
   type Rule,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import type { Draft } from '../draft.ts';
-import type { Item } from '../items.ts';
-import { readValue } from '../values.ts';
+import type { Draft } from '../draft/draft.ts';
+import type { Item } from '../model/items.ts';
+import { readValue } from '../model/values.ts';
 import { findResource, namesWithin } from './find.ts';
 
 /** The same IDs as crmsh and pcs use, so that each tool can clear the others' constraints. */

@@ -5,9 +5,9 @@
  */
 import { parseBoolean } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import type { Draft } from '../draft.ts';
-import type { Item } from '../items.ts';
-import { hasSharedSet, readValue, valuesByRule, withValue } from '../values.ts';
+import type { Draft } from '../draft/draft.ts';
+import type { Item } from '../model/items.ts';
+import { hasSharedSet, readValue, valuesByRule, withValue } from '../model/values.ts';
 import { findResource, namesWithin, untagged } from './find.ts';
 import { ArgumentError } from './operation.ts';
 import { endRestarts } from './restart.ts';

@@ -1,7 +1,7 @@
 /** Which resources a change of a meta attribute must be written to, so that it takes effect. */
-import type { Draft } from '../draft.ts';
-import { type Item, membersOf } from '../items.ts';
-import { setsOf } from '../values.ts';
+import type { Draft } from '../draft/draft.ts';
+import { type Item, membersOf } from '../model/items.ts';
+import { setsOf } from '../model/values.ts';
 import { findResource } from './find.ts';
 import { findPairs, type PairAddress } from './named-values.ts';
 

@@ -12,9 +12,9 @@ import {
   temporaryRuleId,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import type { Draft } from '../draft.ts';
-import { type Item, isResource } from '../items.ts';
-import { readValue, setsOf, withSets } from '../values.ts';
+import type { Draft } from '../draft/draft.ts';
+import { type Item, isResource } from '../model/items.ts';
+import { readValue, setsOf, withSets } from '../model/values.ts';
 import { findResource, namesWithin, rowsNamed, untagged } from './find.ts';
 import type { OperationFacts } from './operation.ts';
 import { beforeTime, restartBan } from './placement.ts';

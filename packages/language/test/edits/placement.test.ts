@@ -1,7 +1,7 @@
 /** How a move affects the constraints of earlier moves and bans. */
 import { expect, test } from 'vitest';
 import { banResource, moveResource } from '../../src/edits/placement.ts';
-import { Draft } from '../../src/draft.ts';
+import { Draft } from '../../src/draft/draft.ts';
 import { configured } from '../../../diagnostics/test/support.ts';
 
 /** The constraints after `web`, which runs on n1, was banned from some nodes and then moved. */

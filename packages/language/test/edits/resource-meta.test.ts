@@ -4,7 +4,7 @@
 import { emptyCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { setResourceMeta, setRole } from '../../src/edits/resource-meta.ts';
-import { Draft } from '../../src/draft.ts';
+import { Draft } from '../../src/draft/draft.ts';
 import { configured } from '../../../diagnostics/test/support.ts';
 import { readClusterState } from '../../../../test/support/engine.ts';
 

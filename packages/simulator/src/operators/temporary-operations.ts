@@ -1,6 +1,6 @@
 /** The changes of the operator commands `begin` and `clash`. */
 import { type Cib, policyInput } from '@systole/cib';
-import { Draft } from '@systole/language/draft';
+import { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { relocateResources, restartResources } from '@systole/language/edits/restart';
 import { readClusterState, resourceRows } from '@systole/pe';

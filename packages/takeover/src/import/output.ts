@@ -1,5 +1,5 @@
 /** Builds the configuration text of an import. */
-import { pairText, quote } from '@systole/language/quote';
+import { pairText, quote } from '@systole/language/text/quote';
 
 /** Parameters whose value is undefined are omitted. */
 export type Parameters = Readonly<Record<string, string | undefined>>;

@@ -2,7 +2,7 @@
 import { createHmac } from 'node:crypto';
 import { type Configuration, fenceDevicesIn, withClusterOptions } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/language/draft';
+import { Draft } from '@systole/language/draft/draft';
 import { parseDocument } from 'yaml';
 
 const suffix = '-restore-test';

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { applyChange, type Cib, diff, emptyCib, exportCib, importCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { fromConfiguration } from '@systole/language/items';
+import { fromConfiguration } from '@systole/language/model/items';
 import { Session } from '@systole/language/session';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import { diffItems } from '@systole/diagnostics/decision/diff';
 import { readTextFile } from '../../shell/compressed-file.ts';
 import { writePrivateFile } from '../../shell/private-file.ts';

@@ -13,7 +13,7 @@ import { decidedFrom, namesTransition } from '../history/policy-inputs.ts';
 import { saveShadow } from '../history/transition.ts';
 import { importOptions } from '../../options/configure.ts';
 import { extractOptions } from '../../shell/command-options.ts';
-import { ignoredText, replacementOf } from '@systole/language/agent-state';
+import { ignoredText, replacementOf } from '@systole/language/draft/agent-state';
 
 /**
  * Given a CIB in Pacemaker XML, replaces the live configuration but keeps the cluster's own status and nodes. Given a

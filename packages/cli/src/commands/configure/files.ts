@@ -1,7 +1,7 @@
 /** Offline `configure`, which works on files without a daemon: `--base`, `--file`, `--to-xml` and `--from-xml`. */
 import { type Cib, emptyCib, exportCib } from '@systole/cib';
 import { Session, withoutPrompt } from '@systole/language/session';
-import { readText } from '@systole/language/words';
+import { readText } from '@systole/language/text/words';
 import { isQuitting } from '../../interpreter/script.ts';
 import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { addedViolations } from '@systole/diagnostics/lint/rules';

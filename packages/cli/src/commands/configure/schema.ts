@@ -1,7 +1,7 @@
 /** `systole configure schema` and `upgrade`: shows the XML schema version, and lists or replaces deprecated names. */
 import { schemaWritten } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { upgradeItem } from '@systole/language/upgrade';
+import { upgradeItem } from '@systole/language/draft/upgrade';
 import type { Context } from '../../shell/context.ts';
 import { commitSession } from '../../editing/commit.ts';
 import { isCollecting, openSession, printRemarks } from '../../editing/editing-session.ts';

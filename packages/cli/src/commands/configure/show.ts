@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { clusterOptionsOf } from '@systole/language/cluster-options';
+import { clusterOptionsOf } from '@systole/language/model/cluster-options';
 import {
   clusterOptions,
   type Configuration,
@@ -18,9 +18,9 @@ import {
   secretNamePattern,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { fromConfiguration, type Item, membersOf, toConfiguration } from '@systole/language/items';
-import { printItems } from '@systole/language/print';
-import { selectItems } from '@systole/language/select';
+import { fromConfiguration, type Item, membersOf, toConfiguration } from '@systole/language/model/items';
+import { printItems } from '@systole/language/print/print';
+import { selectItems } from '@systole/language/draft/select';
 import { Session } from '@systole/language/session';
 import { writePrivateFile } from '../../shell/private-file.ts';
 import type { Context } from '../../shell/context.ts';
@@ -31,7 +31,7 @@ import { readCibFile } from './files.ts';
 import { host, isCollecting, openSession } from '../../editing/editing-session.ts';
 import { getPropertyOptions, saveOptions, showOptions } from '../../options/configure.ts';
 import { extractOptions, readCommandOptions } from '../../shell/command-options.ts';
-import { Draft } from '@systole/language/draft';
+import { Draft } from '@systole/language/draft/draft';
 
 /**
  * When invoked as `crm`, prints a complete CIB like crmsh does, because Puppet looks for the configuration inside it.
@@ -175,7 +175,7 @@ export async function describeOptions(context: Context, args: readonly string[])
   const names = offeredNames(clusterOptions);
   const known = (args.length === 0 ? names : args).flatMap((name) => findOption(clusterOptions, name) ?? []);
   if (known.length === 0) {
-    const { didYouMean } = await import('@systole/language/suggest');
+    const { didYouMean } = await import('@systole/language/text/suggest');
     throw new SystoleError(
       'notFound',
       `unknown cluster property "${args[0] ?? ''}"${didYouMean(args[0] ?? '', names)}`,

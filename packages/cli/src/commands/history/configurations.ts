@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import type { ConfigurationRow } from '@systole/api';
 import { type Configuration, diff, emptyCib, withoutFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { fromConfiguration } from '@systole/language/items';
+import { fromConfiguration } from '@systole/language/model/items';
 import { printConfiguration } from '@systole/language/session';
 import { diffItems } from '@systole/diagnostics/decision/diff';
 import { table } from '../../render/table.ts';
@@ -15,7 +15,7 @@ import type { Context } from '../../shell/context.ts';
 import { printWarnings } from '../../shell/admission.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
-import { mayWriteAgentState, rolledBack } from '@systole/language/agent-state';
+import { mayWriteAgentState, rolledBack } from '@systole/language/draft/agent-state';
 
 export async function configurations(context: Context): Promise<void> {
   const rows = await context.client.configurations();

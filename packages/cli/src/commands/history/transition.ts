@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { type Cib, diff, exportCib, formatPath, formatVersion, withoutFacts } from '@systole/cib';
 import { SystoleError, withErrorContext } from '@systole/kernel';
 import { summarize } from '@systole/pe';
-import { fromConfiguration } from '@systole/language/items';
+import { fromConfiguration } from '@systole/language/model/items';
 import { diffItems } from '@systole/diagnostics/decision/diff';
 import { writePrivateFile } from '../../shell/private-file.ts';
 import { graphAsDot } from '../../render/graph.ts';

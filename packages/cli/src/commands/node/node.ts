@@ -8,11 +8,11 @@ import type { Context } from '../../shell/context.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 import { emptied, type WantedState } from '../../shell/wanted-state.ts';
 import { beginStandby, endStandby, setNodeAttribute, standbyArguments } from '@systole/language/edits/edits';
-import { readValues } from '@systole/language/values';
+import { readValues } from '@systole/language/model/values';
 
 export async function show(context: Context, args: readonly string[]): Promise<void> {
   const [status, cib] = await Promise.all([context.client.status(), context.client.cib()]);
-  const { fromConfiguration } = await import('@systole/language/items');
+  const { fromConfiguration } = await import('@systole/language/model/items');
   const items = fromConfiguration(cib.configuration).filter((item) => item.kind === 'node');
   const [wanted] = args;
   const rows = wanted === undefined ? status.nodes : [nodeNamed(status.nodes, wanted)];

@@ -3,11 +3,11 @@ import { hostname } from 'node:os';
 import { exitCodeWord, SystoleError } from '@systole/kernel';
 import { agentCommand, type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
 import { run } from '@systole/ra/installed';
-import { Draft } from '@systole/language/draft';
+import { Draft } from '@systole/language/draft/draft';
 import { table } from '../../render/table.ts';
 import { pairArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
-import { readValues } from '@systole/language/values';
+import { readValues } from '@systole/language/model/values';
 import {
   agentNamed,
   agentPlaces as places,

@@ -1,7 +1,7 @@
 /** `systole resource move`, `ban`, `clear` and `relocate`. */
 import type { Cib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/language/draft';
+import { Draft } from '@systole/language/draft/draft';
 import { rowsNamed } from '@systole/language/edits/find';
 import * as edits from '@systole/language/edits/move';
 import { clearPlacement } from '@systole/language/edits/placement';

@@ -2,10 +2,10 @@
 import type { ResourceRow, StatusReport } from '@systole/api';
 import { failCountName, namedResources, type OperationRecord, resourceIdOf } from '@systole/cib';
 import { executionStatusWord, exitCodeWord, SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/language/draft';
-import { fromConfiguration } from '@systole/language/items';
-import { printItems } from '@systole/language/print';
-import { noSuch } from '@systole/language/suggest';
+import { Draft } from '@systole/language/draft/draft';
+import { fromConfiguration } from '@systole/language/model/items';
+import { printItems } from '@systole/language/print/print';
+import { noSuch } from '@systole/language/text/suggest';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';

@@ -2,7 +2,7 @@
 import { formatScore, policyInput, resourceIdOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { schedule, scoreRows } from '@systole/pe';
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import { clusterTimeZone } from '../../shell/time-zone.ts';
 import { table } from '../../render/table.ts';
 import { liveCib } from '../../shell/change.ts';

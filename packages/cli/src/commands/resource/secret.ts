@@ -3,14 +3,14 @@
  * node and is not replicated, so the command lists the other nodes that need it before the configuration refers to it.
  */
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/language/draft';
+import { Draft } from '@systole/language/draft/draft';
 import { SecretFiles, secretMark, secretsDirectory } from '../../shell/secret-files.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
-import { readValue, withValue } from '@systole/language/values';
+import { readValue, withValue } from '@systole/language/model/values';
 import { findResource } from '@systole/language/edits/find';
-import type { Item } from '@systole/language/items';
+import type { Item } from '@systole/language/model/items';
 
 type Action = 'set' | 'stash' | 'unstash' | 'delete' | 'check' | 'show';
 

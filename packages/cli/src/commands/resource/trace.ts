@@ -1,12 +1,12 @@
 /** `systole resource trace` and `untrace`: turns an agent's tracing on and off. */
 import type { Operation } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import type { Item, ItemOf } from '@systole/language/items';
-import { addUnit } from '@systole/language/units';
+import type { Item, ItemOf } from '@systole/language/model/items';
+import { addUnit } from '@systole/language/text/units';
 import { traceDirectory } from '@systole/ra';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
-import { readValue, withValue } from '@systole/language/values';
+import { readValue, withValue } from '@systole/language/model/values';
 import { findResource } from '@systole/language/edits/find';
 
 export const trace = (context: Context, args: readonly string[]): Promise<void> => setTrace(context, args, '1');

@@ -1,13 +1,13 @@
 /** Sets, shows and deletes individual attributes, parameters and utilization values of nodes and resources. */
 import type { Cib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/language/draft';
-import { didYouMean } from '@systole/language/suggest';
+import { Draft } from '@systole/language/draft/draft';
+import { didYouMean } from '@systole/language/text/suggest';
 import { changeConfiguration, needNode } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
-import { readValues, type ValueField } from '@systole/language/values';
+import { readValues, type ValueField } from '@systole/language/model/values';
 import { type Find, findNode, findResource } from '@systole/language/edits/find';
 import { assignValue } from '@systole/language/edits/edits';
 

@@ -2,8 +2,8 @@
 import type { WeakPoint } from '@systole/api';
 import { fenceDevicesIn } from '@systole/cib';
 import { confirmedManually, sh, SystoleError } from '@systole/kernel';
-import { fromConfiguration } from '@systole/language/items';
-import { printItems } from '@systole/language/print';
+import { fromConfiguration } from '@systole/language/model/items';
+import { printItems } from '@systole/language/print/print';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import type { Context } from '../../shell/context.ts';

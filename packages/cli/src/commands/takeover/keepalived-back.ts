@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cib, Configuration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/language/draft';
+import { Draft } from '@systole/language/draft/draft';
 import { withMaintenance } from '@systole/takeover/adoption';
 import { hasHolds, heldAddresses, resourcesOn } from '@systole/takeover/keepalived';
 import { liveCib } from '../../shell/change.ts';

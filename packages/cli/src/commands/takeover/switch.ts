@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { type Configuration, diff } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { fromConfiguration } from '@systole/language/items';
+import { fromConfiguration } from '@systole/language/model/items';
 import { diffItems } from '@systole/diagnostics/decision/diff';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';

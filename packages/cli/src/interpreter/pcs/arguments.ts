@@ -1,5 +1,5 @@
 /** Reads the parts that `pcs` command lines have in common: `--options`, `NAME=VALUE` pairs and sections. */
-import { pairText } from '@systole/language/quote';
+import { pairText } from '@systole/language/text/quote';
 
 /** The commands of this shell that do the same; undefined if there are none. */
 export type Translation = readonly string[] | undefined;

@@ -1,5 +1,5 @@
 /** Translates the `pcs constraint` commands that create constraints. */
-import { quote } from '@systole/language/quote';
+import { quote } from '@systole/language/text/quote';
 import { isPair, isScore, line, sections, splitPair, takePairs, type Translation } from './arguments.ts';
 
 const roles: ReadonlyMap<string, string> = new Map([

@@ -1,5 +1,5 @@
 /** Translates the `pcs resource` and `pcs stonith` commands that create or edit resources. */
-import { quote } from '@systole/language/quote';
+import { quote } from '@systole/language/text/quote';
 import {
   type Arguments,
   formatPair,

@@ -1,5 +1,5 @@
 /** Finds the commands of this shell that do the same as a `pcs` command line. */
-import { quote } from '@systole/language/quote';
+import { quote } from '@systole/language/text/quote';
 import { type Arguments, formatPair, isPair, line, readArguments, takePairs, type Translation } from './arguments.ts';
 import { translateConstraint } from './constraints.ts';
 import { addOperation, addToGroup, createClone, createResource, setAttributes, updateResource } from './resources.ts';

@@ -2,7 +2,7 @@
  * The agents installed on this machine, for the console's forms. Only agents found in the agent directories are run,
  * whatever name a client sends.
  */
-import { didYouMean } from '@systole/language/suggest';
+import { didYouMean } from '@systole/language/text/suggest';
 import type { AgentCatalog } from '@systole/diagnostics/questions/agent-forms';
 import { fail, ok, SystoleError } from '@systole/kernel';
 import { firstExisting, readdirBounded } from '@systole/linux/system/bounded-files';

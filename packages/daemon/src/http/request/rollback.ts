@@ -1,7 +1,7 @@
 /** The configuration that `undo` and `history restore` go back to, for the shell and the console. */
 import type { Configuration } from '@systole/cib';
 import { ok, type Result } from '@systole/kernel';
-import { rolledBack } from '@systole/language/agent-state';
+import { rolledBack } from '@systole/language/draft/agent-state';
 import type { Backend } from './backend.ts';
 
 export function configurationToRestore({ node }: Pick<Backend, 'node'>, epoch: number): Result<Configuration, string> {

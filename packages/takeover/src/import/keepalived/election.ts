@@ -3,7 +3,7 @@
  * node that keepalived would elect has the highest score.
  */
 import { activeElsewhereAttribute } from '@systole/pe';
-import { quote } from '@systole/language/quote';
+import { quote } from '@systole/language/text/quote';
 import { duration, onNode } from '../output.ts';
 import type { Instance } from './instances.ts';
 import type { FailoverUnit } from './pairing.ts';

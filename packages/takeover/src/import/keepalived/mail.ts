@@ -1,5 +1,5 @@
 /** Translates keepalived's email notifications into an alert. */
-import { quote } from '@systole/language/quote';
+import { quote } from '@systole/language/text/quote';
 import { attributePairs, type Output } from '../output.ts';
 import { endpoint } from '../ruleset.ts';
 import type { Directive } from './syntax.ts';
