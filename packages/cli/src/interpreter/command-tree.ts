@@ -34,11 +34,35 @@ export interface Argument {
   readonly isRepeated?: true;
 }
 
+/** What a command can do to a cluster when it runs at the worst moment. */
+export type Safety =
+  /** Only reads, and at most writes its result to a file. */
+  | 'read-only'
+  /** Changes only the shell's session, settings or shadow copies. */
+  | 'shell-only'
+  /** Changes something, such as credentials or alerts, that affects neither membership nor placement now. */
+  | 'harmless'
+  /**
+   * Affects membership or placement. Law S41 checks the simulated command that runs the same procedure or sends the same
+   * kind of request (`simulator/src/plan/careless-operator.ts`). `import` stands for any change of the configuration.
+   */
+  | { readonly simulatedAs: string }
+  // The remaining classes can do harm, but the simulator cannot check them.
+  /** Overrides a safety rule, because the operator vouches for something that the cluster cannot check. */
+  | 'override'
+  /** Acts on this machine's files, disks or agents without going through the daemon. */
+  | 'bypasses-daemon'
+  /** Coordinates several clusters. */
+  | 'multi-site'
+  /** Needs a running Pacemaker or keepalived. */
+  | 'takeover';
+
 export interface Command {
   readonly word: string;
   readonly aliases?: readonly string[];
   /** One line, without a full stop. */
   readonly summary: string;
+  readonly safety: Safety;
   /** Argument synopses, one per form of the command. Defaults to a synopsis generated from `arguments`. */
   readonly usage?: readonly string[];
   /** Full sentences. Paragraphs are separated by a blank line; indented lines are preformatted. */
@@ -107,6 +131,7 @@ const setShowDelete = ['set', 'show', 'delete'];
 export const valueCommand = (
   word: string,
   summary: string,
+  safety: Safety,
   subject: Argument,
   run: Command['run'],
   { aliases = [], names = 'text' }: { readonly aliases?: readonly string[]; readonly names?: Kind } = {},
@@ -114,6 +139,7 @@ export const valueCommand = (
   word,
   aliases,
   summary,
+  safety,
   arguments: [subject, one('set|show|delete', setShowDelete), optional('NAME', names), optional('VALUE', 'text')],
   run,
 });

@@ -9,6 +9,7 @@ export const alert: Level = {
       word: 'test',
       answers: true,
       summary: 'send a test notification from this node to the recipients of one alert or all alerts',
+      safety: 'harmless',
       arguments: [optional('ALERT', 'id')],
       run: async (context, args) => await (await import('../commands/alert.ts')).testAlerts(context, args),
     },

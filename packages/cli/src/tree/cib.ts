@@ -11,12 +11,14 @@ export const cib: Level = {
     {
       word: 'export',
       summary: 'export the live CIB as Pacemaker XML',
+      safety: 'read-only',
       arguments: [optional('FILE', 'file')],
       run: async (context, args) => (await cibCommands()).exportXml(context, args),
     },
     {
       word: 'import',
       summary: 'import a CIB in Pacemaker XML into the live configuration or a shadow copy',
+      safety: { simulatedAs: 'import' },
       usage: ['[FILE]', '--adopt FILE', 'FILE NAME', 'TRANSITION [NAME]'],
       details:
         'With only FILE, replaces the live configuration. With NAME, creates a shadow copy and leaves the cluster ' +
@@ -31,6 +33,7 @@ export const cib: Level = {
       word: 'new',
       changesMachine: true,
       summary: 'create a shadow copy and switch to it',
+      safety: 'shell-only',
       details:
         'The copy starts from the live configuration unless you specify "empty". Specify "force" to overwrite an ' +
         'existing copy.',
@@ -40,12 +43,14 @@ export const cib: Level = {
     {
       word: 'use',
       summary: 'switch to a shadow copy, or to the live configuration if NAME is omitted',
+      safety: 'shell-only',
       arguments: [optional('NAME', 'shadow')],
       run: async (context, args) => (await cibCommands()).use(context, args),
     },
     {
       word: 'list',
       summary: 'list shadow copies',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await cibCommands()).list(context),
     },
@@ -53,12 +58,14 @@ export const cib: Level = {
       word: 'diff',
       answers: true,
       summary: 'compare a shadow copy with the live configuration, or compare two files',
+      safety: 'read-only',
       arguments: [any('NAME|FILE', 'shadow')],
       run: async (context, args) => (await cibCommands()).compare(context, args),
     },
     {
       word: 'commit',
       summary: 'apply a shadow copy to the cluster',
+      safety: { simulatedAs: 'import' },
       arguments: [optional('NAME', 'shadow')],
       run: async (context, args) => (await cibCommands()).commitShadow(context, args),
     },
@@ -66,6 +73,7 @@ export const cib: Level = {
       word: 'reset',
       changesMachine: true,
       summary: 'reset a shadow copy to the live configuration',
+      safety: 'shell-only',
       arguments: [one('NAME', 'shadow')],
       run: async (context, args) => (await cibCommands()).reset(context, args),
     },
@@ -73,6 +81,7 @@ export const cib: Level = {
       word: 'delete',
       changesMachine: true,
       summary: 'delete a shadow copy',
+      safety: 'shell-only',
       arguments: [one('NAME', 'shadow')],
       run: async (context, args) => (await cibCommands()).remove(context, args),
     },

@@ -27,6 +27,7 @@ export const cluster: Level = {
     {
       word: 'init',
       summary: 'create a new cluster with this machine as its first node',
+      safety: 'bypasses-daemon',
       usage: ['--name CLUSTER {--address ADDRESS | --interface NAME | --corosync} [OPTION …]'],
       details:
         'Writes the configuration file and a new cluster key, and prints the join token for the other nodes. ' +
@@ -40,6 +41,7 @@ export const cluster: Level = {
     {
       word: 'join',
       summary: 'add this machine to an existing cluster',
+      safety: { simulatedAs: 'procedure add' },
       usage: ['{TOKEN | --token-file FILE} [--address ADDRESS | --interface NAME] [OPTION …]'],
       details:
         'Writes the configuration file and the cluster key. To get TOKEN, run "systole cluster token" on an ' +
@@ -53,6 +55,7 @@ export const cluster: Level = {
     {
       word: 'token',
       summary: 'print the join token for adding nodes',
+      safety: 'harmless',
       usage: ['[--single-use [--expires DURATION] [--port N]] [--dir DIRECTORY]', '--revoke'],
       details:
         'The plain token contains the cluster key, and is valid until the key is rotated. A single-use token does not: ' +
@@ -67,6 +70,7 @@ export const cluster: Level = {
       word: 'serve-token',
       isHidden: true,
       summary: 'hand out a join token once; used by cluster token --single-use',
+      safety: 'harmless',
       arguments: [],
       run: async () => (await import('../commands/cluster/invitation.ts')).serveFromInput(),
     },
@@ -75,6 +79,7 @@ export const cluster: Level = {
       needsCluster: true,
       changesMachine: true,
       summary: 'start the daemon on this node',
+      safety: { simulatedAs: 'procedure restart' },
       details: 'With --wait, returns when the cluster has quorum and a designated controller (DC).',
       options: startOptions,
       arguments: [optional('--all', ['--all'])],
@@ -87,6 +92,7 @@ export const cluster: Level = {
     {
       word: 'stop',
       summary: 'shut down this node gracefully: move its resources away and stop the daemon',
+      safety: { simulatedAs: 'procedure stop' },
       details:
         'Warns if the other nodes would lose quorum, and asks first on a terminal. With --wait, returns when the daemon has exited.',
       options: stopOptions,
@@ -102,6 +108,7 @@ export const cluster: Level = {
       needsCluster: true,
       changesMachine: true,
       summary: 'restart the daemon on this node',
+      safety: { simulatedAs: 'procedure restart' },
       details:
         'The restart waits for any other procedure, so running it on all nodes at once restarts one after another. ' +
         'It is refused if the other nodes would lose quorum and stop resources, or if a service fails to start on them. ' +
@@ -114,6 +121,7 @@ export const cluster: Level = {
       needsCluster: true,
       changesMachine: true,
       summary: 'start the daemon at boot',
+      safety: 'harmless',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'enable'),
     },
@@ -122,18 +130,21 @@ export const cluster: Level = {
       needsCluster: true,
       changesMachine: true,
       summary: 'do not start the daemon at boot',
+      safety: 'harmless',
       arguments: [],
       run: async (context) => (await clusterCommands()).service(context, 'disable'),
     },
     {
       word: 'status',
       summary: 'show the daemon state, membership and quorum',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await clusterCommands()).status(context),
     },
     {
       word: 'health',
       summary: 'check the cluster, its configuration and this machine for common problems',
+      safety: 'read-only',
       details: 'Exits with status 1 if an error is found.',
       arguments: [],
       run: async (context) => (await clusterCommands()).health(context),
@@ -142,6 +153,7 @@ export const cluster: Level = {
       word: 'wait_for_startup',
       aliases: ['wait-for-startup'],
       summary: 'wait until the cluster has quorum and a designated controller (DC)',
+      safety: 'read-only',
       details: 'The default timeout is 60 seconds.',
       arguments: [optional('SECONDS', 'text')],
       run: async (context, args) => (await clusterCommands()).waitForStartup(context, args),
@@ -152,6 +164,7 @@ export const cluster: Level = {
       aliases: ['crash-test', 'test'],
       changesMachine: true,
       summary: 'inject a failure to test how the cluster recovers',
+      safety: { simulatedAs: 'procedure crashTest' },
       usage: ['kill-daemon', 'fence-node NODE', 'split-brain [SECONDS]'],
       details:
         'kill-daemon kills the daemon on this node. fence-node fences another node. split-brain temporarily ' +
@@ -168,6 +181,7 @@ export const cluster: Level = {
       word: 'diff',
       answers: true,
       summary: 'compare versions, settings and agents across nodes',
+      safety: 'read-only',
       details:
         'Specify "all" to also list identical items. Agents are compared by an eight-digit checksum of the ' +
         'executable. Exits with status 1 if the nodes differ.',
@@ -177,6 +191,7 @@ export const cluster: Level = {
     {
       word: 'rename',
       summary: 'rename the cluster without downtime',
+      safety: { simulatedAs: 'renameCluster' },
       details:
         'All configured nodes must be online. Only the display name changes: cluster traffic, arbiters and ' +
         "witness disks keep using the original name, which is saved as wire_name in each node's configuration " +
@@ -196,12 +211,14 @@ export const quorum: Level = {
     {
       word: 'status',
       summary: 'show votes and missing nodes',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await quorumCommands()).status(context),
     },
     {
       word: 'proceed',
       summary: 'stop waiting for all nodes when the cluster first starts',
+      safety: 'override',
       details:
         'Nodes that do not join within dc-deadtime are considered lost and are fenced. ' +
         'If one of them is running and fencing does not stop it, the result is a split brain.',
@@ -213,6 +230,7 @@ export const quorum: Level = {
       word: 'force',
       aliases: ['unblock'],
       summary: 'force quorum without a majority',
+      safety: 'override',
       details:
         'Use this only if the missing nodes are powered off and will stay off. If one of them is still running, ' +
         'the result is a split brain: resources run twice and data may be corrupted.',
@@ -234,12 +252,14 @@ export const net: Level = {
       word: 'status',
       aliases: ['show'],
       summary: 'show links, peers and membership',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await netCommands()).showNetwork(context),
     },
     {
       word: 'get',
       summary: 'show one messaging setting, or all of them',
+      safety: 'read-only',
       details: 'The settings are link_mode, timing.heartbeat, timing.suspect and timing.suspect_max.',
       arguments: [optional('NAME', ['link_mode', 'timing.heartbeat', 'timing.suspect', 'timing.suspect_max'])],
       run: async (context, args) => (await netCommands()).getValue(context, args),
@@ -247,6 +267,7 @@ export const net: Level = {
     {
       word: 'set',
       summary: 'change a messaging setting on all nodes',
+      safety: { simulatedAs: 'heartbeat' },
       details: 'The settings are link_mode, timing.profile, timing.heartbeat, timing.suspect and timing.suspect_max.',
       arguments: [
         one('NAME', ['link_mode', 'timing.profile', 'timing.heartbeat', 'timing.suspect', 'timing.suspect_max']),
@@ -257,6 +278,7 @@ export const net: Level = {
     {
       word: 'record',
       summary: 'save the last minute of messaging activity for "systoled --replay"',
+      safety: 'read-only',
       arguments: [optional('FILE', 'file')],
       run: async (context, args) => (await netCommands()).record(context, args),
     },
@@ -268,12 +290,14 @@ export const net: Level = {
           word: 'show',
           aliases: ['list', 'status'],
           summary: 'show the state, round-trip time and packet loss of each link and peer',
+          safety: 'read-only',
           arguments: [optional('LINK', 'text')],
           run: async (context, args) => (await netCommands()).showLinks(context, args),
         },
         {
           word: 'add',
           summary: 'add a link on all nodes',
+          safety: { simulatedAs: 'addLink' },
           usage: [
             'NODE=ADDRESS … [multicast=GROUP] [port=N] [priority=N] [mtu=N] [mode=auto|multicast|unicast] [ttl=N]',
           ],
@@ -288,6 +312,7 @@ export const net: Level = {
           word: 'update',
           aliases: ['set'],
           summary: 'change the addresses or options of a link',
+          safety: { simulatedAs: 'procedure address' },
           details:
             'Accepts the same options as "net link add". The other links carry cluster traffic during the change.',
           arguments: [one('LINK', 'text'), many('NODE=ADDRESS|OPTION=VALUE', 'text')],
@@ -298,6 +323,7 @@ export const net: Level = {
           word: 'remove',
           aliases: ['delete'],
           summary: 'remove a link, unless it is the only link to a node',
+          safety: { simulatedAs: 'removeLink' },
           arguments: [one('LINK', 'text')],
           run: async (context, args) => (await netCommands()).removeLink(context, args),
         },
@@ -316,12 +342,14 @@ export const key: Level = {
       word: 'generate',
       changesMachine: true,
       summary: 'generate a key file to copy to all nodes',
+      safety: 'harmless',
       arguments: [one('FILE', 'file')],
       run: async (context, args) => (await keyCommands()).generateKey(context, args),
     },
     {
       word: 'rotate',
       summary: 'rotate the cluster key without downtime',
+      safety: { simulatedAs: 'rotateKey' },
       usage: ['[--without NODE,…]'],
       details:
         'All members first accept the new key, then switch to it, and then discard the old key. An offline node ' +
@@ -334,6 +362,7 @@ export const key: Level = {
     {
       word: 'status',
       summary: 'show the keys in use and the progress of a rotation',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await keyCommands()).keyStatus(context),
     },

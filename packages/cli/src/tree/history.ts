@@ -16,6 +16,7 @@ export const history: Level = {
       word: 'events',
       aliases: ['log'],
       summary: 'show the event timeline of all nodes',
+      safety: 'read-only',
       usage: ['[SINCE] [WORD …]'],
       details: 'SINCE is a duration (2h, 30min) or a date. Only events that contain every WORD are shown.',
       arguments: [any('SINCE|WORD', 'text')],
@@ -24,30 +25,35 @@ export const history: Level = {
     {
       word: 'resource',
       summary: 'show the events of a resource',
+      safety: 'read-only',
       arguments: [many('RESOURCE', 'resource')],
       run: async (context, args) => (await timelineCommands()).events(context, args),
     },
     {
       word: 'node',
       summary: 'show the events of a node',
+      safety: 'read-only',
       arguments: [many('NODE', 'node')],
       run: async (context, args) => (await timelineCommands()).events(context, args),
     },
     {
       word: 'latest',
       summary: 'show the most recent transition',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await transitionCommands()).latest(context),
     },
     {
       word: 'transitions',
       summary: 'list transitions with their DC, actions and cause',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await timelineCommands()).transitions(context),
     },
     {
       word: 'transition',
       summary: 'inspect one transition',
+      safety: 'read-only',
       usage: [
         '[show] [TRANSITION] [scores] [utilization]',
         'log|tags [TRANSITION]',
@@ -72,12 +78,14 @@ export const history: Level = {
     {
       word: 'graph',
       summary: 'export the actions of a transition and their dependencies for Graphviz',
+      safety: 'read-only',
       arguments: [optional('NUMBER|ID|-N|last|FILE', 'text'), optional('FILE', 'file')],
       run: async (context, args) => (await transitionCommands()).graph(context, args),
     },
     {
       word: 'peinputs',
       summary: 'list the stored policy engine inputs',
+      safety: 'read-only',
       usage: ['[SINCE] [NUMBER|FROM:TO …] [v]'],
       details:
         'SINCE is a duration (2h, 30min) or a date. Specify "v" to include the outcome and cause of each ' +
@@ -88,6 +96,7 @@ export const history: Level = {
     {
       word: 'limit',
       summary: 'restrict subsequent history commands to a time range',
+      safety: 'shell-only',
       details:
         'FROM and TO are dates or durations before now (2h, 30min). Omit both to remove the restriction. The ' +
         'setting lasts until the interactive shell or script exits.',
@@ -97,6 +106,7 @@ export const history: Level = {
     {
       word: 'setnodes',
       summary: 'restrict subsequent history commands to events from the given nodes',
+      safety: 'shell-only',
       details: 'Omit NODE to include all nodes again. The setting lasts until the interactive shell or script exits.',
       arguments: [any('NODE', 'node')],
       run: async (context, args) => (await filterCommands()).setNodes(context, args),
@@ -104,6 +114,7 @@ export const history: Level = {
     {
       word: 'exclude',
       summary: 'hide events that match a regular expression',
+      safety: 'shell-only',
       details:
         'Without an argument, shows the current expression. The setting lasts until the interactive shell or ' +
         'script exits.',
@@ -114,18 +125,21 @@ export const history: Level = {
       word: 'configurations',
       aliases: ['changes'],
       summary: 'list previous configurations, with the user and command that changed each',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await configurationCommands()).configurations(context),
     },
     {
       word: 'info',
       summary: 'show the time range and size of the stored history',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await timelineCommands()).info(context),
     },
     {
       word: 'show',
       summary: 'show a previous configuration',
+      safety: 'read-only',
       details: 'Specify a number from "history configurations", a transition ID or a policy engine input file.',
       arguments: [optional('NUMBER', 'configuration')],
       run: async (context, args) => (await configurationCommands()).showConfiguration(context, args),
@@ -133,6 +147,7 @@ export const history: Level = {
     {
       word: 'diff',
       summary: 'compare two configurations, or one with the live configuration',
+      safety: 'read-only',
       details: 'Each argument is a number from "history configurations", a transition ID, a file, or "live".',
       arguments: [one('NUMBER', 'configuration'), optional('NUMBER', 'configuration')],
       run: async (context, args) => (await configurationCommands()).compare(context, args),
@@ -141,12 +156,14 @@ export const history: Level = {
       word: 'restore',
       needsCluster: true,
       summary: 'roll back to a previous configuration',
+      safety: { simulatedAs: 'import' },
       arguments: [one('NUMBER', 'configuration')],
       run: async (context, args) => (await configurationCommands()).restore(context, args),
     },
     {
       word: 'fencing',
       summary: 'show the fencing history',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await import('../commands/stonith/stonith.ts')).showFencing(context),
     },

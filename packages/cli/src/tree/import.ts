@@ -15,6 +15,7 @@ export const importLevel: Level = {
     {
       word: 'keepalived',
       summary: 'translate the keepalived.conf of each node into a cluster configuration',
+      safety: 'read-only',
       details:
         `${output}\n\n` +
         "NODE is the node's name in the cluster, and also selects the lines marked @NODE. Several nodes can share " +
@@ -30,6 +31,7 @@ export const importLevel: Level = {
     {
       word: 'ldirectord',
       summary: 'translate ldirectord.cf into an IPVS resource with health checks',
+      safety: 'read-only',
       details:
         `${output}\n\n` +
         'Host and service names are looked up in /etc/hosts and /etc/services. The result contains no floating IP ' +

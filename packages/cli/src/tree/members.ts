@@ -13,6 +13,7 @@ export const memberCommands: readonly Command[] = [
     word: 'add',
     needsCluster: true,
     summary: 'add a node to the running cluster',
+    safety: { simulatedAs: 'procedure add' },
     details:
       'Run this on an existing node, and then "cluster join" on the new machine. The node starts in standby, and ' +
       'its vote counts once it has joined. Give one address per link; they are required for unicast links.\n\n' +
@@ -26,6 +27,7 @@ export const memberCommands: readonly Command[] = [
     word: 'replace',
     needsCluster: true,
     summary: 'prepare to replace the machine of a node, keeping its name',
+    safety: { simulatedAs: 'procedure replace' },
     usage: ['NODE [ADDRESS …] [--drain]'],
     details:
       'Run this on another node, and then "cluster join" on the new machine. The node must be offline, unless you use ' +
@@ -39,6 +41,7 @@ export const memberCommands: readonly Command[] = [
   {
     word: 'remove',
     summary: 'permanently remove a node from the cluster',
+    safety: { simulatedAs: 'procedure remove' },
     usage: ['NODE [--drain]'],
     details:
       'Run this on another node. The node must be offline, unless you use --drain. If two nodes remain without a ' +
@@ -53,6 +56,7 @@ export const memberCommands: readonly Command[] = [
     word: 'cancel',
     needsCluster: true,
     summary: 'cancel the procedure that is in progress or has failed',
+    safety: { simulatedAs: 'procedure cancel' },
     details:
       'Only one procedure, such as adding, replacing, removing, restarting or rebooting a node, runs at a time. ' +
       '"systole status" shows it. Cancelling it restores the standby state and the votes of its node where possible, ' +
@@ -64,6 +68,7 @@ export const memberCommands: readonly Command[] = [
     word: 'address',
     needsCluster: true,
     summary: 'change the IP address that a node uses for cluster traffic',
+    safety: { simulatedAs: 'procedure address' },
     usage: ['NODE ADDRESS [--link N] [--port N]'],
     details:
       'First add the new address to the machine, and keep the old one until the command has finished. If the ' +
@@ -81,6 +86,7 @@ export const quorumSettingCommands: readonly (Command | Level)[] = [
     word: 'set',
     needsCluster: true,
     summary: 'change a quorum setting on all nodes',
+    safety: { simulatedAs: 'tieRule' },
     usage: [
       'two_node auto|off',
       'wait_for_all on|off|default',
@@ -115,6 +121,7 @@ export const quorumSettingCommands: readonly (Command | Level)[] = [
     word: 'votes',
     needsCluster: true,
     summary: 'set the number of votes of nodes',
+    safety: { simulatedAs: 'votes' },
     details: `A node has 0 to 255 votes, and one by default.\n\n${online}`,
     examples: ['systole quorum votes n1=2 n4=0'],
     arguments: [many('NODE=VOTES', 'text')],
@@ -128,6 +135,7 @@ export const quorumSettingCommands: readonly (Command | Level)[] = [
         word: 'add',
         needsCluster: true,
         summary: 'add a quorum device on all nodes',
+        safety: { simulatedAs: 'quorumDevice' },
         usage: ['arbiter HOST[:PORT] …', 'disk PATH', 'http URL [--token-file FILE | --s3-credentials FILE]'],
         details:
           'An arbiter must already be running; the change is rolled back unless it votes within five seconds. ' +
@@ -148,6 +156,7 @@ export const quorumSettingCommands: readonly (Command | Level)[] = [
         aliases: ['delete'],
         needsCluster: true,
         summary: 'remove the quorum device from all nodes',
+        safety: { simulatedAs: 'quorumDevice' },
         details: `The device does not have to be reachable.\n\n${online}`,
         arguments: [],
         run: async (context) => (await quorumSettings()).removeDevice(context),

@@ -16,6 +16,7 @@ export const metrics: Level = {
     {
       word: 'enable',
       summary: 'enable the metrics endpoint on this node and print the Prometheus configuration',
+      safety: 'harmless',
       usage: ['[--listen [ADDRESS:]PORT] [--open here,health]'],
       details:
         'Run this on each node. All nodes use the same bearer token. Run it again to print the token and ' +
@@ -28,6 +29,7 @@ export const metrics: Level = {
     {
       word: 'disable',
       summary: 'disable the metrics endpoint on this node',
+      safety: 'harmless',
       arguments: [],
       run: async (context) => (await metricsCommands()).disableMetrics(context),
     },
@@ -43,6 +45,7 @@ export const webConsole: Level = {
     {
       word: 'enable',
       summary: 'enable the web console on this node and print a sign-in link',
+      safety: 'harmless',
       usage: ['[--listen [ADDRESS:]PORT] [--may look|operate|configure]'],
       options: enableConsoleOptions,
       arguments: [any('OPTION', 'text')],
@@ -52,12 +55,14 @@ export const webConsole: Level = {
     {
       word: 'disable',
       summary: 'disable the web console on this node',
+      safety: 'harmless',
       arguments: [],
       run: async (context) => (await consoleCommands()).disableConsole(context),
     },
     {
       word: 'link',
       summary: 'print a single-use sign-in link',
+      safety: 'harmless',
       usage: ['[--look] [--for DURATION]'],
       details: 'The link expires after ten minutes.',
       options: consoleLinkOptions,
@@ -68,6 +73,7 @@ export const webConsole: Level = {
     {
       word: 'end',
       summary: 'sign a user out of the web console in all browsers',
+      safety: 'harmless',
       usage: ['[USER | --all]'],
       details:
         'Revokes session tokens and unused sign-in links on all nodes. USER defaults to you. Authorized users can ' +

@@ -8,12 +8,14 @@ const valueCommands = () => import('../commands/resource/values.ts');
 export const fenceNode: Command = {
   word: 'fence',
   summary: 'fence a node immediately',
+  safety: { simulatedAs: 'procedure fence' },
   arguments: [one('NODE', 'node'), optional('reboot|off|on', ['reboot', 'off', 'on'])],
   needsCluster: true,
   run: async (context, args) => (await nodeCommands()).fence(context, args),
 };
 
 export const confirmDown: Omit<Command, 'word' | 'summary'> = {
+  safety: 'override',
   details:
     'Make sure that the node is powered off. If it is still running resources, they will run twice and may corrupt data.',
   arguments: [one('NODE', 'node')],
@@ -30,12 +32,14 @@ export const node: Level = {
       word: 'show',
       aliases: ['list', 'print', 'status'],
       summary: 'show nodes with their state and attributes',
+      safety: 'read-only',
       arguments: [optional('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).show(context, args),
     },
     {
       word: 'standby',
       summary: 'put nodes in standby: move all resources away and start none there',
+      safety: { simulatedAs: 'standby' },
       details:
         'NODE defaults to this node. With "reboot", standby ends when the node leaves the cluster. With --wait, ' +
         'returns when the last resource has moved.',
@@ -45,24 +49,28 @@ export const node: Level = {
     {
       word: 'online',
       summary: 'take nodes out of standby',
+      safety: { simulatedAs: 'online' },
       arguments: [any('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).online(context, args),
     },
     {
       word: 'maintenance',
       summary: 'put nodes in maintenance mode: resources keep running but are not monitored or recovered',
+      safety: { simulatedAs: 'maintenance' },
       arguments: [any('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).maintenance(context, args),
     },
     {
       word: 'ready',
       summary: 'take nodes out of maintenance mode',
+      safety: { simulatedAs: 'maintenance' },
       arguments: [any('NODE', 'node')],
       run: async (context, args) => (await nodeCommands()).ready(context, args),
     },
     {
       word: 'reboot',
       summary: 'drain, update and reboot this node, one node at a time',
+      safety: { simulatedAs: 'reboot' },
       details:
         'Waits until no other node is being rebooted and the cluster can run without this one. Once the node is ' +
         'back, its standby checks pass and its replicas have caught up, it returns to service and the next node may ' +
@@ -81,6 +89,7 @@ export const node: Level = {
     {
       word: 'power',
       summary: 'power a node on or off through its fence device, or show its power state',
+      safety: { simulatedAs: 'procedure fence' },
       details: '"off" cuts the power without stopping the resources first, like "node fence NODE off".',
       arguments: [one('on|off|status', ['on', 'off', 'status']), one('NODE', 'node')],
       needsCluster: true,
@@ -95,6 +104,7 @@ export const node: Level = {
     {
       word: 'readmit',
       summary: 'allow a quarantined or replaced node to rejoin immediately',
+      safety: 'override',
       details:
         'A node that repeatedly loses its connection is quarantined for a while. A new machine that uses the name ' +
         'of an existing node cannot join until the old machine is known to be down.',
@@ -105,18 +115,21 @@ export const node: Level = {
       word: 'delete',
       aliases: ['remove'],
       summary: 'remove a node from the cluster; stop its daemon first',
+      safety: { simulatedAs: 'procedure remove' },
       arguments: [one('NODE', 'node')],
       run: async (context, args) => (await import('../commands/cluster/members.ts')).remove(context, args),
     },
     valueCommand(
       'attribute',
       'set, show or delete a permanent node attribute',
+      { simulatedAs: 'standby' },
       one('NODE', 'node'),
       async (context, args) => (await valueCommands()).nodeAttribute(context, args),
     ),
     valueCommand(
       'status-attr',
       'set, show or delete a transient node attribute (cleared when the node leaves the cluster)',
+      { simulatedAs: 'standby' },
       one('NODE', 'node'),
       async (context, args) => (await valueCommands()).transientAttribute(context, args),
       { aliases: ['status_attr'] },
@@ -124,6 +137,7 @@ export const node: Level = {
     valueCommand(
       'utilization',
       'set, show or delete the capacity of a node',
+      { simulatedAs: 'standby' },
       one('NODE', 'node'),
       async (context, args) => (await valueCommands()).nodeUtilization(context, args),
     ),

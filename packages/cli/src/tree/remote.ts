@@ -11,6 +11,7 @@ export const remote: Level = {
     {
       word: 'key',
       summary: 'print the key for a remote node',
+      safety: 'read-only',
       details:
         'Copy the key to /etc/systole/remote-key on the remote node, with mode 0600. It is valid only for that ' +
         'node.',
@@ -21,6 +22,7 @@ export const remote: Level = {
     {
       word: 'add',
       summary: 'add a remote node after checking that it is reachable',
+      safety: { simulatedAs: 'create' },
       usage: ['NODE ADDRESS[:PORT]'],
       details:
         'systole-remote must be running on the node with its key. Use --force to add the node even if it is ' +
@@ -33,6 +35,7 @@ export const remote: Level = {
       word: 'check',
       answers: true,
       summary: 'check that every cluster member can reach one or all remote nodes',
+      safety: 'read-only',
       arguments: [optional('NODE', 'node'), optional('ADDRESS', 'text')],
       run: async (context, args) => (await remoteCommands()).checkRemotes(context, args),
     },

@@ -30,7 +30,7 @@ import {
 } from '../options/root.ts';
 
 /** Navigation commands. `interpreter/script.ts` implements them; they are listed here for help. */
-const navigation: Readonly<Record<'cd' | 'up' | 'pwd' | 'quit', Omit<Command, 'word' | 'run'>>> = {
+const navigation: Readonly<Record<'cd' | 'up' | 'pwd' | 'quit', Omit<Command, 'word' | 'safety' | 'run'>>> = {
   cd: { summary: 'enter a level; cd .. leaves it', arguments: [optional('LEVEL', 'text')] },
   up: { aliases: ['back', 'end'], summary: 'leave the current level', arguments: [] },
   pwd: { summary: 'print the current level', arguments: [] },
@@ -44,6 +44,7 @@ export const root: Level = {
     {
       word: 'status',
       summary: 'show cluster health, problems with suggested fixes, nodes and resources',
+      safety: 'read-only',
       usage: ['[VIEW …] [--watch]', 'wait [SECONDS]', 'query RESOURCE {is-state STATE | is-type KIND | get-nodes}'],
       details:
         '"status wait" returns when the cluster is idle. "status query" is for scripts: it exits with status 0 ' +
@@ -66,6 +67,7 @@ export const root: Level = {
     {
       word: 'resilience',
       summary: 'show which single failures the cluster would survive',
+      safety: 'read-only',
       details:
         'For the loss of each node, link, fence device and arbiter, shows whether quorum holds, whether the node can be ' +
         'fenced, and whether every running service can be recovered, with a fix for each weak point. Nothing is changed.',
@@ -98,6 +100,7 @@ export const root: Level = {
     {
       word: 'apply',
       summary: 'make the configuration match a file, in one atomic change',
+      safety: { simulatedAs: 'import' },
       details:
         'Adds, changes and deletes definitions until they match FILE (- is standard input). Maintenance mode, standby, ' +
         'stopped resources and moves are left alone unless the file sets them, and what agents write even then. ' +
@@ -110,6 +113,7 @@ export const root: Level = {
       word: 'diff',
       answers: true,
       summary: 'show what apply would change, and what the cluster would then do',
+      safety: 'read-only',
       details: 'Exits with status 0 if the cluster matches FILE (- is standard input), and 8 if it differs.',
       examples: ['systole diff cluster.crm', 'systole --json diff cluster.crm'],
       arguments: [one('FILE', 'file')],
@@ -119,6 +123,7 @@ export const root: Level = {
       word: 'backup',
       answers: true,
       summary: "save the configuration, and this node's settings, keys and secrets, to one file",
+      safety: 'read-only',
       details: 'The file contains the cluster key and passwords. It can restore every node of the cluster.',
       examples: ['systole backup /root/cluster.backup'],
       arguments: [one('FILE', 'file')],
@@ -128,6 +133,7 @@ export const root: Level = {
     {
       word: 'restore',
       summary: 'restore a node or the configuration from a backup',
+      safety: { simulatedAs: 'restore' },
       usage: ['FILE [--node NAME] [--address ADDRESS] [--peers A,B,…] [--dir DIRECTORY]'],
       details:
         'On a machine that is not a node yet, writes the settings, keys and secrets. On a running node, replaces the ' +
@@ -142,12 +148,14 @@ export const root: Level = {
       word: 'verify',
       answers: true,
       summary: 'check the live configuration or a file for errors and common pitfalls',
+      safety: 'read-only',
       arguments: [optional('FILE', 'file')],
       run: async (context, args) => (await import('../commands/verify.ts')).verify(context, args),
     },
     {
       word: 'simulate',
       summary: 'show what the cluster would do, without changing anything',
+      safety: 'read-only',
       usage: ['{--xml FILE | --live | --transition TRANSITION | --batch} [OPTION …]'],
       details: 'RESULT has the form RESOURCE_OPERATION_INTERVAL@NODE=EXITCODE.',
       options: simulateOptions,
@@ -159,6 +167,7 @@ export const root: Level = {
     {
       word: 'explain',
       summary: 'explain why a resource runs where it does, or what is blocking it',
+      safety: 'read-only',
       usage: ['RESOURCE|NODE [--node NODE] [--xml FILE | --transition TRANSITION] [--at TIME]'],
       options: explainOptions,
       arguments: [one('RESOURCE|NODE', 'resource|node'), optional('NODE', 'node')],
@@ -168,6 +177,7 @@ export const root: Level = {
     {
       word: 'rule',
       summary: 'evaluate rules on each node',
+      safety: 'read-only',
       usage: ['check [ID] [--at TIME]'],
       details: 'ID is the ID of a rule or of the element that contains it.',
       options: ruleOptions,
@@ -178,6 +188,7 @@ export const root: Level = {
     {
       word: 'availability',
       summary: 'report uptime, outages and mean time to repair',
+      safety: 'read-only',
       usage: ['[RESOURCE] [--since DURATION | --month YYYY-MM] [--target PERCENT]'],
       options: availabilityOptions,
       arguments: [any('RESOURCE', 'resource')],
@@ -187,6 +198,7 @@ export const root: Level = {
     {
       word: 'report',
       summary: 'create a support archive of configuration, status, events and transitions, with secrets redacted',
+      safety: 'read-only',
       arguments: [optional('FILE', 'file')],
       run: async (context, args) =>
         (await import('../commands/report/report.ts')).report(context.withoutShadow(), args),
@@ -194,12 +206,14 @@ export const root: Level = {
     {
       word: 'ls',
       summary: 'list the commands at the current level',
+      safety: 'read-only',
       arguments: [],
       run: (context, _args, tree) => context.out(tree.children.filter(isOffered).map(nameOf).join('\n')),
     },
     ...(['cd', 'up', 'pwd', 'quit'] as const).map((word): Command => ({
       word,
       ...navigation[word],
+      safety: word === 'pwd' ? 'read-only' : 'shell-only',
       run: () => {
         throw new UsageError(`${word} works only in the interactive shell`);
       },
@@ -208,6 +222,7 @@ export const root: Level = {
       word: 'help',
       aliases: ['?'],
       summary: 'show help for a level or command',
+      safety: 'read-only',
       arguments: [any('WORD', 'text')],
       run: async (context, args, tree) => (await import('../interpreter/help.ts')).help(context, tree, args),
     },
@@ -216,6 +231,7 @@ export const root: Level = {
       ignoresHelpOption: true,
       isHidden: true,
       summary: 'print completion candidates; used by the completion scripts',
+      safety: 'read-only',
       arguments: [any('WORD', 'text')],
       isRaw: true,
       run: async (context, args, tree) => (await import('../interpreter/complete.ts')).answer(context, tree, args),
@@ -223,6 +239,7 @@ export const root: Level = {
     {
       word: 'completion',
       summary: 'print the completion script for bash, zsh or fish',
+      safety: 'read-only',
       arguments: [one('SHELL', ['bash', 'zsh', 'fish'])],
       run: async (context, args) => (await import('../commands/completion.ts')).script(context, args),
     },

@@ -12,6 +12,7 @@ export const sbd: Level = {
     {
       word: 'status',
       summary: 'show the watchdog, SBD disks, slots and messages',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await sbdCommands()).status(context),
     },
@@ -20,6 +21,7 @@ export const sbd: Level = {
       needsCluster: true,
       changesMachine: true,
       summary: 'show or change the watchdog and SBD settings of this node',
+      safety: 'bypasses-daemon',
       details:
         'The settings are watchdog-device, watchdog-timeout, start (always or clean) and timeout-action (reboot, ' +
         'off or crashdump). They are saved in the configuration file. An empty value removes a setting. Disk ' +
@@ -36,6 +38,7 @@ export const sbd: Level = {
           needsCluster: true,
           changesMachine: true,
           summary: 'initialize SBD disks and add them to the configuration file',
+          safety: 'bypasses-daemon',
           details:
             'The settings, with their defaults in seconds, are watchdog-timeout (5), msgwait-timeout (10), ' +
             'allocate-timeout (2) and loop-timeout (1). A disk that is already initialized keeps its slots.',
@@ -47,6 +50,7 @@ export const sbd: Level = {
           needsCluster: true,
           changesMachine: true,
           summary: 'remove SBD disks from the configuration file without erasing them',
+          safety: 'bypasses-daemon',
           arguments: [many('DEVICE', 'text')],
           run: async (context, args) => (await sbdCommands()).removeDevices(context, args),
         },
@@ -57,6 +61,7 @@ export const sbd: Level = {
       needsCluster: true,
       changesMachine: true,
       summary: "write a message to a node's slot on the SBD disks",
+      safety: 'bypasses-daemon',
       details:
         'This does not confirm that the node is down. Use "systole node fence NODE" to fence a node and wait for ' +
         'confirmation.',
@@ -68,6 +73,7 @@ export const sbd: Level = {
       needsCluster: true,
       changesMachine: true,
       summary: 'remove all watchdog and SBD settings from this node',
+      safety: 'bypasses-daemon',
       arguments: [],
       run: async (context) => (await sbdCommands()).purge(context),
     },

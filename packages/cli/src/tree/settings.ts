@@ -20,18 +20,21 @@ export const optionsLevel: Level = {
     {
       word: 'show',
       summary: 'show the current settings',
+      safety: 'read-only',
       arguments: [optional('NAME', 'text')],
       run: async (context, args) => (await settingsCommands()).showSettings(context, args),
     },
     {
       word: 'set',
       summary: 'change a setting',
+      safety: 'shell-only',
       arguments: [one('NAME', ['editor', 'pager', 'output', 'wait', 'format']), one('VALUE', 'text')],
       run: async (context, args) => (await settingsCommands()).changeSetting(context, args),
     },
     ...(['editor', 'pager', 'output', 'wait', 'format'] as const).map((word): Command => ({
       word,
       summary: `show or set ${meanings[word]}`,
+      safety: 'shell-only',
       arguments: [optional('VALUE', valuesOf(word) ?? 'text')],
       run: async (context, args) => {
         const { changeSetting, showSettings } = await settingsCommands();
@@ -42,12 +45,14 @@ export const optionsLevel: Level = {
     {
       word: 'save',
       summary: 'save the settings for future sessions',
+      safety: 'shell-only',
       arguments: [],
       run: async (context) => (await settingsCommands()).saveSettings(context),
     },
     {
       word: 'reset',
       summary: 'reset the settings to their defaults',
+      safety: 'shell-only',
       arguments: [],
       run: async (context) => (await settingsCommands()).resetSettings(context),
     },
@@ -78,6 +83,7 @@ export const scripts: Level = {
     {
       word: 'list',
       summary: 'list the recipes',
+      safety: 'read-only',
       arguments: [],
       run: async (context) => (await scriptCommands()).list(context),
     },
@@ -85,12 +91,14 @@ export const scripts: Level = {
       word: 'show',
       aliases: ['json'],
       summary: 'show a recipe and its parameters',
+      safety: 'read-only',
       arguments: [recipe(recipeNames)],
       run: async (context, args) => (await scriptCommands()).show(context, args),
     },
     {
       word: 'verify',
       summary: 'check that a recipe can be applied to the current configuration',
+      safety: 'read-only',
       arguments: [recipe(recipeNames), any('NAME=VALUE', 'text')],
       run: async (context, args) => (await scriptCommands()).verify(context, args),
     },
@@ -98,6 +106,7 @@ export const scripts: Level = {
       word: 'run',
       aliases: ['apply'],
       summary: 'print the configuration that a recipe generates; apply it with --force or preview it with --dry-run',
+      safety: 'read-only',
       arguments: [recipe(recipeNames), any('NAME=VALUE', 'text')],
       run: async (context, args) => (await scriptCommands()).run(context, args),
     },

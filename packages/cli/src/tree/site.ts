@@ -9,6 +9,7 @@ const ticketCommands = () => import('../commands/site.ts');
 const action = (word: TicketAction, summary: string): Command => ({
   word,
   summary,
+  safety: word === 'seize' ? 'override' : 'multi-site',
   arguments: [one('TICKET', 'ticket')],
   run: async (context, [id = '']) => await (await ticketCommands()).changeTicket(context, word, id),
 });
@@ -20,6 +21,7 @@ export const site: Level = {
     {
       word: 'key',
       summary: 'generate the key shared by all sites and their arbiters',
+      safety: 'harmless',
       details: 'The site key is used only for tickets. It does not give access to cluster traffic.',
       arguments: [one('FILE', 'file')],
       run: async (context, args) =>
@@ -34,6 +36,7 @@ export const site: Level = {
           word: 'show',
           aliases: ['list', 'time'],
           summary: 'show tickets, when they were granted and which resources depend on them',
+          safety: 'read-only',
           arguments: [optional('TICKET', 'ticket')],
           run: async (context, args) => (await ticketCommands()).showTickets(context, args),
         },
@@ -41,6 +44,7 @@ export const site: Level = {
         {
           word: 'move',
           summary: 'move a ticket to another site',
+          safety: 'multi-site',
           details:
             'Requires a "site" section in the configuration file. The dependent resources are stopped gracefully at ' +
             'this site. The ticket is then granted to the other site, which starts them without waiting for the lease ' +
@@ -57,6 +61,7 @@ export const site: Level = {
         {
           word: 'guard',
           summary: 'set whether a booth ticket is treated as lost when its lease expires',
+          safety: 'multi-site',
           details:
             'booth grants a ticket for a limited time and renews the lease. If boothd dies at the site that holds the ' +
             'ticket, another site acquires the ticket when the lease expires. With the guard on, this site then ' +

@@ -12,6 +12,7 @@ export const takeover: Level = {
       word: 'check',
       answers: true,
       summary: 'report unsupported features and differences in behaviour; changes nothing',
+      safety: 'read-only',
       details:
         'Without FILE, queries Pacemaker on this machine. With FILE, reads a CIB exported by cibadmin and can run ' +
         'on any machine.\n\n' +
@@ -25,6 +26,7 @@ export const takeover: Level = {
       word: 'begin',
       needsCluster: true,
       summary: 'form the Systole cluster alongside Pacemaker, which keeps managing the services',
+      safety: 'takeover',
       details:
         'On the first node, reads corosync.conf, starts the daemon and prints the "takeover begin TOKEN" command ' +
         'to run on the other nodes. Use --dry-run to preview the configuration file.',
@@ -36,6 +38,7 @@ export const takeover: Level = {
       needsCluster: true,
       answers: true,
       summary: 'compare both policy engines after every change and report new differences; changes nothing',
+      safety: 'read-only',
       details: 'Runs for DURATION (for example 1h), or until you press Ctrl-C.',
       arguments: [optional('DURATION', 'text')],
       run: async (context, args) => (await import('../commands/takeover/watch.ts')).watch(context, args),
@@ -44,6 +47,7 @@ export const takeover: Level = {
       word: 'switch',
       needsCluster: true,
       summary: 'stop Pacemaker on all nodes and adopt the running services in maintenance mode',
+      safety: 'takeover',
       details:
         'If the switch is interrupted, run it again to resume. If a step fails, Pacemaker is restarted. Use ' +
         '--dry-run to list the commands that would run on each node.',
@@ -54,6 +58,7 @@ export const takeover: Level = {
       word: 'finish',
       needsCluster: true,
       summary: 'leave maintenance mode; asks for confirmation if any action other than a monitor would run',
+      safety: 'takeover',
       arguments: [],
       run: async (context) => (await switchCommands()).finish(context),
     },
@@ -61,6 +66,7 @@ export const takeover: Level = {
       word: 'keepalived',
       needsCluster: true,
       summary: 'replace keepalived on all nodes without dropping its addresses',
+      safety: 'takeover',
       details:
         'FILE is the output of systole import keepalived. The command loads it and rehearses: it compares the addresses, ' +
         "routes, rules, IPVS table and check results that Systole would have with keepalived's, and refuses if they differ, " +
@@ -76,6 +82,7 @@ export const takeover: Level = {
       word: 'back',
       needsCluster: true,
       summary: 'roll back to Pacemaker or keepalived; possible until you run takeover forget',
+      safety: 'takeover',
       arguments: [],
       run: async (context) => (await switchCommands()).back(context),
     },
@@ -83,6 +90,7 @@ export const takeover: Level = {
       word: 'forget',
       needsCluster: true,
       summary: 'delete the rollback data and list the packages that can be uninstalled',
+      safety: 'takeover',
       arguments: [],
       run: async (context) => (await switchCommands()).forget(context),
     },

@@ -99,7 +99,7 @@ describe('commands', () => {
   });
 
   test('come only from the given tree', async () => {
-    const hello: Command = { word: 'hello', summary: 'greet', arguments: [], run: () => 4 };
+    const hello: Command = { word: 'hello', summary: 'greet', safety: 'read-only', arguments: [], run: () => 4 };
     const small = topOf({ word: 'small', summary: 'a tree of one word', children: [hello] });
     const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
     expect(await runWords(context, small, ['hel'])).toBe(4);
