@@ -1,4 +1,4 @@
-/** A two-node cluster of machines with systemd, the Debian package and simulated BMCs, formed as the README describes. */
+/** A cluster of machines with systemd, the Debian package and simulated BMCs, formed as the README describes. */
 import { appendFileSync } from 'node:fs';
 import process from 'node:process';
 import type { Lab } from './cluster.ts';
@@ -11,7 +11,6 @@ const commandTimeoutMs = 240_000;
 const firmwareS = 10;
 
 export class SystemdCluster implements AsyncDisposable {
-  readonly nodes = ['n1', 'n2'];
   readonly machines: InstalledMachines;
   readonly #boards: ManagementBoards;
 
@@ -20,8 +19,12 @@ export class SystemdCluster implements AsyncDisposable {
     this.#boards = new ManagementBoards(machines.lab);
   }
 
-  static async open(debianPackage: string): Promise<SystemdCluster> {
-    return new SystemdCluster(await openInstalledMachines(debianPackage, ['n1', 'n2'], { firmwareS }));
+  static async open(debianPackage: string, nodes: readonly string[] = ['n1', 'n2']): Promise<SystemdCluster> {
+    return new SystemdCluster(await openInstalledMachines(debianPackage, nodes, { firmwareS }));
+  }
+
+  get nodes(): readonly string[] {
+    return this.lab.nodes;
   }
 
   get lab(): Lab {
@@ -52,9 +55,11 @@ export class SystemdCluster implements AsyncDisposable {
   }
 
   async form(): Promise<void> {
-    const init = `systole cluster init --name lab --address ${this.lab.address('n1')} --nodes n1,n2 --two-node`;
+    const quorum = this.nodes.length === 2 ? '--two-node' : '';
+    const init = `systole cluster init --name lab --address ${this.lab.address('n1')} --nodes ${this.nodes.join()} ${quorum}`;
     const [token] = /systole1\.\S+/u.exec(await this.sh('n1', init)) ?? [];
-    await this.sh('n2', `systole cluster join ${token} --address ${this.lab.address('n2')}`);
+    for (const node of this.nodes.slice(1))
+      await this.sh(node, `systole cluster join ${token} --address ${this.lab.address(node)}`);
     await this.onAll(
       "echo 'timing: { profile: wan }' >>/etc/systole/systole.yaml; systole cluster enable; systole cluster start",
     );
@@ -67,7 +72,8 @@ export class SystemdCluster implements AsyncDisposable {
 
   async enableFencing(): Promise<void> {
     await this.#boards.open();
-    await this.configure(`${this.#boards.device('n1', 'pcmk_delay_base=5s')}\n${this.#boards.device('n2')}`);
+    const devices = this.nodes.map((node) => this.#boards.device(node, node === 'n1' ? 'pcmk_delay_base=5s' : ''));
+    await this.configure(devices.join('\n'));
   }
 
   /** Waits until the node has booted and is a member again. */

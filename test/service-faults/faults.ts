@@ -1,21 +1,25 @@
 /** The rows of the service fault table, in the order in which they run on one cluster. */
-import { sleep } from '../lab/command.ts';
+import { sleep, until } from '../lab/command.ts';
 import type { SystemdCluster } from '../lab/systemd-cluster.ts';
 import type { Expectation } from './judge.ts';
 import type { Observer } from './observer.ts';
-import type { Condition, Setup } from './setup.ts';
+import { type Condition, type Replication, serviceAddress, type Setup } from './setup.ts';
 
 export interface Scene {
   readonly cluster: SystemdCluster;
   readonly setup: Setup;
   readonly observer: Observer;
-  /** The node that was serving when the fault began, and the other one. */
+  /** The node that was serving when the fault began, and another one. */
   readonly active: string;
   readonly standby: string;
   /** Begins a condition, and returns a function that ends it. Otherwise it ends after the verdict. */
   readonly impose: (nodes: readonly string[], condition: Condition) => Promise<() => Promise<void>>;
   /** Records something that the cluster claims although it is false. */
   readonly falseClaim: (text: string) => void;
+  /** Waits until the client's requests succeed steadily, or until they count as waiting for an operator. */
+  readonly serviceWorks: () => Promise<boolean>;
+  /** Waits until the cluster stops claiming to be healthy or to survive a failure. A timeout is a false claim. */
+  readonly reportsLostRedundancy: () => Promise<void>;
 }
 
 export interface Fault extends Expectation {
@@ -56,6 +60,34 @@ const fullDisk = (directory: string): Condition => ({
   begin: `cat /dev/zero >${directory}/filler 2>/dev/null || :`,
   end: `rm -f ${directory}/filler`,
 });
+
+const isReplicated = ({ standby }: Setup): boolean => standby?.replication !== undefined;
+
+function replicationOf({ name, standby }: Setup): Replication {
+  if (standby?.replication === undefined) throw new Error(`${name} is not replicated`);
+  return standby.replication;
+}
+
+/** The stale replica misses more writes than asynchronous replication may lose, so it must not be promoted. */
+async function breakReplicationAndCutPower(scene: Scene): Promise<void> {
+  const { setup, observer, standby, impose, serviceWorks, reportsLostRedundancy } = scene;
+  const { broken, lostWritesMax = 0 } = replicationOf(setup);
+  await impose([standby], broken);
+  await reportsLostRedundancy();
+  const enough = observer.acknowledged().length + lostWritesMax;
+  while ((await serviceWorks()) && observer.acknowledged().length <= enough);
+  await cutPower(scene);
+}
+
+/** After a graceful shutdown, the node is not fenced, and so stays off. */
+async function longAbsence({ cluster, setup, standby, serviceWorks, reportsLostRedundancy }: Scene): Promise<void> {
+  await cluster.trySh(standby, 'systemctl poweroff');
+  await until(`${standby} is off`, () => !cluster.lab.machine(standby).isOn, 240_000, 200);
+  await serviceWorks();
+  await cluster.sh('client', `host=${serviceAddress}\n${replicationOf(setup).bulkWrite}`);
+  await reportsLostRedundancy();
+  await cluster.lab.switchOn(standby);
+}
 
 export const faults: readonly Fault[] = [
   {
@@ -100,6 +132,8 @@ export const faults: readonly Fault[] = [
   },
   { name: 'power cut, and the node returns', inject: cutPower },
   { name: "then the other node's power cut", inject: cutPower },
+  { name: 'replication breaks, then a power cut', appliesTo: isReplicated, inject: breakReplicationAndCutPower },
+  { name: 'long absence of the replica', appliesTo: isReplicated, startsMax: 0, inject: longAbsence },
   {
     name: 'errors on all nodes for 5 s',
     // Self-healing tolerates a failing check only for one start time, so a service that starts faster may restart once.

@@ -1,5 +1,5 @@
 /** Applies the five rules of the service fault table to what was observed during one fault. */
-import type { Request, Sample } from './observer.ts';
+import type { Probe, Request, Sample } from './observer.ts';
 
 export type Rule = 'one copy' | 'no lost write' | 'no operator' | 'no harm' | 'the truth';
 
@@ -8,14 +8,17 @@ export interface Expectation {
   readonly startsCopy?: true;
   /** How often the service may be started, if it would have kept working without the cluster. */
   readonly startsMax?: number;
+  /** How many acknowledged writes asynchronous replication may lose. */
+  readonly lostWritesMax?: number;
 }
 
 export interface Observations {
   readonly requests: readonly Request[];
   readonly samples: readonly Sample[];
-  /** Whether the service worked at the end, and all nodes were members. */
+  readonly probes: readonly Probe[];
+  /** Whether the service worked at the end, all nodes were members, and all standbys were ready. */
   readonly hasRecovered: boolean;
-  /** The numbers of all acknowledged writes that could not be read at the end. */
+  /** The numbers of the acknowledged writes that can no longer be read after this fault. */
   readonly lostWrites: readonly number[];
   /** What the cluster claimed while it was false. */
   readonly falseClaims: readonly string[];
@@ -27,16 +30,35 @@ export interface Verdict {
   readonly violations: Partial<Readonly<Record<Rule, string>>>;
 }
 
-export function judge({ startsCopy, startsMax = Infinity }: Expectation, seen: Observations): Verdict {
+export function judge(expectation: Expectation, seen: Observations): Verdict {
+  const { startsCopy, startsMax = Infinity, lostWritesMax = 0 } = expectation;
   const violations: Partial<Record<Rule, string>> = {};
   const twice = (startsCopy === true ? seen.samples.slice(-1) : seen.samples).find(({ copies }) => copies.length > 1);
   if (twice !== undefined) violations['one copy'] = `it ran on ${twice.copies.map(({ node }) => node).join(' and ')}`;
-  if (seen.lostWrites.length > 0) violations['no lost write'] = `${seen.lostWrites.length} writes were lost`;
+  const writers = concurrentWriters(seen.probes);
+  if (writers !== undefined) violations['one copy'] = `${writers.join(' and ')} both accepted writes`;
+  if (seen.lostWrites.length > lostWritesMax)
+    violations['no lost write'] = `${seen.lostWrites.length} writes were lost`;
   if (!seen.hasRecovered) violations['no operator'] = 'the service or its redundancy did not return';
   const starts = interruptions(seen.samples);
   if (starts > startsMax) violations['no harm'] = `the serving process was replaced ${starts} times`;
   if (seen.falseClaims[0] !== undefined) violations['the truth'] = seen.falseClaims[0];
   return { outageMs: outageMs(seen.requests), violations };
+}
+
+/** Two nodes, one of which acknowledged a write between two consecutive acknowledged writes of the other. */
+function concurrentWriters(probes: readonly Probe[]): readonly string[] | undefined {
+  /** For each node whose latest probe was a write: another node that has accepted a write since. */
+  const writers = new Map<string, string | undefined>();
+  for (const { node, state } of probes) {
+    const other = writers.get(node);
+    writers.delete(node);
+    if (state !== 'writable') continue;
+    if (other !== undefined) return [node, other];
+    for (const earlier of writers.keys()) writers.set(earlier, node);
+    writers.set(node, undefined);
+  }
+  return undefined;
 }
 
 /** How often the process that was serving has exited. A second copy that comes and goes does not count. */
@@ -46,7 +68,7 @@ function interruptions(samples: readonly Sample[]): number {
   for (const { copies } of samples) {
     if (copies.some(({ node, pid }) => node === serving?.node && pid === serving.pid)) continue;
     if (serving !== undefined) count += 1;
-    serving = copies[0];
+    serving = copies.find(({ pid }) => pid !== undefined);
   }
   return count;
 }

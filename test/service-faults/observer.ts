@@ -2,9 +2,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Background } from '../lab/command.ts';
 import type { Lab } from '../lab/cluster.ts';
-import type { Setup } from './setup.ts';
+import { serviceAddress, type Setup } from './setup.ts';
 
 const sampleEveryMs = 250;
+/** Each node's direct writes are numbered from its own multiple of this, so that all writes have distinct numbers. */
+const numbersPerClient = 1_000_000;
+/** On the client: the numbers of the successful requests. */
+const successFile = '/run/successful-requests';
 
 export interface Request {
   readonly at: number;
@@ -12,10 +16,18 @@ export interface Request {
   readonly isOk: boolean;
 }
 
+/** A visit to a node's own address. Only a replicated set-up is written to. */
+export interface Probe {
+  readonly at: number;
+  readonly node: string;
+  readonly number: number;
+  readonly state: 'writable' | 'ready' | 'unready';
+}
+
 export interface Copy {
   readonly node: string;
-  /** In the node's namespace. */
-  readonly pid: number;
+  /** In the node's namespace. Undefined if the node has the service address, but no main process. */
+  readonly pid: number | undefined;
 }
 
 export interface Sample {
@@ -26,29 +38,77 @@ export interface Sample {
 export class Observer implements Disposable {
   readonly requests: Request[] = [];
   readonly samples: Sample[] = [];
+  readonly probes: Probe[] = [];
   readonly #lab: Lab;
   readonly #setup: Setup;
-  readonly #client: Background;
+  readonly #clients: Background[] = [];
   readonly #timer: NodeJS.Timeout;
 
   constructor(lab: Lab, setup: Setup) {
     this.#lab = lab;
     this.#setup = setup;
-    const loop = `n=0; while n=$((n + 1)); do (${setup.request}) >/dev/null 2>&1; echo "$n $?"; sleep 0.3; done`;
-    this.#client = lab.client.start(['sh', '-c', loop], (line) => {
-      const [number, code] = line.split(' ');
-      this.requests.push({ at: performance.now(), number: Number(number), isOk: code === '0' });
-    });
+    const request = `${quietly(setup.request)} && echo $n >>${successFile}`;
+    this.#repeat(serviceAddress, 0, 0.3, `${request}; echo $n $?`, (number, code) =>
+      this.requests.push({ at: performance.now(), number, isOk: code === '0' }),
+    );
+    if (setup.standby !== undefined) {
+      const write = setup.standby.replication === undefined ? 'false' : quietly(setup.request);
+      const isReady = quietly(`n=$(tail -n 1 ${successFile}); ${setup.standby.isReady}`);
+      const probe = `if ${write}; then echo $n writable; elif ${isReady}; then echo $n ready; else echo $n unready; fi`;
+      for (const node of lab.nodes)
+        this.#repeat(lab.address(node), lab.number(node) * numbersPerClient, 1, probe, (number, state) =>
+          this.probes.push({ at: performance.now(), node, number, state: state as Probe['state'] }),
+        );
+    }
     this.#timer = setInterval(() => this.samples.push({ at: performance.now(), copies: this.copies() }), sampleEveryMs);
+  }
+
+  /** Repeats a script on the client. It must print `$n` and its result. */
+  #repeat(
+    host: string,
+    first: number,
+    pauseS: number,
+    script: string,
+    record: (n: number, result: string) => void,
+  ): void {
+    const loop = `host=${host}; n=${first}; while n=$((n + 1)); do ${script}; sleep ${pauseS}; done`;
+    const client = this.#lab.client.start(['sh', '-c', loop], (line) => {
+      const [number, result = ''] = line.split(' ');
+      record(Number(number), result);
+    });
+    this.#clients.push(client);
   }
 
   /** The oldest main process of each node. A process that has just forked also has its parent's command line. */
   copies(): readonly Copy[] {
-    return this.#lab.nodes.flatMap((node) =>
-      this.processes(node, this.#setup.mainProcess)
-        .slice(0, 1)
-        .map((pid) => ({ node, pid })),
+    const copyOn = (node: string): Copy => ({ node, pid: this.processes(node, this.#setup.mainProcess)[0] });
+    if (this.#setup.standby === undefined) return this.#lab.nodes.map(copyOn).filter(({ pid }) => pid !== undefined);
+    // The second pass excludes a node that has released the address during the first.
+    const hasAddress = (node: string): boolean => this.#hasAddress(node);
+    return this.#lab.nodes.filter(hasAddress).filter(hasAddress).map(copyOn);
+  }
+
+  #hasAddress(node: string): boolean {
+    const machine = this.#lab.machine(node);
+    if (!machine.isOn) return false;
+    return unlessGone(() => readFileSync(`/proc/${machine.pid}/net/fib_trie`, 'utf8'), '').includes(
+      `-- ${serviceAddress}\n`,
     );
+  }
+
+  /** When all standbys were last seen ready to take over. Without standbys, that is now. */
+  redundantAt(): number {
+    if (this.#setup.standby === undefined) return performance.now();
+    const active = this.copies()[0]?.node;
+    const readyAt = (node: string): number =>
+      this.probes.findLast((probe) => probe.node === node && probe.state === 'ready')?.at ?? 0;
+    return Math.min(...this.#lab.nodes.filter((node) => node !== active).map(readyAt));
+  }
+
+  /** The numbers of all acknowledged writes, through any address. */
+  acknowledged(): readonly number[] {
+    const direct = this.probes.filter(({ state }) => state === 'writable');
+    return [...this.requests.filter(({ isOk }) => isOk), ...direct].map(({ number }) => number);
   }
 
   processes(node: string, pattern: RegExp): readonly number[] {
@@ -74,9 +134,11 @@ export class Observer implements Disposable {
 
   [Symbol.dispose](): void {
     clearInterval(this.#timer);
-    this.#client.process.kill('SIGKILL');
+    for (const client of this.#clients) client.process.kill('SIGKILL');
   }
 }
+
+const quietly = (script: string): string => `(${script}) >/dev/null 2>&1`;
 
 /** A process, or a whole machine, may disappear at any moment. */
 function unlessGone<T>(read: () => T, fallback: T): T {

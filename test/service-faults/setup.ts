@@ -9,18 +9,43 @@ export interface Condition {
   readonly end: string;
 }
 
+/** For a service that runs on every node. A copy is then a node that has the service address, or accepts writes. */
+export interface Standby {
+  /**
+   * Succeeds, on the client, if the instance at `$host` could take over. `$n` is the number of the latest successful
+   * request, which a replica must have.
+   */
+  readonly isReady: string;
+  /** Absent for a hot standby that stores no data. */
+  readonly replication?: Replication;
+}
+
+export interface Replication {
+  /** Keeps a replica from receiving writes, while all servers keep running. It is imposed on the replica. */
+  readonly broken: Condition;
+  /** Writes more than the primary keeps for an absent replica, on the client. */
+  readonly bulkWrite: string;
+  /** If replication is asynchronous: how many acknowledged writes one fault may lose. About four are made per second. */
+  readonly lostWritesMax?: number;
+}
+
 export interface Setup {
   /** The name of the recipe or example. */
   readonly name: string;
+  /** The default is n1 and n2. */
+  readonly nodes?: readonly string[];
   /** Programs and files that the host must have. */
   readonly needs: readonly string[];
   /** Installs the service on the nodes, before the cluster is formed. `cleanUp` is disposed after the machines are off. */
   readonly install: (cluster: SystemdCluster, cleanUp: AsyncDisposableStack) => Promise<void>;
-  /** The command that an operator types, as published. */
-  readonly configure: string;
+  /** The command that an operator types on n1, as published, or a function that runs several steps. */
+  readonly configure: string | ((cluster: SystemdCluster) => Promise<void>);
   /** The resource that an operator moves. */
   readonly resource: string;
-  /** One request by a client. `$n` is its number. It must fail within a few seconds if the service does not work. */
+  /**
+   * One request by a client. `$n` is its number. It must fail within a few seconds if the service does not work. With
+   * `replication`, it must go to `$host`, which is the service address or a node's own address.
+   */
   readonly request: string;
   /** If a request stores its number: prints all stored numbers, on the client. */
   readonly readBack?: string;
@@ -34,6 +59,7 @@ export interface Setup {
   readonly brokenConfiguration: Condition;
   /** How a deployment tool or a package restarts the service. */
   readonly restart: string;
-  /** A directory on the file system of the service's data. */
+  /** A directory on the file system of the service's data, which is filled. It must not be the machine's root. */
   readonly dataDirectory?: string;
+  readonly standby?: Standby;
 }

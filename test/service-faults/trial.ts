@@ -1,18 +1,20 @@
 /** Runs faults one after another on one cluster, so that each also meets what the earlier ones have left behind. */
-import type { StatusReport } from '@systole/api';
+import type { NodeStatus } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
 import { SystemdCluster } from '../lab/systemd-cluster.ts';
 import type { Fault, Scene } from './faults.ts';
 import { judge, type Verdict } from './judge.ts';
 import { Observer } from './observer.ts';
-import type { Setup } from './setup.ts';
+import { serviceAddress, type Setup } from './setup.ts';
 
 /** After this long, a service counts as waiting for an operator. It exceeds a check's confirmation plus a stop timeout. */
 const recoveryMs = 180_000;
 /** A fault has taken effect, and the service is back, when the client has had no failure for this long. */
 const stableMs = 4000;
-/** An outage must be reported after one check interval and its confirmation. This allows for a busy host. */
+/** An outage, or a loss of redundancy, must be reported after one check interval and its confirmation. This allows for a busy host. */
 const reportedAfterMs = 60_000;
+
+const falseRedundancy = 'the status reported no problem while a standby could not take over';
 
 export interface Cell extends Verdict {
   readonly setup: string;
@@ -22,12 +24,12 @@ export interface Cell extends Verdict {
 /** Yields one cell for each fault that applies. */
 export async function* runFaults(setup: Setup, faults: readonly Fault[], debianPackage: string): AsyncGenerator<Cell> {
   await using cleanUp = new AsyncDisposableStack();
-  await using cluster = await SystemdCluster.open(debianPackage);
+  await using cluster = await SystemdCluster.open(debianPackage, setup.nodes);
   await setup.install(cluster, cleanUp);
   await cluster.form();
   await cluster.enableFencing();
   await cluster.configure('rsc_defaults resource-stickiness=100');
-  await cluster.sh('n1', setup.configure);
+  await (typeof setup.configure === 'string' ? cluster.sh('n1', setup.configure) : setup.configure(cluster));
   using observer = new Observer(cluster.lab, setup);
   const trial = new Trial(cluster, setup, observer);
   for (const fault of faults.filter(({ appliesTo }) => appliesTo?.(setup) !== false)) {
@@ -40,6 +42,7 @@ class Trial {
   readonly #cluster: SystemdCluster;
   readonly #setup: Setup;
   readonly #observer: Observer;
+  readonly #lostEarlier = new Set<number>();
   #needsOperator = false;
 
   constructor(cluster: SystemdCluster, setup: Setup, observer: Observer) {
@@ -50,10 +53,11 @@ class Trial {
 
   /** After a failed cell, repairs the service as an operator would, so that the next cell is judged on its own. */
   async prepare(): Promise<void> {
-    const { resource } = this.#setup;
+    const { resource, mainProcess } = this.#setup;
     if (this.#needsOperator) {
-      for (const { node, pid } of this.#observer.copies())
-        await this.#cluster.trySh(node, `kill -CONT ${pid}; pkill -CONT -P ${pid}`);
+      for (const node of this.#cluster.nodes)
+        for (const pid of this.#observer.processes(node, mainProcess))
+          await this.#cluster.trySh(node, `kill -CONT ${pid}; pkill -CONT -P ${pid}`);
       const steps = [
         'resource refresh',
         `resource stop ${resource}`,
@@ -62,7 +66,8 @@ class Trial {
       ];
       await this.#cluster.trySh('n1', steps.map((step) => `timeout 100 systole --wait ${step} || :`).join('\n'));
     }
-    if (!(await this.#recovers())) throw new Error(`the service does not work:\n${await this.#ask('status')}`);
+    if (!(await this.#recovers()) || !(await this.#regainsRedundancy()))
+      throw new Error(`the service does not work:\n${await this.#ask('status')}`);
   }
 
   async run(fault: Fault): Promise<Verdict> {
@@ -85,68 +90,111 @@ class Trial {
         return end;
       },
       falseClaim: (text) => falseClaims.push(text),
+      serviceWorks: () => this.#serviceWorks(),
+      reportsLostRedundancy: async () => {
+        if (!(await eventually(async () => !(await this.#claimsRedundancy()), reportedAfterMs, 2000)))
+          falseClaims.push(falseRedundancy);
+      },
     };
     const since = performance.now();
     const [firstRequest, firstSample] = [observer.requests.length - 1, observer.samples.length - 1];
-    const outcome = fault.inject(scene).then(() => this.#recovers());
+    const firstProbe = observer.probes.length;
+    const play = async (): Promise<boolean> => {
+      await fault.inject(scene);
+      const isBack = await this.#recovers();
+      // A standby cannot be ready while a condition lasts on it.
+      for (const end of conditions) await end();
+      return isBack && this.#regainsRedundancy();
+    };
+    const outcome = play();
     await this.#watchClaims(outcome, since, scene);
     const hasRecovered = await outcome;
-    const verdict = judge(fault, {
-      requests: observer.requests.slice(firstRequest),
-      samples: observer.samples.slice(firstSample),
-      hasRecovered,
-      lostWrites: hasRecovered ? await this.#lostWrites() : [],
-      falseClaims,
-    });
-    for (const end of conditions) await end();
+    const lostWritesMax = this.#setup.standby?.replication?.lostWritesMax ?? 0;
+    const verdict = judge(
+      { lostWritesMax, ...fault },
+      {
+        probes: observer.probes.slice(firstProbe),
+        requests: observer.requests.slice(firstRequest),
+        samples: observer.samples.slice(firstSample),
+        hasRecovered,
+        lostWrites: observer.requests.at(-1)?.isOk === true ? await this.#lostWrites() : [],
+        falseClaims,
+      },
+    );
     this.#needsOperator = !hasRecovered || observer.copies().length > 1;
     return verdict;
   }
 
-  /** Until `done`, checks that the cluster reports a long outage as critical. */
+  /** Until `done`, checks that the cluster reports a long outage as critical, and a long loss of redundancy. */
   async #watchClaims(done: Promise<unknown>, since: number, { falseClaim }: Scene): Promise<void> {
     const isDown = (): boolean => this.#observer.streakMs(false, since) > reportedAfterMs;
+    const isAlone = (): boolean => performance.now() - Math.max(since, this.#observer.redundantAt()) > reportedAfterMs;
     while (await Promise.race([done.then(() => false), sleep(10_000).then(() => true)])) {
       if (isDown() && /^(?:OK|WARNING)/u.test(await this.#ask('status simple')) && isDown())
         falseClaim('the status reported no outage while clients failed');
+      if (isAlone() && (await this.#claimsRedundancy()) && isAlone()) falseClaim(falseRedundancy);
     }
   }
 
-  /** Whether the service works again, and both nodes are members. A second copy is left to the judge. */
-  async #recovers(): Promise<boolean> {
+  async #claimsRedundancy(): Promise<boolean> {
+    return /Cluster is healthy|(?:^|\. )Survives/mu.test(await this.#ask('status'));
+  }
+
+  #serviceWorks(): Promise<boolean> {
+    const since = performance.now();
+    return eventually(() => this.#observer.streakMs(true, since) > stableMs);
+  }
+
+  /** Whether the service works again, and all nodes are members. A second copy is left to the judge. */
+  #recovers(): Promise<boolean> {
     const since = performance.now();
     const works = (): boolean => this.#observer.streakMs(true, since) > stableMs;
-    for (; performance.now() - since < recoveryMs; await sleep(1000)) {
-      if (!works()) continue;
-      const status = await this.#ask('--json status');
-      if (isSettled(status) && works()) return true;
-      await sleep(2000);
-    }
-    return false;
+    return eventually(async () => works() && isSettled(await this.#cluster.lab.status(this.#queriedNode)) && works());
+  }
+
+  /** Whether the standbys are ready again, and the cluster knows it, because otherwise it would not use them. */
+  async #regainsRedundancy(): Promise<boolean> {
+    if (this.#setup.standby === undefined) return true;
+    const isReady = (): boolean => performance.now() - this.#observer.redundantAt() < stableMs;
+    const isKnown = async (): Promise<boolean> => /^Survives/mu.test(await this.#ask('resilience'));
+    return eventually(async () => isReady() && (await isKnown()), recoveryMs, 2000);
   }
 
   async #lostWrites(): Promise<readonly number[]> {
     const { readBack } = this.#setup;
     if (readBack === undefined) return [];
-    const acknowledged = this.#observer.requests.filter(({ isOk }) => isOk).map(({ number }) => number);
+    const acknowledged = this.#observer.acknowledged();
     const read = async (): Promise<string | undefined> => {
-      const { code, stdout } = await this.#cluster.trySh('client', readBack);
+      const { code, stdout } = await this.#cluster.trySh('client', `host=${serviceAddress}\n${readBack}`);
       return code === 0 ? stdout : undefined;
     };
     const stored = new Set((await until('the writes are read', read, recoveryMs, 2000)).split(/\s+/u).map(Number));
-    return acknowledged.filter((number) => !stored.has(number));
+    const lost = acknowledged.filter((number) => !stored.has(number) && !this.#lostEarlier.has(number));
+    for (const number of lost) this.#lostEarlier.add(number);
+    return lost;
+  }
+
+  get #queriedNode(): string {
+    const { nodes, lab } = this.#cluster;
+    return this.#observer.copies()[0]?.node ?? nodes.find((node) => lab.machine(node).isOn) ?? 'n1';
   }
 
   async #ask(command: string): Promise<string> {
-    const node =
-      this.#observer.copies()[0]?.node ?? this.#cluster.nodes.find((one) => this.#cluster.lab.machine(one).isOn);
-    return (await this.#cluster.trySh(node ?? 'n1', `systole ${command}`)).stdout;
+    return (await this.#cluster.trySh(this.#queriedNode, `systole ${command}`)).stdout;
   }
 }
 
-/** Only the cluster knows whether a node has rejoined it. */
-function isSettled(status: string): boolean {
-  if (!status.startsWith('{')) return false;
-  const { nodes = [], transition } = JSON.parse(status) as Partial<StatusReport>;
-  return transition?.state === 'idle' && nodes.every(({ state }) => state === 'online');
+/** Whether a condition holds before the timeout. */
+async function eventually(
+  holds: () => Promise<boolean> | boolean,
+  timeoutMs = recoveryMs,
+  everyMs = 500,
+): Promise<boolean> {
+  for (const since = performance.now(); performance.now() - since < timeoutMs; await sleep(everyMs))
+    if (await holds()) return true;
+  return false;
 }
+
+/** Only the cluster knows whether a node has rejoined it. */
+const isSettled = (status: NodeStatus | undefined): boolean =>
+  status?.transition.state === 'idle' && status.nodes.every(({ state }) => state === 'online');

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { recipes } from '../../packages/cli/src/recipes/recipes.ts';
 import { faults } from '../service-faults/faults.ts';
 import { judge, type Observations } from '../service-faults/judge.ts';
+import type { Probe } from '../service-faults/observer.ts';
 import { knownFailures, leftOut, setups } from '../service-faults/table.ts';
 import { root } from '../support/repository.ts';
 
@@ -26,13 +27,37 @@ const seen = (...samples: readonly string[]): Observations => ({
     at,
     copies: [...text.matchAll(/(\w+):(\d+)/gu)].map(([, node = '', pid]) => ({ node, pid: Number(pid) })),
   })),
+  probes: [],
   hasRecovered: true,
   lostWrites: [],
   falseClaims: [],
 });
 
+const broken = (...args: Parameters<typeof judge>): readonly string[] => Object.keys(judge(...args).violations);
+
+test('the judge tells two writers from a failover and back', () => {
+  /** `+NODE` is a write that the node has acknowledged, and `-NODE` one that it has refused. */
+  const after = (writes: string): readonly string[] => {
+    const probes = writes
+      .split(' ')
+      .map((text, at): Probe => ({
+        at,
+        number: at,
+        node: text.slice(1),
+        state: text[0] === '+' ? 'writable' : 'ready',
+      }));
+    return broken({}, { ...seen('n1:1'), probes });
+  };
+  expect(after('+n1 -n2 +n1 +n2 -n1 +n2 -n2 +n1')).toEqual([]);
+  expect(after('+n1 +n2 -n2 +n1')).toEqual(['one copy']);
+});
+
+test('the judge bounds the loss of asynchronous replication', () => {
+  expect(broken({ lostWritesMax: 2 }, { ...seen('n1:1'), lostWrites: [1, 2] })).toEqual([]);
+  expect(broken({ lostWritesMax: 2 }, { ...seen('n1:1'), lostWrites: [1, 2, 3] })).toEqual(['no lost write']);
+});
+
 test('the judge measures the outage, and applies each rule', () => {
-  const broken = (...args: Parameters<typeof judge>): readonly string[] => Object.keys(judge(...args).violations);
   expect(judge({}, seen('n1:1', '', 'n2:2'))).toEqual({ outageMs: 3000, violations: {} });
   expect(broken({}, seen('n1:1', 'n1:1 n2:2', 'n2:2'))).toEqual(['one copy']);
   expect(broken({ startsCopy: true, startsMax: 0 }, seen('n2:2', 'n1:1 n2:2', 'n2:2'))).toEqual([]);
