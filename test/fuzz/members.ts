@@ -5,7 +5,7 @@
  */
 import { invariant } from '@systole/kernel';
 import type { FileEdit } from '@systole/node';
-import { type ArbiterReport, ArbiterServer, decodeReport, decodeVerdict, initialBase } from '@systole/quorum';
+import { type ArbiterReport, ArbiterServer, decodeReport, decodeVerdict, initialVoterSet } from '@systole/quorum';
 import type { FencerMessage } from '../../packages/stonith/src/contract/message.ts';
 import type { ControllerMessage } from '../../packages/crm/src/contract/messages.ts';
 import { action, Bus, transition } from '../../packages/crm/test/bus.ts';
@@ -286,7 +286,7 @@ function files(program: Uint8Array): void {
   if (adopted?.ok === true) preparedLinks(adopted.value.configuration);
 }
 
-const base = initialBase(
+const base = initialVoterSet(
   [1, 2, 3, 4].map((node) => ({ node, votes: 1 })),
   1,
 );

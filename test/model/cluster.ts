@@ -1,5 +1,5 @@
 /**
- * A model of a cluster's replicated state, built from the production rules: the quorum policy, the device's note, the
+ * A model of a cluster's replicated state, built from the production rules: the quorum policy, the device's record, the
  * ranking, the choice of the newest CIB, generations, and recovery from disk. A CIB is reduced to the list of its changes.
  *
  * Changes of the voters are explored separately, by `packages/quorum/test/model.ts`.
@@ -18,7 +18,11 @@ import {
 } from '../../packages/crm/src/replication/ranking.ts';
 import { generationToStore } from '../../packages/node/src/storage/durable-cib.ts';
 import { firstCibRecord, type knownAtStart } from '../../packages/node/src/storage/known-at-start.ts';
-import { mayKnowNewest, type Newest, newestWith } from '../../packages/quorum/src/base/newest-on.ts';
+import {
+  includesUpToDateNode,
+  type UpToDateNodes,
+  upToDateNodesWith,
+} from '../../packages/quorum/src/voters/up-to-date-nodes.ts';
 import {
   type Generation,
   type generationOfView,
@@ -72,7 +76,7 @@ export interface View {
 export interface State {
   nodes: Node[];
   views: readonly View[];
-  note: Newest;
+  upToDateNodes: UpToDateNodes;
   lastGranted: number;
   changeCount: number;
   /** The acknowledged changes that must survive. */
@@ -121,7 +125,7 @@ export class Cluster {
     const cluster = new Cluster(rules, {
       nodes: ids.map(() => blankNode(rules, false)),
       views: [],
-      note: {},
+      upToDateNodes: {},
       lastGranted: 0,
       changeCount: 0,
       promised: [],
@@ -151,11 +155,11 @@ export class Cluster {
     } = this.#decide(members, 0, false)[0] as QuorumDecision;
     const intact = members.filter((id) => !learners.includes(id));
     const lineage = Math.max(0, ...intact.map((id) => this.#node(id).memory.lineage));
-    // The device votes for any view that its note allows, which covers every real algorithm.
+    // The device votes for any view that its record allows, which covers every real algorithm.
     const isGranted =
       base.deviceVotes > 0 &&
       mishap.isDeviceDown !== true &&
-      mayKnowNewest(state.note, { members: intact, base, lineage });
+      includesUpToDateNode(state.upToDateNodes, { members: intact, base, lineage });
     const number = 1 + Math.max(isGranted ? state.lastGranted : 0, ...members.map((id) => this.#node(id).highest));
     if (isGranted) {
       state.lastGranted = number;
@@ -183,7 +187,7 @@ export class Cluster {
       acts,
       isSettled: storedOn.length === members.length,
     };
-    this.#note(view, storedOn, false);
+    this.#recordUpToDateNodes(view, storedOn, false);
     this.#enter(view);
   }
 
@@ -195,7 +199,7 @@ export class Cluster {
       this.#saveCib(id, rankOfChange(this.#node(id).ranking), [...this.#node(id).changes, change]);
     const needsDevice = !this.#isEnough(storedOn, false);
     if (needsDevice && storedOn.length < view.members.length) return this.#leave(view.members);
-    if (needsDevice) this.#note(view, storedOn, true);
+    if (needsDevice) this.#recordUpToDateNodes(view, storedOn, true);
     for (const id of view.members) {
       this.#node(id).changes = [...this.#node(id).changes, change];
       this.#rank(id, { type: 'changed' });
@@ -357,11 +361,15 @@ export class Cluster {
     state.views = [...state.views, view];
   }
 
-  #note({ number, members, learners, isGranted }: View, storedOn: readonly number[], acknowledgesAlone: boolean): void {
+  #recordUpToDateNodes(
+    { number, members, learners, isGranted }: View,
+    storedOn: readonly number[],
+    acknowledgesAlone: boolean,
+  ): void {
     if (!isGranted) return;
     const intact = (ids: readonly number[]): readonly number[] => ids.filter((id) => !learners.includes(id));
     const { base } = this.#node(members[0] as number).memory;
-    this.state.note = newestWith(this.state.note, {
+    this.state.upToDateNodes = upToDateNodesWith(this.state.upToDateNodes, {
       view: { number, hash: 0 },
       members: intact(members),
       storedOn: intact(storedOn),

@@ -108,7 +108,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'configuration',
   ],
   procedures: ['reboot', '.'],
-  quorum: ['arbiter decision tickets witness', 'base'],
+  quorum: ['arbiter decision tickets witness', 'voters'],
   status: ['.', 'resilience', 'standby'],
   simulator: [
     '.',

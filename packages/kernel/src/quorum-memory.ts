@@ -13,10 +13,10 @@ export interface Voter {
 }
 
 /**
- * The base: the versioned set of voters against which quorum is counted. Bases are ordered by generation, then by
+ * The versioned set of voters against which quorum is counted. Voter sets are ordered by generation, then by
  * revision.
  */
-export interface Base {
+export interface VoterSet {
   /** Number of times that an operator has forced quorum, 0 … 65535. */
   readonly generation: number;
   /** Number of agreed changes in this generation, 0 … 2^32 − 1. */
@@ -31,26 +31,26 @@ export interface Base {
 }
 
 /**
- * The next base, accepted and saved but not yet known to be chosen. Revision r + 1 is decided by one Paxos instance
+ * The next voter set, accepted and saved but not yet known to be chosen. Revision r + 1 is decided by one Paxos instance
  * among the voters of revision r. The ballot is the number of the view in which the change was proposed, and the
  * highest ballot wins.
  */
-export interface PendingBase {
-  readonly base: Base;
+export interface PendingVoterSet {
+  readonly base: VoterSet;
   readonly viewNumber: number;
 }
 
 /** A node's quorum state, which persists across restarts and is included in each promise to join a view. */
 export interface QuorumMemory {
-  readonly base: Base;
-  readonly pending?: PendingBase;
+  readonly base: VoterSet;
+  readonly pending?: PendingVoterSet;
   /** Number of the last active, quorate view that this node was in; 0 if none. */
   readonly lineage: number;
   /** The members of that view in ascending order, or all voters if there has been none. */
   readonly lastQuorateMembers: readonly NodeId[];
   /** The node started with `wait_for_all`, and has since neither seen all voters at once nor joined a quorate view. */
   readonly waiting: boolean;
-  /** The base was forced by an operator. */
+  /** The voter set was forced by an operator. */
   readonly forced: boolean;
   /** Amnesia: the node has lost some or all of its stored state, and has not stored the CIB of a quorate view since. */
   readonly hasForgotten?: true;

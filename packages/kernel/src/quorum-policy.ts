@@ -3,13 +3,13 @@
  * tests use a simple majority).
  *
  * The engine owns the quorum memory: it carries it in promises and installations, and saves it. The engine also
- * maintains the lease (which members have recently echoed this node in this view) and orders changes of the base like
- * any other message. The policy is pure and stateless, so the same arguments give the same result on every member.
+ * maintains the lease (which members have recently echoed this node in this view) and orders changes of the voter set
+ * like any other message. The policy is pure and stateless, so the same arguments give the same result on every member.
  *
  * The decision is computed from the reports in the installation frame, because every member receives identical copies
  * of those.
  */
-import type { NodeId, PendingBase, QuorumMemory, QuorumReport } from './quorum-memory.ts';
+import type { NodeId, PendingVoterSet, QuorumMemory, QuorumReport } from './quorum-memory.ts';
 
 /** The part of a membership view that quorum needs. */
 export interface QuorumView {
@@ -23,7 +23,7 @@ export interface QuorumDecisionInput {
   /** One report per member, in view order, as carried by the installation. */
   readonly reports: readonly QuorumReport[];
   /**
-   * This node's current memory. It is newer than its report if the base changed during this view or an operator
+   * This node's current memory. It is newer than its report if the voter set changed during this view or an operator
    * modified it.
    */
   readonly memory: QuorumMemory;
@@ -48,7 +48,7 @@ export interface QuorumDecision {
   readonly needed: number;
   readonly total: number;
   /**
-   * This node's new memory. It adopts the newest base. If `ok`, it also clears `waiting` and sets `lineage` and
+   * This node's new memory. It adopts the newest voter set. If `ok`, it also clears `waiting` and sets `lineage` and
    * `lastQuorateMembers` from this view. Nothing needs saving if it equals the current memory.
    */
   readonly memory: QuorumMemory;
@@ -58,8 +58,8 @@ export interface QuorumDecision {
   readonly exclusive: boolean;
   /** The members that a quorum device must not count, until they have caught up and the view has formed again. */
   readonly learners?: readonly NodeId[];
-  /** The pending base that the decision took into account. The lease must satisfy it as well. */
-  readonly pending?: PendingBase;
+  /** The pending voter set that the decision took into account. The lease must satisfy it as well. */
+  readonly pending?: PendingVoterSet;
 }
 
 export interface QuorumChangeContext {
@@ -76,7 +76,8 @@ export interface QuorumChangeContext {
 /** The quorum rules as pure functions. The `memory` argument is always this node's current memory. */
 export interface QuorumPolicy {
   /**
-   * Returns the initial memory: `saved` with `waiting` set as configured, or the configured base if nothing was saved.
+   * Returns the initial memory: `saved` with `waiting` set as configured, or the configured voter set if nothing was
+   * saved.
    */
   start(saved: QuorumMemory | undefined): QuorumMemory;
   /**
@@ -84,9 +85,9 @@ export interface QuorumPolicy {
    */
   decide(input: QuorumDecisionInput): QuorumDecision;
   /**
-   * Whether `nodes` (in ascending order) have a quorum of both the current base and any pending base. Used for the
-   * lease, for durable entries and for choosing merge targets. For the lease, `decision` adds its pending base and
-   * tie-breaker node.
+   * Whether `nodes` (in ascending order) have a quorum of both the current voter set and any pending voter set. Used
+   * for the lease, for durable entries and for choosing merge targets. For the lease, `decision` adds its pending voter
+   * set and tie-breaker node.
    */
   enough(
     nodes: readonly NodeId[],
@@ -94,11 +95,11 @@ export interface QuorumPolicy {
     deviceGranted: boolean,
     decision: QuorumDecision | undefined,
   ): boolean;
-  /** The node's votes in the current base; 0 if it is not a voter. */
+  /** The node's votes in the current voter set; 0 if it is not a voter. */
   votes(node: NodeId, memory: QuorumMemory): number;
   /**
-   * Called once a second on the sequencer of an active, quorate view. Returns an encoded change of the base to propose,
-   * if any.
+   * Called once a second on the sequencer of an active, quorate view. Returns an encoded change of the voter set to
+   * propose, if any.
    */
   proposeChange(context: QuorumChangeContext, now: number): Uint8Array | undefined;
   /**
@@ -106,6 +107,6 @@ export interface QuorumPolicy {
    * stored.
    */
   changeReceived(body: Uint8Array, memory: QuorumMemory, view: QuorumView): QuorumMemory;
-  /** Handles a change that quorums of both the old and the new base have stored. Returns the new memory. */
+  /** Handles a change that quorums of both the old and the new voter set have stored. Returns the new memory. */
   changeDelivered(body: Uint8Array, memory: QuorumMemory, view: QuorumView): QuorumMemory;
 }

@@ -289,9 +289,9 @@ class MessagingEngine implements Engine {
 
   #deviceVerdict(verdict: Extract<EngineInput, { type: 'deviceVerdict' }>): void {
     const membership = this.#membership;
-    const wasUnnoted = this.#quorum.isUnnoted;
+    const wasUnnoted = this.#quorum.isUnrecorded;
     this.#quorum.deviceVerdict(verdict);
-    if (wasUnnoted && !this.#quorum.isUnnoted) membership.wantHeartbeat = true;
+    if (wasUnnoted && !this.#quorum.isUnrecorded) membership.wantHeartbeat = true;
     const { mustExceed, view } = verdict;
     if (mustExceed === undefined || membership.frozen || !sameTag(view, membership.view.tag)) return;
     this.#context.report('viewNumberTooLow', { view: view.number, mustExceed });
@@ -559,7 +559,7 @@ class MessagingEngine implements Engine {
       this.#context.report('unreliableTooLarge', { bytes: body.length, max: unreliableBytesMax });
       return;
     }
-    if (to === 'all') this.#outbox.toEveryone({ type: 'unreliable', bytes: body });
+    if (to === 'all') this.#outbox.toAllOnSelectedLinks({ type: 'unreliable', bytes: body });
     else this.#outbox.toNode(to, { type: 'unreliable', bytes: body });
   }
 

@@ -1,6 +1,6 @@
 /**
  * Tasks that run once a second, piggybacked on a heartbeat if possible: round-trip measurement, MTU probes and changes
- * of the base.
+ * of the voter set.
  */
 import type { Instant } from '@systole/kernel';
 import type { EngineContext } from './context/engine-context.ts';
@@ -50,7 +50,7 @@ export class PeriodicTasks {
       this.#next = now + secondMs;
       this.#measure();
       this.#probeSizes();
-      this.#proposeBaseChange();
+      this.#proposeVoterSetChange();
     }
     if (this.#links.isInDoubt) this.#probeSizes();
   }
@@ -78,7 +78,7 @@ export class PeriodicTasks {
     }
   }
 
-  #proposeBaseChange(): void {
+  #proposeVoterSetChange(): void {
     const membership = this.#membership;
     const { order, active, frozen, sequencer, leftCleanly: left, view } = membership;
     if (sequencer === undefined || !active || frozen || !this.#quorum.isHeld) return;

@@ -1,11 +1,11 @@
-/** Messaging's part of quorum: the lease, persistence, base changes and the device's grant. */
+/** Messaging's part of quorum: the lease, persistence, voter set changes and the device's grant. */
 import { describe, expect, test } from 'vitest';
 import type { NodeId, QuorumDecision, QuorumMemory, QuorumPolicy } from '@systole/kernel';
 import { majorityPolicy } from './harness/majority-policy.ts';
 import { PuppetTheatre } from './harness/puppets.ts';
 import { changesSince, membersAt, settledCluster } from './harness/settled.ts';
 
-/** Proposes one change of the base, as soon as a view of three holds quorum. */
+/** Proposes one change of the voter set, as soon as a view of three holds quorum. */
 function growingPolicy(nodes: readonly NodeId[]): QuorumPolicy {
   const majority = majorityPolicy(nodes);
   const next = (memory: QuorumMemory): QuorumMemory['base'] => ({ ...memory.base, revision: memory.base.revision + 1 });
@@ -32,7 +32,7 @@ function growingPolicy(nodes: readonly NodeId[]): QuorumPolicy {
   };
 }
 
-describe('the base', () => {
+describe('the voter set', () => {
   test('changes through an ordered durable entry, reaches every disk, and quorum is held throughout', () => {
     const cluster = settledCluster({ nodes: 3, policy: growingPolicy });
     const since = cluster.now;

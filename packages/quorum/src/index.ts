@@ -12,12 +12,12 @@ export {
   encodeVerdict,
 } from './arbiter/messages.ts';
 export { type ArbiterEffect, ArbiterServer, GRANT_LEASE_MS, type GrantRecord } from './arbiter/server.ts';
-export { initialBase, isTwoNodeMode, votersWithVotes } from './base/base.ts';
-export { decodeChange, encodeChange } from './base/change-codec.ts';
-export type { DeviceVerdict } from './base/device.ts';
-export { desiredBase } from './base/change.ts';
-export type { Newest } from './base/newest-on.ts';
-export { memoryAfterForce, memoryAfterProceed, memoryAtStart } from './base/memory.ts';
+export { initialVoterSet, isTwoNodeMode, votersWithVotes } from './voters/voter-set.ts';
+export { decodeChange, encodeChange } from './voters/change-codec.ts';
+export type { DeviceVerdict } from './voters/device.ts';
+export { desiredVoterSet } from './voters/change.ts';
+export type { UpToDateNodes } from './voters/up-to-date-nodes.ts';
+export { memoryAfterForce, memoryAfterProceed, memoryAtStart } from './voters/memory.ts';
 export {
   type DeviceOptions,
   type DeviceSettings,
@@ -27,9 +27,9 @@ export {
   type QuorumSettings,
   quorumWarnings,
   type TieBreaker,
-} from './base/options.ts';
-export { settingsChangeProblem } from './base/settings-change.ts';
-export { sameView, viewKey } from './base/view-name.ts';
+} from './voters/options.ts';
+export { settingsChangeProblem } from './voters/settings-change.ts';
+export { sameView, viewKey } from './voters/view-name.ts';
 export { decide, enoughVotes } from './decision/decide.ts';
 export { plannedVotesProblem } from './decision/planned-votes.ts';
 export { quorumPolicy } from './decision/policy.ts';
@@ -51,7 +51,7 @@ export {
   AREA_BYTES,
   AREA_OFFSET,
   decodeHeader,
-  decodeNote,
+  decodeUpToDateRecord,
   encodeHeader,
   SLOT_BYTES,
   slotOffset,

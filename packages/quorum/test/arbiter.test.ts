@@ -12,7 +12,7 @@ import {
   encodeVerdict,
   GRANT_LEASE_MS,
   type GrantRecord,
-  initialBase,
+  initialVoterSet,
 } from '../src/index.ts';
 
 const range = (count: number): readonly number[] => Array.from({ length: count }, (_, index) => index + 1);
@@ -31,7 +31,7 @@ const report = ({ node, members, view, nodes = 4, ...more }: ReportFields): Arbi
   view: { number: view, hash: members.reduce((sum, member) => sum * 31 + member, 7) },
   members,
   active: true,
-  base: initialBase(
+  base: initialVoterSet(
     range(nodes).map((each) => ({ node: each, votes: 1 })),
     1,
   ),
@@ -236,7 +236,7 @@ describe('the client', () => {
   const view = { number: 5, hash: 77 };
   const start = (arbiters: number): ArbiterClient => {
     const client = new ArbiterClient({ self: 1, arbiters, device });
-    const seen = { view, members: [1, 2], active: true, base: initialBase([]), lineage: 0, storedOn: [] };
+    const seen = { view, members: [1, 2], active: true, base: initialVoterSet([]), lineage: 0, storedOn: [] };
     client.step({ type: 'view', ...seen }, 1000);
     return client;
   };

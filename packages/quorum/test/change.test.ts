@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import type { QuorumMemory } from '@systole/kernel';
 import {
   decodeChange,
-  desiredBase,
+  desiredVoterSet,
   encodeChange,
-  initialBase,
+  initialVoterSet,
   quorumOptions,
   type QuorumOptions,
   quorumPolicy,
@@ -23,8 +23,8 @@ function optionsOf(nodes: readonly number[], settings: Omit<QuorumSettings, 'vot
 }
 
 const nodesOf = (
-  base: { readonly voters: readonly { readonly node: number }[] } | undefined,
-): readonly number[] | undefined => base?.voters.map(({ node }) => node);
+  voterSet: { readonly voters: readonly { readonly node: number }[] } | undefined,
+): readonly number[] | undefined => voterSet?.voters.map(({ node }) => node);
 
 describe('last_man_standing', () => {
   const shrink = (
@@ -33,8 +33,8 @@ describe('last_man_standing', () => {
     settings: Omit<QuorumSettings, 'voters'> = {},
   ): readonly number[] | undefined => {
     const options = optionsOf(range(1, 8), { lastManStanding: true, ...settings });
-    const desired = desiredBase({
-      base: initialBase(voters(...from)),
+    const desired = desiredVoterSet({
+      base: initialVoterSet(voters(...from)),
       options,
       members: present,
       left: [],
@@ -54,11 +54,17 @@ describe('last_man_standing', () => {
     expect(shrink([1], [1, 2], { autoTieBreaker: 'lowest' })).toEqual([1]);
   });
 
-  test('the base does not shrink within the window', () => {
+  test('the voter set does not shrink within the window', () => {
     const options = optionsOf(range(1, 8), { lastManStanding: true });
 
     expect(
-      desiredBase({ base: initialBase(options.voters), options, members: range(1, 5), left: [], windowPassed: false }),
+      desiredVoterSet({
+        base: initialVoterSet(options.voters),
+        options,
+        members: range(1, 5),
+        left: [],
+        windowPassed: false,
+      }),
     ).toBeUndefined();
   });
 
@@ -71,40 +77,50 @@ describe('allow_downscale', () => {
   const options = optionsOf(range(1, 13), { allowDownscale: true, expectedVotes: 3 });
 
   test('13 nodes leave one by one, down to the floor of 3', () => {
-    let base = initialBase(options.voters);
+    let voterSet = initialVoterSet(options.voters);
     for (const leaver of range(4, 13).toReversed()) {
       const members = range(1, leaver - 1);
-      base = desiredBase({ base, options, members, left: [leaver], windowPassed: false }) ?? base;
-      expect(nodesOf(base)).toEqual(members);
+      voterSet = desiredVoterSet({ base: voterSet, options, members, left: [leaver], windowPassed: false }) ?? voterSet;
+      expect(nodesOf(voterSet)).toEqual(members);
     }
-    expect(desiredBase({ base, options, members: [1, 2], left: [3], windowPassed: false })).toBeUndefined();
+    expect(
+      desiredVoterSet({ base: voterSet, options, members: [1, 2], left: [3], windowPassed: false }),
+    ).toBeUndefined();
   });
 
-  test('a lost node stays in the base', () => {
+  test('a lost node stays in the voter set', () => {
     expect(
-      desiredBase({ base: initialBase(options.voters), options, members: range(1, 12), left: [], windowPassed: false }),
+      desiredVoterSet({
+        base: initialVoterSet(options.voters),
+        options,
+        members: range(1, 12),
+        left: [],
+        windowPassed: false,
+      }),
     ).toBeUndefined();
   });
 });
 
 describe('growth and configuration', () => {
-  test('a configured node joins the base when it joins a quorate view', () => {
+  test('a configured node joins the voter set when it joins a quorate view', () => {
     const options = optionsOf([1, 2, 3, 4]);
-    const base = initialBase(optionsOf([1, 2, 3]).voters);
+    const voterSet = initialVoterSet(optionsOf([1, 2, 3]).voters);
 
-    expect(desiredBase({ base, options, members: [1, 2, 3], left: [], windowPassed: false })).toBeUndefined();
-    expect(nodesOf(desiredBase({ base, options, members: [1, 2, 3, 4], left: [], windowPassed: false }))).toEqual([
-      1, 2, 3, 4,
-    ]);
+    expect(
+      desiredVoterSet({ base: voterSet, options, members: [1, 2, 3], left: [], windowPassed: false }),
+    ).toBeUndefined();
+    expect(
+      nodesOf(desiredVoterSet({ base: voterSet, options, members: [1, 2, 3, 4], left: [], windowPassed: false })),
+    ).toEqual([1, 2, 3, 4]);
   });
 
-  test('a node removed from the configuration leaves the base', () => {
+  test('a node removed from the configuration leaves the voter set', () => {
     const options = optionsOf([1, 2, 3]);
 
     expect(
       nodesOf(
-        desiredBase({
-          base: initialBase(voters(1, 2, 3, 4)),
+        desiredVoterSet({
+          base: initialVoterSet(voters(1, 2, 3, 4)),
           options,
           members: [1, 2, 3],
           left: [],
@@ -116,8 +132,8 @@ describe('growth and configuration', () => {
 
   test('the device loses its vote while the number of voters is odd', () => {
     const options = optionsOf([1, 2, 3, 4], { lastManStanding: true, device: { kind: 'arbiter' } });
-    const four = initialBase(options.voters, 1);
-    const three = desiredBase({ base: four, options, members: [1, 2, 3], left: [], windowPassed: true });
+    const four = initialVoterSet(options.voters, 1);
+    const three = desiredVoterSet({ base: four, options, members: [1, 2, 3], left: [], windowPassed: true });
 
     expect(three?.deviceVotes).toBe(0);
   });
@@ -140,7 +156,7 @@ describe('a change in progress', () => {
   });
   const long = 1_000_000;
 
-  test('is pending on receipt and becomes the base on delivery', () => {
+  test('is pending on receipt and becomes the voter set on delivery', () => {
     const body = policy.proposeChange(context(start, 5, 1, 2, 3), long);
     if (body === undefined) throw new Error('nothing proposed');
     const received = policy.changeReceived(body, start, view(5, 1, 2, 3));

@@ -1,6 +1,6 @@
 /** Votes, ties, wait_for_all and the joint quorum rule, including the examples from votequorum(5). */
 import { describe, expect, test } from 'vitest';
-import type { Base, QuorumMemory } from '@systole/kernel';
+import type { VoterSet, QuorumMemory } from '@systole/kernel';
 import {
   decide,
   memoryAfterForce,
@@ -64,7 +64,7 @@ describe('a majority of the votes', () => {
     expect(verdict({ options, members: [1, 2] }).ok).toBe(true);
   });
 
-  test('a node that is not in the base has no vote', () => {
+  test('a node that is not in the voter set has no vote', () => {
     expect(verdict({ options: optionsOf(ones(3)), members: [1, 7, 8, 9] }).ok).toBe(false);
   });
 
@@ -233,7 +233,7 @@ describe('members with amnesia', () => {
     expect(verdict({ options: optionsOf(ones(3)), members: [1, 2, 3], change }).ok).toBe(true);
   });
 
-  test('count normally once an operator has forced the current members as the base', () => {
+  test('count normally once an operator has forced the current members as the voter set', () => {
     const options = optionsOf(ones(3));
     const change = (memory: QuorumMemory, node: number): QuorumMemory =>
       node === 2 ? memoryAfterForce(forgets(1)(memory, node), [1, 2]) : forgets(1)(memory, node);
@@ -242,20 +242,20 @@ describe('members with amnesia', () => {
   });
 });
 
-describe('while the base may be changing', () => {
-  const base: Base = {
+describe('while the voter set may be changing', () => {
+  const voterSet: VoterSet = {
     generation: 0,
     revision: 0,
     voters: range(1, 8).map((node) => ({ node, votes: 1 })),
     deviceVotes: 0,
   };
   const pending = {
-    base: { ...base, revision: 1, voters: range(1, 5).map((node) => ({ node, votes: 1 })) },
+    base: { ...voterSet, revision: 1, voters: range(1, 5).map((node) => ({ node, votes: 1 })) },
     viewNumber: 7,
   };
   const options = optionsOf(ones(8));
 
-  test('a quorum of the old base is not enough without one of the pending base', () => {
+  test('a quorum of the old voter set is not enough without one of the pending voter set', () => {
     const change = (memory: QuorumMemory, node: number): QuorumMemory =>
       node === 4 || node === 5 ? { ...memory, pending } : memory;
     const result = verdict({ options, members: range(4, 8), change });
@@ -264,7 +264,7 @@ describe('while the base may be changing', () => {
     expect(result.reason).toContain('the voters may be changing to 1, 2, 3, 4, 5, among which');
   });
 
-  test('members that have adopted the new base count by it', () => {
+  test('members that have adopted the new voter set count by it', () => {
     const change = (memory: QuorumMemory): QuorumMemory => ({ ...memory, base: pending.base });
 
     expect(verdict({ options, members: [1, 2, 3], change }).ok).toBe(true);
@@ -272,14 +272,14 @@ describe('while the base may be changing', () => {
 
   test('a pending change with an older revision is ignored', () => {
     const change = (memory: QuorumMemory, node: number): QuorumMemory =>
-      node === 1 ? { ...memory, base: { ...base, revision: 3 } } : { ...memory, pending };
+      node === 1 ? { ...memory, base: { ...voterSet, revision: 3 } } : { ...memory, pending };
 
     expect(verdict({ options, members: range(1, 5), change }).pending).toBeUndefined();
   });
 });
 
 describe('force', () => {
-  test('makes the members the base of a new generation, which supersedes the others', () => {
+  test('makes the members the voter set of a new generation, which supersedes the others', () => {
     const options = optionsOf(ones(3));
     const before = memoryAtStart(options, undefined);
     const forced = memoryAfterForce(before, [3]);

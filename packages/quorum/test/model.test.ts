@@ -24,7 +24,7 @@ describe('in every history, no two partitions hold quorum and quorate views form
     { name: 'tie breaker list', nodes: 4, depth: 3, settings: { autoTieBreaker: [2, 3] } },
     { name: 'shrinking base', nodes: 3, depth: 7, settings: shrinking },
     {
-      name: 'shrinking base and tie breaker',
+      name: 'shrinking voter set and tie breaker',
       nodes: 3,
       depth: 6,
       settings: { ...shrinking, autoTieBreaker: 'lowest' },
@@ -140,7 +140,7 @@ const mutants: Readonly<Record<string, (policy: QuorumPolicy) => QuorumPolicy>> 
   'a restart forgets the base': (policy) => ({ ...policy, start: () => policy.start(undefined) }),
 };
 
-/** Members 1, 2 and 3 of four agree on the base {1 2 3}, but only node 1 has learned that it is chosen. */
+/** Members 1, 2 and 3 of four agree on the voter set {1 2 3}, but only node 1 has learned that it is chosen. */
 const halfDecided = [
   'view of 1 2 3',
   'node 1 proposes',
@@ -204,7 +204,7 @@ describe('the model checker catches a policy with one rule removed', () => {
   });
 });
 
-describe('starting from a base that only one node knows to be chosen', () => {
+describe('starting from a voter set that only one node knows to be chosen', () => {
   test.for([false, [3], 'lowest'] as const)('no invariant is violated with tie breaker %o', (tie) => {
     const policy = policyOf(4, { ...shrinking, autoTieBreaker: tie });
 

@@ -1,8 +1,8 @@
 /**
  * A bounded model checker for the quorum policy. Views form from any set of nodes while others remain in older views;
- * base changes are proposed, received by some members and delivered; nodes restart; and a device votes for any one view
- * at a time. Two invariants are checked after each step: no two views hold quorum at once, and each quorate view shares
- * a member with its predecessor.
+ * voter set changes are proposed, received by some members and delivered; nodes restart; and a device votes for any one
+ * view at a time. Two invariants are checked after each step: no two views hold quorum at once, and each quorate view
+ * shares a member with its predecessor.
  *
  * The search is breadth-first over canonical states, so a violation comes with its shortest history. The policy is a
  * parameter, so that tests can verify that the checker catches broken ones.
@@ -57,7 +57,7 @@ export interface ModelOptions {
   /** Adds a device that may grant any view, which covers every real algorithm. */
   readonly device?: boolean;
   /**
-   * A change is delivered as soon as a quorum has received and saved it, and a restart loses every base and pending
+   * A change is delivered as soon as a quorum has received and saved it, and a restart loses every voter set and pending
    * change that the node learned in another way. `'any'` is a broken rule under which one disk is enough.
    */
   readonly slowDisks?: 'quorum' | 'any';

@@ -1,7 +1,7 @@
 import type { QuorumMemory, Voter } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
-import { decide, initialBase, quorumOptions, quorumPolicy, type QuorumSettings } from '../src/index.ts';
-import { settingsChangeProblem } from '../src/base/settings-change.ts';
+import { decide, initialVoterSet, quorumOptions, quorumPolicy, type QuorumSettings } from '../src/index.ts';
+import { settingsChangeProblem } from '../src/voters/settings-change.ts';
 
 type Rules = Omit<QuorumSettings, 'voters'>;
 
@@ -12,7 +12,7 @@ const three = votersOf(1, 1, 1);
 const arbiter = (location: string): Rules => ({ device: { kind: 'arbiter', location } });
 
 function problemOf(before: Rules, after: Rules, { voters = pair, deviceVotes = 0, hasDeviceVote = false } = {}) {
-  const memory = { base: initialBase(voters, deviceVotes) };
+  const memory = { base: initialVoterSet(voters, deviceVotes) };
   return settingsChangeProblem({ before, after: { ...after, voters }, memory, hasDeviceVote });
 }
 
@@ -62,7 +62,7 @@ describe('two_node: auto', () => {
     return checked.value;
   }
   const memoryOf = (voters: readonly Voter[], waiting: boolean, deviceVotes = 0): QuorumMemory => ({
-    base: initialBase(voters, deviceVotes),
+    base: initialVoterSet(voters, deviceVotes),
     lineage: 1,
     lastQuorateMembers: voters.map(({ node }) => node),
     waiting,
@@ -76,7 +76,7 @@ describe('two_node: auto', () => {
       deviceGranted: false,
     }).ok;
 
-  test('gives quorum to one node only while the base has two voters and no device', () => {
+  test('gives quorum to one node only while the voter set has two voters and no device', () => {
     expect(isQuorate([1], memoryOf(pair, false))).toBe(true);
     expect(isQuorate([1], memoryOf(three, false))).toBe(false);
     expect(isQuorate([1], memoryOf(pair, false, 1))).toBe(false);

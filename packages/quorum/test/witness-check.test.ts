@@ -39,7 +39,7 @@ describe.for(['disk', 'http'] as const)('the periodic check of a witness on %s',
     }
   });
 
-  test('keeps the note of which nodes have the newest state', () => {
+  test('keeps the record of which nodes have the newest state', () => {
     const world = new WitnessWorld(kind, [1, 2]);
     world.view(1, { ...viewOf(5, [1], two), acknowledgesAlone: true });
     world.run(2000);

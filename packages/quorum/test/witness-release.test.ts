@@ -56,13 +56,13 @@ describe.for(['disk', 'http'] as const)('the lease of a witness on %s', (kind) =
   });
 
   test('is not exclusive after a release while an absent node may rely on it', () => {
-    const base = baseOf([1, 2, 3, 4]);
+    const voterSet = baseOf([1, 2, 3, 4]);
     const world = new WitnessWorld(kind, [1, 2, 3, 4]);
-    world.view(1, viewOf(5, [1, 2], base));
+    world.view(1, viewOf(5, [1, 2], voterSet));
     world.run(4000);
     const before = world.grants.at(-1);
-    world.view(1, left(viewOf(5, [1, 2], base)));
-    world.view(3, viewOf(6, [3, 4], base));
+    world.view(1, left(viewOf(5, [1, 2], voterSet)));
+    world.view(3, viewOf(6, [3, 4], voterSet));
     world.run(2000);
     const grant = world.grants.find(({ node }) => node === 3);
     expect(grant?.at).toBeLessThan(before?.until ?? 0);
@@ -73,7 +73,7 @@ describe.for(['disk', 'http'] as const)('the lease of a witness on %s', (kind) =
     let handovers = 0;
     for (let seed = 1; seed <= 60; seed++) {
       const nodes = [1, 2, 3];
-      const base = baseOf(nodes);
+      const voterSet = baseOf(nodes);
       const world = new WitnessWorld(kind, nodes, seed, { algorithm: 'lastManStanding' });
       world.latencyMs = [5, 50, 800][seed % 3] ?? 5;
       /** When each view ended. Its node relies on no grant after that. */
@@ -98,7 +98,7 @@ describe.for(['disk', 'http'] as const)('the lease of a witness on %s', (kind) =
           const isLeaving = view !== undefined && chance < 3;
           if (view !== undefined) endOf.set(view.view.number, world.now);
           if (isLeaving) departed.push({ node, incarnation: runs.get(node) ?? 0 });
-          const next = { ...viewOf(number, [node], base), isNeeded: chance > 3, departed: [...departed] };
+          const next = { ...viewOf(number, [node], voterSet), isNeeded: chance > 3, departed: [...departed] };
           current.set(node, isLeaving ? left(view) : next);
           world.view(node, isLeaving ? left(view) : next);
         }

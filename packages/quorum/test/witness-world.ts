@@ -1,7 +1,7 @@
 /** Simulates a shared disk and an HTTP object in virtual time, with delays, hung paths, torn writes and clock drift. */
-import { type Base, type NodeId, type Random, seededRandom } from '@systole/kernel';
-import type { DeviceVerdict } from '../src/base/device.ts';
-import type { DeviceOptions } from '../src/base/options.ts';
+import { type VoterSet, type NodeId, type Random, seededRandom } from '@systole/kernel';
+import type { DeviceVerdict } from '../src/voters/device.ts';
+import type { DeviceOptions } from '../src/voters/options.ts';
 import type { WitnessView } from '../src/witness/claim.ts';
 import { DISK_LEASE_MS, type DiskEffect, type DiskInput, DiskWitness } from '../src/witness/disk.ts';
 import { type HttpEffect, type HttpInput, HttpWitness } from '../src/witness/http.ts';
@@ -15,22 +15,22 @@ const device = (more: Partial<DeviceOptions> = {}): DeviceOptions => ({
   ...more,
 });
 
-export const baseOf = (nodes: readonly NodeId[]): Base => ({
+export const baseOf = (nodes: readonly NodeId[]): VoterSet => ({
   generation: 0,
   revision: 0,
   voters: nodes.map((node) => ({ node, votes: 1 })),
   deviceVotes: 1,
 });
 
-export const viewOf = (number: number, members: readonly NodeId[], base: Base, active = true): WitnessView => ({
+export const viewOf = (number: number, members: readonly NodeId[], voterSet: VoterSet, active = true): WitnessView => ({
   type: 'view',
   view: { number, hash: number * 7 + (members[0] ?? 0) },
   members,
   active,
-  base,
+  base: voterSet,
   lineage: number,
   storedOn: [],
-  isNeeded: 2 * members.length <= base.voters.length + base.deviceVotes,
+  isNeeded: 2 * members.length <= voterSet.voters.length + voterSet.deviceVotes,
 });
 
 type Input = DiskInput | HttpInput;

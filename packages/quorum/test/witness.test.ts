@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { WitnessView } from '../src/witness/claim.ts';
 import {
   decodeHeader,
-  decodeNote,
+  decodeUpToDateRecord,
   decodeSlot,
   encodeHeader,
   encodeSlot,
@@ -12,12 +12,12 @@ import {
 import { baseOf, longest, viewOf, WitnessWorld } from './witness-world.ts';
 
 const nodes = [1, 2, 3, 4];
-const base = baseOf(nodes);
+const voterSet = baseOf(nodes);
 
 describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
   test('grants its vote to the requesting view, and keeps renewing it', () => {
     const world = new WitnessWorld(kind, nodes);
-    for (const node of [1, 2]) world.view(node, viewOf(5, [1, 2], base));
+    for (const node of [1, 2]) world.view(node, viewOf(5, [1, 2], voterSet));
     world.run(60_000);
     expect(new Set(world.grants.map(({ node }) => node))).toEqual(new Set([1]));
     for (const [index, { at }] of world.grants.entries()) {
@@ -28,8 +28,8 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
 
   test('votes for only one of two halves, the one with the tie-breaker node', () => {
     const world = new WitnessWorld(kind, nodes, 1, { tieBreaker: 'highest' });
-    for (const node of [1, 2]) world.view(node, viewOf(6, [1, 2], base));
-    for (const node of [3, 4]) world.view(node, viewOf(7, [3, 4], base));
+    for (const node of [1, 2]) world.view(node, viewOf(6, [1, 2], voterSet));
+    for (const node of [3, 4]) world.view(node, viewOf(7, [3, 4], voterSet));
     world.run(10_000);
     expect(new Set(world.grants.map(({ node }) => node))).toEqual(new Set([3]));
     expect(
@@ -43,7 +43,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
       ['lastManStanding', 1],
     ] as const) {
       const world = new WitnessWorld(kind, nodes, 1, { algorithm });
-      world.view(4, viewOf(6, [4], base));
+      world.view(4, viewOf(6, [4], voterSet));
       world.run(3000);
       expect(Math.min(1, world.grants.length)).toBe(expected);
     }
@@ -56,7 +56,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
     'with last_man_standing, does not vote for isolated node $isolated while the majority is still forming its view',
     ({ isolated, others, winner }) => {
       const world = new WitnessWorld(kind, nodes, 1, { algorithm: 'lastManStanding', votes: 3 });
-      const weighted = { ...base, deviceVotes: 3 };
+      const weighted = { ...voterSet, deviceVotes: 3 };
       world.view(isolated, viewOf(6, [isolated], weighted));
       world.view(winner, viewOf(6, others, weighted, false));
       world.run(600);
@@ -68,30 +68,30 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
 
   test('with last_man_standing, prefers the minority with the tie-breaker node if there is no majority', () => {
     const world = new WitnessWorld(kind, nodes, 1, { algorithm: 'lastManStanding', tieBreaker: 'highest' });
-    for (const node of nodes) world.view(node, viewOf(6, [node], base));
+    for (const node of nodes) world.view(node, viewOf(6, [node], voterSet));
     world.run(5000);
     expect(new Set(world.grants.map(({ node }) => node))).toEqual(new Set([4]));
   });
 
   test('is not claimed by a view that is quorate without it, so survivors of its first member need not wait', () => {
     const world = new WitnessWorld(kind, nodes);
-    for (const node of nodes) world.view(node, viewOf(5, nodes, base));
+    for (const node of nodes) world.view(node, viewOf(5, nodes, voterSet));
     world.run(10_000);
     expect(world.grants).toEqual([]);
     expect(world.verdicts.at(-1)?.reason).toContain('is not needed');
     world.crash(1);
     world.crash(2);
     const asked = world.now;
-    world.view(3, viewOf(6, [3, 4], base));
+    world.view(3, viewOf(6, [3, 4], voterSet));
     world.run(2000);
     expect(world.grants[0]?.at).toBeLessThan(asked + 1500);
   });
 
   test('lets the lease expire once the vote is no longer needed', () => {
     const world = new WitnessWorld(kind, nodes);
-    world.view(1, viewOf(5, [1, 2], base));
+    world.view(1, viewOf(5, [1, 2], voterSet));
     world.run(4000);
-    world.view(1, viewOf(6, nodes, base));
+    world.view(1, viewOf(6, nodes, voterSet));
     const { length } = world.grants;
     world.run(30_000);
     expect(world.grants).toHaveLength(length);
@@ -99,10 +99,10 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
 
   test('follows its holder to a new view immediately, and reports how long the previous view may still rely on it', () => {
     const world = new WitnessWorld(kind, nodes);
-    world.view(1, viewOf(5, [1, 2], base));
+    world.view(1, viewOf(5, [1, 2], voterSet));
     world.run(4000);
     const asked = world.now;
-    world.view(1, viewOf(6, [1, 2], base));
+    world.view(1, viewOf(6, [1, 2], voterSet));
     world.run(1000);
     const moved = world.grants.find(({ view }) => view === 6);
     expect(moved?.at).toBeLessThan(asked + 500);
@@ -112,8 +112,8 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
 
   test('moves to another holder only after the lease has expired', () => {
     const world = new WitnessWorld(kind, nodes);
-    world.view(1, viewOf(5, [1, 2], base));
-    world.view(3, viewOf(6, [3, 4], base));
+    world.view(1, viewOf(5, [1, 2], voterSet));
+    world.view(3, viewOf(6, [3, 4], voterSet));
     world.run(5000);
     world.crash(1);
     world.run(longest[kind] + 10_000);
@@ -123,8 +123,8 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
 
   test('is lost in time if the path hangs, and delayed requests do no harm', () => {
     const world = new WitnessWorld(kind, nodes);
-    world.view(1, viewOf(5, [1, 2], base));
-    world.view(3, viewOf(6, [3, 4], base));
+    world.view(1, viewOf(5, [1, 2], voterSet));
+    world.view(3, viewOf(6, [3, 4], voterSet));
     world.run(5000);
     world.hang(1, true);
     world.run(longest[kind] + 10_000);
@@ -137,12 +137,12 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
 
   test('treats the lease of a previous incarnation as another node’s', () => {
     const world = new WitnessWorld(kind, nodes);
-    world.view(1, viewOf(5, [1, 2], base));
+    world.view(1, viewOf(5, [1, 2], voterSet));
     world.run(4000);
     world.crash(1);
     world.start(1);
     const before = world.grants.length;
-    world.view(1, viewOf(9, [1, 2], base));
+    world.view(1, viewOf(9, [1, 2], voterSet));
     world.run(kind === 'disk' ? 5000 : 15_000);
     expect(world.grants).toHaveLength(before);
     world.run(longest[kind]);
@@ -162,7 +162,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
         else if (chance === 1 && !world.isUp(node)) world.start(node);
         else if (chance === 2) world.hang(node, world.random.integer(2) === 0);
         else if (chance === 3 && kind === 'disk') world.tear(node);
-        else if (chance < 7 && world.isUp(node)) world.view(node, viewOf((number += 1), [node, 4], base));
+        else if (chance < 7 && world.isUp(node)) world.view(node, viewOf((number += 1), [node, 4], voterSet));
         world.run(world.random.integer(4000));
       }
       world.checkExclusive();
@@ -172,7 +172,7 @@ describe.for(['disk', 'http'] as const)('a witness on %s', (kind) => {
         if (world.isUp(node)) world.crash(node);
       }
       world.start(2);
-      world.view(2, viewOf(number + 1, [2, 4], base));
+      world.view(2, viewOf(number + 1, [2, 4], voterSet));
       world.run(longest[kind] + 20_000);
       world.checkExclusive();
       expect(world.grants.at(-1)?.view, `seed ${seed}`).toBe(number + 1);
@@ -381,17 +381,17 @@ describe('a disk slot', () => {
     expect(decodeSlot(bytes.subarray(1))).toBe('torn');
   });
 
-  test('may have a note, which is readable even if the rest is torn', () => {
+  test('may have a record, which is readable even if the rest is torn', () => {
     const all = Array.from({ length: 64 }, (_, index) => index + 1);
     const newest = { number: 2 ** 40, ballot: 2 ** 33 + 1, nodes: all, since: 2 ** 44 + 5 };
     const bytes = encodeSlot({ ...slot, newest });
     expect(decodeSlot(bytes)).toEqual({ ...slot, newest });
     bytes.fill(0xee, 512, 1024);
     expect(decodeSlot(bytes)).toBe('torn');
-    expect(decodeNote(bytes)).toEqual(newest);
+    expect(decodeUpToDateRecord(bytes)).toEqual(newest);
     bytes[2060] = 7;
-    expect(decodeNote(bytes)).toBeUndefined();
-    expect(decodeNote(new Uint8Array(SLOT_BYTES))).toBeUndefined();
+    expect(decodeUpToDateRecord(bytes)).toBeUndefined();
+    expect(decodeUpToDateRecord(new Uint8Array(SLOT_BYTES))).toBeUndefined();
   });
 
   test('is preceded by a header that names the cluster and its nodes', () => {

@@ -392,7 +392,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'one tie breaker is replaced directly with another',
-    file: 'quorum/src/base/settings-change.ts',
+    file: 'quorum/src/voters/settings-change.ts',
     find: 'old !== undefined && next !== undefined && old !== next',
     replace: 'false',
     scenario: 'S4-tie-breaker-change-interrupted.json',
@@ -769,7 +769,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a node that has lost its records counts like any other',
-    file: 'quorum/src/base/memory.ts',
+    file: 'quorum/src/voters/memory.ts',
     find: 'memory.hasForgotten === true || (hasHistory && memory.lineage === 0)',
     replace: 'false',
     seeds: 600,
@@ -777,7 +777,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a quorum device votes for nodes without the newest configuration',
-    file: 'quorum/src/base/newest-on.ts',
+    file: 'quorum/src/voters/up-to-date-nodes.ts',
     find: 'if (newestOn === undefined || goesOnWithout) return true;',
     replace: 'return true;',
     seeds: 600,
@@ -786,7 +786,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a quorum device mistakes a machine for an earlier one with the same name',
-    file: 'quorum/src/base/newest-on.ts',
+    file: 'quorum/src/voters/up-to-date-nodes.ts',
     find: 'lineage >= newestSince ||',
     replace: 'true ||',
     scenario: 'S6-1003033.json',
@@ -795,7 +795,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a quorum device counts a member before the configuration is on its disk',
-    file: 'quorum/src/base/newest-on.ts',
+    file: 'quorum/src/voters/up-to-date-nodes.ts',
     find: 'new Set([...before, ...storedOn])',
     replace: 'new Set([...before, ...members])',
     scenario: 'S6-power-fails-before-the-cib-is-stored.json',
@@ -804,7 +804,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a quorum device votes for a view regardless of its number',
-    file: 'quorum/src/base/newest-on.ts',
+    file: 'quorum/src/voters/up-to-date-nodes.ts',
     find: 'return highest >= view.number ? highest : undefined;',
     replace: 'return undefined;',
     scenario: 'S6-vote-passes-to-a-lower-view.json',

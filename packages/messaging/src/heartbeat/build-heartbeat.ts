@@ -46,7 +46,7 @@ export function buildHeartbeat(
     applicationStalled: facts.applicationStalled,
     promised: membership.frozen || !quorum.isVoteCounted,
     unstored: quorum.isUnstored(view.tag),
-    unnoted: quorum.isUnnoted,
+    unnoted: quorum.isUnrecorded,
     view: view.tag,
     members: view.members.map(({ node }) => node),
     highestNumber: membership.highestNumber,

@@ -154,7 +154,7 @@ export class HeartbeatSender {
       this.#last === undefined || isDifferent(this.#last, frame) ? urgentBeats : this.#urgentBeats - 1;
     this.#last = frame;
     const canWait = this.#urgentBeats <= 0 && membership.isDeferrable;
-    this.#outbox.toAll(frame, isSecond, canWait);
+    this.#outbox.toAllOnEveryLink(frame, isSecond, canWait);
     if (isSecond && frame.quorate && this.#context.hasResources) this.#outbox.toFormerPeers(frame);
     this.#toRepeat = canWait && !this.#wasWoken && !membership.isLeaving ? frame : undefined;
     this.#wasWoken = false;

@@ -152,7 +152,7 @@ export class Initiator {
     attempt.installed(from);
     if (attempt.phase !== 'done') return;
     this.attempt = undefined;
-    this.#outbox.toAll({ type: 'activation', view: tag });
+    this.#outbox.toAllOnEveryLink({ type: 'activation', view: tag });
     this.#membership.send(this.#context.self, { type: 'activation', view: tag });
   }
 }

@@ -40,7 +40,7 @@ export class RestartFloor {
     // A view that only this node was in has left no trace elsewhere.
     if (unknown.length < 2) return 0;
     const { memory } = this.#quorum;
-    const isBaseInDoubt = memories.some(
+    const isVoterSetInDoubt = memories.some(
       ({ base, pending }) =>
         pending !== undefined || base.generation !== memory.base.generation || base.revision !== memory.base.revision,
     );
@@ -51,6 +51,6 @@ export class RestartFloor {
         true,
         undefined,
       );
-    return isBaseInDoubt || (couldBeQuorum(members) && couldBeQuorum(unknown)) ? this.#floor : 0;
+    return isVoterSetInDoubt || (couldBeQuorum(members) && couldBeQuorum(unknown)) ? this.#floor : 0;
   }
 }

@@ -33,11 +33,11 @@ const diskWaitMs = 500;
 export interface OrderHooks {
   /** A departure entry from the member with this rank has been delivered. */
   readonly departed: (rank: number) => void;
-  /** A change of the quorum base has been received. Call `persisted` once it is on disk. */
+  /** A change of the voter set has been received. Call `persisted` once it is on disk. */
   readonly baseChangeReceived: (body: Uint8Array, sequence: number) => void;
   /**
-   * A change of the base is on the disks of a quorum. If the view ends before that, the change stays pending and the
-   * next view finds it in the reports.
+   * A change of the voter set is on the disks of a quorum. If the view ends before that, the change stays pending and
+   * the next view finds it in the reports.
    */
   readonly baseChangeChosen: (body: Uint8Array) => void;
 }
@@ -69,7 +69,7 @@ export class ViewOrder {
    */
   #lastUnconfirmed = 0;
   #confirmed = 0;
-  /** Delivered changes of the base that are not durable yet. */
+  /** Delivered changes of the voter set that are not durable yet. */
   #baseChanges: { readonly sequence: number; readonly body: Uint8Array }[] = [];
   #lastWaiting = 0;
   #lastDurable = 0;

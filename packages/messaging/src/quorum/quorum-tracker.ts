@@ -62,7 +62,7 @@ export class QuorumTracker {
   #deviceExpectedBy = never;
   #oldLeaseUntil = never;
   /** The device has recorded that only this view's members have the newest state, or does not track that. */
-  #isNoted = false;
+  #isRecorded = false;
   /** The last view whose state the application has stored. */
   #storedView: ViewTag = noView;
   #newestOn: readonly NodeId[] | undefined;
@@ -143,12 +143,12 @@ export class QuorumTracker {
     const { policy } = this.#context;
     if (policy.enough(nodes, this.memory, false, this.decision)) return true;
     if (!policy.enough(nodes, this.memory, this.#deviceGranted, this.decision)) return false;
-    return this.#view?.members.every(({ node }) => nodes.includes(node)) === true && this.#isNoted;
+    return this.#view?.members.every(({ node }) => nodes.includes(node)) === true && this.#isRecorded;
   }
 
   /** Forwarded in heartbeats along with the grant, because the sequencer may be unable to reach the device. */
-  get isUnnoted(): boolean {
-    return !this.#isNoted && this.#deviceGranted;
+  get isUnrecorded(): boolean {
+    return !this.#isRecorded && this.#deviceGranted;
   }
 
   /** Whether this node has yet to store the state of `view`. Until it has, a device must not record it as a holder. */
@@ -206,7 +206,7 @@ export class QuorumTracker {
 
   activated(view: View, reports: readonly QuorumReport[]): void {
     this.#view = view;
-    this.#isNoted = false;
+    this.#isRecorded = false;
     this.#newestOn = undefined;
     this.#deviceExpectedBy = never;
     this.#reports = reports;
@@ -280,7 +280,7 @@ export class QuorumTracker {
     if (hasForgotten === true) this.change(memory);
   }
 
-  /** Applies an agreed change of the base. Every member does so at the same position in the total order. */
+  /** Applies an agreed change of the voter set. Every member does so at the same position in the total order. */
   rebase(memory: QuorumMemory): void {
     this.change(memory);
     this.#reports = this.#reports.map((report) => {
@@ -304,7 +304,7 @@ export class QuorumTracker {
     if (input.vote === 'grant')
       this.#deviceGrant(input.view, input.leaseUntil, input.exclusiveAfterMs, input.isNoted !== false);
     else if (input.vote === 'deny' && sameTag(input.view, this.#deviceView)) {
-      this.#isNoted = false;
+      this.#isRecorded = false;
       this.#deviceUntil = never;
       this.#decide();
     } else if (wasNewestOn !== this.#newestOn?.join()) this.#decide();
@@ -324,7 +324,7 @@ export class QuorumTracker {
   #deviceGrant(view: ViewTag, until: number, exclusiveAfterMs: number, isNoted: boolean): void {
     if (this.#view === undefined || !sameTag(view, this.#view.tag) || until <= this.#context.now) return;
     const before = this.#deviceGranted;
-    this.#isNoted ||= isNoted;
+    this.#isRecorded ||= isNoted;
     if (!sameTag(view, this.#deviceView)) this.#deviceExclusiveMs = 0;
     this.#deviceUntil = sameTag(view, this.#deviceView) ? Math.max(this.#deviceUntil, until) : until;
     this.#deviceView = view;

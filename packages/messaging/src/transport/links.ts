@@ -234,7 +234,7 @@ export class Links {
    * Targets that reach every node on every link. `byUnicastToo` adds unicast targets on links that normally use
    * multicast.
    */
-  toAll(byUnicastToo: boolean): Target[] {
+  toAllOnEveryLink(byUnicastToo: boolean): Target[] {
     return this.#states.flatMap((state) => (state.up ? this.#toPeers(state, this.#peers.all, byUnicastToo) : []));
   }
 

@@ -107,7 +107,7 @@ export class Outbox {
   }
 
   /** Sends to every node on every link. `canWait` marks the datagram as deferrable (`wire/packet.ts`). */
-  toAll(frame: Frame, byUnicastToo = false, canWait = false): void {
+  toAllOnEveryLink(frame: Frame, byUnicastToo = false, canWait = false): void {
     this.#allByUnicastToo ||= byUnicastToo;
     this.#allCanWait &&= canWait;
     this.#add(all, encodeFrame(frame), true);
@@ -124,7 +124,7 @@ export class Outbox {
   }
 
   /** Sends data to every other configured node, on the links that the link mode selects. */
-  toEveryone(frame: Frame): void {
+  toAllOnSelectedLinks(frame: Frame): void {
     this.#add(everyone, encodeFrame(frame), false);
   }
 
@@ -196,7 +196,7 @@ export class Outbox {
    */
   sealForAll(frame: Frame): readonly Transmission[] {
     const encoded = encodeFrame(frame);
-    return this.#links.toAll(false).map((target) => this.#seal([encoded], encoded.length, target, true));
+    return this.#links.toAllOnEveryLink(false).map((target) => this.#seal([encoded], encoded.length, target, true));
   }
 
   transmit(datagram: Transmission): void {
@@ -206,7 +206,7 @@ export class Outbox {
   }
 
   #targets(where: number): Target[] {
-    if (where === all) return this.#links.toAll(this.#allByUnicastToo);
+    if (where === all) return this.#links.toAllOnEveryLink(this.#allByUnicastToo);
     if (where === membersEverywhere) return this.#links.toMembersEverywhere(this.#members);
     if (where === everyone)
       return this.#links.toMembers(this.#context.nodes.filter((node) => node !== this.#context.self));

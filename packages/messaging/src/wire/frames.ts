@@ -164,7 +164,7 @@ interface ActivationFrame {
 
 /**
  * `application`: a message fragment. `departure`: the origin is leaving. `baseChange`: a durable change of the quorum
- * base.
+ * voter set.
  */
 export type EntryKind = 'application' | 'departure' | 'baseChange';
 

@@ -1,16 +1,16 @@
 /**
- * Wire encoding of quorum memories. An installation carries one per member, and they are usually identical, so bases
- * and member lists are written once to a table and referenced by index. For 31 members that takes 400 bytes instead of
- * 9000.
+ * Wire encoding of quorum memories. An installation carries one per member, and they are usually identical, so voter
+ * sets and member lists are written once to a table and referenced by index. For 31 members that takes 400 bytes
+ * instead of 9000.
  */
-import type { Base, NodeId, QuorumMemory, Voter } from '@systole/kernel';
+import type { VoterSet, NodeId, QuorumMemory, Voter } from '@systole/kernel';
 import type { ByteReader, ByteWriter } from './bytes.ts';
 
 const none = 255;
 const sameIds = (a: readonly NodeId[], b: readonly NodeId[]): boolean =>
   a.length === b.length && a.every((node, index) => node === b[index]);
 
-const sameBase = (a: Base, b: Base): boolean =>
+const sameVoterSet = (a: VoterSet, b: VoterSet): boolean =>
   a.generation === b.generation &&
   a.revision === b.revision &&
   a.deviceVotes === b.deviceVotes &&
@@ -23,21 +23,21 @@ function indexIn<T>(table: T[], element: T, same: (a: T, b: T) => boolean): numb
 }
 
 export function writeMemories(to: ByteWriter, memories: readonly QuorumMemory[]): void {
-  const bases: Base[] = [];
+  const voterSets: VoterSet[] = [];
   const sets: (readonly NodeId[])[] = [];
   const rows = memories.map((memory) => ({
     memory,
-    base: indexIn(bases, memory.base, sameBase),
-    pending: memory.pending === undefined ? none : indexIn(bases, memory.pending.base, sameBase),
+    base: indexIn(voterSets, memory.base, sameVoterSet),
+    pending: memory.pending === undefined ? none : indexIn(voterSets, memory.pending.base, sameVoterSet),
     set: indexIn(sets, memory.lastQuorateMembers, sameIds),
   }));
-  to.u8(bases.length);
-  for (const base of bases) {
-    to.u16(base.generation);
-    to.u32(base.revision);
-    to.u16(base.deviceVotes);
-    to.u8(base.voters.length);
-    for (const { node, votes } of base.voters) {
+  to.u8(voterSets.length);
+  for (const voterSet of voterSets) {
+    to.u16(voterSet.generation);
+    to.u32(voterSet.revision);
+    to.u16(voterSet.deviceVotes);
+    to.u8(voterSet.voters.length);
+    for (const { node, votes } of voterSet.voters) {
       to.u16(node);
       to.u16(votes);
     }
@@ -59,7 +59,7 @@ export function writeMemories(to: ByteWriter, memories: readonly QuorumMemory[])
 }
 
 export function readMemories(from: ByteReader): QuorumMemory[] {
-  const bases = from.list(from.u8(), 9, (): Base => {
+  const voterSets = from.list(from.u8(), 9, (): VoterSet => {
     const generation = from.u16();
     const revision = from.u32();
     const deviceVotes = from.u16();
@@ -71,14 +71,14 @@ export function readMemories(from: ByteReader): QuorumMemory[] {
   });
   const sets = from.list(from.u8(), 1, () => from.list(from.u8(), 2, () => from.u16()));
   return from.list(from.u8(), 16, (): QuorumMemory => {
-    const base = bases[from.u8()];
+    const voterSet = voterSets[from.u8()];
     const pendingIndex = from.u8();
     const set = sets[from.u8()];
     const flags = from.u8();
     const lineage = from.u48();
     const viewNumber = from.u48();
-    const pending = pendingIndex === none ? undefined : bases[pendingIndex];
-    if (base === undefined || set === undefined || (pendingIndex !== none && pending === undefined)) {
+    const pending = pendingIndex === none ? undefined : voterSets[pendingIndex];
+    if (voterSet === undefined || set === undefined || (pendingIndex !== none && pending === undefined)) {
       from.failed = true;
       return {
         base: { generation: 0, revision: 0, voters: [], deviceVotes: 0 },
@@ -89,7 +89,7 @@ export function readMemories(from: ByteReader): QuorumMemory[] {
       };
     }
     return {
-      base,
+      base: voterSet,
       ...(pending === undefined ? {} : { pending: { base: pending, viewNumber } }),
       lineage,
       lastQuorateMembers: set,

@@ -1,19 +1,19 @@
 /**
- * The simplest quorum policy: a strict majority of a fixed base, without a device or options. Used in messaging's
+ * The simplest quorum policy: a strict majority of a fixed voter set, without a device or options. Used in messaging's
  * tests, and as the reference implementation of the interface.
  */
-import type { Base, NodeId, QuorumDecision, QuorumMemory, QuorumPolicy } from '@systole/kernel';
+import type { VoterSet, NodeId, QuorumDecision, QuorumMemory, QuorumPolicy } from '@systole/kernel';
 
-const isNewer = (a: Base, b: Base): boolean =>
+const isNewer = (a: VoterSet, b: VoterSet): boolean =>
   a.generation > b.generation || (a.generation === b.generation && a.revision > b.revision);
 
-const votesOf = (nodes: readonly NodeId[], base: Base): number =>
-  base.voters.reduce((sum, { node, votes }) => (nodes.includes(node) ? sum + votes : sum), 0);
+const votesOf = (nodes: readonly NodeId[], voterSet: VoterSet): number =>
+  voterSet.voters.reduce((sum, { node, votes }) => (nodes.includes(node) ? sum + votes : sum), 0);
 
-const total = (base: Base): number => base.voters.reduce((sum, { votes }) => sum + votes, 0);
+const total = (voterSet: VoterSet): number => voterSet.voters.reduce((sum, { votes }) => sum + votes, 0);
 
 export function majorityPolicy(voters: readonly NodeId[]): QuorumPolicy {
-  const base: Base = {
+  const voterSet: VoterSet = {
     generation: 0,
     revision: 0,
     voters: voters.toSorted((a, b) => a - b).map((node) => ({ node, votes: 1 })),
@@ -21,10 +21,10 @@ export function majorityPolicy(voters: readonly NodeId[]): QuorumPolicy {
   };
   return {
     start: (saved): QuorumMemory =>
-      saved ?? { base, lineage: 0, lastQuorateMembers: [], waiting: false, forced: false },
+      saved ?? { base: voterSet, lineage: 0, lastQuorateMembers: [], waiting: false, forced: false },
 
     decide: ({ view, self, reports }): QuorumDecision => {
-      const newest = reports.reduce((best, { memory }) => (isNewer(memory.base, best) ? memory.base : best), base);
+      const newest = reports.reduce((best, { memory }) => (isNewer(memory.base, best) ? memory.base : best), voterSet);
       const members = view.members.map(({ node }) => node);
       const votes = votesOf(members, newest);
       const needed = Math.floor(total(newest) / 2) + 1;

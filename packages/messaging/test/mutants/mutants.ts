@@ -168,7 +168,7 @@ export const mutants: readonly Mutant[] = [
     killedBy: { seeds: 40 },
   },
   {
-    name: 'a change of the base counts as durable before it is saved',
+    name: 'a change of the voter set counts as durable before it is saved',
     file: 'order/order.ts',
     find: 'this.#unstored.push(sequence);\n        this.#hooks.baseChangeReceived',
     replace: 'this.#hooks.baseChangeReceived',

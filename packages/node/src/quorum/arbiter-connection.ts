@@ -96,7 +96,7 @@ export class ArbiterConnection {
     return [...this.#answeredUnder.values()].some((id) => id !== primary);
   }
 
-  /** Call whenever the engine's view, activity or voter base may have changed. Returns undefined if nothing has. */
+  /** Call whenever the engine's view, activity or voter set may have changed. Returns undefined if nothing has. */
   update(status: EngineStatus, now: Instant): readonly ArbiterConnectionEffect[] | undefined {
     const { node, mode, memory, learners = [], awaitsNote, isNameTaken = false, isSuperseded = false } = status;
     const reported = mode === 'left' || learners.includes(node) ? asBystander(status) : status;

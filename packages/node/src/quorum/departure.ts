@@ -44,7 +44,7 @@ export function isNeededForQuorum(node: string, { members, cib, fencing, setting
   const configured = new Map(Object.entries(settings.votes ?? {}).map(([name, votes]) => [nodeIdOf(name), votes]));
   const voters = memory.base.voters.map((voter) => ({ ...voter, votes: configured.get(voter.node) ?? 1 }));
   return [memory.base, { ...memory.base, voters }].some(
-    (base) => !enoughVotes(others, { ...memory, base }, [], hasDeviceVote, quorumRules(settings)),
+    (voterSet) => !enoughVotes(others, { ...memory, base: voterSet }, [], hasDeviceVote, quorumRules(settings)),
   );
 }
 

@@ -62,7 +62,7 @@ export class WitnessConnection<Request extends object, Answer> {
     const { view, active, memory, isDeviceNeeded, awaitsNote, departed = [] } = status;
     const hasLeft = status.mode === 'left';
     const { members, lineage, storedOn: confirmed } = deviceView(status);
-    // Members stop confirming a view when it ends, but what they have stored in it must still be noted.
+    // Members stop confirming a view when it ends, but what they have stored in it must still be recorded.
     const known = this.#view !== undefined && sameView(this.#view.view, view.tag) ? this.#view.storedOn : [];
     const storedOn = known.some((node) => !confirmed.includes(node)) ? known : confirmed;
     // Once a view has acknowledged something alone, the witness must record that for as long as the view lasts.
@@ -92,7 +92,7 @@ export class WitnessConnection<Request extends object, Answer> {
     return this.#core.problem;
   }
 
-  /** Whether this node has left the cluster, but has yet to release its lease or to update the note. */
+  /** Whether this node has left the cluster, but has yet to release its lease or to update the record. */
   isReleasing(now: Instant): boolean {
     return this.#view?.hasLeft === true && (this.#core.wakeAt() ?? now) <= now;
   }

@@ -24,7 +24,7 @@ describe('quorum commands', () => {
     expect(memoryAfterProceed(memory)).toEqual({ ...memory, waiting: false, goesOnWithout: true });
   });
 
-  test('a forced base consists of the present members and their votes, in a higher generation', () => {
+  test('a forced voter set consists of the present members and their votes, in a higher generation', () => {
     const after = memoryAfterForce(memory, [3, 2]);
 
     expect(after.base).toEqual({
@@ -39,7 +39,7 @@ describe('quorum commands', () => {
     expect(after).toMatchObject({ waiting: false, forced: true, lineage: 40 });
   });
 
-  test('forcing a base cancels a pending base change, whose voters no longer apply', () => {
+  test('forcing a voter set cancels a pending voter set change, whose voters no longer apply', () => {
     const pending = { revision: 8, view: 41, base: memory.base } as unknown as NonNullable<QuorumMemory['pending']>;
 
     expect(memoryAfterForce({ ...memory, pending }, [1])).not.toHaveProperty('pending');

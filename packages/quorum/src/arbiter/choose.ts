@@ -5,20 +5,20 @@
  * works without the arbiter. `lastManStanding` votes for any partition, so one node and the arbiter are enough.
  */
 import { byCodeUnit, byNumber, inTurn } from '@systole/kernel';
-import { compareBase, nodeVotes, sumOfVotes } from '../base/base.ts';
-import { tieNode } from '../base/options.ts';
+import { compareVoterSets, nodeVotes, sumOfVotes } from '../voters/voter-set.ts';
+import { tieNode } from '../voters/options.ts';
 import type { ArbiterReport } from './messages.ts';
-import { type ViewName, viewKey } from '../base/view-name.ts';
+import { type ViewName, viewKey } from '../voters/view-name.ts';
 
 /** A view, as described by the members that report it. */
 export interface Candidate {
   readonly view: ViewName;
   readonly reporters: readonly ArbiterReport[];
-  /** The report with the newest base. All reporters agree on the other fields that are compared. */
+  /** The report with the newest voter set. All reporters agree on the other fields that are compared. */
   readonly report: ArbiterReport;
   /** Votes of the members that do not report another view. */
   readonly votes: number;
-  /** Total votes of the view's base, excluding the device. */
+  /** Total votes of the view's voter set, excluding the device. */
   readonly of: number;
 }
 
@@ -32,7 +32,7 @@ function candidates(reports: readonly ArbiterReport[]): readonly Candidate[] {
   const elsewhere = new Map(reports.map((report) => [report.node, viewKey(report.view)]));
   const found: Candidate[] = [];
   for (const [key, reporters] of byView) {
-    const [report] = reporters.toSorted((a, b) => compareBase(b.base, a.base));
+    const [report] = reporters.toSorted((a, b) => compareVoterSets(b.base, a.base));
     if (report === undefined || !reporters.every((other) => agree(report, other))) continue;
     const here = report.members.filter((node) => (elsewhere.get(node) ?? key) === key);
     const votes = sumOfVotes(report.base, here);
@@ -42,7 +42,7 @@ function candidates(reports: readonly ArbiterReport[]): readonly Candidate[] {
   return found;
 }
 
-/** Members report a change of the base one after another. Their view must not lose the vote in between. */
+/** Members report a change of the voter set one after another. Their view must not lose the vote in between. */
 const agree = (newest: ArbiterReport, other: ArbiterReport): boolean =>
   newest.active &&
   other.active &&
@@ -59,7 +59,7 @@ function bestFirst(granted: number): (a: Candidate, b: Candidate) => number {
     (a: Candidate, b: Candidate): number =>
       byNumber(value(b), value(a));
   return inTurn<Candidate>(
-    (a, b) => compareBase(b.report.base, a.report.base),
+    (a, b) => compareVoterSets(b.report.base, a.report.base),
     more(({ votes, of }) => Number(2 * votes > of)),
     more(score),
     more(({ reporters, report }) => (report.algorithm === 'ffsplit' ? reporters.length : report.members.length)),

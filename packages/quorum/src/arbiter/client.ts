@@ -6,10 +6,10 @@
  * always expires here before it expires at the arbiter, however long the reply took.
  */
 import { byNumber, type NodeId } from '@systole/kernel';
-import type { DeviceVerdict, ReportedView } from '../base/device.ts';
-import type { DeviceOptions } from '../base/options.ts';
+import type { DeviceVerdict, ReportedView } from '../voters/device.ts';
+import type { DeviceOptions } from '../voters/options.ts';
 import type { ArbiterReport, ArbiterVerdict, Heuristics } from './messages.ts';
-import { sameView, type ViewName } from '../base/view-name.ts';
+import { sameView, type ViewName } from '../voters/view-name.ts';
 
 export type ArbiterClientInput =
   | ReportedView
@@ -122,7 +122,7 @@ export class ArbiterClient {
     if (last !== undefined) {
       const exclusiveAt = Math.max(...granted.map((answer) => answer.exclusiveAt));
       const reason = last.verdict.reason;
-      const notes = granted.filter(({ verdict }) => verdict.isNoted !== false);
+      const records = granted.filter(({ verdict }) => verdict.isNoted !== false);
       return {
         type: 'deviceVerdict',
         view,
@@ -130,7 +130,7 @@ export class ArbiterClient {
         leaseUntil: last.until,
         exclusiveAfterMs: Math.max(0, exclusiveAt - now),
         reason,
-        isNoted: notes.length >= needed,
+        isNoted: records.length >= needed,
       };
     }
     const denied = answers.filter(({ verdict }) => verdict.vote === 'deny');

@@ -4,8 +4,8 @@
  */
 import { Ajv } from 'ajv';
 import { type TProperties, type TSchema, Type } from 'typebox';
-import { totalVotes } from '../base/base.ts';
-import { parseFields } from '../base/json-fields.ts';
+import { totalVotes } from '../voters/voter-set.ts';
+import { parseFields } from '../voters/json-fields.ts';
 import { type ArbiterReport, BYTES_MAX, NODE_ID_MAX, NODES_MAX } from './messages.ts';
 
 /** Unknown fields are removed and not rejected, because a newer member may add some. */

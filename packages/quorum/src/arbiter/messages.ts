@@ -5,10 +5,10 @@
  * A report carries everything that the arbiter needs to know about the cluster, including the algorithm. The arbiter
  * therefore holds one derived key per cluster and no cluster configuration.
  */
-import type { Base, NodeId } from '@systole/kernel';
-import { fieldsIn, isCount, parseFields } from '../base/json-fields.ts';
-import type { TieBreaker } from '../base/options.ts';
-import type { ViewName } from '../base/view-name.ts';
+import type { VoterSet, NodeId } from '@systole/kernel';
+import { fieldsIn, isCount, parseFields } from '../voters/json-fields.ts';
+import type { TieBreaker } from '../voters/options.ts';
+import type { ViewName } from '../voters/view-name.ts';
 
 /** The result of the node's heuristics; `none` if none are configured. */
 export type Heuristics = 'pass' | 'fail' | 'none';
@@ -24,7 +24,7 @@ export interface ArbiterReport {
   /** The view's members in ascending order. */
   readonly members: readonly NodeId[];
   readonly active: boolean;
-  readonly base: Base;
+  readonly base: VoterSet;
   /** The highest quorate view that any member of this view has been in. */
   readonly lineage: number;
   readonly heuristics: Heuristics;

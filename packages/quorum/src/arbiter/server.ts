@@ -8,8 +8,8 @@
  * vote.
  *
  * The arbiter stores no cluster state. So before a view that depends on the vote acknowledges a change, the arbiter
- * notes that only its members have the newest state. A view with none of them is denied the vote unless an operator
- * overrides that. A view's number must also exceed that of the last view granted (`base/newest-on.ts`).
+ * records that only its members have the newest state. A view with none of them is denied the vote unless an operator
+ * overrides that. A view's number must also exceed that of the last view granted (`voters/up-to-date-nodes.ts`).
  *
  * The arbiter does not grant a new view until every voter has reported or timed out, and a larger side has finished
  * forming its view. Otherwise the fastest side of a split would win, not the best.
@@ -17,23 +17,23 @@
 import { byNumber, defined, invariant, type NodeId } from '@systole/kernel';
 import { type Candidate, rankedCandidates } from './choose.ts';
 import type { ArbiterReport, ArbiterVerdict } from './messages.ts';
-import { sumOfVotes } from '../base/base.ts';
+import { sumOfVotes } from '../voters/voter-set.ts';
 import {
-  hasMoreToNote,
-  isNotedAlone,
-  mayKnowNewest,
-  type Newest,
-  newestElsewhere,
-  newestIn,
-  newestOutside,
-  newestWith,
+  hasMoreToRecord,
+  isRecordedAlone,
+  includesUpToDateNode,
+  type UpToDateNodes,
+  changesElsewhere,
+  upToDateNodesIn,
+  absentUpToDateNodes,
+  upToDateNodesWith,
   numberToExceed,
   numberTooLow,
-} from '../base/newest-on.ts';
-import { sameView, type ViewName, viewKey } from '../base/view-name.ts';
+} from '../voters/up-to-date-nodes.ts';
+import { sameView, type ViewName, viewKey } from '../voters/view-name.ts';
 
 /** The last grant, kept on disk. */
-export interface GrantRecord extends Newest {
+export interface GrantRecord extends UpToDateNodes {
   readonly grantNumber: number;
   readonly view: ViewName;
   readonly members: readonly NodeId[];
@@ -122,7 +122,7 @@ export class ArbiterServer {
     const fresh = [...this.#heard.values()].filter(({ at }) => now - at < SILENT_MS).map(({ report }) => report);
     fresh.sort((a, b) => byNumber(a.node, b.node));
     const candidates = rankedCandidates(fresh, this.#grant?.view.number ?? 0);
-    const [best] = candidates.filter((candidate) => this.#mayKnowNewest(candidate));
+    const [best] = candidates.filter((candidate) => this.#includesUpToDateNode(candidate));
     if (best === undefined) return asking === undefined ? [] : [this.#refusal(asking, candidates)];
     const effects: ArbiterEffect[] = [];
     const grant = this.#grant;
@@ -130,7 +130,7 @@ export class ArbiterServer {
     const why = isGranted ? undefined : this.#mustWait(best, fresh, now);
     if (isGranted && asking !== undefined && sameView(asking.view, best.view)) {
       grant.until = now + leaseWithMargin(GRANT_LEASE_MS);
-      effects.push(...this.#note(grant, asking));
+      effects.push(...this.#recordUpToDateNodes(grant, asking));
     } else if (!isGranted && why === undefined) {
       effects.push({ type: 'save', record: this.#give(best, fresh, now) });
       for (const reporter of best.reporters)
@@ -143,8 +143,8 @@ export class ArbiterServer {
   #refusal(report: ArbiterReport, candidates: readonly Candidate[]): ArbiterEffect {
     const vote = report.active ? 'deny' : 'wait';
     if (candidates.some(({ view }) => sameView(view, report.view))) {
-      const newestOn = newestOutside(this.#grant ?? {}, report);
-      return this.#verdict(report, vote, newestElsewhere(newestOn), { newestOn });
+      const newestOn = absentUpToDateNodes(this.#grant ?? {}, report);
+      return this.#verdict(report, vote, changesElsewhere(newestOn), { newestOn });
     }
     const reason = report.active
       ? 'this partition has fewer than half of the votes'
@@ -163,20 +163,20 @@ export class ArbiterServer {
     return { type: 'verdict', to: node, verdict };
   }
 
-  #mayKnowNewest({ report, reporters }: Candidate): boolean {
+  #includesUpToDateNode({ report, reporters }: Candidate): boolean {
     const goesOnWithout = reporters.some((one) => one.goesOnWithout === true);
     // The view became quorate without this vote, after the last view that was granted it.
     const isLater =
       report.view.number > (this.#grant?.view.number ?? 0) &&
       reporters.some(({ storedOn = [] }) => storedOn.length > 0);
     const lineage = Math.max(...reporters.map((one) => one.lineage));
-    return isLater || mayKnowNewest(this.#grant ?? {}, { ...report, lineage, goesOnWithout });
+    return isLater || includesUpToDateNode(this.#grant ?? {}, { ...report, lineage, goesOnWithout });
   }
 
-  /** Updates the note of which nodes have the newest state, from a report by the granted view. */
-  #note(grant: Grant, report: ArbiterReport): readonly ArbiterEffect[] {
-    if (!hasMoreToNote(grant, report)) return [];
-    this.#grant = { ...grant, ...newestWith(grant, report) };
+  /** Updates the record of which nodes have the newest state, from a report by the granted view. */
+  #recordUpToDateNodes(grant: Grant, report: ArbiterReport): readonly ArbiterEffect[] {
+    if (!hasMoreToRecord(grant, report)) return [];
+    this.#grant = { ...grant, ...upToDateNodesWith(grant, report) };
     return [{ type: 'save', record: recordOf(this.#grant) }];
   }
 
@@ -198,7 +198,7 @@ export class ArbiterServer {
     return this.#verdict(report, 'grant', 'this partition has the vote', {
       leaseMs: GRANT_LEASE_MS,
       exclusiveAfterMs: Math.max(0, this.#grant.othersUntil - now),
-      isNoted: isNotedAlone(this.#grant, report),
+      isNoted: isRecordedAlone(this.#grant, report),
     });
   }
 
@@ -236,7 +236,7 @@ export class ArbiterServer {
   }
 
   #give(best: Candidate, fresh: readonly ArbiterReport[], now: number): GrantRecord {
-    invariant(this.#mayKnowNewest(best), 'the vote goes only to nodes that have the acknowledged changes');
+    invariant(this.#includesUpToDateNode(best), 'the vote goes only to nodes that have the acknowledged changes');
     invariant(this.#numberToExceed(best) === undefined, 'the views that get the vote have increasing numbers');
     const before = this.#grant;
     const allSeenElsewhere =
@@ -249,7 +249,7 @@ export class ArbiterServer {
       grantNumber: (before?.grantNumber ?? 0) + 1,
       view: best.view,
       members,
-      ...newestWith(before ?? {}, best.report),
+      ...upToDateNodesWith(before ?? {}, best.report),
     };
     // If the vote moves twice within one lease, a paused first holder may still rely on its lease (law S3).
     const othersUntil = Math.max(before?.othersUntil ?? now, allSeenElsewhere ? now : before.until);
@@ -269,5 +269,5 @@ const recordOf = ({ grantNumber, view, members, ...rest }: GrantRecord): GrantRe
   grantNumber,
   view,
   members,
-  ...newestIn(rest),
+  ...upToDateNodesIn(rest),
 });

@@ -2,9 +2,9 @@
  * The quorum decision for a view. It is a pure function of the members' reports, so every member reaches the same
  * result.
  *
- * Each member's promise reports the base that it knows, any pending change to it, and its last quorate view. The newest
- * base applies. While a change is pending, the view needs a quorum of both the old and the new base (joint consensus),
- * because another view may already be acting on the new one.
+ * Each member's promise reports the voter set that it knows, any pending change to it, and its last quorate view. The
+ * newest voter set applies. While a change is pending, the view needs a quorum of both the old and the new voter set
+ * (joint consensus), because another view may already be acting on the new one.
  *
  * Every acknowledged change is on the disks of a quorum, and any two quorums intersect. That helps only if the node in
  * the intersection still has its data. A member that has lost data is therefore a learner until it has stored the
@@ -12,31 +12,31 @@
  * Otherwise an absent node may hold the only copy of the latest acknowledged change.
  *
  * Deliberate differences from votequorum: the tie breaker requires exactly half of the votes, never half − 1; `waiting`
- * is set only at process start; and a changed base survives restarts.
+ * is set only at process start; and a changed voter set survives restarts.
  */
 import {
-  type Base,
+  type VoterSet,
   byNumber,
   type NodeId,
-  type PendingBase,
+  type PendingVoterSet,
   type QuorumMemory,
   type QuorumReport,
 } from '@systole/kernel';
 import {
   bindingPending,
-  describeBase,
+  describeVoterSet,
   isTwoNodeMode,
   sumOfVotes,
   totalVotes,
   votersWithVotes,
   votesOf,
-} from '../base/base.ts';
-import { forgetfulOf, membersOfHighestLineage, newestBase } from '../base/memory.ts';
-import { type QuorumOptions, type TieBreaker, tieNode } from '../base/options.ts';
+} from '../voters/voter-set.ts';
+import { forgetfulOf, membersOfHighestLineage, newestVoterSet } from '../voters/memory.ts';
+import { type QuorumOptions, type TieBreaker, tieNode } from '../voters/options.ts';
 
-/** The result of counting a set of nodes against one base. */
+/** The result of counting a set of nodes against one voter set. */
 interface Tally {
-  readonly base: Base;
+  readonly base: VoterSet;
   readonly got: number;
   /** The minimum number of votes required. Half of the total if the tie breaker applies. */
   readonly needed: number;
@@ -48,8 +48,8 @@ interface Tally {
 /** The decision and the counts behind it. `ok` covers everything except the lease. */
 interface Verdict {
   readonly ok: boolean;
-  readonly base: Base;
-  readonly pending?: PendingBase;
+  readonly base: VoterSet;
+  readonly pending?: PendingVoterSet;
   readonly tally: Tally;
   readonly pendingTally?: Tally;
   /** The absent voters that block quorum because every member is still in `wait_for_all`. */
@@ -79,31 +79,32 @@ interface VerdictInput {
   readonly hidesLearners?: boolean;
 }
 
-/** Decides quorum. Called when a view is activated, and whenever the device's verdict or the base changes. */
+/** Decides quorum. Called when a view is activated, and whenever the device's verdict or the voter set changes. */
 export function decide(input: VerdictInput): Verdict {
   const { members, reports, hasHistory, options, deviceGranted, newestOn = [], anyMemberEndsWait = false } = input;
   const memories = reports.map((report) => report.memory);
-  const base = newestBase(memories);
+  const voterSet = newestVoterSet(memories);
   const pending = bindingPending(
-    base,
+    voterSet,
     memories.map((memory) => memory.pending),
   );
   const tieFrom = membersOfHighestLineage(memories);
-  const count = (against: Base): Tally => tally({ members, base: against, options, deviceGranted, tieFrom });
-  const now = count(base);
+  const count = (against: VoterSet): Tally => tally({ members, base: against, options, deviceGranted, tieFrom });
+  const now = count(voterSet);
   const next = pending === undefined ? undefined : count(pending.base);
   const votesSuffice = now.enough && (next?.enough ?? true);
-  const missing = votersWithVotes(base).filter((node) => !members.includes(node));
+  const missing = votersWithVotes(voterSet).filter((node) => !members.includes(node));
   const mustWait = !options.waitsOnlyAsPair || now.by === 'twoNode';
   // In two-node mode, a member without a vote was never quorate by itself, so it may not know what the absent voter did.
-  const mayEndWait = (node: NodeId): boolean => now.by !== 'twoNode' || anyMemberEndsWait || votesOf(base, node) > 0;
+  const mayEndWait = (node: NodeId): boolean =>
+    now.by !== 'twoNode' || anyMemberEndsWait || votesOf(voterSet, node) > 0;
   const isWaiting = reports.every(({ node, memory }) => memory.waiting || !mayEndWait(node));
   const waitingFor = votesSuffice && mustWait && isWaiting ? missing : [];
-  const forgetful = forgetfulOf(reports, hasHistory).filter((node) => votesOf(base, node) > 0);
-  const others = tally({ members: [...forgetful, ...missing], base, options, deviceGranted: true, tieFrom });
+  const forgetful = forgetfulOf(reports, hasHistory).filter((node) => votesOf(voterSet, node) > 0);
+  const others = tally({ members: [...forgetful, ...missing], base: voterSet, options, deviceGranted: true, tieFrom });
   const intact = tally({
     members: members.filter((node) => !forgetful.includes(node)),
-    base,
+    base: voterSet,
     options,
     deviceGranted: deviceGranted && input.hidesLearners === true,
     tieFrom,
@@ -111,7 +112,7 @@ export function decide(input: VerdictInput): Verdict {
   const mayKnowMore = votesSuffice && forgetful.length > 0 && !intact.enough && others.enough ? missing : [];
   return {
     ok: votesSuffice && waitingFor.length === 0 && mayKnowMore.length === 0,
-    base,
+    base: voterSet,
     ...(pending === undefined ? {} : { pending }),
     tally: now,
     ...(next === undefined ? {} : { pendingTally: next }),
@@ -129,8 +130,8 @@ export function decide(input: VerdictInput): Verdict {
 }
 
 /**
- * Whether `nodes` have a quorum of the base and of any change to it that may have been chosen. Used for the lease, for
- * durable entries and for choosing merge targets.
+ * Whether `nodes` have a quorum of the voter set and of any change to it that may have been chosen. Used for the lease,
+ * for durable entries and for choosing merge targets.
  *
  * The tie breaker is looked up among the members of this node's last quorate view, which inside a quorate view is that
  * view itself. With an older view, a stale remnant and a new view could both win the tie.
@@ -138,26 +139,28 @@ export function decide(input: VerdictInput): Verdict {
 export function enoughVotes(
   nodes: readonly NodeId[],
   memory: QuorumMemory,
-  others: readonly (PendingBase | undefined)[],
+  others: readonly (PendingVoterSet | undefined)[],
   deviceGranted: boolean,
   options: QuorumOptions,
 ): boolean {
   const pending = bindingPending(memory.base, [memory.pending, ...others]);
-  const bases = pending === undefined ? [memory.base] : [memory.base, pending.base];
+  const voterSets = pending === undefined ? [memory.base] : [memory.base, pending.base];
   const tieFrom = memory.lastQuorateMembers;
-  return bases.every((base) => tally({ members: nodes, base, options, deviceGranted, tieFrom }).enough);
+  return voterSets.every(
+    (voterSet) => tally({ members: nodes, base: voterSet, options, deviceGranted, tieFrom }).enough,
+  );
 }
 
 interface TallyInput {
   readonly members: readonly NodeId[];
-  readonly base: Base;
+  readonly base: VoterSet;
   readonly options: QuorumOptions;
   readonly deviceGranted: boolean;
   /** The members among which a tie-breaker list is resolved. */
   readonly tieFrom: readonly NodeId[];
 }
 
-/** Counts `members` against one base. */
+/** Counts `members` against one voter set. */
 export function tally({ members, base, options, deviceGranted, tieFrom }: TallyInput): Tally {
   const total = totalVotes(base);
   const got = sumOfVotes(base, members) + (deviceGranted ? base.deviceVotes : 0);
@@ -172,10 +175,14 @@ export function tally({ members, base, options, deviceGranted, tieFrom }: TallyI
   return { base, got, needed: helped ? total / 2 : majority, total, enough: false, by: 'none' };
 }
 
-/** The node that decides a tie in this base, if a tie breaker is configured. */
-function tieBreakerNode(setting: TieBreaker | undefined, base: Base, tieFrom: readonly NodeId[]): NodeId | undefined {
+/** The node that decides a tie in this voter set, if a tie breaker is configured. */
+function tieBreakerNode(
+  setting: TieBreaker | undefined,
+  voterSet: VoterSet,
+  tieFrom: readonly NodeId[],
+): NodeId | undefined {
   if (setting === undefined) return undefined;
-  return tieNode(setting, typeof setting === 'string' ? votersWithVotes(base) : tieFrom);
+  return tieNode(setting, typeof setting === 'string' ? votersWithVotes(voterSet) : tieFrom);
 }
 
 function forgottenReason(
@@ -218,7 +225,7 @@ function reasonFor(now: Tally, next: Tally | undefined, deviceGranted: boolean, 
   const device = now.base.deviceVotes === 0 ? '' : ofDevice;
   if (!now.enough) return `${votes}, ${now.needed} needed${device}`;
   if (next !== undefined && !next.enough) {
-    return `${votes} of the current voters, but the voters may be changing to ${describeBase(next.base, options.nameOf)}, among which this partition has ${next.got} of ${next.total} votes, ${next.needed} needed`;
+    return `${votes} of the current voters, but the voters may be changing to ${describeVoterSet(next.base, options.nameOf)}, among which this partition has ${next.got} of ${next.total} votes, ${next.needed} needed`;
   }
   if (now.by === 'twoNode') return `${votes}: one is enough with two_node`;
   if (now.by === 'tieBreaker') return `${votes}: exactly half, and the tie breaker is among the members`;

@@ -1,7 +1,7 @@
 /** Predicts whether the members keep quorum once the votes follow new settings. */
 import type { NodeId, QuorumMemory } from '@systole/kernel';
-import { desiredBase } from '../base/change.ts';
-import { quorumOptions, type QuorumSettings } from '../base/options.ts';
+import { desiredVoterSet } from '../voters/change.ts';
+import { quorumOptions, type QuorumSettings } from '../voters/options.ts';
 import { tally } from './decide.ts';
 
 export interface PlannedVotes {
@@ -17,9 +17,10 @@ export function plannedVotesProblem({ settings, members, memory, deviceGranted }
   const checked = quorumOptions(settings);
   if (!checked.ok) return checked.error.join('; ');
   const options = checked.value;
-  const base = desiredBase({ base: memory.base, options, members, left: [], windowPassed: false }) ?? memory.base;
+  const voterSet =
+    desiredVoterSet({ base: memory.base, options, members, left: [], windowPassed: false }) ?? memory.base;
   const count = (hasVote: boolean): ReturnType<typeof tally> =>
-    tally({ members, base, options, deviceGranted: hasVote, tieFrom: memory.lastQuorateMembers });
+    tally({ members, base: voterSet, options, deviceGranted: hasVote, tieFrom: memory.lastQuorateMembers });
   const { enough, got, total, needed } = count(deviceGranted);
   // A tie-breaking rule applies immediately, and the votes follow later.
   const meanwhile = tally({ members, base: memory.base, options, deviceGranted, tieFrom: memory.lastQuorateMembers });

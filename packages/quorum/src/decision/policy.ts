@@ -3,13 +3,14 @@
  * arguments.
  *
  * Messaging carries the memories in promises and installations, saves them, maintains the lease and orders changes of
- * the base. This package makes the decisions. Both implement their side of `QuorumPolicy`, so neither imports the other.
+ * the voter set. This package makes the decisions. Both implement their side of `QuorumPolicy`, so neither imports the
+ * other.
  */
 import {
-  type Base,
+  type VoterSet,
   invariant,
   type NodeId,
-  type PendingBase,
+  type PendingVoterSet,
   type QuorumChangeContext,
   type QuorumDecision,
   type QuorumDecisionInput,
@@ -17,12 +18,19 @@ import {
   type QuorumPolicy,
   type QuorumView,
 } from '@systole/kernel';
-import { bindingPending, compareBase, isPendingFor, isTwoNodeMode, votersWithVotes, votesOf } from '../base/base.ts';
-import { desiredBase } from '../base/change.ts';
-import { decodeChange, encodeChange } from '../base/change-codec.ts';
+import {
+  bindingPending,
+  compareVoterSets,
+  isPendingFor,
+  isTwoNodeMode,
+  votersWithVotes,
+  votesOf,
+} from '../voters/voter-set.ts';
+import { desiredVoterSet } from '../voters/change.ts';
+import { decodeChange, encodeChange } from '../voters/change-codec.ts';
 import { decide, enoughVotes, tally } from './decide.ts';
-import { adopt, forgetfulOf, isOld, memoryAtStart } from '../base/memory.ts';
-import type { QuorumOptions } from '../base/options.ts';
+import { adopt, forgetfulOf, isOld, memoryAtStart } from '../voters/memory.ts';
+import type { QuorumOptions } from '../voters/options.ts';
 
 export function quorumPolicy(options: QuorumOptions): QuorumPolicy {
   return {
@@ -57,7 +65,7 @@ function decideFor(input: QuorumDecisionInput, options: QuorumOptions): QuorumDe
   const isComplete = votersWithVotes(base).every((node) => members.includes(node));
   const learners = hidesLearners && !isComplete ? forgetfulOf(input.reports) : [];
   const adopted = adopt(memory, base);
-  invariant(compareBase(adopted.base, memory.base) >= 0, 'a node never returns to earlier voters');
+  invariant(compareVoterSets(adopted.base, memory.base) >= 0, 'a node never returns to earlier voters');
   const { goesOnWithout: _done, ...kept } = adopted;
   const quorate = {
     ...kept,
@@ -91,9 +99,10 @@ function proposeChange(context: QuorumChangeContext, now: number, options: Quoru
   if (unfinished?.viewNumber === view.tag.number) return undefined; // already in progress in this view
   if (unfinished !== undefined) return encodeChange({ base, next: unfinished.base });
   const windowPassed = now - activeSince >= options.lastManStandingWindowMs;
-  const next = desiredBase({ base, options, members, left, windowPassed });
+  const next = desiredVoterSet({ base, options, members, left, windowPassed });
   if (next === undefined) return undefined;
-  // Propose only a base in which these members are still a quorum. The device's vote counts only while they have it.
+  // Propose only a voter set in which these members are still a quorum. The device's vote counts only while they have
+  // it.
   const count = tally({ members, base: next, options, deviceGranted, tieFrom: memory.lastQuorateMembers });
   const rebased = reports.map((report) => ({ ...report, memory: { ...report.memory, base: next } }));
   // A learner gets a vote that the members would depend on only once it has caught up.
@@ -102,22 +111,24 @@ function proposeChange(context: QuorumChangeContext, now: number, options: Quoru
 }
 
 /**
- * Rule 6 in DESIGN.md. In two-node mode an absent voter has quorum by itself, and would keep it under the old base. Only
- * an operator, by removing that node, can guarantee that it is down.
+ * Rule 6 in DESIGN.md. In two-node mode an absent voter has quorum by itself, and would keep it under the old voter
+ * set. Only an operator, by removing that node, can guarantee that it is down.
  */
-const isPartnerAbsent = (base: Base, members: readonly NodeId[], options: QuorumOptions): boolean =>
-  isTwoNodeMode(base, options.twoNode) &&
-  votersWithVotes(base).some((node) => !members.includes(node) && options.voters.some((voter) => voter.node === node));
+const isPartnerAbsent = (voterSet: VoterSet, members: readonly NodeId[], options: QuorumOptions): boolean =>
+  isTwoNodeMode(voterSet, options.twoNode) &&
+  votersWithVotes(voterSet).some(
+    (node) => !members.includes(node) && options.voters.some((voter) => voter.node === node),
+  );
 
 /**
- * Rule 2 in DESIGN.md: adopts the base that the entry shows to be chosen, then keeps the change as pending. Within one
- * view, the first change wins.
+ * Rule 2 in DESIGN.md: adopts the voter set that the entry shows to be chosen, then keeps the change as pending. Within
+ * one view, the first change wins.
  */
 function changeReceived(body: Uint8Array, memory: QuorumMemory, view: QuorumView): QuorumMemory {
   const change = decodeChange(body);
   if (change === undefined) return memory;
   const current = adopt(memory, change.base);
-  const received: PendingBase = { base: change.next, viewNumber: view.tag.number };
+  const received: PendingVoterSet = { base: change.next, viewNumber: view.tag.number };
   const known = current.pending;
   if (!isPendingFor(current.base, received)) return current;
   if (known !== undefined && known.viewNumber >= received.viewNumber) return current;

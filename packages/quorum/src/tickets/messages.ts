@@ -5,7 +5,7 @@
  * A *lease* is a voter's grant of one ticket to one site for a limited time, which each `ask` renews. Every new lease
  * has a higher `term`, so messages about earlier leases are ignored.
  */
-import { isCount, parseFields } from '../base/json-fields.ts';
+import { isCount, parseFields } from '../voters/json-fields.ts';
 
 /** A site's request to acquire or renew a ticket. */
 export interface TicketRequest {

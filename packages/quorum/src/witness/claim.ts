@@ -1,17 +1,17 @@
 /** Inputs and verdicts common to all witnesses, and the rules for which views may claim a witness's vote. */
 import { byNumber, type NodeId } from '@systole/kernel';
-import type { DeviceVerdict, ReportedView } from '../base/device.ts';
-import { sameView, type ViewName } from '../base/view-name.ts';
-import { nodeVotes, sumOfVotes } from '../base/base.ts';
+import type { DeviceVerdict, ReportedView } from '../voters/device.ts';
+import { sameView, type ViewName } from '../voters/view-name.ts';
+import { nodeVotes, sumOfVotes } from '../voters/voter-set.ts';
 import {
-  hasMoreToNote,
-  type Newest,
-  newestElsewhere,
-  newestOutside,
-  newestWith,
+  hasMoreToRecord,
+  type UpToDateNodes,
+  changesElsewhere,
+  absentUpToDateNodes,
+  upToDateNodesWith,
   numberTooLow,
-} from '../base/newest-on.ts';
-import { type DeviceOptions, tieNode } from '../base/options.ts';
+} from '../voters/up-to-date-nodes.ts';
+import { type DeviceOptions, tieNode } from '../voters/options.ts';
 
 /** The current view, as seen by one of its members. */
 export interface WitnessView extends ReportedView {
@@ -48,7 +48,7 @@ const TIE_START_MS = 1000;
 const MINORITY_START_MS = 750;
 /** Safety factor on the wait for another node's lease, in case the holder's clock runs slower than ours. */
 export const CLOCK_MARGIN = 1.2;
-/** A new view waits this long for the vote before it loses quorum, so meanwhile it looks for a release or a new note more often. */
+/** A new view waits this long for the vote before it loses quorum, so meanwhile it looks for a release or a new record more often. */
 const NEW_VIEW_MS = 2000;
 const NEW_VIEW_POLL_MS = 250;
 
@@ -92,11 +92,11 @@ export function startAfterMs(view: WitnessView, device: DeviceOptions): number |
   return 2 * votes < of ? MINORITY_START_MS : 0;
 }
 
-/** Returns the note that a view must write even though it does not take the vote, if any. */
-export function newestWithout(before: Newest, view: WitnessView): Newest | undefined {
+/** Returns the record that a view must write even though it does not take the vote, if any. */
+export function upToDateNodesWithoutVote(before: UpToDateNodes, view: WitnessView): UpToDateNodes | undefined {
   const storing = { ...view, acknowledgesAlone: false };
-  if (view.isNeeded || view.storedOn.length === 0 || !hasMoreToNote(before, storing)) return undefined;
-  return newestWith(before, storing);
+  if (view.isNeeded || view.storedOn.length === 0 || !hasMoreToRecord(before, storing)) return undefined;
+  return upToDateNodesWith(before, storing);
 }
 
 /** A verdict that carries only a vote and a reason. */
@@ -110,9 +110,9 @@ export const verdictFor = ({ view }: WitnessView, vote: DeviceVerdict['vote'], r
 });
 
 /** The verdict for a view that may not have the newest state. */
-export function lacksNewest(view: WitnessView, noted: Newest): DeviceVerdict {
-  const newestOn = newestOutside(noted, view);
-  return { ...verdictFor(view, 'deny', newestElsewhere(newestOn)), newestOn };
+export function deniedAsOutdated(view: WitnessView, recorded: UpToDateNodes): DeviceVerdict {
+  const newestOn = absentUpToDateNodes(recorded, view);
+  return { ...verdictFor(view, 'deny', changesElsewhere(newestOn)), newestOn };
 }
 
 /** The verdict for a view whose number is not above that of an earlier holder of the vote. */

@@ -17,9 +17,9 @@
  * If the storage path hangs, the lease is not renewed and expires. A write that completes late affects only this node's
  * own slot, and carries a ballot that is outdated by then.
  *
- * The note of which nodes have the newest state is stored in the same slot, by the write that takes or renews the vote.
- * It takes effect only if the following read finds no higher ballot, which ensures that any later contender has read
- * it. A view that does not take the vote writes only the note.
+ * The record of which nodes have the newest state is stored in the same slot, by the write that takes or renews the
+ * vote. It takes effect only if the following read finds no higher ballot, which ensures that any later contender has
+ * read it. A view that does not take the vote writes only the record.
  *
  * A node releases its lease with a flag in its slot. The ballot stays, which shows that all lower ones have ended too.
  *
@@ -29,26 +29,26 @@
  * See Gafni and Lamport, "Disk Paxos" (2003).
  */
 import type { NodeId } from '@systole/kernel';
-import type { DeviceVerdict } from '../base/device.ts';
-import type { DeviceOptions } from '../base/options.ts';
+import type { DeviceVerdict } from '../voters/device.ts';
+import type { DeviceOptions } from '../voters/options.ts';
 import {
-  hasMoreToNote,
-  isNotedAlone,
-  isSameNewest,
-  mayKnowNewest,
-  type Newest,
-  newestWith,
+  hasMoreToRecord,
+  isRecordedAlone,
+  sameUpToDateNodes,
+  includesUpToDateNode,
+  type UpToDateNodes,
+  upToDateNodesWith,
   numberToExceed,
-} from '../base/newest-on.ts';
-import { sameView, type ViewName } from '../base/view-name.ts';
+} from '../voters/up-to-date-nodes.ts';
+import { sameView, type ViewName } from '../voters/view-name.ts';
 import { CheckSchedule } from './check-schedule.ts';
 import {
   CLOCK_MARGIN,
   hasDeparted,
-  lacksNewest,
+  deniedAsOutdated,
   mayStillBeReliedOn,
   mustRelease,
-  newestWithout,
+  upToDateNodesWithoutVote,
   notNeeded,
   pollWhileDeniedMs,
   renumbering,
@@ -57,7 +57,14 @@ import {
   verdictFor,
   type WitnessView,
 } from './claim.ts';
-import { decodeNote, decodeSlot, decodeViewCopy, encodeSlot, type NewestNote, type Slot } from './slot.ts';
+import {
+  decodeUpToDateRecord,
+  decodeSlot,
+  decodeViewCopy,
+  encodeSlot,
+  type UpToDateRecord,
+  type Slot,
+} from './slot.ts';
 
 export const DISK_LEASE_MS = 5000;
 const DISK_INTERVAL_MS = 1000;
@@ -94,15 +101,15 @@ interface DiskWitnessOptions {
 /** The last contents read from a slot, and when they last changed. */
 interface Seen {
   readonly slot: Slot | 'empty' | 'torn';
-  /** The slot's note, which is readable even if the slot is torn. */
-  readonly note: NewestNote | undefined;
+  /** The slot's record, which is readable even if the slot is torn. */
+  readonly record: UpToDateRecord | undefined;
   /** The last view for which the slot's owner took the vote. Readable even if the slot is torn. */
   readonly view: ViewName | undefined;
   readonly text: string;
   readonly changedAt: number;
 }
 
-type PaxosPhase = 'poll' | 'promise' | 'accept' | 'renew' | 'note' | 'release' | 'check';
+type PaxosPhase = 'poll' | 'promise' | 'accept' | 'renew' | 'record' | 'release' | 'check';
 
 export class DiskWitness {
   readonly #options: DiskWitnessOptions;
@@ -208,8 +215,8 @@ export class DiskWitness {
     // After an unfinished promise, complete a new ballot before renewing. Otherwise the vote would be held under an
     // older ballot than the one promised.
     if (this.#own.accepted !== this.#own.promised) return this.#promise();
-    const noted = this.#noting(newestWith(this.#newest, view), this.#own.accepted);
-    return this.#write('renew', { ...this.#own, ...noted, sequence: (this.#own.sequence + 1) >>> 0 });
+    const recorded = this.#recording(upToDateNodesWith(this.#upToDateNodes, view), this.#own.accepted);
+    return this.#write('renew', { ...this.#own, ...recorded, sequence: (this.#own.sequence + 1) >>> 0 });
   }
 
   get #retryMs(): number {
@@ -240,20 +247,20 @@ export class DiskWitness {
       const bytes = slots[index];
       if (bytes === undefined) continue;
       const slot = decodeSlot(bytes);
-      const note = decodeNote(bytes);
+      const record = decodeUpToDateRecord(bytes);
       const view = typeof slot === 'object' ? slot.view : decodeViewCopy(bytes);
       if (node === this.#options.self) {
         this.#ownBytes = bytes;
-        this.#recordOwnSlot({ slot, note, view, text: 'previous run', changedAt: now });
+        this.#recordOwnSlot({ slot, record, view, text: 'previous run', changedAt: now });
         continue;
       }
-      // Ignore the note and the release when detecting changes: writing them does not renew a lease.
+      // Ignore the record and the release when detecting changes: writing them does not renew a lease.
       const text =
         typeof slot === 'object'
           ? JSON.stringify({ ...slot, newest: undefined, isReleased: undefined })
           : `${slot} ${String(new Uint8Array(bytes).at(-1))}`;
       const before = this.#seen.get(node);
-      this.#seen.set(node, { slot, note, view, text, changedAt: before?.text === text ? before.changedAt : now });
+      this.#seen.set(node, { slot, record, view, text, changedAt: before?.text === text ? before.changedAt : now });
     }
   }
 
@@ -262,11 +269,11 @@ export class DiskWitness {
    * node's.
    */
   #recordOwnSlot(seen: Seen): void {
-    const { slot, note, view = this.#own.view } = seen;
+    const { slot, record, view = this.#own.view } = seen;
     if (this.#isKnown) return;
     this.#isKnown = true;
     if (slot === 'empty') return;
-    this.#own = { ...this.#own, view, viewCopy: view, ...(note === undefined ? {} : { newest: note }) };
+    this.#own = { ...this.#own, view, viewCopy: view, ...(record === undefined ? {} : { newest: record }) };
     this.#seen.set(this.#options.self, seen);
     if (slot === 'torn') return;
     const { promised, accepted, members, base, sequence, isReleased = false } = slot;
@@ -290,7 +297,7 @@ export class DiskWitness {
       case 'promise':
         if (!view.isNeeded) return this.#consider(view, now);
         if (isBeaten) return this.#wait(now, this.#retryMs);
-        if (this.#liveLease() !== undefined || !mayKnowNewest(this.#newest, view))
+        if (this.#liveLease() !== undefined || !includesUpToDateNode(this.#upToDateNodes, view))
           return this.#wait(now, DISK_INTERVAL_MS);
         return this.#renumbering(view, now) ?? this.#accept(view, now);
       case 'accept':
@@ -303,7 +310,7 @@ export class DiskWitness {
         if (isBeaten) return this.#promise();
         if (!sameView(this.#own.view, view.view)) return this.#wait(now, 0);
         return this.#hold(view, now);
-      case 'note':
+      case 'record':
         return this.#wait(now, 0); // further members may have stored the CIB meanwhile
     }
   }
@@ -330,38 +337,38 @@ export class DiskWitness {
     else this.#checks.failed({ kind: 'failed', problem: 'the disk does not store what is written to it' }, now);
   }
 
-  /** The newest of all notes on the disk. */
-  get #lastNote(): NewestNote | undefined {
-    const notes = [this.#own.newest, ...[...this.#seen.values()].map(({ note }) => note)];
-    return notes.reduce((best, note) => (note !== undefined && isLater(note, best) ? note : best), undefined);
+  /** The newest of all records on the disk. */
+  get #lastUpToDateRecord(): UpToDateRecord | undefined {
+    const records = [this.#own.newest, ...[...this.#seen.values()].map(({ record }) => record)];
+    return records.reduce((best, record) => (record !== undefined && isLater(record, best) ? record : best), undefined);
   }
 
-  get #newest(): Newest {
-    const note = this.#lastNote;
-    if (note === undefined) return {};
-    return { newestOn: note.nodes, ...(note.since === undefined ? {} : { newestSince: note.since }) };
+  get #upToDateNodes(): UpToDateNodes {
+    const record = this.#lastUpToDateRecord;
+    if (record === undefined) return {};
+    return { newestOn: record.nodes, ...(record.since === undefined ? {} : { newestSince: record.since }) };
   }
 
-  /** The slot fields that make `newest` the effective note. */
-  #noting(newest: Newest, ballot: number): Pick<Slot, 'newest'> {
+  /** The slot fields that make `newest` the effective record. */
+  #recording(newest: UpToDateNodes, ballot: number): Pick<Slot, 'newest'> {
     const { newestOn: nodes, newestSince: since } = newest;
-    const before = this.#lastNote;
+    const before = this.#lastUpToDateRecord;
     if (nodes === undefined) return {};
-    // Copy an unchanged note into our own slot, because the slot that holds it may be torn by a power failure.
-    if (before !== undefined && isSameNewest(this.#newest, newest)) return { newest: before };
+    // Copy an unchanged record into our own slot, because the slot that holds it may be torn by a power failure.
+    if (before !== undefined && sameUpToDateNodes(this.#upToDateNodes, newest)) return { newest: before };
     return { newest: { number: (before?.number ?? 0) + 1, ballot, nodes, ...(since === undefined ? {} : { since }) } };
   }
 
   /** Decides after a poll whether to claim the vote. */
   #consider(view: WitnessView, now: number): readonly DiskEffect[] {
-    const newest = newestWithout(this.#newest, view);
+    const newest = upToDateNodesWithoutVote(this.#upToDateNodes, view);
     if (newest !== undefined) {
-      const noted = this.#noting(newest, this.#own.accepted);
-      return this.#renumbering(view, now) ?? this.#write('note', { ...this.#own, ...noted });
+      const recorded = this.#recording(newest, this.#own.accepted);
+      return this.#renumbering(view, now) ?? this.#write('record', { ...this.#own, ...recorded });
     }
     const startAfter = view.isNeeded ? startAfterMs(view, this.#options.device) : undefined;
     if (startAfter === undefined) return this.#idle(now);
-    if (this.#liveLease() !== undefined || !mayKnowNewest(this.#newest, view))
+    if (this.#liveLease() !== undefined || !includesUpToDateNode(this.#upToDateNodes, view))
       return this.#wait(now, pollWhileDeniedMs(now - this.#viewSince, DISK_INTERVAL_MS));
     const startAt = this.#viewSince + startAfter;
     return this.#renumbering(view, now) ?? (now < startAt ? this.#wait(now, startAt - now) : this.#promise());
@@ -373,7 +380,7 @@ export class DiskWitness {
    */
   #renumbering(view: WitnessView, now: number): readonly DiskEffect[] | undefined {
     const granted = [this.#own.view, ...[...this.#seen.values()].map((seen) => seen.view)];
-    const mustExceed = this.#isHeldBy(view, now) ? undefined : numberToExceed(view.view, granted, this.#newest);
+    const mustExceed = this.#isHeldBy(view, now) ? undefined : numberToExceed(view.view, granted, this.#upToDateNodes);
     if (mustExceed === undefined) return undefined;
     this.#schedulePoll(now, DISK_INTERVAL_MS);
     return [renumbering(view, mustExceed)];
@@ -402,8 +409,8 @@ export class DiskWitness {
       members,
       base: { generation, revision },
     };
-    const noted = this.#noting(newestWith(this.#newest, view), promised);
-    return this.#write('accept', { ...this.#own, ...accepted, ...noted, sequence: (sequence + 1) >>> 0 });
+    const recorded = this.#recording(upToDateNodesWith(this.#upToDateNodes, view), promised);
+    return this.#write('accept', { ...this.#own, ...accepted, ...recorded, sequence: (sequence + 1) >>> 0 });
   }
 
   #hold(view: WitnessView, now: number): readonly DiskEffect[] {
@@ -415,10 +422,10 @@ export class DiskWitness {
     const exclusiveAfterMs = Math.ceil(Math.max(left * CLOCK_MARGIN, this.#reliedOnUntil - now));
     this.#checks.passed(now);
     const verdict = verdictFor(view, 'grant', 'the witness disk votes for this partition');
-    const noted = this.#newest;
-    const isNoted = isNotedAlone(noted, view);
-    // The note may have become outdated while the disk operation was in progress.
-    this.#pollAt = hasMoreToNote(noted, view) ? now : this.#began + DISK_INTERVAL_MS;
+    const recorded = this.#upToDateNodes;
+    const isNoted = isRecordedAlone(recorded, view);
+    // The record may have become outdated while the disk operation was in progress.
+    this.#pollAt = hasMoreToRecord(recorded, view) ? now : this.#began + DISK_INTERVAL_MS;
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs, isNoted }];
   }
 
@@ -447,7 +454,7 @@ export class DiskWitness {
     }
     if (startAfterMs(view, this.#options.device) === undefined)
       return [verdictFor(view, 'deny', 'this partition has fewer than half of the votes')];
-    if (!mayKnowNewest(this.#newest, view)) return [lacksNewest(view, this.#newest)];
+    if (!includesUpToDateNode(this.#upToDateNodes, view)) return [deniedAsOutdated(view, this.#upToDateNodes)];
     return [verdictFor(view, 'wait', "requesting the disk's vote")];
   }
 
@@ -505,5 +512,5 @@ export class DiskWitness {
   }
 }
 
-const isLater = (note: NewestNote, than: NewestNote | undefined): boolean =>
-  than === undefined || note.number > than.number || (note.number === than.number && note.ballot > than.ballot);
+const isLater = (record: UpToDateRecord, than: UpToDateRecord | undefined): boolean =>
+  than === undefined || record.number > than.number || (record.number === than.number && record.ballot > than.ballot);

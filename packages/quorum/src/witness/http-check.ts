@@ -1,6 +1,6 @@
 /**
  * Checks that an HTTP server implements compare-and-swap. The check uses the witness's own object, because credentials
- * may be valid for no other, and leaves its lease and its note unchanged.
+ * may be valid for no other, and leaves its lease and its record unchanged.
  */
 import type { CheckFailure } from './check-schedule.ts';
 import {

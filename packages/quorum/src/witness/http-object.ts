@@ -1,10 +1,10 @@
 /** The contents of an HTTP witness's object, and the requests that read and write it. */
 import type { NodeId } from '@systole/kernel';
-import type { Newest } from '../base/newest-on.ts';
-import { sameView, type ViewName } from '../base/view-name.ts';
+import type { UpToDateNodes } from '../voters/up-to-date-nodes.ts';
+import { sameView, type ViewName } from '../voters/view-name.ts';
 
 /** The JSON contents of the object. */
-export interface HttpRecord extends Newest {
+export interface HttpRecord extends UpToDateNodes {
   readonly cluster: string;
   readonly node: NodeId;
   readonly incarnation: number;

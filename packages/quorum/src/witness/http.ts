@@ -7,34 +7,34 @@
  * has been unchanged for 1.2 lease periods on their own clock. A write whose response was lost may have succeeded, so
  * the object is read again before anything else is done.
  *
- * The object also holds the note of which nodes have the newest state. A view that does not take the vote updates only
- * the note, which neither acquires nor renews a lease.
+ * The object also holds the record of which nodes have the newest state. A view that does not take the vote updates only
+ * the record, which neither acquires nor renews a lease.
  *
  * The server's compare-and-swap is not taken on trust. The write that acquires the vote is repeated with the same
  * condition, and the vote counts only if the server rejects that. While nobody holds the vote, every member runs
  * `http-check.ts` periodically.
  */
 import type { NodeId } from '@systole/kernel';
-import type { DeviceVerdict } from '../base/device.ts';
-import type { DeviceOptions } from '../base/options.ts';
+import type { DeviceVerdict } from '../voters/device.ts';
+import type { DeviceOptions } from '../voters/options.ts';
 import {
-  hasMoreToNote,
-  isNotedAlone,
-  mayKnowNewest,
-  type Newest,
-  newestIn,
-  newestWith,
+  hasMoreToRecord,
+  isRecordedAlone,
+  includesUpToDateNode,
+  type UpToDateNodes,
+  upToDateNodesIn,
+  upToDateNodesWith,
   numberToExceed,
-} from '../base/newest-on.ts';
-import { sameView } from '../base/view-name.ts';
+} from '../voters/up-to-date-nodes.ts';
+import { sameView } from '../voters/view-name.ts';
 import { CheckSchedule } from './check-schedule.ts';
 import {
   CLOCK_MARGIN,
   hasDeparted,
-  lacksNewest,
+  deniedAsOutdated,
   mayStillBeReliedOn,
   mustRelease,
-  newestWithout,
+  upToDateNodesWithoutVote,
   notNeeded,
   pollWhileDeniedMs,
   renumbering,
@@ -109,10 +109,10 @@ export class HttpWitness {
   /** The object's ETag after our own last write. */
   #ownEtag: string | undefined;
   #problem: string | undefined;
-  /** The write in progress, unless it only updates the note or releases the lease. */
+  /** The write in progress, unless it only updates the record or releases the lease. */
   #claim: Claim | undefined;
-  /** The note stored in the object. */
-  #newest: Newest = {};
+  /** The record stored in the object. */
+  #upToDateNodes: UpToDateNodes = {};
   /** Until when absent nodes may rely on a lease that ended early. */
   #reliedOnUntil = 0;
   readonly #checks: CheckSchedule;
@@ -166,7 +166,7 @@ export class HttpWitness {
         return [...this.#outlook(now), ...effects];
       }
       case 'written':
-        // After a note, further members may have stored the CIB.
+        // After a record, further members may have stored the CIB.
         return claim === undefined ? this.#wait(now, 0) : this.#claimed(claim, answer.etag, now);
       case 'changed':
         return claim?.etag === undefined ? this.#wait(now, 0) : this.#hold(claim, claim.etag, now);
@@ -191,7 +191,7 @@ export class HttpWitness {
     const isExpected =
       (this.#problem ?? this.problem) === undefined &&
       startAfterMs(view, this.#options.device) !== undefined &&
-      mayKnowNewest(this.#newest, view) &&
+      includesUpToDateNode(this.#upToDateNodes, view) &&
       (this.#takenMs === 0 || (holder !== undefined && sameView(holder, view.view)));
     return [
       { ...verdictFor(view, 'wait', requesting), expectedBy: this.#viewSince + (isExpected ? CLAIM_WAIT_MS : 0) },
@@ -217,7 +217,7 @@ export class HttpWitness {
 
   #put(view: WitnessView, ifEtag: string | undefined): HttpEffect {
     this.#sequence += 1;
-    const record = { ...this.#recordFor(view, this.#sequence), ...newestWith(this.#newest, view) };
+    const record = { ...this.#recordFor(view, this.#sequence), ...upToDateNodesWith(this.#upToDateNodes, view) };
     this.#claim = { view, record, ifEtag };
     return put(ifEtag, record);
   }
@@ -241,13 +241,17 @@ export class HttpWitness {
     }
     if (record !== undefined && isStaleRecord(record) && this.#takenMs > 0 && this.problem === undefined)
       this.#checks.failed(staleWriteAccepted(), now);
-    this.#newest = newestIn(record);
-    return this.#note(etag, record, now) ?? this.#release(etag, record) ?? this.#acquire(etag, now);
+    this.#upToDateNodes = upToDateNodesIn(record);
+    return this.#recordUpToDateNodes(etag, record, now) ?? this.#release(etag, record) ?? this.#acquire(etag, now);
   }
 
-  #note(etag: string | undefined, record: HttpRecord | undefined, now: number): readonly HttpEffect[] | undefined {
+  #recordUpToDateNodes(
+    etag: string | undefined,
+    record: HttpRecord | undefined,
+    now: number,
+  ): readonly HttpEffect[] | undefined {
     const view = this.#claimant;
-    const newest = view === undefined ? undefined : newestWithout(this.#newest, view);
+    const newest = view === undefined ? undefined : upToDateNodesWithoutVote(this.#upToDateNodes, view);
     if (view === undefined || newest === undefined || (record === undefined && this.#takenMs > 0)) return undefined;
     return this.#renumbering(view, now) ?? [put(etag, { ...(record ?? this.#recordFor(view, 0)), ...newest })];
   }
@@ -267,7 +271,7 @@ export class HttpWitness {
     if (view === undefined || startAfter === undefined)
       return this.#beginCheck(etag, now) ?? this.#wait(now, HTTP_INTERVAL_MS);
     const pollMs = pollWhileDeniedMs(now - this.#viewSince, HTTP_INTERVAL_MS);
-    if (!mayKnowNewest(this.#newest, view)) return this.#wait(now, pollMs);
+    if (!includesUpToDateNode(this.#upToDateNodes, view)) return this.#wait(now, pollMs);
     if (this.#takenMs > 0) return this.#wait(now, Math.min(this.#takenMs, pollMs));
     const tooLow = this.#renumbering(view, now);
     if (tooLow !== undefined) return tooLow;
@@ -304,7 +308,7 @@ export class HttpWitness {
 
   /** Requests a higher view number. Returns undefined if the view's number exceeds that of the last holder. */
   #renumbering(view: WitnessView, now: number): readonly HttpEffect[] | undefined {
-    const mustExceed = numberToExceed(view.view, [this.#seen?.record?.view], this.#newest);
+    const mustExceed = numberToExceed(view.view, [this.#seen?.record?.view], this.#upToDateNodes);
     if (mustExceed === undefined) return undefined;
     this.#schedulePoll(now, HTTP_INTERVAL_MS);
     return [renumbering(view, mustExceed)];
@@ -346,7 +350,7 @@ export class HttpWitness {
 
   #hold(claim: Claim, etag: string, now: number): readonly HttpEffect[] {
     const view = this.#claimant;
-    this.#newest = newestIn(claim.record);
+    this.#upToDateNodes = upToDateNodesIn(claim.record);
     this.#ownEtag = etag;
     this.#checks.passed(now);
     if (view === undefined || view.hasLeft === true || !sameView(claim.view.view, view.view)) return this.#wait(now, 0);
@@ -355,9 +359,9 @@ export class HttpWitness {
     const left = isMoved ? Math.max(0, before.until - now) : 0;
     this.#isBusy = false;
     this.#held = { view, until: this.#began + HTTP_LEASE_MS };
-    const isNoted = isNotedAlone(this.#newest, view);
-    // The note may have become outdated while the request was in progress.
-    this.#pollAt = hasMoreToNote(this.#newest, view) ? now : this.#began + HTTP_INTERVAL_MS;
+    const isNoted = isRecordedAlone(this.#upToDateNodes, view);
+    // The record may have become outdated while the request was in progress.
+    this.#pollAt = hasMoreToRecord(this.#upToDateNodes, view) ? now : this.#began + HTTP_INTERVAL_MS;
     const verdict = verdictFor(view, 'grant', 'the witness votes for this partition');
     const exclusiveAfterMs = Math.ceil(Math.max(left * CLOCK_MARGIN, this.#reliedOnUntil - now));
     return [{ ...verdict, leaseUntil: this.#held.until, exclusiveAfterMs, isNoted }];
@@ -379,7 +383,7 @@ export class HttpWitness {
     if (!view.isNeeded) return [verdictFor(view, 'wait', unusable ?? notNeeded)];
     if (startAfterMs(view, this.#options.device) === undefined)
       return [verdictFor(view, 'deny', 'this partition has fewer than half of the votes')];
-    if (!mayKnowNewest(this.#newest, view)) return [lacksNewest(view, this.#newest)];
+    if (!includesUpToDateNode(this.#upToDateNodes, view)) return [deniedAsOutdated(view, this.#upToDateNodes)];
     if (unusable !== undefined) return [verdictFor(view, 'wait', unusable)];
     if (this.#takenMs === 0) return [verdictFor(view, 'wait', requesting)];
     const members = this.#seen?.record?.members ?? [];

@@ -7,17 +7,17 @@
  *     slots    4096 bytes each, one per node, written only by that node
  *
  * A slot contains magic u32, version u8, released u8, node u16, incarnation u48, promised ballot u48, accepted ballot u48, view
- * number u48, view hash u32, sequence u32, base generation u16 and revision u32, and members (count u8, u16 each). Its
- * last 4 bytes are a CRC-32 of the rest, which detects a write torn by a power failure.
+ * number u48, view hash u32, sequence u32, voter set generation u16 and revision u32, and members (count u8, u16 each).
+ * Its last 4 bytes are a CRC-32 of the rest, which detects a write torn by a power failure.
  *
- * From byte 2048, a slot may hold the note of which nodes have the newest state: number u48, ballot u48, nodes (count
+ * From byte 2048, a slot may hold the record of which nodes have the newest state: number u48, ballot u48, nodes (count
  * u8, u16 each), at byte 2192 the view that they must remember (u48, 0 for none), and at byte 2300 a separate CRC-32.
- * The note lies within one sector, so it remains readable if the slot is torn. For the same reason, a copy of the view
+ * The record lies within one sector, so it remains readable if the slot is torn. For the same reason, a copy of the view
  * may follow at byte 2304: number u48, hash u32 and a CRC-32 of both.
  */
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '@systole/kernel';
-import type { ViewName } from '../base/view-name.ts';
+import type { ViewName } from '../voters/view-name.ts';
 
 export const SLOT_BYTES = 4096;
 /** Byte offset of the witness area on the device. */
@@ -50,7 +50,7 @@ export interface Slot {
   readonly sequence: number;
   /** The lease has ended early. Releases before 0.4.0 ignore this, and wait for it to expire. */
   readonly isReleased?: boolean;
-  readonly newest?: NewestNote;
+  readonly newest?: UpToDateRecord;
   /** A copy of `view` that survives a torn write. Older releases do not write it. */
   readonly viewCopy?: ViewName;
 }
@@ -59,7 +59,7 @@ export interface Slot {
  * Records which nodes alone have the latest acknowledged changes. Notes are ordered by number, then by ballot, and the
  * highest applies.
  */
-export interface NewestNote {
+export interface UpToDateRecord {
   readonly number: number;
   /** The ballot under which the writer last held the vote. */
   readonly ballot: number;
@@ -88,7 +88,7 @@ export function encodeSlot(slot: Slot): Uint8Array {
   const members = slot.members.slice(0, membersMax);
   view.setUint8(46, members.length);
   for (const [index, node] of members.entries()) view.setUint16(48 + 2 * index, node);
-  if (slot.newest !== undefined) encodeNote(bytes, slot.newest);
+  if (slot.newest !== undefined) encodeUpToDateRecord(bytes, slot.newest);
   if (slot.viewCopy !== undefined) encodeViewCopy(bytes, slot.viewCopy);
   view.setUint32(SLOT_BYTES - 4, crc32(bytes.subarray(0, SLOT_BYTES - 4)));
   return bytes;
@@ -101,7 +101,7 @@ function setU48(view: DataView, at: number, value: number): void {
 
 const getU48 = (view: DataView, at: number): number => view.getUint16(at) * 2 ** 32 + view.getUint32(at + 2);
 
-function encodeNote(bytes: Uint8Array, { number, ballot, nodes, since = 0 }: NewestNote): void {
+function encodeUpToDateRecord(bytes: Uint8Array, { number, ballot, nodes, since = 0 }: UpToDateRecord): void {
   const view = new DataView(bytes.buffer);
   setU48(view, noteAt, number);
   setU48(view, noteAt + 6, ballot);
@@ -112,8 +112,8 @@ function encodeNote(bytes: Uint8Array, { number, ballot, nodes, since = 0 }: New
   view.setUint32(noteSumAt, crc32(bytes.subarray(noteAt, noteSumAt)));
 }
 
-/** Decodes a slot's note, even if the slot is torn. Returns undefined if there is no intact note. */
-export function decodeNote(bytes: Uint8Array): NewestNote | undefined {
+/** Decodes a slot's record, even if the slot is torn. Returns undefined if there is no intact record. */
+export function decodeUpToDateRecord(bytes: Uint8Array): UpToDateRecord | undefined {
   if (bytes.length !== SLOT_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   const [number, count] = [getU48(view, noteAt), view.getUint8(noteAt + 12)];
@@ -145,7 +145,7 @@ export function decodeSlot(bytes: Uint8Array): Slot | 'empty' | 'torn' {
   if (bytes.every((byte) => byte === 0)) return 'empty';
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   const u48 = (at: number): number => getU48(view, at);
-  const newest = decodeNote(bytes);
+  const newest = decodeUpToDateRecord(bytes);
   const viewCopy = decodeViewCopy(bytes);
   const isWhole = view.getUint32(SLOT_BYTES - 4) === crc32(bytes.subarray(0, SLOT_BYTES - 4));
   const count = view.getUint8(46);

@@ -24,7 +24,7 @@ export function withQuorumSettings(
   const tieBreaker =
     tie === undefined ? settings.autoTieBreaker : typeof tie === 'string' || tie === null ? tie : idsOf(tie);
   const rules = quorumRules({ ...settings, twoNode: twoNode ?? false, autoTieBreaker: tieBreaker ?? false });
-  const base = {
+  const voterSet = {
     generation,
     revision,
     voters: voters.map(({ node, votes }) => ({ node, votes: change.votes?.[nameOf(node) ?? ''] ?? votes })),
@@ -34,12 +34,13 @@ export function withQuorumSettings(
   return {
     ...facts,
     votes: { ...facts.votes, ...change.votes },
-    isQuorum: (members, hasDeviceVote) => enoughVotes(idsOf(members), { ...memory, base }, [], hasDeviceVote, rules),
+    isQuorum: (members, hasDeviceVote) =>
+      enoughVotes(idsOf(members), { ...memory, base: voterSet }, [], hasDeviceVote, rules),
     report: {
       ...facts.report,
       quorum: {
         ...quorum,
-        isTwoNode: isTwoNodeMode(base, twoNode ?? false),
+        isTwoNode: isTwoNodeMode(voterSet, twoNode ?? false),
         ...(device === undefined || change.device === null ? {} : { device }),
       },
     },

@@ -116,7 +116,7 @@ export class ArbiterTransport implements QuorumDeviceTransport {
     this.#areBehind = areBehind;
   }
 
-  /** Call whenever the engine's view, activity or voter base may have changed. */
+  /** Call whenever the engine's view, activity or voter set may have changed. */
   update(status: EngineStatus): void {
     const effects = this.#voter.update(status, systemClock.now());
     if (effects === undefined) return;

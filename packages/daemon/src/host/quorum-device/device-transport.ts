@@ -2,7 +2,7 @@
 import type { ClusterKey, EngineInput, EngineStatus } from '@systole/messaging';
 
 export interface QuorumDeviceTransport {
-  /** Call whenever the engine's view, activity or voter base may have changed. */
+  /** Call whenever the engine's view, activity or voter set may have changed. */
   update(status: EngineStatus): void;
   /** Switches to a new set of cluster keys. */
   useKeys(keys: readonly ClusterKey[]): void;

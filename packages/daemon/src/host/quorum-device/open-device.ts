@@ -27,7 +27,7 @@ export function openDevice(
   }
 }
 
-/** Whether an open transport can be kept. It follows key rotations by itself, and the votes are taken from the base. */
+/** Whether an open transport can be kept. It follows key rotations by itself, and the votes are taken from the voter set. */
 export function isSameDevice(one: QuorumDeviceOptions | undefined, other: QuorumDeviceOptions | undefined): boolean {
   const identity = (options: QuorumDeviceOptions | undefined): string | undefined =>
     options &&

@@ -3,7 +3,7 @@
  * request can still be executed later.
  */
 import type { HttpAnswer, HttpRequest } from '@systole/node';
-import type { Newest } from '@systole/quorum';
+import type { UpToDateNodes } from '@systole/quorum';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { Machine } from '../machines/machine.ts';
 import { StoragePaths } from '../machines/storage-paths.ts';
@@ -24,7 +24,7 @@ export class HttpObject {
   }
 
   get notedView(): number {
-    return (JSON.parse(this.#stored?.body ?? '{}') as Newest).newestSince ?? 0;
+    return (JSON.parse(this.#stored?.body ?? '{}') as UpToDateNodes).newestSince ?? 0;
   }
 
   ask(machine: Machine, request: HttpRequest, answered: (answer: HttpAnswer) => void): void {

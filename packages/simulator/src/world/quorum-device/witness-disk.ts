@@ -4,7 +4,7 @@
  */
 import type { DiskAnswer, DiskRequest } from '@systole/node';
 import { nodeIdOf } from '@systole/kernel';
-import { decodeNote, SLOT_BYTES } from '@systole/quorum';
+import { decodeUpToDateRecord, SLOT_BYTES } from '@systole/quorum';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import type { Machine } from '../machines/machine.ts';
 import { StoragePaths } from '../machines/storage-paths.ts';
@@ -25,7 +25,7 @@ export class WitnessDisk {
   }
 
   get notedView(): number {
-    return Math.max(...this.#slots.map((slot) => decodeNote(slot)?.since ?? 0));
+    return Math.max(...this.#slots.map((slot) => decodeUpToDateRecord(slot)?.since ?? 0));
   }
 
   ask(machine: Machine, request: DiskRequest, answered: (answer: DiskAnswer) => void): void {

@@ -1,13 +1,13 @@
 /**
  * Decides whether a running node may switch from one set of quorum settings to another.
  *
- * Votes are part of the base, and change by consensus. The rule that breaks a tie and the identity of the device are
- * local settings, so an interrupted change leaves some nodes with the old value and some with the new one. Two different
- * rules, or two different devices, could each give quorum to one half. A plain majority is compatible with any one of
- * them. Every node therefore passes through it, and no node switches before all have accepted the step.
+ * Votes are part of the voter set, and change by consensus. The rule that breaks a tie and the identity of the device
+ * are local settings, so an interrupted change leaves some nodes with the old value and some with the new one. Two
+ * different rules, or two different devices, could each give quorum to one half. A plain majority is compatible with
+ * any one of them. Every node therefore passes through it, and no node switches before all have accepted the step.
  */
 import type { QuorumMemory } from '@systole/kernel';
-import { nodeVotes } from './base.ts';
+import { nodeVotes } from './voter-set.ts';
 import { deviceVotesFor, quorumOptions, type QuorumOptions, type QuorumSettings } from './options.ts';
 
 export interface SettingsChange {

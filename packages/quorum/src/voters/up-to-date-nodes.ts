@@ -1,43 +1,44 @@
 /**
- * The quorum device's *note* of which nodes have the latest acknowledged changes. The device stores no CIB, so two
+ * The quorum device's *record* of which nodes have the latest acknowledged changes. The device stores no CIB, so two
  * views that it made quorate may have no member in common. Before a change is acknowledged with the help of its vote,
- * the device therefore notes the nodes that alone have the newest state, and afterwards votes only for views that
+ * the device therefore records the nodes that alone have the newest state, and afterwards votes only for views that
  * include one of them.
  *
  * A node name does not identify a disk: a clone may have used the name, or an old disk image may have been restored.
- * The note therefore also contains the number of a view that these nodes must remember.
+ * The record therefore also contains the number of a view that these nodes must remember.
  *
  * Of two CIBs, the one from the higher-numbered quorate view wins. Disjoint views choose their numbers independently,
  * so the device grants its vote only to increasing view numbers.
  */
-import { type Base, byNumber, type NodeId } from '@systole/kernel';
-import { sumOfVotes, totalVotes } from './base.ts';
+import { type VoterSet, byNumber, type NodeId } from '@systole/kernel';
+import { sumOfVotes, totalVotes } from './voter-set.ts';
 import type { ReportedView } from './device.ts';
 import { sameView, type ViewName } from './view-name.ts';
 
-/** The note, in the form common to all three kinds of device. */
-export interface Newest {
+/** The record, in the form common to all three kinds of device. */
+export interface UpToDateNodes {
   /** The nodes that have the newest state. Absent if any set of members with enough votes has it. */
   readonly newestOn?: readonly NodeId[];
   /** A node with the newest state has been in this quorate view or a later one. Older releases do not record it. */
   readonly newestSince?: number;
 }
 
-/** Extracts the note from a record that contains one. */
-export const newestIn = ({ newestOn, newestSince }: Newest = {}): Newest => ({
+/** Extracts the record from a record that contains one. */
+export const upToDateNodesIn = ({ newestOn, newestSince }: UpToDateNodes = {}): UpToDateNodes => ({
   ...(newestOn === undefined ? {} : { newestOn }),
   ...(newestSince === undefined ? {} : { newestSince }),
 });
 
-export const isSameNewest = (a: Newest, b: Newest): boolean =>
+export const sameUpToDateNodes = (a: UpToDateNodes, b: UpToDateNodes): boolean =>
   a.newestSince === b.newestSince && a.newestOn?.toSorted(byNumber).join() === b.newestOn?.toSorted(byNumber).join();
 
 type Claimant = Pick<ReportedView, 'members' | 'base' | 'lineage' | 'goesOnWithout'>;
 
-const needNoDevice = (nodes: readonly NodeId[], base: Base): boolean => 2 * sumOfVotes(base, nodes) > totalVotes(base);
+const needNoDevice = (nodes: readonly NodeId[], voterSet: VoterSet): boolean =>
+  2 * sumOfVotes(voterSet, nodes) > totalVotes(voterSet);
 
-/** Whether the note allows this view to have the vote. */
-export function mayKnowNewest({ newestOn, newestSince = 0 }: Newest, claimant: Claimant): boolean {
+/** Whether the record allows this view to have the vote. */
+export function includesUpToDateNode({ newestOn, newestSince = 0 }: UpToDateNodes, claimant: Claimant): boolean {
   const { members, base, lineage, goesOnWithout = false } = claimant;
   if (newestOn === undefined || goesOnWithout) return true;
   // A cluster that was rebuilt from scratch remembers no view of its predecessor, but may proceed if it needs no
@@ -47,16 +48,16 @@ export function mayKnowNewest({ newestOn, newestSince = 0 }: Newest, claimant: C
 }
 
 /**
- * For a denied view: the nodes of which at least one must join it. If the note names only its own members, any absent
+ * For a denied view: the nodes of which at least one must join it. If the record names only its own members, any absent
  * voter may have newer state.
  */
-export function newestOutside({ newestOn = [] }: Newest, { members, base }: Claimant): readonly NodeId[] {
+export function absentUpToDateNodes({ newestOn = [] }: UpToDateNodes, { members, base }: Claimant): readonly NodeId[] {
   const isAbsent = (node: NodeId): boolean => !members.includes(node);
   return newestOn.some(isAbsent) ? newestOn.filter(isAbsent) : base.voters.map(({ node }) => node).filter(isAbsent);
 }
 
 /** The reason given for such a denial. */
-export const newestElsewhere = (newestOn: readonly NodeId[]): string =>
+export const changesElsewhere = (newestOn: readonly NodeId[]): string =>
   `the latest acknowledged changes are only on node ${newestOn.join(', ')}`;
 
 /** A quorate view, with the progress of its members in storing its CIB. */
@@ -66,10 +67,10 @@ export interface StoringView extends Pick<ReportedView, 'view' | 'members' | 'ba
 }
 
 /**
- * Returns the note as updated for a quorate view. A view that uses the vote but changes nothing excludes no node from
+ * Returns the record as updated for a quorate view. A view that uses the vote but changes nothing excludes no node from
  * getting it next.
  */
-export function newestWith(before: Newest, view: StoringView): Newest {
+export function upToDateNodesWith(before: UpToDateNodes, view: StoringView): UpToDateNodes {
   const { storedOn, base, acknowledgesAlone = false } = view;
   const { number } = view.view;
   const mayAcknowledge = storedOn !== undefined && (acknowledgesAlone || needNoDevice(storedOn, base));
@@ -79,10 +80,10 @@ export function newestWith(before: Newest, view: StoringView): Newest {
 }
 
 /**
- * A member is added to the note only once it has stored the view's CIB. If no member was in the previous note, an
+ * A member is added to the record only once it has stored the view's CIB. If no member was in the previous record, an
  * operator has chosen their state, and it replaces the old one.
  */
-function nodesWith(before: Newest['newestOn'], view: StoringView): Newest['newestOn'] {
+function nodesWith(before: UpToDateNodes['newestOn'], view: StoringView): UpToDateNodes['newestOn'] {
   const { members, storedOn = members, acknowledgesAlone = false } = view;
   if (acknowledgesAlone) return members.toSorted(byNumber);
   if (before === undefined) return undefined;
@@ -90,21 +91,21 @@ function nodesWith(before: Newest['newestOn'], view: StoringView): Newest['newes
   return (storedOn.length > 0 ? storedOn : members).toSorted(byNumber);
 }
 
-export const hasMoreToNote = (noted: Newest, view: StoringView): boolean =>
-  !isSameNewest(noted, newestWith(noted, view));
+export const hasMoreToRecord = (recorded: UpToDateNodes, view: StoringView): boolean =>
+  !sameUpToDateNodes(recorded, upToDateNodesWith(recorded, view));
 
-/** Whether the note already allows the view to acknowledge changes that only its members will have. */
-export const isNotedAlone = (noted: Newest, view: StoringView): boolean =>
-  !hasMoreToNote(noted, { ...view, acknowledgesAlone: true });
+/** Whether the record already allows the view to acknowledge changes that only its members will have. */
+export const isRecordedAlone = (recorded: UpToDateNodes, view: StoringView): boolean =>
+  !hasMoreToRecord(recorded, { ...view, acknowledgesAlone: true });
 
 /**
  * Returns the number above which `view` must be re-formed, because another view with at least its number was granted
- * the vote or is in the note. Undefined if its own number is the highest.
+ * the vote or is in the record. Undefined if its own number is the highest.
  */
 export function numberToExceed(
   view: ViewName,
   granted: readonly (ViewName | undefined)[],
-  { newestSince = 0 }: Newest,
+  { newestSince = 0 }: UpToDateNodes,
 ): number | undefined {
   const others = granted.flatMap((other) => (other === undefined || sameView(other, view) ? [] : [other.number]));
   const highest = Math.max(0, ...others, newestSince > view.number ? newestSince : 0);

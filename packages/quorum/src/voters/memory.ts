@@ -1,24 +1,31 @@
 /** Operations on the quorum memory, which a node stores on disk and includes in each promise to join a view. */
-import { type Base, byNumber, type NodeId, type QuorumMemory, type QuorumReport } from '@systole/kernel';
-import { compareBase, initialBase, isPendingFor, votersWithVotes } from './base.ts';
+import { type VoterSet, byNumber, type NodeId, type QuorumMemory, type QuorumReport } from '@systole/kernel';
+import { compareVoterSets, initialVoterSet, isPendingFor, votersWithVotes } from './voter-set.ts';
 import { deviceVotesFor, type QuorumOptions } from './options.ts';
 
 /**
- * The memory at startup. A saved base takes precedence over the configuration, which can change it only by consensus.
+ * The memory at startup. A saved voter set takes precedence over the configuration, which can change it only by
+ * consensus.
  */
 export function memoryAtStart(options: QuorumOptions, saved: QuorumMemory | undefined): QuorumMemory {
   if (saved !== undefined) return { ...saved, waiting: options.waitForAll };
-  const base = initialBase(options.voters, deviceVotesFor(options.voters, options));
-  return { base, lineage: 0, lastQuorateMembers: votersWithVotes(base), waiting: options.waitForAll, forced: false };
+  const voterSet = initialVoterSet(options.voters, deviceVotesFor(options.voters, options));
+  return {
+    base: voterSet,
+    lineage: 0,
+    lastQuorateMembers: votersWithVotes(voterSet),
+    waiting: options.waitForAll,
+    forced: false,
+  };
 }
 
 /**
- * The newest base in these memories. On a tie, the node with the higher lineage wins: a node that has never been in a
- * quorate view takes its base from its configuration, which may be more recent than the cluster's.
+ * The newest voter set in these memories. On a tie, the node with the higher lineage wins: a node that has never been
+ * in a quorate view takes its voter set from its configuration, which may be more recent than the cluster's.
  */
-export function newestBase(memories: readonly QuorumMemory[]): Base {
+export function newestVoterSet(memories: readonly QuorumMemory[]): VoterSet {
   return memories.reduce((newest, memory) => {
-    const order = compareBase(memory.base, newest.base);
+    const order = compareVoterSets(memory.base, newest.base);
     return order > 0 || (order === 0 && memory.lineage > newest.lineage) ? memory : newest;
   }).base;
 }
@@ -27,15 +34,17 @@ export function newestBase(memories: readonly QuorumMemory[]): Base {
 export const membersOfHighestLineage = (memories: readonly QuorumMemory[]): readonly NodeId[] =>
   memories.reduce((best, memory) => (memory.lineage > best.lineage ? memory : best)).lastQuorateMembers;
 
-/** Adopts a newer base that is known to be chosen, and drops any pending change that is not its successor. */
-export function adopt(memory: QuorumMemory, base: Base): QuorumMemory {
-  // A node that has never been in a quorate view took its base from its configuration, so it also yields to an equal
-  // revision.
-  const isBetter = compareBase(base, memory.base) > 0 || (compareBase(base, memory.base) === 0 && memory.lineage === 0);
+/** Adopts a newer voter set that is known to be chosen, and drops any pending change that is not its successor. */
+export function adopt(memory: QuorumMemory, voterSet: VoterSet): QuorumMemory {
+  // A node that has never been in a quorate view took its voter set from its configuration, so it also yields to an
+  // equal revision.
+  const isBetter =
+    compareVoterSets(voterSet, memory.base) > 0 ||
+    (compareVoterSets(voterSet, memory.base) === 0 && memory.lineage === 0);
   if (!isBetter) return memory;
   const { pending, ...rest } = memory;
-  const follows = pending !== undefined && isPendingFor(base, pending);
-  return { ...rest, base, ...(follows ? { pending } : {}) };
+  const follows = pending !== undefined && isPendingFor(voterSet, pending);
+  return { ...rest, base: voterSet, ...(follows ? { pending } : {}) };
 }
 
 /**
@@ -63,7 +72,7 @@ export const memoryAfterProceed = (memory: QuorumMemory): QuorumMemory => ({
 });
 
 /**
- * `quorum force`: makes the present members the voter base, in a generation that supersedes all earlier ones. The
+ * `quorum force`: makes the present members the voter set, in a generation that supersedes all earlier ones. The
  * operator has guaranteed that the other nodes are down. When they return, they discard their branch of the CIB.
  */
 export function memoryAfterForce(memory: QuorumMemory, members: readonly NodeId[]): QuorumMemory {
@@ -71,6 +80,6 @@ export function memoryAfterForce(memory: QuorumMemory, members: readonly NodeId[
   const voters = members
     .toSorted(byNumber)
     .map((node) => ({ node, votes: memory.base.voters.find((voter) => voter.node === node)?.votes ?? 1 }));
-  const base = { generation: memory.base.generation + 1, revision: 0, voters, deviceVotes: 0 };
-  return { ...rest, base, waiting: false, forced: true };
+  const voterSet = { generation: memory.base.generation + 1, revision: 0, voters, deviceVotes: 0 };
+  return { ...rest, base: voterSet, waiting: false, forced: true };
 }

@@ -1,5 +1,5 @@
 /** The input and the verdict that the clients of all quorum devices have in common. */
-import type { Base, NodeId } from '@systole/kernel';
+import type { VoterSet, NodeId } from '@systole/kernel';
 import type { ViewName } from './view-name.ts';
 
 export interface ReportedView {
@@ -8,7 +8,7 @@ export interface ReportedView {
   /** The members in view order. The first accesses a witness on behalf of all. */
   readonly members: readonly NodeId[];
   readonly active: boolean;
-  readonly base: Base;
+  readonly base: VoterSet;
   /** The highest quorate view that any member of this view has been in. */
   readonly lineage: number;
   /** The members that have stored the view's CIB. Empty until the view has had quorum. */

@@ -6,7 +6,7 @@
  * meaning.
  */
 import { byNumber, fail, type NodeId, ok, type Result, type Voter } from '@systole/kernel';
-import { nodeVotes } from './base.ts';
+import { nodeVotes } from './voter-set.ts';
 
 /** The node that decides a tie between two partitions with equal votes. A list is tried in order. */
 export type TieBreaker = 'lowest' | 'highest' | readonly NodeId[];
@@ -28,7 +28,7 @@ export interface QuorumSettings {
   readonly voters: readonly Voter[];
   /** The minimum total votes under `allowDownscale`. Defaults to the sum of all votes, so that nothing shrinks. */
   readonly expectedVotes?: number;
-  /** `auto` is valid for any cluster, and applies only while the base has two voters and no device. */
+  /** `auto` is valid for any cluster, and applies only while the voter set has two voters and no device. */
   readonly twoNode?: boolean | 'auto';
   readonly waitForAll?: boolean;
   readonly autoTieBreaker?: TieBreaker | false;
@@ -72,7 +72,7 @@ export function quorumOptions(settings: QuorumSettings): Result<QuorumOptions, r
   return refusals.length > 0 ? fail(refusals) : ok(options);
 }
 
-/** The options for counting votes against a base, which supplies the voters. */
+/** The options for counting votes against a voter set, which supplies the voters. */
 export const quorumRules = (settings: Omit<QuorumSettings, 'voters'>): QuorumOptions =>
   withDefaults({ ...settings, voters: [] });
 
