@@ -188,6 +188,21 @@ describe('retrying', () => {
   });
 });
 
+describe('a promotable clone', () => {
+  const database = (meta = ''): Scenario => {
+    const cluster = healing(
+      primitive('app', 'op monitor interval=9s role=Promoted meta health-check=true') +
+        `clone db app meta promotable=true ${meta}`,
+    );
+    return cluster.setAttribute('n1', 'master-app', '1000').settle();
+  };
+
+  test.each(['', 'failure-timeout=1h'])('without a primary is retried within seconds: %s', (meta) => {
+    const cluster = database(`migration-threshold=1 ${meta}`).inject({ results: ['app_monitor_9000@n1=7'] });
+    expect(starts(run(cluster.setAttribute('n1', 'master-app', '-INFINITY'), 10))).toEqual(['n1']);
+  });
+});
+
 describe('forgetting', () => {
   function movedAway(script: string): Scenario {
     const cluster = healing(app + script);

@@ -9,6 +9,7 @@
 import { INFINITY, isAddressAgent, temporaryConstraint } from '@systole/cib';
 import type { Constraints } from '../constraints/relations.ts';
 import {
+  cloneOf,
   type ClusterState,
   type Instance,
   type Node,
@@ -25,7 +26,7 @@ import type { Placement } from '../placement/placement.ts';
 import type { Plan } from '../plan/plan.ts';
 import { activatedBy, disturbedBy } from '../repair/compare-plans.ts';
 import { planWithRepairs } from '../repair/repair.ts';
-import { copiesOf, gainOf, plannedNode } from '../repair/supply.ts';
+import { copiesOf, gainOf, plannedNode, willBePromoted } from '../repair/supply.ts';
 import { activeSince, passingSince, stableSeconds } from '../observe/failure-backoff.ts';
 import { withStartLimits } from './start-limits.ts';
 
@@ -102,6 +103,16 @@ function untriedOptions(root: Instance): readonly Option[] {
   );
 }
 
+const healthySinceOf = ({ histories }: PrimitiveInstance): number => Math.min(...histories.map(passingSince));
+
+/** A stopped instance has no promotion score, so no plan can show that its start would end this outage. */
+function lacksPrimary(plan: Plan, root: Instance): boolean {
+  const candidates = primitivesOf(root).filter((one) => one.isPromotable && one.targetRole === undefined);
+  return (
+    candidates.some((one) => cloneOf(one)?.promotedMax !== 0) && !candidates.some((one) => willBePromoted(plan, one))
+  );
+}
+
 /** Whether `resource move` asks for the node, for this resource or for one that must run with it. */
 function isRequested({ locations, colocations }: Constraints, root: Instance, node: Node): boolean {
   const moved = new Set(
@@ -171,7 +182,8 @@ class Healer {
   #keepOrReplace(instance: PrimitiveInstance, node: Node): boolean {
     const root = topOf(instance, true);
     const siblings = primitivesOf(root).filter(({ configId }) => configId === instance.configId);
-    const healthySince = Math.min(...siblings.flatMap(({ histories }) => histories.map(passingSince)));
+    const replacements = instance.role === 'Promoted' ? this.#successors(root, siblings) : siblings;
+    const healthySince = Math.min(...replacements.map(healthySinceOf));
     if (this.#isDue(healthySince + recoverySpreadSeconds, `${root.id} has a healthy instance`)) return false;
     const addsCopy = (trial: Trial | undefined): trial is Trial =>
       trial !== undefined && copiesOf(trial.plan, instance) > copiesOf(this.plan, instance);
@@ -184,6 +196,19 @@ class Healer {
     const reason = `${root.id} is due for an attempt on another node`;
     this.#adopt(trials.find((trial) => this.#isDue(this.#whenRestored(root, trial, trials), reason)) ?? kept);
     return true;
+  }
+
+  /** The primaries that the plan provides. A check may fail in that role only, so each node gets one attempt at it. */
+  #successors(root: Instance, siblings: readonly PrimitiveInstance[]): readonly PrimitiveInstance[] {
+    const all = backoffsIn(root);
+    const workedUntil = Math.max(1, ...all.map((one) => one.workedUntil));
+    const tried = all.filter(({ promotionFailedAt }) => promotionFailedAt >= workedUntil);
+    for (const backoff of tried) this.#obstacles.add(backoff);
+    return siblings.filter(
+      (one) =>
+        willBePromoted(this.plan, one) &&
+        (one.role === 'Promoted' || !tried.some(({ node }) => node === plannedNode(this.plan, one))),
+    );
   }
 
   #adopt({ backoffs, plan }: Trial): void {
@@ -274,7 +299,7 @@ class Healer {
     if (disturbed.length > 0) return Infinity;
     if (activatedBy(plan, this.plan).size > 0) return this.#state.now + postponementSeconds;
     const members = primitivesOf(root);
-    if (!members.some(({ meta }) => meta.has('migration-threshold'))) return 0;
+    if (lacksPrimary(this.plan, root) || !members.some(({ meta }) => meta.has('migration-threshold'))) return 0;
     return members.some(({ meta }) => meta.has('failure-timeout')) ? Infinity : failedAt + stableSeconds;
   }
 

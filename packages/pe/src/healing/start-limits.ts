@@ -19,7 +19,7 @@ function usualStartMs({ histories }: PrimitiveInstance): number | undefined {
 export function withStartLimits(plan: Plan, mayGiveUp: (instance: PrimitiveInstance, node: Node) => boolean): Plan {
   const actions = plan.graph.actions.map((action, index): TransitionAction => {
     const step = plan.steps[index];
-    if (step?.instance === undefined || action.meta[healthCheckMeta.keepsRunning] === undefined) return action;
+    if (step?.task !== 'start' || action.meta[healthCheckMeta.keepsRunning] === undefined) return action;
     const usualMs = usualStartMs(step.instance);
     if (usualMs === undefined) return action;
     const meta = {

@@ -213,6 +213,8 @@ export interface FailureBackoff {
   readonly isUnhealthy: boolean;
   /** When a monitor last failed on the node, or 0. The resource was working until then. */
   readonly workedUntil: number;
+  /** When a promotion last failed on the node, or 0. */
+  readonly promotionFailedAt: number;
   /** Only the note that prevents a failback is left. */
   readonly isForgotten: boolean;
   /** There is a fail count or a failure record that the DC can clear. */

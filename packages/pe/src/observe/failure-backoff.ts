@@ -82,6 +82,7 @@ function backoffOn(
     isExhausted,
     isUnhealthy,
     workedUntil: totalOf(entries.filter(({ intervalMs }) => intervalMs > 0)).lastFailure,
+    promotionFailedAt: note('promote'),
     isForgotten,
     excludesNode: isExhausted && !isRunning,
     retryAt: attemptedAt + (firstDelaysSeconds[retries] ?? delayMaxSeconds),

@@ -86,8 +86,7 @@ export function agentAction(
   };
   addResourceMeta(instance, action.meta);
   if (checked.has(name)) Object.assign(action.meta, instance.definition.healthCheck);
-  if (name === 'start' && mayStayUnhealthy(state, instance, node, attributes))
-    action.meta[healthCheckMeta.keepsRunning] = 'true';
+  if (mayStayUnhealthy(state, instance, node, name, attributes)) action.meta[healthCheckMeta.keepsRunning] = 'true';
   if (!isUnique || historyId !== id) action.instance = historyId === action.resource ? id : historyId;
   if (historyId !== id) action.instanceKey = id + suffix;
   if (intervalMs > 0) action.intervalMs = intervalMs;
@@ -112,9 +111,11 @@ function mayStayUnhealthy(
   { options }: ClusterState,
   instance: PrimitiveInstance,
   node: Node,
+  operation: string,
   { onFail = 'restart' }: OperationAttributes,
 ): boolean {
   if (instance.definition.healthCheck === undefined || !instance.isSelfHealing || onFail !== 'restart') return false;
+  if (operation !== 'start') return operation === 'promote';
   const count = options.isStartFailureFatal ? INFINITY : (instance.failCounts.get(node) ?? 0) + 1;
   return count >= failuresMax(instance);
 }
