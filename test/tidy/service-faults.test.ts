@@ -38,14 +38,12 @@ const broken = (...args: Parameters<typeof judge>): readonly string[] => Object.
 test('the judge tells two writers from a failover and back', () => {
   /** `+NODE` is a write that the node has acknowledged, and `-NODE` one that it has refused. */
   const after = (writes: string): readonly string[] => {
-    const probes = writes
-      .split(' ')
-      .map((text, at): Probe => ({
-        at,
-        number: at,
-        node: text.slice(1),
-        state: text[0] === '+' ? 'writable' : 'ready',
-      }));
+    const probes = writes.split(' ').map((text, at): Probe => ({
+      at,
+      number: at,
+      node: text.slice(1),
+      state: text[0] === '+' ? 'writable' : 'ready',
+    }));
     return broken({}, { ...seen('n1:1'), probes });
   };
   expect(after('+n1 -n2 +n1 +n2 -n1 +n2 -n2 +n1')).toEqual([]);

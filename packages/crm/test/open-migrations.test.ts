@@ -304,7 +304,8 @@ describe("a migration target's history", () => {
 
 test('a target may receive the resource until it has reported it', () => {
   const scenario = new Scenario();
-  const isExpected = (): readonly boolean[] => ['n1', 'n2', 'n3'].map((node) => mayReceive(scenario.cib, node));
+  const isExpected = (): readonly boolean[] =>
+    ['n1', 'n2', 'n3'].map((node) => mayReceive(scenario.cib, node, () => true));
   expect(isExpected()).toEqual([false, false, false]);
   scenario.ordered('n1', 'migrate_to');
   expect(isExpected()).toEqual([false, true, false]);

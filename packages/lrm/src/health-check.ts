@@ -17,7 +17,10 @@ import { isStart } from './started-with.ts';
 export const checkTarget = ({ meta }: Execute): string | undefined => meta[healthCheckMeta.target];
 
 /** Reads one of the durations in `healthCheckMeta`. */
-export function checkDuration({ meta }: Execute, name: 'toleranceMs' | 'usualStartMs' | 'waitMs'): number | undefined {
+export function checkDuration(
+  { meta }: Execute,
+  name: 'toleranceMs' | 'toleranceMinMs' | 'usualStartMs' | 'waitMs',
+): number | undefined {
   const value = meta[healthCheckMeta[name]];
   return value === undefined ? undefined : Number(value);
 }

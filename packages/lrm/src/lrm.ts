@@ -211,11 +211,14 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     return states.every(({ current, queue }) => current === undefined && queue.length === 0);
   }
 
-  /** Whether any possibly running resource has had its history cleared and has not been probed since. */
-  get hasUnseen(): boolean {
-    return [...this.#context.resources.values()].some(
-      ({ startedWith, records }) => startedWith !== undefined && records.size === 0,
-    );
+  /** The resources with an operation in progress, or that may be running although their history has been cleared. */
+  unsettled(): readonly string[] {
+    return [...this.#context.resources.values()]
+      .filter(
+        ({ current, queue, startedWith, records }) =>
+          current !== undefined || queue.length > 0 || (startedWith !== undefined && records.size === 0),
+      )
+      .map(({ name }) => name);
   }
 
   // -- requests -------------------------------------------------------------------------------
@@ -543,6 +546,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       isConfirmed: isConfirming === true || failedBefore !== undefined || check === 'confirmed',
       isSelfHealing: heals,
       fixedMs: checkDuration(request, 'toleranceMs'),
+      minMs: checkDuration(request, 'toleranceMinMs'),
       usualStartMs: state.usualStartMs,
       startLeftMs: Math.max(0, elapsed(now, state.readyBy ?? now)),
       intervalMs: request.intervalMs,

@@ -18,6 +18,8 @@ export interface FailingCheck {
   readonly isSelfHealing: boolean;
   /** The value of `health-check-tolerance`. */
   readonly fixedMs: number | undefined;
+  /** The least tolerance without `fixedMs`. */
+  readonly minMs?: number | undefined;
   readonly usualStartMs: number | undefined;
   /** What is left of the timeout of a start whose wait for the check was interrupted. */
   readonly startLeftMs: number;
@@ -34,7 +36,7 @@ export type Verdict =
 export function judgeFailingCheck(check: FailingCheck): Verdict {
   const { failingMs, isConfirmed, isSelfHealing, fixedMs, usualStartMs = unknownStartMs, startLeftMs } = check;
   if (isSelfHealing && fixedMs === undefined && !isConfirmed) return { type: 'confirm' };
-  const ownMs = fixedMs ?? (isSelfHealing ? Math.min(usualStartMs, toleranceMaxMs) : 0);
+  const ownMs = fixedMs ?? Math.max(check.minMs ?? 0, isSelfHealing ? Math.min(usualStartMs, toleranceMaxMs) : 0);
   const toleranceMs = Math.max(ownMs, failingMs + startLeftMs);
   if (failingMs >= toleranceMs) return { type: 'fail' };
   const pauseMs = Math.min(toleranceMs - failingMs, check.intervalMs, Math.max(pauseMinMs, toleranceMs / 10));

@@ -465,14 +465,14 @@ describe("clearing a resource's history", () => {
     const effects = host.finish('web', { type: 'signalled', signal: 'SIGKILL' });
     expect(effects).toContainEqual({ type: 'historyForgotten', operationId: 'f', resource: 'web' });
     expect(host.lrm.history()).toEqual([]);
-    expect(host.lrm.hasUnseen).toBe(true);
+    expect(host.lrm.unsettled()).toHaveLength(1);
     expect(host.disk.get('web')).toMatchObject({ records: [], startedWith: { request: { operation: 'start' } } });
 
     expect(host.agents).toEqual(['web monitor']); // the LRM's own probe, which also answers requests made in the meantime
     host.give(execute('monitor', { operationId: 'asked' }));
     expect(endedOf(host.finish('web', 7))).toMatchObject([{ operationId: 'asked', record: { exitCode: 7 } }]);
     expect(host.agents).toEqual([]);
-    expect(host.lrm.hasUnseen).toBe(false);
+    expect(host.lrm.unsettled()).toEqual([]);
     host.give({ type: 'forget', resource: 'web' });
     expect(host.disk.size).toBe(0);
   });
@@ -481,7 +481,7 @@ describe("clearing a resource's history", () => {
     const host = withRunningService();
     host.give({ type: 'forget', resource: 'web', looksAfterwards: true, isGivenAway: true });
     expect(host.agents).toEqual([]);
-    expect([host.lrm.history(), host.lrm.hasUnseen, host.disk.size]).toEqual([[], false, 0]);
+    expect([host.lrm.history(), host.lrm.unsettled(), host.disk.size]).toEqual([[], [], 0]);
   });
 
   test("can be limited to one operation's failure", () => {

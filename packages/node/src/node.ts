@@ -11,7 +11,7 @@
  */
 import { selfHealingGroup } from '@systole/pe';
 import type { AlertResult, AlertsOptions } from '@systole/alerts/context';
-import { type Cib, emptyCib } from '@systole/cib';
+import { type Cib, emptyCib, isStateless } from '@systole/cib';
 import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
 import {
   elapsed,
@@ -450,30 +450,27 @@ export class ClusterNode {
 
   /**
    * Whether services are running here, or about to, that peers might start elsewhere once they assume that the watchdog
-   * has reset this machine.
+   * has reset this machine. Peers start stateless ones without that assumption.
    */
   get isWatchdogReliedOn(): boolean {
-    return !this.isEmpty && this.#cleanDepartures.isWatchdogReliedOn(this.#crm.cib);
+    const { cib } = this.#crm;
+    return this.#runsAny((id) => !isStateless(cib.configuration, id)) && this.#cleanDepartures.isWatchdogReliedOn(cib);
   }
 
   /** Whether no resource is running or starting here. */
   get isEmpty(): boolean {
-    return (
-      !this.#lrm.hasUnseen &&
-      !this.#lrm.history().some(mayRun) &&
-      this.#lrm.isIdle() &&
-      !this.#locks.isSharing &&
-      !this.#mayReceive
-    );
+    return !this.#runsAny(() => true);
   }
 
-  /**
-   * Whether a live migration to this node may be in progress. One that started before this machine booted cannot
-   * arrive.
-   */
-  get #mayReceive(): boolean {
+  /** A live migration to this node counts too, unless it started before this machine booted and so cannot arrive. */
+  #runsAny(counts: (resource: string) => boolean): boolean {
     const { configuration, saved } = this.#start;
-    return (this.#quorumGrace.hasEverHeld || !saved.hasRebooted) && mayReceive(this.#crm.cib, configuration.self);
+    return (
+      this.#lrm.unsettled().some(counts) ||
+      this.#lrm.history().some((history) => mayRun(history) && counts(history.id)) ||
+      this.#locks.isSharing ||
+      ((this.#quorumGrace.hasEverHeld || !saved.hasRebooted) && mayReceive(this.#crm.cib, configuration.self, counts))
+    );
   }
 
   /**
@@ -684,7 +681,8 @@ export class ClusterNode {
   }
 
   #stop(exitCode: number, reason: string, isKnown: boolean): void {
-    const needsWatchdog = this.isWatchdogReliedOn && !(isKnown && this.mayFeedWatchdog);
+    const leavesServices = !this.isEmpty && this.#cleanDepartures.isWatchdogReliedOn(this.#crm.cib);
+    const needsWatchdog = leavesServices && !(isKnown && this.mayFeedWatchdog);
     for (const effect of this.#alerts.step({ type: 'stopping' }, this.#lastStep))
       routeAlertsEffect(effect, this.#context);
     this.#hasStopped = true;

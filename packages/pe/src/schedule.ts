@@ -6,7 +6,7 @@ import { readConstraints } from './constraints/read-constraints.ts';
 import type { Constraints } from './constraints/relations.ts';
 import type { Transition, TransitionSettings } from './graph/transition.ts';
 import { planWithHealing } from './healing/heal.ts';
-import type { ClusterState, Message, Recheck } from './observe/cluster-state.ts';
+import { cloneOf, type ClusterState, type Message, type Recheck } from './observe/cluster-state.ts';
 import { readClusterState, type ReadOptions } from './observe/read-cluster-state.ts';
 import { changesMachine } from './observe/links.ts';
 import type { Placement } from './placement/placement.ts';
@@ -44,11 +44,13 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
   const other = earliestRecheck(state, constraints);
   const recheck = (retry?.at ?? Infinity) < (other?.at ?? Infinity) ? retry : other;
   const isProvisional = state.primitives.some(changesMachine);
+  const needsFollowUp = plan.steps.some(({ instance }) => instance && cloneOf(instance)?.isHotStandby);
   return {
     transition: {
       settings: settingsOf(state.options, recheck),
       ...plan.graph,
       ...(isProvisional && { isProvisional }),
+      ...(needsFollowUp && { needsFollowUp }),
     },
     clusterState: state,
     constraints,

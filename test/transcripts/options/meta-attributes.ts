@@ -226,6 +226,12 @@ export const resourceMetaEffects: Effects = {
     const made = cluster(`${db}\n${clone(setting)}\norder db-first Mandatory: db-clone web-clone`);
     return made.setRunning('db', 'n3', false).run(2500).callsOf('stop', 'web').length;
   }),
+  'hot-standby': effect('true', true, false, (setting) => {
+    const address = `primitive address ${service}\ncolocation follows inf: address web-clone`;
+    const made = cluster(`${clone(setting)}\n${address}`);
+    const [holder = ''] = made.where('address');
+    return made.setRunning('web', holder, false).run(2500).where('address').includes(holder);
+  }),
   notify: effect('true', false, true, (setting) => cluster(clone(setting)).callsOf('notify').length > 0),
   ordered: effect('true', true, false, (setting) =>
     overlap(cluster(clone(setting), slowStarts).callsOf('start', 'web')),

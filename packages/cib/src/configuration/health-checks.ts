@@ -13,7 +13,9 @@ export const healthCheckMeta = {
   timeoutMs: 'health:timeout',
   /** Present only if `health-check-tolerance` is set. */
   toleranceMs: 'health:tolerance',
-  /** On a start: if the check does not pass, the service is recorded as running but unhealthy. */
+  /** The least tolerance if `health-check-tolerance` is not set. */
+  toleranceMinMs: 'health:tolerance-min',
+  /** On a start or promotion: if the check does not pass, the service is recorded as running but unhealthy. */
   keepsRunning: 'health:keeps-running',
   /** On a start: how long the service took to start before, on any node. */
   usualStartMs: 'health:usual-start',

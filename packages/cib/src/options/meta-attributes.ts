@@ -31,6 +31,11 @@ export const cloneMeta = {
     default: 'false',
     help: 'In an order between two clones, an instance waits only for the instance on the same node. configure clone adds interleave=true to a new clone of a primitive',
   },
+  'hot-standby': {
+    type: boolean,
+    default: 'false',
+    help: 'Resources that are colocated with the clone follow an instance whose health check passes, and stay where they are if there is none',
+  },
   notify: {
     type: boolean,
     default: 'false',

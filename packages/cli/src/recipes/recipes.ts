@@ -1,5 +1,6 @@
 /** The recipes of `systole script`: templates for common cluster configurations. */
 import { address, addressOptions } from './address.ts';
+import { hotStandby } from './hot-standby.ts';
 import { healthCheck, type Recipe } from './recipe.ts';
 import { serviceRecipes } from './services.ts';
 
@@ -190,4 +191,14 @@ const ipmi: Recipe = {
 location fence-{node}-elsewhere fence-{node} -inf: {node}`,
 };
 
-export const recipes: readonly Recipe[] = [vip, application, compose, web, database, lvs, ipmi, ...serviceRecipes];
+export const recipes: readonly Recipe[] = [
+  vip,
+  application,
+  compose,
+  web,
+  hotStandby,
+  database,
+  lvs,
+  ipmi,
+  ...serviceRecipes,
+];

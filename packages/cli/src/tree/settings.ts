@@ -65,6 +65,7 @@ const recipeNames = [
   'application',
   'compose',
   'web-server',
+  'hot-standby',
   'database',
   'lvs',
   'fence-ipmi',

@@ -57,6 +57,8 @@ export class DcLoop {
   readonly #parts: DcLoopParts;
   readonly #delay: TransitionDelay;
   #waiting: PlanningWait | undefined;
+  /** A barrier is in force, and the DC plans only for the stateless resources. */
+  #isLimited = false;
   /** The actions of the last plan, while `transition-delay` postpones them. */
   #delayed: { readonly actions: readonly TransitionAction[]; readonly until: Instant } | undefined;
   /** The DC's last report, which every member keeps. */
@@ -83,7 +85,7 @@ export class DcLoop {
 
   /** Why the DC is not planning yet, and the latest time at which it will. */
   get waiting(): PlanningWait | undefined {
-    if (this.state === 'dc.integrating') return this.#waiting;
+    if (this.state === 'dc.integrating' || (this.#isLimited && this.#machine.matches('dc'))) return this.#waiting;
     const { quorum, context } = this.#parts;
     if (this.state !== 'following' || quorum.state !== 'held') return undefined;
     // The wait without fencing can last minutes. Every member has the facts to calculate it.
@@ -175,7 +177,7 @@ export class DcLoop {
         case 'schedule':
           this.#requestedAt = context.now;
           this.#delayed = undefined;
-          dc.schedule();
+          dc.schedule(this.#isLimited);
           break;
         case 'discardSchedule':
           dc.discardSchedule();
@@ -203,7 +205,10 @@ export class DcLoop {
 
   /** Sends `fit` to the machine if nothing blocks planning. Otherwise a timer or a later input repeats the check. */
   checkReadiness(): void {
-    if (this.state !== 'dc.integrating') return;
+    if (this.state !== 'dc.integrating') {
+      if (this.#isLimited && this.#machine.matches('dc')) this.#replan(membershipCause);
+      return;
+    }
     const { dc, readiness, quorum, view, context } = this.#parts;
     this.#waiting = undefined;
     const barrier = readiness.barrier({
@@ -217,6 +222,7 @@ export class DcLoop {
       backoffLeftMs: dc.backoff.leftMs(context.now),
       now: context.now,
     });
+    this.#isLimited = barrier.exemptsStateless === true;
     switch (barrier.type) {
       case 'clear':
         context.emit({ type: 'stopTimer', id: readinessTimer, awaits: { type: 'readiness' } });
@@ -237,6 +243,7 @@ export class DcLoop {
       default:
         unreachable(barrier);
     }
+    if (barrier.exemptsStateless === true) this.take({ type: 'fit' });
   }
 
   scheduled({ scheduleId, outcome }: Extract<CrmInput, { type: 'scheduled' }>): void {
@@ -257,7 +264,7 @@ export class DcLoop {
     if (!this.#machine.matches({ dc: 'scheduling' })) return;
     const verdict = dc.changes.runEnded();
     if (!verdict.isCurrent) return this.#useStalePlan(plan, verdict);
-    dc.pending.endNeedlessWaits(outcome.transition);
+    if (!this.#isLimited) dc.pending.endNeedlessWaits(outcome.transition);
     const until = this.#delay.delayOf(plan);
     this.#delayed = until === undefined ? undefined : { actions: plan.actions, until };
     const isExecuted = until === undefined && plan.actions.length > 0;
@@ -299,7 +306,7 @@ export class DcLoop {
       } else if (failure !== undefined) this.#replan(failure);
       for (let end = dc.takeEnd(); end !== undefined; end = dc.takeEnd()) {
         this.take({ type: 'transitionEnded', isDone: end.isDone, isWaiting: end.isDone && dc.pending.awaitsResults() });
-        this.checkReadiness();
+        if (this.state === 'dc.integrating') this.checkReadiness();
       }
     } while (this.#followResults());
   }
@@ -367,7 +374,8 @@ export class DcLoop {
   #lastOperations(): RemainingWork['running'] | undefined {
     const { dc, grace } = this.#parts;
     const hasPlan = this.state === 'dc.waiting' || (this.state === 'dc.executing' && !this.#machine.context.isStale);
-    if (!hasPlan || dc.pending.finished() !== undefined || grace.forPlanning().length > 0) return undefined;
+    if (!hasPlan || this.#isLimited || dc.pending.finished() !== undefined || grace.forPlanning().length > 0)
+      return undefined;
     const running = dc.pending
       .inFlight()
       .map(({ operation, resource = '', node }) => ({ operation, ...(resource !== '' && { resource }), node }));
@@ -397,8 +405,8 @@ export class DcLoop {
   #settle(exceptions: Pick<Verdict, 'volatile'> = {}): void {
     const { dc, context, position } = this.#parts;
     this.#becomeIdle();
-    if (this.#parts.grace.forPlanning().length > 0) {
-      // The cluster is not idle yet: the end of a grace period triggers a new plan.
+    if (this.#isLimited || this.#parts.grace.forPlanning().length > 0) {
+      // The cluster is not idle yet: the end of the barrier or grace period triggers a new plan.
       if (this.#waitingActions.actions.length > 0) context.post({ type: 'waiting', ...noWaitingActions });
       return;
     }

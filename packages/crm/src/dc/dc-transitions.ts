@@ -21,6 +21,7 @@ import { ConcurrentChanges } from './concurrent-changes.ts';
 import { withEverythingStopped } from './everything-stopped.ts';
 import { asIfPresent, fencedAnyway, recoveryBans, withConstraints, withoutAbsent } from './grace-plan.ts';
 import type { Ordered } from './in-flight.ts';
+import { onlyStateless } from './only-stateless.ts';
 import { PendingWork } from './pending-work.ts';
 import { isSamePlan, withSettingsOf } from './same-plan.ts';
 import { membershipCause, TransitionHistory, type TransitionRecord } from './transition-history.ts';
@@ -61,6 +62,7 @@ export class DcTransitions {
   /** The part of the plan that does not wait for operations in flight. */
   #executable: Transition | undefined;
   #needsFollowUp = false;
+  #isLimited = false;
   /** The `scheduleId` that produced the plan. */
   #plannedBy = 0;
   /** The CIB of the last scheduling request. */
@@ -101,7 +103,7 @@ export class DcTransitions {
     return this.#engine.current;
   }
 
-  /** Whether the plan stops a resource and withholds other actions, so that the next plan may differ. */
+  /** Whether the next plan may differ although this one succeeds, as when it stops a resource and withholds other actions. */
   get needsFollowUp(): boolean {
     return this.#needsFollowUp;
   }
@@ -150,7 +152,9 @@ export class DcTransitions {
     this.#history.resetCause();
   }
 
-  schedule(): void {
+  /** With `isLimited`, only the actions of stateless resources are executed. */
+  schedule(isLimited: boolean): void {
+    this.#isLimited = isLimited;
     this.#absent = this.#grace.forPlanning();
     const cib = this.pending.beginPlan();
     this.#recoveryBans = recoveryBans(cib, this.#absent);
@@ -221,12 +225,16 @@ export class DcTransitions {
     if (scheduleId !== this.#scheduleId) return undefined;
     this.#planned = transition;
     this.#plannedBy = scheduleId;
-    const rest = withoutAbsent(this.pending.takePlan(transition), this.#context.cib(), this.#absent);
+    const cib = this.#context.cib();
+    const possible = withoutAbsent(this.pending.takePlan(transition), cib, this.#absent);
+    const rest = this.#isLimited ? onlyStateless(possible, cib) : possible;
     const isPartial = rest !== transition || transition.isProvisional === true;
-    this.#needsFollowUp = isPartial && rest.actions.some(({ operation }) => operation === 'stop');
     const hasEffect = ({ kind, maintenance }: TransitionAction): boolean =>
       kind !== 'pseudo' || maintenance !== undefined;
-    const isAllHeld = this.pending.held.length > 0 && !rest.actions.some(hasEffect);
+    const isAllHeld = (this.#isLimited || this.pending.held.length > 0) && !rest.actions.some(hasEffect);
+    this.#needsFollowUp =
+      (isPartial && rest.actions.some(({ operation }) => operation === 'stop')) ||
+      (transition.needsFollowUp === true && rest.actions.some(({ kind }) => kind === 'rsc'));
     this.#executable = isAllHeld ? { ...rest, actions: [], orderings: [] } : rest;
     return this.#executable;
   }

@@ -4,7 +4,7 @@
  * The policy engine is given a CIB in which those nodes are still present, so its plan contains nothing that follows from
  * their loss: no fencing, no stop of a dependent resource, no promotion. Work that is independent of the loss goes ahead.
  * The actions that need an absent node are then removed from the plan, together with those that are unsafe while it has not
- * been fenced.
+ * been fenced. Stateless resources are the exception: they leave an absent node immediately.
  */
 import {
   allowsDuplicates,
@@ -14,9 +14,11 @@ import {
   type Configuration,
   fencingFailuresAttribute,
   INFINITY,
+  isStateless,
   type Location,
   type NodeState,
   presumedOnline,
+  type ResourceHistory,
 } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { agentName, historyName } from '../contract/transition-action.ts';
@@ -31,9 +33,22 @@ import { withoutActions } from './without-actions.ts';
 export const asIfPresent = (cib: Cib, periods: readonly GracePeriod[]): Cib =>
   periods.reduce(
     (before, { node, isRemote, attributes }) =>
-      isRemote ? asIfReachable(before, node) : editNodeState(before, node, (state) => asMember(state, attributes)),
+      isRemote
+        ? asIfReachable(before, node)
+        : editNodeState(before, node, (state) => asMember(withoutStateless(state, cib), attributes)),
     cib,
   );
+
+/** Shows the stateless resources as stopped, so that their recovery needs no action on the node. */
+function withoutStateless(state: NodeState, { configuration }: Cib): NodeState {
+  const singles = new Set(uncloned(configuration));
+  const history = state.history.map((one): ResourceHistory => {
+    if (!singles.has(one.id) || !isStateless(configuration, one.id)) return one;
+    const stop = { id: `${one.id}_last_0`, key: `${one.id}_stop_0`, operation: 'stop', intervalMs: 0 };
+    return { ...one, operations: [{ ...stop, callId: 1, exitCode: 0, status: 0 }] };
+  });
+  return { ...state, history };
+}
 
 const asMember = (state: NodeState, attributes: NodeState['transientAttributes']): NodeState => ({
   ...state,
@@ -93,8 +108,10 @@ export function recoveryBans({ configuration, status }: Cib, periods: readonly P
   if (members.length === 0) return [];
   const online = status.nodes.filter(({ inCluster }) => inCluster === 'true');
   const active = new Set(online.flatMap(({ history }) => history.filter(mayRun).map(({ id }) => id)));
+  const isPermitted = (id: string): boolean =>
+    members.some(({ permits }) => permits.counts.has(permitKey('started', id)));
   const down = uncloned(configuration).filter(
-    (id) => !active.has(id) && members.some(({ permits }) => permits.counts.has(permitKey('started', id))),
+    (id) => isStateless(configuration, id) || (!active.has(id) && isPermitted(id)),
   );
   return members.flatMap(({ node }) =>
     down.map((resource): Location => ({

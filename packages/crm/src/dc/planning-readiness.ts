@@ -12,6 +12,7 @@ import {
   clusterOption,
   diff,
   fencingGraceMs,
+  statelessResources,
   withDefaultGrace,
   withDefaultSelfHealing,
 } from '@systole/cib';
@@ -46,12 +47,13 @@ export interface PartitionState {
 
 /**
  * `clear`: plan now. `wait`: check again after `delayMs`. `announced`: an input will end the wait; send `ask` first if
- * present.
+ * present. With `exemptsStateless`, the DC recovers the stateless resources meanwhile.
  */
-export type PlanningBarrier =
+export type PlanningBarrier = (
   | { readonly type: 'clear' }
   | { readonly type: 'wait'; readonly delayMs: number; readonly reason: string }
-  | { readonly type: 'announced'; readonly ask?: ControllerMessage };
+  | { readonly type: 'announced'; readonly ask?: ControllerMessage }
+) & { readonly exemptsStateless?: true };
 
 const clear: PlanningBarrier = { type: 'clear' };
 const announced: PlanningBarrier = { type: 'announced' };
@@ -85,6 +87,13 @@ export class PlanningReadiness {
   }
 
   barrier(partition: PartitionState): PlanningBarrier {
+    const barrier = this.#barrier(partition);
+    return barrier.type !== 'clear' && mayRecoverStateless(partition)
+      ? { ...barrier, exemptsStateless: true }
+      : barrier;
+  }
+
+  #barrier(partition: PartitionState): PlanningBarrier {
     const { cib, view, quorum, now } = partition;
     if (view?.agreedAt === undefined || quorum === 'unknown' || quorum === 'uncertain') return announced;
     if (partition.backoffLeftMs > 0) {
@@ -156,6 +165,15 @@ export class PlanningReadiness {
     return diff(cib, { ...cib, configuration }).edits;
   }
 }
+
+/** A plan for stateless resources only needs to know what the members of this partition run. */
+const mayRecoverStateless = ({ cib, view, quorum, backoffLeftMs }: PartitionState): boolean =>
+  statelessResources(cib.configuration).size > 0 &&
+  view?.agreedAt !== undefined &&
+  quorum !== 'unknown' &&
+  backoffLeftMs <= 0 &&
+  view.members.every(({ name, incarnation }) => isJoined(cib, name, incarnation)) &&
+  unknownOf(cib, namesIn(view)).length === 0;
 
 const isQuorumIgnored = (cib: Cib): boolean => clusterOption(cib.configuration, 'no-quorum-policy') === 'ignore';
 

@@ -49,11 +49,12 @@ export const isSending = ({ inCluster }: NodeState, { operations }: ResourceHist
  * Whether a resource is being migrated to the node, or was and has not been reported there. It arrives whether or not
  * the node's daemon knows, even after everything else there has been stopped.
  */
-export const mayReceive = (cib: Cib, node: string): boolean =>
+export const mayReceive = (cib: Cib, node: string, counts: (resource: string) => boolean): boolean =>
   cib.status.nodes.some(({ history }) =>
     history.some(
-      ({ agent, operations }) =>
+      ({ id, agent, operations }) =>
         !runsNothing(agent) &&
+        counts(id) &&
         operations.some(
           (record) =>
             record.migrateTarget === node &&

@@ -1,4 +1,4 @@
-/** A node with a watchdog is reset if it runs resources without quorum, whatever `no-quorum-policy` is. */
+/** A node with a watchdog is reset if it runs resources that have state without quorum, whatever `no-quorum-policy` is. */
 import { type Cib, clusterOption, reportedWatchdogMs, watchdogTimeoutMs } from '@systole/cib';
 import { nodeState } from './node-state.ts';
 

@@ -25,6 +25,8 @@ export interface Settings {
   readonly multipleActive: 'stop_start' | 'stop_only' | 'stop_unexpected' | 'block';
   readonly allowsMigration: boolean;
   readonly allowsDuplicates: boolean;
+  /** Neither it nor anything that it is connected to needs quorum or fencing. */
+  readonly isStateless: boolean;
   readonly allowsUnhealthyNodes: boolean;
   readonly isCritical: boolean;
   readonly isManaged: boolean;
@@ -87,6 +89,7 @@ export interface CloneSettings {
   readonly promotedNodeMax: number;
   readonly isOrdered: boolean;
   readonly isInterleaved: boolean;
+  readonly isHotStandby: boolean;
   readonly notifies: boolean;
 }
 

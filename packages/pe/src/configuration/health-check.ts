@@ -6,6 +6,9 @@ import type { ConfiguredOperation, PrimitiveDefinition } from './definition.ts';
 /** The interval of the monitor that a check implies. */
 const impliedIntervalMs = 10_000;
 
+/** Clients leave a failing hot standby instance anyway, so its restart can wait until a shared cause has passed. */
+const standbyToleranceMs = 10_000;
+
 /** Each run of the engine has its own rule context. */
 const checksByRun = new WeakMap<RuleContext, ReadonlyMap<string, string>>();
 
@@ -27,6 +30,7 @@ export function withHealthCheck(
     [healthCheckMeta.target]: target,
     [healthCheckMeta.timeoutMs]: String(metaAttribute(meta, 'health-check-timeout')),
     ...(toleranceMs !== undefined && { [healthCheckMeta.toleranceMs]: String(toleranceMs) }),
+    ...(metaAttribute(meta, 'hot-standby') && { [healthCheckMeta.toleranceMinMs]: String(standbyToleranceMs) }),
   };
   // Executors of every release hash a monitor's parameters, so a changed check replaces the monitor exactly once.
   const revision = { pairs: [{ name: 'systole_health_check', value: digestOf(healthCheck) }] };

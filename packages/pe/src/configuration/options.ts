@@ -25,11 +25,13 @@ type NoQuorumPolicy = 'stop' | 'freeze' | 'ignore' | 'demote' | 'fence';
 type PlacementStrategy = 'default' | 'utilization' | 'minimal' | 'balanced';
 type HealthStrategy = 'none' | 'migrate-on-red' | 'only-green' | 'progressive' | 'custom';
 
+export const lacksFencing = ({ isFencingEnabled, hasFencing }: Options): boolean => isFencingEnabled && !hasFencing;
+
 export interface Options {
   /** All options under their configured names, for those that have no typed field here. */
   readonly raw: ReadonlyMap<string, string>;
   readonly isFencingEnabled: boolean;
-  /** A fence device or a watchdog is configured. If fencing is enabled without either, all resources are unmanaged. */
+  /** A fence device or a watchdog is configured. If fencing is enabled without either, only stateless resources are managed. */
   readonly hasFencing: boolean;
   /** At least one resource requires unfencing, or one device provides it. */
   readonly hasUnfencing: boolean;

@@ -2,6 +2,7 @@
 import {
   type AgentName,
   allowsDuplicates,
+  isStateless,
   type AttributeSet,
   isAddressAgent,
   isRemoteAgent,
@@ -99,6 +100,7 @@ export function definePrimitive(
     isUnique: inherited.isUnique,
     isPromotable: inherited.isPromotable,
     allowsDuplicates: mayRunTwice,
+    isStateless: isStateless(cib.configuration, id),
     isFenceDevice,
     isConnection,
     isAddress,

@@ -10,6 +10,7 @@ export interface Traits {
   readonly isUnique: boolean;
   readonly isPromotable: boolean;
   readonly allowsDuplicates: boolean;
+  readonly isStateless?: boolean;
   readonly isFenceDevice?: boolean;
   readonly isConnection?: boolean;
   readonly isAddress?: boolean;
@@ -36,6 +37,7 @@ export function readSettings(meta: Meta, traits: Traits, options: Options): Sett
     multipleActive: get('multiple-active') ?? (isHarmlessTwice ? 'stop_unexpected' : 'stop_start'),
     allowsMigration: get('allow-migrate') ?? traits.migratesByDefault === true,
     allowsDuplicates,
+    isStateless: traits.isStateless === true,
     allowsUnhealthyNodes: get('allow-unhealthy-nodes'),
     isCritical: get('critical'),
     isManaged: get('is-managed') && !isMaintenance,
@@ -75,6 +77,7 @@ export function readCloneSettings({ meta, isUnique, isPromotable }: Settings, ma
     promotedNodeMax: isPromotable ? metaAttribute(meta, 'promoted-node-max') : 0,
     isOrdered: metaAttribute(meta, 'ordered') ?? false,
     isInterleaved: metaAttribute(meta, 'interleave'),
+    isHotStandby: !isPromotable && metaAttribute(meta, 'hot-standby'),
     notifies: metaAttribute(meta, 'notify'),
   };
 }

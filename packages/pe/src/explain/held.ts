@@ -1,6 +1,7 @@
 /** Explains what keeps the cluster from acting on an instance, wherever it was placed. */
 import type { OperationRecord } from '@systole/cib';
 import { printable } from '@systole/kernel';
+import { lacksFencing } from '../configuration/options.ts';
 import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import type { Decision } from '../schedule.ts';
 
@@ -9,9 +10,9 @@ export function heldBecause(decision: Decision, instance: PrimitiveInstance): re
   const found = [...whyUnmanaged(decision.clusterState, instance)];
   if (decision.placement.frozen.has(instance))
     found.push(`${instance.id} is blocked, because its ticket was revoked and loss-policy is freeze`);
-  if (options.isFencingEnabled && !options.hasFencing)
+  if (lacksFencing(options) && !instance.isStateless)
     found.push('fencing is enabled but no fence device is configured: no resource is started or stopped');
-  if (!hasQuorum && options.noQuorumPolicy !== 'ignore')
+  if (!hasQuorum && options.noQuorumPolicy !== 'ignore' && instance.requires !== 'nothing')
     found.push(`there is no quorum, and no-quorum-policy is ${options.noQuorumPolicy}`);
   return [
     ...found,

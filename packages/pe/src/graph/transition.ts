@@ -13,6 +13,8 @@ export interface Transition {
   readonly pending?: readonly PendingDependents[];
   /** More work follows from this transition's stops, and can be planned only after them. */
   readonly isProvisional?: true;
+  /** The results of this transition decide which hot standby instances are serving, which calls for another plan. */
+  readonly needsFollowUp?: true;
 }
 
 /** An operation that was already in flight when the transition was planned, and the actions that must wait for it. */

@@ -110,6 +110,7 @@ export function primitiveState(
         ? 'stop_unexpected'
         : settings.multipleActive,
     allowsDuplicates: settings.allowsDuplicates,
+    isStateless: settings.isStateless,
     allowsUnhealthyNodes: settings.allowsUnhealthyNodes,
     isCritical: settings.isCritical,
     isUnique: settings.isUnique,

@@ -12,7 +12,7 @@ import {
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { ReadContext } from '../configuration/context.ts';
-import { readOptions } from '../configuration/options.ts';
+import { lacksFencing, readOptions } from '../configuration/options.ts';
 import { readDefinitions } from '../configuration/resources.ts';
 import { reportUnsupported } from '../configuration/unsupported-connections.ts';
 import { wholeNumber } from '../configuration/values.ts';
@@ -25,6 +25,7 @@ import type {
   Recheck,
   Ticket,
 } from './cluster-state.ts';
+import { takeoverTimes } from './hot-standby.ts';
 import { InstanceBuilder } from './instances.ts';
 import { linkInstances } from './links.ts';
 import { readNodes } from './nodes.ts';
@@ -79,8 +80,9 @@ export function readClusterState(
   const index = linkInstances(observer, [...configured, ...removed]);
 
   watchDeferredRules(context, index.primitives);
+  for (const at of takeoverTimes(index)) if (at < Infinity) recheckAt(at, 'a hot standby instance may take over');
   reportUnsupported(context);
-  if (options.isFencingEnabled && !options.hasFencing)
+  if (lacksFencing(options) && (index.primitives.length === 0 || !index.primitives.every((one) => one.isStateless)))
     reportError('fencing is enabled, but no fence device is configured: no resource will be started or stopped');
   return {
     cib,

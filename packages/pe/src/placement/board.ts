@@ -1,5 +1,6 @@
 /** The choices made so far, and what they leave for the remaining resources. This is the stage's only mutable state. */
 import { INFINITY, type Score } from '@systole/cib';
+import { lacksFencing } from '../configuration/options.ts';
 import {
   type ClusterState,
   type Instance,
@@ -52,7 +53,7 @@ export class Board {
     // Until its connection has a place, a node that has never reported may still have to be fenced.
     const hasReported = ({ kind, status }: Node): boolean =>
       !options.isFencingEnabled || (kind === 'remote' ? status?.inCluster : status) !== undefined;
-    this.#lacksFencing = options.isFencingEnabled && !options.hasFencing;
+    this.#lacksFencing = lacksFencing(options);
     this.#loss = loss;
     this.movableConnections = nodes.filter(({ kind }) => kind === 'remote').length;
     this.places = instances.map(() => undefined);
@@ -90,7 +91,7 @@ export class Board {
 
   /** The cluster may not start, stop or move the instance. */
   isPinned(instance: Instance): boolean {
-    return !instance.isManaged || this.#lacksFencing || this.isFrozen(instance);
+    return !instance.isManaged || (this.#lacksFencing && !instance.isStateless) || this.isFrozen(instance);
   }
 
   isFrozen(instance: Instance): boolean {

@@ -3,18 +3,25 @@ import { INFINITY, metaAttribute, type Score } from '@systole/cib';
 import { adjacentPairs, append } from '../graph/lists.ts';
 import type { ColocationRelation } from '../constraints/relations.ts';
 import {
+  type CloneInstance,
   type ClusterState,
   type GroupInstance,
   type Instance,
   isReplicated,
   none,
   type PrimitiveInstance,
+  topOf,
 } from '../observe/cluster-state.ts';
+import { isHotStandby } from '../observe/hot-standby.ts';
 import { enclosingNode } from './scope.ts';
 
 export type Link = ColocationRelation;
 
 export const isMandatory = ({ score }: Link): boolean => Math.abs(score) >= INFINITY;
+
+/** The dependent is a single resource, such as an address, that needs one serving instance of the primary. */
+export const followsHotStandby = (link: Link): link is Link & { readonly primary: CloneInstance } =>
+  isHotStandby(link.primary) && link.score > 0 && !isReplicated(topOf(link.dependent, true));
 
 /** Only promotable resources have roles, so a link that asks for one in any other never applies. */
 const lacksPrimaryRole = ({ primary, primaryRole }: Link): boolean =>
@@ -80,7 +87,8 @@ export class Links {
   constructor(state: ClusterState, configured: readonly Link[]) {
     for (const link of [...configured.toReversed(), ...state.instances.flatMap(impliedBy)]) {
       for (const member of boundBy(link)) append(this.#toPrimaries, member, link);
-      for (const member of drawnBy(link)) append(this.#fromDependents, member, link);
+      // A hot standby instance is useful even where its dependents cannot run at the moment.
+      if (!followsHotStandby(link)) for (const member of drawnBy(link)) append(this.#fromDependents, member, link);
     }
     for (const list of this.#toPrimaries.values()) if (list.length > 1) list.sort(byPrecedence('primary'));
     for (const list of this.#fromDependents.values()) if (list.length > 1) list.sort(byPrecedence('dependent'));

@@ -4,7 +4,8 @@ import { usesHostAttributes } from '../constraints/locations.ts';
 import { type Instance, isReplicated, type Node } from '../observe/cluster-state.ts';
 import type { Board } from './board.ts';
 import type { Context } from './context.ts';
-import { isMandatory, leadOf, type Link, pairsInstances, tailOf, unitsIn } from './links.ts';
+import { followServing } from './hot-standby.ts';
+import { followsHotStandby, isMandatory, leadOf, type Link, pairsInstances, tailOf, unitsIn } from './links.ts';
 import type { Place } from './placement.ts';
 import { attributeHolder } from './promotion-score.ts';
 import { compareEquals } from './capacity.ts';
@@ -17,6 +18,11 @@ export function followPrimaries(context: Context, given: ScoreSheet, links: read
   for (const link of links) {
     const copies = primaryCopies(board, link);
     if (copies === undefined) continue;
+    if (followsHotStandby(link)) {
+      const confined = isMandatory(link) ? follow(board, scores, link, copies) : scores;
+      scores = followServing(context, confined, link, link.primary) ?? follow(board, scores, link, copies);
+      continue;
+    }
     scores = pairsInstances(link)
       ? followPartner(context, scores, link, copies, permitted)
       : follow(board, scores, link, copies);

@@ -70,6 +70,7 @@ function resource(
     'resource-stickiness': String(stickiness),
     ...(migrationThreshold === 0 ? {} : { 'migration-threshold': String(migrationThreshold) }),
     ...(isSelfHealing ? { 'self-healing': 'true' } : { 'failure-timeout': '20s' }),
+    ...(allowsDuplicates === true && kind === 'clone' && { 'allow-duplicates': 'true', 'hot-standby': 'true' }),
     ...(warmUpMs === undefined ? {} : { 'health-check': checkFor(warmUpMs), 'health-check-timeout': '2s' }),
   };
   const common = { id, meta: attributeSets(`${id}-meta`, meta), parameters: [] };
@@ -207,7 +208,9 @@ function preferenceOf({ id, prefers }: ResourceSettings): Configuration['constra
   return [{ kind: 'location', id: `${id}-prefers`, resource: id, node: machineName(prefers), score: 50, rules: [] }];
 }
 
-function dependencyOf({ id, with: primary }: ResourceSettings): Configuration['constraints'] {
+function dependencyOf({ id, with: primary, follows }: ResourceSettings): Configuration['constraints'] {
+  if (follows !== undefined)
+    return [{ kind: 'colocation', id: `${id}-follows`, score: 1000, dependent: id, primary: follows }];
   if (primary === undefined) return [];
   return [
     { kind: 'colocation', id: `${id}-with-${primary}`, score: 1_000_000, dependent: id, primary },

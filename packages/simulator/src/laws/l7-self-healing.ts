@@ -30,7 +30,8 @@ function limitedRestarts(): Law {
     statement: 'a failing health check does not cause endless restarts',
     see: (event, world) => {
       if (event.type === 'fault' || event.type === 'quiet' || event.type === 'daemonStarted') losses.clear();
-      if (event.type !== 'service' || event.after !== 'stopped') return undefined;
+      // A service that crashes is restarted without limit, so only the cluster's own stops count.
+      if (event.type !== 'service' || event.before !== 'stopping' || event.after !== 'stopped') return undefined;
       const { resources, nodes } = world.settings;
       const { resource } = event;
       const isChecked = resources.some((one) => one.warmUpMs !== undefined && primitivesOf([one]).at(-1) === resource);

@@ -2,10 +2,11 @@
  * S40: a resource with `allow-duplicates` runs exactly once in every partition, with or without quorum. This replaces the
  * laws that forbid a second copy or a start without quorum, which `withoutDuplicates` hides the resource from.
  */
-import { type ClusterSettings, hasOutsideMachines, hasWatchdogs } from '../plan/settings.ts';
+import { resourceIdOf } from '@systole/cib';
+import { type ClusterSettings, hasOutsideMachines, primitivesOf } from '../plan/settings.ts';
 import { firstNameOf } from '../world/services/services.ts';
 import { LastReports, tagText } from './last-reports.ts';
-import { DEADTIME_MS, type Law } from './law.ts';
+import { type Law } from './law.ts';
 
 /** Time for a new view's CIB, probes, a stop and a start. No stop timeout or `dc-deadtime` fits into it. */
 const SETTLE_MS = 4000;
@@ -23,7 +24,7 @@ const cleanFaults: ReadonlySet<string> = new Set([
 ]);
 
 const idsIn = ({ resources }: ClusterSettings): readonly string[] =>
-  resources.filter(({ allowsDuplicates }) => allowsDuplicates === true).map(({ id }) => id);
+  primitivesOf(resources.filter(({ allowsDuplicates }) => allowsDuplicates === true));
 
 export function withoutDuplicates(settings: ClusterSettings, law: Law): Law {
   const ids = idsIn(settings);
@@ -32,34 +33,24 @@ export function withoutDuplicates(settings: ClusterSettings, law: Law): Law {
     ...law,
     see: (event, world) => {
       const isAboutOne =
-        (event.type === 'service' || event.type === 'operation') && ids.includes(firstNameOf(event.instance));
+        (event.type === 'service' || event.type === 'operation') &&
+        ids.includes(resourceIdOf(firstNameOf(event.instance)));
       return isAboutOne ? undefined : law.see(event, world);
     },
   };
 }
 
-/** How long a new partition may be without a copy, because of the waits that protect other resources and nodes. */
-function waitMs(settings: ClusterSettings, hasQuorum: boolean, mayHaveRebooted: boolean): number {
-  const { fencing, graceMs = 0, resources } = settings;
-  if (!hasQuorum && hasWatchdogs(settings)) return Infinity;
-  const bootMs = mayHaveRebooted ? DEADTIME_MS : 0;
-  if (fencing) return Math.max(graceMs, bootMs);
-  const stopsMs = resources.filter((one) => one.allowsDuplicates !== true).map(({ timeoutMs = 4000 }) => 2 * timeoutMs);
-  return hasQuorum && stopsMs.length > 0 ? bootMs + stopsMs.reduce((sum, ms) => sum + ms) : 0;
-}
-
 export function oncePerPartition(settings: ClusterSettings): readonly Law[] {
   const ids = idsIn(settings);
-  // A copy on a remote or guest node belongs to no partition.
-  if (ids.length === 0 || hasOutsideMachines(settings)) return [];
+  // A copy on a remote or guest node belongs to no partition. S73 covers hot standby clones and their addresses.
+  const hasStandby = settings.resources.some(({ follows }) => follows !== undefined);
+  if (ids.length === 0 || hasOutsideMachines(settings) || hasStandby) return [];
   const lastReports = new LastReports();
-  let mayHaveRebooted = false;
   let [applies, checkAt] = [true, Infinity];
   const see: Law['see'] = (event, world) => {
     lastReports.see(event, world.now);
     if (event.type === 'fault') {
       applies &&= cleanFaults.has(event.fault.kind);
-      mayHaveRebooted ||= event.fault.kind === 'power' || event.fault.kind === 'powerAll';
       checkAt = world.now + SETTLE_MS;
     }
     const effect = event.type === 'seen' ? event.seen.effect : undefined;
@@ -72,13 +63,7 @@ export function oncePerPartition(settings: ClusterSettings): readonly Law[] {
       const members = partition.map(({ machine }) => machine);
       for (const id of ids) {
         const copies = members.filter((machine) => world.running(machine).some(({ instance }) => instance === id));
-        const viewMs = world.now - Math.max(...partition.map(({ activeAt }) => activeAt));
-        const hasQuorum = partition.every(({ quorum }) => quorum === 'held');
-        if (
-          copies.length === 1 ||
-          (copies.length === 0 && viewMs < SETTLE_MS + waitMs(settings, hasQuorum, mayHaveRebooted))
-        )
-          continue;
+        if (copies.length === 1) continue;
         const names = members.map((machine) => world.nameOf(machine)).join(', ');
         return `${id} has ${copies.length} copies in the partition of ${names}`;
       }

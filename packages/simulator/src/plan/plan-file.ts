@@ -229,6 +229,7 @@ const settingsShape = Type.Object({
         timeoutMs: Type.Optional(ms),
         warmUpMs: Type.Optional(ms),
         migrates: flag,
+        follows: Type.Optional(id),
         allowsDuplicates: flag,
         guest: Type.Optional(Type.Integer({ minimum: 36, maximum: 39 })),
         replicas: Type.Optional(Type.Integer({ minimum: 1, maximum: 32 })),

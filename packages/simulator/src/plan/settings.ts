@@ -18,7 +18,9 @@ export interface ResourceSettings {
   readonly warmUpMs?: number;
   /** The resource is a virtual machine that moves by live migration. */
   readonly migrates?: boolean;
-  /** The primitive has `allow-duplicates`. */
+  /** The hot standby clone that this primitive follows. */
+  readonly follows?: string;
+  /** The resource has `allow-duplicates`. Such a clone also has `hot-standby`. */
   readonly allowsDuplicates?: boolean;
   /** The machine number, from 36, of the guest node that this resource runs. */
   readonly guest?: number;

@@ -1,4 +1,5 @@
 /** What the planning stage starts from: the observed state, the constraints and the desired state. */
+import { lacksFencing } from '../../configuration/options.ts';
 import type { Constraints } from '../../constraints/relations.ts';
 import type { ClusterState, InstanceRole, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import type { Placement } from '../../placement/placement.ts';
@@ -23,10 +24,10 @@ export interface Situation {
 
 export function situationOf(inputs: Omit<Situation, 'targetOf' | 'roleOf' | 'manages'>): Situation {
   const { places, frozen } = inputs.placement;
-  const { isFencingEnabled, hasFencing } = inputs.state.options;
+  const isSafe = !lacksFencing(inputs.state.options);
   const roleOf: Situation['roleOf'] = ({ index }) => places[index]?.nextRole ?? 'Stopped';
   const manages: Situation['manages'] = (instance) =>
-    instance.isManaged && !frozen.has(instance) && (hasFencing || !isFencingEnabled);
+    instance.isManaged && !frozen.has(instance) && (isSafe || instance.isStateless);
   const targetOf: Situation['targetOf'] = (instance) => {
     if (!manages(instance)) return instance.activeNodes[0];
     return roleOf(instance) === 'Stopped' ? undefined : places[instance.index]?.node;

@@ -2,7 +2,8 @@
 import { type Action, INFINITY, startCallsName } from '@systole/cib';
 import { by, byNumber } from '@systole/kernel';
 import type { RoleFilter } from '../../constraints/relations.ts';
-import { type Instance, isReplicated } from '../../observe/cluster-state.ts';
+import { type Instance, isReplicated, primitivesOf } from '../../observe/cluster-state.ts';
+import { followsHotStandby } from '../../placement/links.ts';
 import { siteOf } from '../../placement/primaries.ts';
 import { hostOf } from '../decide/configured-dependencies.ts';
 import type { Dependency } from '../decide/dependency.ts';
@@ -34,6 +35,16 @@ export const orderWithdrawals: Rule = (sequencer, steps, { dependencies, outcome
     if (stops.length === 0) continue;
     for (const { then, thenVerb, strength } of dependents)
       if (strength === 'lifetime') for (const one of then) sequencer.order(stops, steps.of(one, thenVerb), 'advisory');
+  }
+};
+
+/** Clients leave a hot standby instance before it stops. */
+export const leaveBeforeStandbyStops: Rule = (sequencer, steps, { constraints, targetOf }) => {
+  for (const { dependent, primary } of constraints.colocations.filter(followsHotStandby)) {
+    const isLeft = ({ node }: ResourceStep): boolean =>
+      primitivesOf(dependent).some((one) => one.activeNodes.includes(node) && targetOf(one) !== node);
+    const moves = steps.of(dependent, 'migrate_from', 'stop', 'start');
+    sequencer.order(moves, steps.of(primary, 'stop').filter(isLeft), 'advisory');
   }
 };
 

@@ -6,6 +6,7 @@ import type { Decisions } from '../decide/outcomes.ts';
 import type { Steps } from '../steps/list-steps.ts';
 import { isReal, type Step } from '../steps/step.ts';
 import {
+  leaveBeforeStandbyStops,
   orderCapacity,
   orderDependencies,
   orderExclusions,
@@ -42,6 +43,7 @@ const rules: readonly Rule[] = [
   orderParts,
   orderDependencies,
   orderWithdrawals,
+  leaveBeforeStandbyStops,
   orderExclusions,
   orderCapacity,
   orderRemoved,
