@@ -6,8 +6,7 @@ import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 import { prepareRedis } from './redis.ts';
 
-const reason =
-  notHere ?? needs('/usr/bin/redis-server', '/usr/bin/redis-cli', '/usr/lib/ocf/resource.d/heartbeat/redis').unmet;
+const reason = notHere ?? needs('/usr/bin/redis-server', '/usr/bin/redis-cli').unmet;
 
 describe('Redis with a primary and replicas, as in examples/redis', skipIf(tooSlow, reason), () => {
   test('keeps replicated data after a switchover and a power cut, and the old primary becomes a replica', async () => {

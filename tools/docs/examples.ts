@@ -16,6 +16,12 @@ function regenerate(path: string): string {
   return text.replace(generated, () => `${command}${fill(recipe, readParameters(recipe, parameters))}\n`);
 }
 
-export const generatedExamples: readonly (readonly [string, () => string])[] = ['postgresql', 'haproxy', 'nfs', 'drbd']
+export const generatedExamples: readonly (readonly [string, () => string])[] = [
+  'postgresql',
+  'haproxy',
+  'redis',
+  'nfs',
+  'drbd',
+]
   .map((name) => `examples/${name}/${name}.crm`)
   .map((path) => [path, () => regenerate(path)]);

@@ -91,6 +91,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
     'The health check of a resource passes on a node where it is stopped, so a second copy may be running.',
   'resource.starting': 'Resources have been starting for more than a second, and are not available yet.',
   'resource.twice': 'A resource ran on several nodes at the same time. Check its data.',
+  'resource.unavailable':
+    'A running resource fails requests for a reason that recovery cannot fix, such as a full disk.',
   'resource.unhealthy': 'A health check fails on every node, so the resource is left running.',
   'resource.unmanaged': 'A resource is unmanaged.',
   'resource.crashLoop': 'A resource keeps failing soon after it starts.',

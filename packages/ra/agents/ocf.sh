@@ -31,6 +31,11 @@ external_start() {
 	reason "started outside the cluster: $*"
 }
 
+# Reports from a degraded monitor that clients are failing, although a recovery would not help them.
+unavailable() {
+	reason "unavailable: $*"
+}
+
 log() {
 	echo "$*" >&2
 }

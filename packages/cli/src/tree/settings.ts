@@ -71,6 +71,7 @@ const recipeNames = [
   'fence-ipmi',
   'postgresql',
   'haproxy',
+  'redis',
   'nfs',
   'drbd',
 ];

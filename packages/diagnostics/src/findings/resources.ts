@@ -323,15 +323,26 @@ function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly Sta
 }
 
 const degradedFindings = ({ degraded = [] }: StatusReport): readonly StatusFinding[] =>
-  degraded.map(({ resource, node, reason, healthCheck }) =>
-    healthCheck !== undefined
-      ? healthCheckFinding({ resource, node, reason, healthCheck })
-      : {
+  degraded.map(({ resource, node, reason, healthCheck }) => {
+    if (healthCheck !== undefined) return healthCheckFinding({ resource, node, reason, healthCheck });
+    const about = { resource, node };
+    const cause = /^unavailable: (.*)/su.exec(reason)?.[1];
+    return cause === undefined
+      ? {
           code: 'resource.degraded',
           level: 'warning',
           text: `${resource} is degraded on ${node}: ${reason}`,
           advice: 'the cluster takes no action; the warning clears with the next monitor that finds no problem',
-          about: { resource, node },
+          about,
           cures: [],
-        },
-  );
+        }
+      : {
+          code: 'resource.unavailable',
+          level: 'error',
+          text: `${resource} is running on ${node}, but is failing requests`,
+          cause,
+          advice: 'a restart or move would not help; fix the cause, and the next monitor clears this error',
+          about,
+          cures: [],
+        };
+  });

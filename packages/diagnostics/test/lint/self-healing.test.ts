@@ -15,3 +15,12 @@ test.each([
     isUnsafe ? ['systole resource meta store set self-healing false'] : [],
   );
 });
+
+test.each([
+  ['heartbeat', 'clone store db meta promotable=true self-healing=false', 1],
+  ['heartbeat', '', 0],
+  ['systole', 'clone store db meta promotable=true notify=true', 0],
+])('ocf:%s:redis with "%s" has %d warnings about stale replicas', (provider, clone, count) => {
+  const found = lint(configured(`primitive db ocf:${provider}:redis\n${clone}`), 0);
+  expect(found.filter(({ advice }) => advice.includes('ocf:systole:redis'))).toHaveLength(count);
+});

@@ -1,0 +1,248 @@
+# shellcheck shell=sh disable=SC2034 # the variables are shared with the other files of the agent
+# What the Redis servers of a clone know about each other through the cluster, and what each of them does about it.
+#
+# The primary keeps a record in a cluster property: the nodes that are in sync, and its recent replication IDs. Each new ID begins
+# a term. The transient attribute NAME-position is `primary` on the primary. While there is none, it has each server's position.
+
+name=${instance%%:*}
+record_property=systole_${name}_REPL_INFO
+max_lag=${OCF_RESKEY_max_lag:-10}
+primary_score=1000
+replica_score=100
+# Data from before this many terms counts as older than any other.
+terms_max=8
+
+# Sets `self`, `positions`, `primary`, and the fields of the record: `term`, `floor`, `members` and `history`.
+read_cluster() {
+	self=${OCF_RESKEY_CRM_meta_on_node:-$(crm_node -n)} term=0 floor=0 members='' history=''
+	record=$(crm_attribute -t crm_config -n "$record_property" -G -q -d none) || return
+	for field in $record; do
+		value=${field#*=}
+		case $field in
+		term=*) term=$value ;;
+		offset=*) floor=$value ;;
+		in-sync=*) members=$(echo "$value" | tr , ' ') ;;
+		ids=*) history=$value ;;
+		esac
+	done
+	read_positions
+}
+
+# attribute_values NAME: prints NODE VALUE for each node that has the attribute.
+attribute_values() {
+	attrd_updater -Q -A -n "$1" 2>/dev/null | sed -n 's/.* host="\(.*\)" value="\(..*\)"$/\1 \2/p'
+}
+
+read_positions() {
+	positions=$(attribute_values "$name-position") primary='' own_position=''
+	while read -r node value; do
+		if [ "$node" = "$self" ]; then own_position=$value; elif [ "$value" = primary ]; then primary=$node; fi
+	done <<END
+$positions
+END
+}
+
+# publish [POSITION]
+publish() {
+	if [ -n "$1" ]; then attrd_updater -n "$name-position" -U "$1"; else attrd_updater -n "$name-position" -D; fi
+}
+
+set_score() {
+	crm_attribute --promotion="$instance" -v "$1"
+}
+
+is_member() {
+	case " $members " in *" $1 "*) return 0 ;; *) return 1 ;; esac
+}
+
+# Whether another server could be promoted now.
+has_successor() {
+	attribute_values "replication-$name" | grep -v "^$self " | grep -q ' in-sync$'
+}
+
+# write_record REPLICAS: stores the replicas that are in sync, and begins a term if the server's replication ID is new.
+write_record() {
+	if [ "${history%%,*}" != "$replid" ]; then
+		term=$((term + 1)) history=$(echo "$replid${history:+,$history}" | cut -d , -f "1-$terms_max")
+	elif [ "$members" = "$self$1" ]; then
+		return 0
+	fi
+	members=$self$1
+	remember_position
+	[ -z "$has_aof" ] || sync "$data/systole-position" "$data"
+	crm_attribute -t crm_config -s systole-replication -n "$record_property" \
+		-v "term=$term offset=$offset in-sync=$(echo "$members" | tr ' ' ,) ids=$history"
+}
+
+# term_of ID: sets `own_term`, which is 0 for data that no recent primary has written.
+term_of() {
+	own_term=$term older=$history,
+	while [ "${older%%,*}" != "$1" ]; do
+		own_term=$((own_term - 1)) older=${older#*,}
+		[ -n "$older" ] || { own_term=0 && return; }
+	done
+}
+
+# An append-only file has no replication ID or offset, so they are kept beside it. The directory belongs to Redis's user.
+remember_position() {
+	[ -n "$has_aof" ] && [ -n "$is_aof_current" ] && [ -z "$cannot_save$loading" ] || return 0
+	recall_position
+	# shellcheck disable=SC2016 # the inner shell expands its arguments
+	[ "$kept_id $kept_offset $kept_keys" = "$replid $offset $keys" ] ||
+		as_user sh -c 'echo "$2" >"$1.new" && mv "$1.new" "$1"' sh "$data/systole-position" "$replid $offset $keys" ||
+		log "cannot write $data/systole-position"
+}
+
+recall_position() {
+	read -r kept_id kept_offset kept_keys 2>/dev/null <"$data/systole-position" && is_number "$kept_offset" ||
+		kept_id=none kept_offset=0 kept_keys=0
+}
+
+# Sets `position` to that of the server's data; see election.awk.
+find_position() {
+	term_of "$replid"
+	if [ -e "$runtime/synchronized" ]; then
+		# A primary changes its ID when the first replica connects, and may have failed before it recorded that.
+		[ "$own_term" != 0 ] || ! is_member "$self" || own_term=$term
+		position="$own_term $offset memory"
+	elif [ "$own_term" != 0 ]; then
+		position="$own_term $offset snapshot"
+	elif [ -n "$has_aof" ] && recall_position && term_of "$kept_id" && [ "$own_term" != 0 ] && { [ $keys != 0 ] || [ "$kept_keys" = 0 ]; }; then
+		position="$own_term $kept_offset aof"
+	else
+		# Data from before the cluster has an offset only if it was replicated.
+		position="0 $((keys == 0 ? 0 : offset + keys)) snapshot"
+	fi
+}
+
+# Stops replication, so that the position is final, and publishes it.
+enter_election() {
+	if [ -n "$loading" ]; then
+		position=loading
+	else
+		[ "$link" != up ] || : >"$runtime/synchronized"
+		if [ -e "$runtime/following" ] || [ "$upstream" != 127.0.0.1 ]; then
+			detach && read_info && rm -f "$runtime/following" || return
+		fi
+		find_position
+	fi
+	[ "$own_position" = "$position" ] || { publish "$position" && read_positions; }
+}
+
+# Sets `objection` to the reason why this server may not be promoted, and fails if there is one.
+may_be_promoted() {
+	objection='it is loading its data'
+	[ -z "$loading" ] || return
+	objection=''
+	! is_promotion_forced || return 0
+	objection=$(printf '%s\n' "$positions" | awk -f "${0%/*}/election.awk" -v self="$self" -v members="$members" \
+		-v term="$term" -v floor="$floor" -v expected="${OCF_RESKEY_CRM_meta_clone_max:-1}") || objection='the election failed'
+	[ -z "$objection" ]
+}
+
+is_promotion_forced() {
+	[ "$(crm_attribute -N "$self" -l forever -n "$name-data-status" -G -q -d none)" = FORCED ]
+}
+
+# An operator's decision applies to one promotion.
+end_forced_promotion() {
+	! is_promotion_forced || crm_attribute -N "$self" -l forever -n "$name-data-status" -D >&2
+}
+
+vote() {
+	if may_be_promoted; then
+		report_replication in-sync
+		if is_promotion_forced; then set_score $primary_score; else set_score $replica_score; fi
+	else
+		set_score -INFINITY
+		case $objection in
+		'it was not in sync'* | 'it has restarted'* | waiting*) report_replication broken '' "cannot be promoted: $objection" ;;
+		*) report_replication catching-up '' "$objection" ;;
+		esac
+	fi
+}
+
+# The file `following` has the time at which the link was last working, or was first tried.
+follow() {
+	read_clock
+	if [ -z "$loading" ] && { [ "$upstream" != "$primary" ] || [ ! -e "$runtime/following" ]; }; then
+		order REPLICAOF "$primary" "$port" && echo "$now_ms" >"$runtime/following" || return
+		for _ in 1 2 3 4 5; do
+			read_info || return
+			[ "$link" != up ] || break
+			sleep 0.05
+		done
+	fi
+	[ -z "$own_position" ] || publish
+	end_forced_promotion
+	if [ "$link" = up ]; then
+		: >"$runtime/synchronized"
+		remember_position
+	fi
+	# An idle primary sends a ping every 10 s.
+	if [ -n "$is_copying$loading" ] || { [ "$link" = up ] && [ "$silent_s" -le 11 ]; }; then echo "$now_ms" >"$runtime/following"; fi
+	if is_member "$self" && [ -e "$runtime/synchronized" ] && [ -z "$loading$cannot_save" ]; then
+		set_score $replica_score
+		if [ "$link" = up ]; then report_replication in-sync; else report_link; fi
+	else
+		set_score -INFINITY
+		report_link
+	fi
+}
+
+report_link() {
+	read -r linked_ms <"$runtime/following"
+	lag=$(((now_ms - linked_ms) / 1000))
+	if [ -n "$cannot_save" ]; then
+		report_replication broken '' "$(save_failure)"
+	elif [ -n "$is_copying$loading" ]; then
+		report_replication catching-up '' "copying the data from $primary"
+	elif [ $lag -le "$max_lag" ]; then
+		report_replication catching-up '' "synchronizing with $primary"
+	else
+		# The lag is rounded, because each change is replicated.
+		report_replication broken "$((lag - lag % (lag < 60 ? 10 : 60)))s" "$(link_failure)"
+	fi
+}
+
+save_failure() {
+	full_disk "$data" || echo "Redis cannot save its data in $data; see $logfile"
+}
+
+link_failure() {
+	full_disk "$data" && return
+	cause=$(logged 'AUTH|Error|Unable|Timeout|Failed|failed|Unexpected') || cause="no response; see $logfile"
+	case $cause in *AUTH* | *WRONGPASS*) cause="authentication failed; check masterauth in $config" ;; esac
+	echo "cannot replicate from $primary: $cause"
+}
+
+# What a replica does in each monitor and notification.
+tend_replica() {
+	if [ -n "$primary" ] && ! { [ -n "$loading" ] && [ ! -e "$runtime/following" ]; }; then follow; else enter_election && vote; fi
+}
+
+# A replica is in sync if, within max_lag, it had confirmed everything that the primary had at the monitor before.
+tend_primary() {
+	[ "$own_position" = primary ] || publish primary
+	set_score $primary_score
+	read_clock
+	read -r earlier_offset 2>/dev/null <"$runtime/offset" || earlier_offset=$offset
+	echo "$offset" >"$runtime/offset"
+	for entry in $replicas; do
+		node=${entry#ip=} node=${node%%,*}
+		# Any client may call itself a replica, under any name. A silent one has an offset too.
+		case $node in */*) continue ;; esac
+		if replica_offset "$node" && [ "$acknowledged" -ge "$earlier_offset" ] && [ "${entry##*lag=}" -le 2 ] &&
+			{ is_member "$node" || attribute_values "replication-$name" | cut -d ' ' -f 1 | grep -qxF -- "$node"; }; then
+			echo "$now_ms" >"$runtime/in-sync.$node"
+		fi
+	done
+	current=''
+	for file in "$runtime"/in-sync.*; do
+		if read -r seen_ms 2>/dev/null <"$file" && [ $((now_ms - seen_ms)) -le $((max_lag * 1000)) ]; then
+			current="$current ${file##*/in-sync.}"
+		fi
+	done
+	remember_position
+	write_record "$current"
+}

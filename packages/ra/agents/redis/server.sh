@@ -1,0 +1,157 @@
+# shellcheck shell=sh disable=SC2034 # the variables are shared with the other files of the agent
+# The Redis server of this node: its settings, its process, and queries. Nothing here depends on the cluster.
+
+config=${OCF_RESKEY_config:-/etc/redis/redis.conf}
+server_program=${OCF_RESKEY_bin:-redis-server}
+client_program=${OCF_RESKEY_client_bin:-redis-cli}
+user=${OCF_RESKEY_user:-redis}
+response_timeout=${OCF_RESKEY_response_timeout:-5}
+# Holds the pid file, and marks that last as long as the server's process.
+runtime=$state_dir/redis-${instance%%:*}
+pidfile=$runtime/pid
+newline='
+'
+
+# Prints the settings that the agent needs from a configuration file and its includes, as NAME VALUE.
+settings_in() {
+	awk '
+		{ name = tolower($1); sub(/^[ \t]*[^ \t]+[ \t]*/, ""); sub(/[ \t\r]+$/, "") }
+		name !~ /^(include|port|bind|unixsocket|dir|logfile|requirepass)$/ { next }
+		/^\047.*\047$/ { $0 = substr($0, 2, length - 2); gsub(/\\\047/, "\047"); print name, $0; next }
+		/^".*"$/ {
+			for (rest = substr($0, 2, length - 2); at = index(rest, "\\"); rest = substr(rest, at + 2))
+				plain = plain substr(rest, 1, at - 1) substr(rest, at + 1, 1)
+			$0 = plain rest; plain = ""
+		}
+		{ print name, $0 }' "$1" |
+		while IFS= read -r line; do
+			case $line in
+			include\ *) for file in ${line#* }; do settings_in "$file"; done ;;
+			*) printf '%s\n' "$line" ;;
+			esac
+		done
+}
+
+read_settings() {
+	port=6379 host=127.0.0.1 unixsocket='' data=/var/lib/redis logfile='' password=''
+	[ -r "$config" ] || return
+	while IFS= read -r line; do
+		value=${line#* }
+		case $line in
+		port\ *) port=$value ;;
+		bind\ *) host=${value%% *} host=${host#-} ;;
+		unixsocket\ *) unixsocket=$value ;;
+		dir\ /*) data=$value ;;
+		logfile\ *) logfile=$value ;;
+		requirepass\ *) password=$value ;;
+		esac
+	done <<END
+$(settings_in "$config")
+END
+	case $host in '*' | 0.0.0.0) host=127.0.0.1 ;; '::*' | ::) host=::1 ;; esac
+	case $logfile in '') logfile=$runtime/output ;; /*) ;; *) logfile=$data/$logfile ;; esac
+	password=${OCF_RESKEY_password:-$password}
+}
+
+# query COMMAND...: sets `reply`, which may be an error message. Fails if the server does not respond.
+query() {
+	if [ -n "$unixsocket" ]; then set -- -s "$unixsocket" "$@"; else set -- -h "$host" -p "$port" "$@"; fi
+	reply=$(
+		# Arguments are visible to all users, whereas the environment is not.
+		[ -z "$password" ] || export REDISCLI_AUTH="$password"
+		exec timeout "$response_timeout" "$client_program" --raw "$@" 2>/dev/null </dev/null
+	)
+}
+
+# order COMMAND...: runs a command that returns OK.
+order() {
+	query "$@" || reply="no response in $response_timeout s"
+	case $reply in OK*) return 0 ;; esac
+	reason "Redis refused $*: $reply"
+	return $OCF_ERR_GENERIC
+}
+
+# Reads INFO into variables. If it fails, `reply` has the server's error, or is empty if there was no response.
+read_info() {
+	role='' loading='' link='' upstream='' is_copying='' silent_s='' replid='' offset=0 replicas='' keys=0
+	has_aof='' is_aof_current=1 cannot_save=''
+	query INFO || reply=''
+	while IFS=: read -r field value; do
+		# Every line ends with a carriage return.
+		value=${value%?}
+		case $field in
+		role) role=$value ;;
+		loading) loading=${value#0} ;;
+		master_link_status) link=$value ;;
+		master_host) upstream=$value ;;
+		master_sync_in_progress) is_copying=${value#0} ;;
+		master_last_io_seconds_ago) silent_s=$value ;;
+		master_replid) replid=${value%????????????????????????????????} ;;
+		master_repl_offset) offset=$value ;;
+		slave[0-9]*) replicas="$replicas $value" ;;
+		aof_enabled) has_aof=${value#0} ;;
+		aof_rewrite_in_progress | aof_rewrite_scheduled) [ "$value" = 0 ] || is_aof_current='' ;;
+		rdb_last_bgsave_status | aof_last_write_status) [ "$value" = ok ] || cannot_save=1 ;;
+		db[0-9]*) value=${value#keys=} keys=$((keys + ${value%%,*})) ;;
+		esac
+	done <<END
+$reply
+END
+	[ -n "$role" ]
+}
+
+# replica_offset NODE: sets `acknowledged` to the offset that a replica has confirmed. Fails unless it is streaming.
+replica_offset() {
+	case $replicas in *" ip=$1,port=$port,state=online,offset="*) ;; *) return 1 ;; esac
+	acknowledged=${replicas##*" ip=$1,port=$port,state=online,offset="} acknowledged=${acknowledged%%,*}
+}
+
+# A replica of a port on which nothing can listen is read-only, and keeps its data.
+detach() {
+	order REPLICAOF 127.0.0.1 0
+}
+
+as_user() {
+	[ "$(id -un)" = "$user" ] || set -- setpriv --reuid="$user" --regid="$(id -g "$user")" --init-groups "$@"
+	"$@"
+}
+
+# launch NODE: starts the server as a detached replica, which the primary will know by its node's name.
+launch() {
+	set -- "$server_program" "$config" --daemonize no --supervised no --pidfile '' --replicaof 127.0.0.1 0 \
+		--replica-read-only yes --replica-announce-ip "$1" --replica-announce-port "$port" --repl-backlog-ttl 0
+	[ "$(id -un)" = "$user" ] || set -- setpriv --reuid="$user" --regid="$(id -g "$user")" --init-groups "$@"
+	# shellcheck disable=SC3045 # dash, bash and BusyBox have these options
+	(umask 007 && ulimit -n "$(ulimit -Hn)" && cd / && unset OCF_RESKEY_password && start_background "$pidfile" "$runtime/output" "$@")
+}
+
+# logged PATTERN: prints the most recent log message that matches, without its timestamp.
+logged() {
+	tail -n 40 "$logfile" 2>/dev/null | sed -n 's/^[0-9]*:[A-Z] .\{24\} [#*] //p' | grep -E "$1" | tail -n 1 | cut -c 1-160 | grep .
+}
+
+# Prints why the server has exited. Redis quotes an invalid line of its configuration, which may contain a password.
+exit_cause() {
+	if grep -qs 'FATAL CONFIG FILE ERROR' "$runtime/output"; then
+		last_line "$runtime/output"
+		echo "invalid configuration in $config: $last"
+	else
+		full_disk "$data" || logged 'Could not|Fatal|Failed|Bad file|Unrecoverable|Can.t' || echo "Redis has exited; see $logfile"
+	fi
+}
+
+# wait_for_exit MILLISECONDS
+wait_for_exit() {
+	read_clock
+	exit_deadline=$((now_ms + $1))
+	while is_alive "$pidfile"; do
+		read_clock
+		[ $now_ms -lt $exit_deadline ] || return 1
+		sleep 0.05
+	done
+}
+
+kill_server() {
+	! is_alive "$pidfile" || kill -KILL "$pid" "-$pid" 2>/dev/null
+	wait_for_exit 10000
+}

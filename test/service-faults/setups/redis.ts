@@ -1,0 +1,37 @@
+/** The `redis` example on two nodes, so that a fault of the replica leaves no other. */
+import { serviceAddress, type Setup } from '../setup.ts';
+import { followExample } from './example.ts';
+
+const local = 'REDISCLI_AUTH=secret timeout 3 redis-cli -e';
+const client = `${local} -h $host`;
+const config = '/etc/redis/redis.conf';
+
+export const redis: Setup = {
+  name: 'redis',
+  needs: ['redis-server', 'redis-cli', 'redis-benchmark'],
+  install: (cluster) => cluster.onAll('rm -f /etc/init.d/redis-server'),
+  configure: (cluster) => followExample(cluster, 'redis', 'Set up'),
+  resource: 'store',
+  request: `${client} SADD orders $n`,
+  readBack: `${local} -h ${serviceAddress} SMEMBERS orders`,
+  mainProcess: /^\S*redis-server /u,
+  // Redis refuses writes after it has failed to save a snapshot.
+  errors: {
+    begin: `chmod 550 /var/lib/redis; ${local} BGSAVE SCHEDULE`,
+    end: `chmod 750 /var/lib/redis; ${local} BGSAVE SCHEDULE || :`,
+  },
+  brokenConfiguration: { begin: `echo typo >>${config}`, end: `sed -i '$d' ${config}` },
+  restart: 'systemctl try-restart redis-server || :',
+  standby: {
+    isReady: `[ "$(${client} SISMEMBER orders $n)" = 1 ]`,
+    replication: {
+      broken: {
+        begin: `${local} CONFIG SET masterauth wrong; ${local} CLIENT KILL TYPE master`,
+        end: `${local} CONFIG SET masterauth secret`,
+      },
+      bulkWrite: 'redis-benchmark -a secret -h $host -q -t set -n 300 -c 1 -d 10000',
+      // Only what is in flight when the primary fails.
+      lostWritesMax: 2,
+    },
+  },
+};
