@@ -1,5 +1,5 @@
 /** Machines as an administrator has them after installing the Debian package: systemd, no cluster yet, and a `softdog` to load. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,13 +9,17 @@ import type { Machine } from './namespaces.ts';
 import { type BootOptions, machineFolder, SystemdMachine } from './systemd-machine.ts';
 import { armWatchdog, makeWatchdog, watchdogDevice } from './watchdog.ts';
 
-/** The timeout of the simulated watchdog. Unlike a real one, it cannot be set by the daemon. */
-const watchdogTimeoutS = 5;
+const defaultWatchdogS = 5;
 
-/** The machines share the host's kernel, so `modprobe softdog` creates the lab's watchdog instead of loading a module. */
+/**
+ * The machines share the host's kernel, so `modprobe softdog` creates the lab's watchdog instead of loading a module. The daemon
+ * cannot set its timeout, so it is taken from the daemon's configuration file.
+ */
 const modprobe = `#!/bin/sh
+[ "$1" != -- ] || shift
 [ "$1" = softdog ] || exit 1
-[ -e /dev/watchdog ] || { ${makeWatchdog(watchdogTimeoutS)} ln -s ${watchdogDevice} /dev/watchdog; }
+timeout=$(sed -n 's/^watchdog_timeout: \\(.*\\)s$/\\1/p' /etc/systole/systole.yaml)
+[ -e /dev/watchdog ] || { ${makeWatchdog(`\${timeout:-${defaultWatchdogS}}`)} ln -s ${watchdogDevice} /dev/watchdog; }
 `;
 
 /** Without its runlevel links, systemctl cannot disable a unit that also has an init script. */
@@ -127,7 +131,9 @@ export async function openInstalledMachines(
 async function watchForWatchdog(machine: Machine, reset: () => void): Promise<void> {
   const { pid } = machine;
   while (machine.isOn && machine.pid === pid) {
-    if (existsSync(`/proc/${pid}/root${watchdogDevice}`)) return armWatchdog(machine, watchdogTimeoutS, reset);
+    const timeout = `/proc/${pid}/root/sys/dev/char/0:0/timeout`;
+    const timeoutS = existsSync(timeout) ? Number(readFileSync(timeout, 'utf8')) : 0;
+    if (timeoutS > 0) return armWatchdog(machine, timeoutS, reset);
     await sleep(100);
   }
 }

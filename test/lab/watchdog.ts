@@ -12,7 +12,7 @@ export const watchdogDevice = '/run/watchdog';
  * Boot commands that create the device as a named pipe. A pipe has no timeout ioctl, so the timeout is published in
  * sysfs.
  */
-export const makeWatchdog = (countdownS: number): string =>
+export const makeWatchdog = (countdownS: number | string): string =>
   `mkfifo ${watchdogDevice} && mount -t tmpfs tmpfs /sys/dev/char && mkdir /sys/dev/char/0:0 && ` +
   `echo ${countdownS} >/sys/dev/char/0:0/timeout &&`;
 

@@ -1,4 +1,4 @@
-/** The README's cluster on machines with systemd and IPMI, a client that polls every 10 ms, and a record of each step. */
+/** The manual's IPMI pair on machines with systemd and IPMI, a client that polls every 10 ms, and a record of each step. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -61,7 +61,9 @@ export class Administrator implements AsyncDisposable {
     await this.#boards.open();
     await writeFile(join(machines.shared, 'starts'), '');
     await Promise.all(lab.nodes.map((node) => this.run(node, prepare(machines.shared))));
-    await follow('README.md', machines, (script) => script.replace('--two-node', `--two-node ${initOptions}`));
+    await follow('docs/how-to/fencing.md', machines, (script) =>
+      script.replace('--two-node', `--two-node ${initOptions}`),
+    );
     const probe = [process.execPath, join(root, 'test', 'lab', 'probe.ts'), `http://${address}/`, '10'];
     lab.client.start(probe, (line, stream) => {
       if (stream === 'stdout') this.#answers.push(JSON.parse(line) as Answer);

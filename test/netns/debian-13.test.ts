@@ -41,7 +41,7 @@ describe('on Debian 13', skipIf(tooSlow, notHere), () => {
     debianPackage = await buildDebianPackage();
   }, 1_800_000);
 
-  test("the README's cluster fails over, pcs manages it, and it runs a bundle", { timeout }, async () => {
+  test('the IPMI pair fails over, pcs manages it, and it runs a bundle', { timeout }, async () => {
     await using machines = await openInstalledMachines(debianPackage, nodes, { usesApt: true, base });
     const { lab, shared } = machines;
     const sh = shellOf(machines);
@@ -52,7 +52,7 @@ describe('on Debian 13', skipIf(tooSlow, notHere), () => {
     await using _closing = { [Symbol.asyncDispose]: () => boards.close() };
     await boards.open();
 
-    await follow('README.md', machines);
+    await follow('docs/how-to/fencing.md', machines);
     await sh('n1', 'systole stonith verify; systole --wait resource move web n2; systole resource clear web');
     await lab.powerOff('n2');
     // Unlike a real machine, n2 could be back before the fence agent has exited, which would cancel the failover.

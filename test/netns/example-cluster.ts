@@ -149,7 +149,7 @@ export class ExampleCluster implements AsyncDisposable {
       await writeFile(path, this.#withLabAddresses(await readFile(path, 'utf8')));
   }
 
-  /** Forms a cluster as the top-level README does. `options` are added to `systole cluster init`. */
+  /** Forms a cluster as the manual's IPMI pair does. `options` are added to `systole cluster init`. */
   async form(name = 'lab', members = this.#members, options = ''): Promise<void> {
     const [first = '', ...others] = members;
     const quorum = members.length === 2 ? '--two-node' : '';

@@ -1,5 +1,5 @@
 /**
- * The README's cluster grows, has nodes replaced, changes an address, shrinks, and is restored on fresh machines, with the
+ * The manual's IPMI pair grows, has nodes replaced, changes an address, shrinks, and is restored on fresh machines, with the
  * commands of the manual. Prints the longest outage of each step.
  */
 import process from 'node:process';
@@ -164,7 +164,7 @@ async function cutPower(administrator: Administrator): Promise<void> {
   });
 }
 
-describe("the README's cluster", skipIf(tooSlow, notHere, needs(...required).unmet), () => {
+describe('the IPMI pair', skipIf(tooSlow, notHere, needs(...required).unmet), () => {
   let debianPackage: string;
   beforeAll(async () => {
     debianPackage = await buildDebianPackage();

@@ -87,7 +87,7 @@ export async function perform(steps: readonly Step[], reader: Reader): Promise<v
       const { code, stdout } = await reader.sh(node, command);
       expect(code, `${node}: ${command}\n${stdout}`).toBe(0);
       if (output !== undefined) expect(stdout, command).toMatch(outputPattern(output));
-      token = /systole1\.\S+/u.exec(stdout)?.[0] ?? token;
+      token = /systole(?:-join)?1\.\S+/u.exec(stdout)?.[0] ?? token;
     };
     const nodes = places.flatMap((place) => reader.machinesAt(place));
     await Promise.all(nodes.map((node) => (isRepeated(script) ? reader.eventually(() => run(node)) : run(node))));

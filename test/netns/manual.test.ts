@@ -22,7 +22,7 @@ describe(
     });
 
     test(
-      "the README's cluster fails over, and does not fail back when the node has rebooted",
+      'the IPMI pair fails over, and does not fail back when the node has rebooted',
       { ...skipIf(needs('/usr/bin/ipmi_sim', '/usr/sbin/fence_ipmilan').unmet), timeout: 240_000 },
       async () => {
         await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2']);
@@ -30,7 +30,7 @@ describe(
         const boards = new ManagementBoards(lab);
         await boards.open();
         try {
-          await follow('README.md', machines);
+          await follow('docs/how-to/fencing.md', machines);
           const outputOf = async (node: string, script: string): Promise<string> =>
             (await machines.sh(node, script)).stdout;
           expect((await machines.sh('n1', 'systole stonith verify')).code).toBe(0);

@@ -80,6 +80,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   fails('cluster add n3', 1, /already a member/),
   of('--dry-run cluster add n4', { says: /would add n4 in standby/ }),
   of('cluster cancel', { says: /no procedure is in progress/ }),
+  fails('cluster invite --expires 48h', 2, /at most 24h/),
   of('cluster token --revoke', { says: /no single-use token is open/ }),
   fails('cluster address n2 10.77.0.99', 1, /10.77.0.99 is not an address of this machine/),
   of('cluster wait_for_startup'),

@@ -25,7 +25,7 @@ const sectionSettings: Readonly<Record<string, readonly string[]>> = {
   links: ['links', 'link_mode', 'messaging'],
   timing: ['timing'],
   quorum: ['quorum'],
-  fencing: ['watchdog', 'watchdog_timeout', 'disks'],
+  fencing: ['watchdog', 'watchdog_module', 'watchdog_timeout', 'disks'],
   site: ['site'],
   console: ['console', 'metrics'],
 };

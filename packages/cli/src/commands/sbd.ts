@@ -122,6 +122,7 @@ const devicesOf = (document: Document): readonly string[] => {
 /** Maps each setting's command-line name to its path in the configuration file. */
 const places: Readonly<Record<string, readonly string[]>> = {
   'watchdog-device': ['watchdog'],
+  'watchdog-module': ['watchdog_module'],
   'watchdog-timeout': ['watchdog_timeout'],
   start: ['disks', 'start'],
   'timeout-action': ['disks', 'timeout_action'],
@@ -296,6 +297,6 @@ export async function purge(context: Context): Promise<void> {
     ))
   )
     return;
-  for (const name of ['watchdog', 'watchdog_timeout', 'disks']) file.document.delete(name);
+  for (const name of ['watchdog', 'watchdog_module', 'watchdog_timeout', 'disks']) file.document.delete(name);
   writeNodeFile(context, file);
 }

@@ -7,18 +7,30 @@ const directoryOption = [
 
 /** Options shared by `cluster init` and `cluster join`. */
 const nodeOptions = [
-  ['--address ADDRESS', 'IP address of this machine to use for cluster traffic'],
+  ['--address ADDRESS', 'IP address of this machine to use for cluster traffic (default: detected)'],
   ['--interface NAME', 'network interface to use instead of a fixed IP address'],
   ['--node NAME', 'name of this node (default: the short host name)'],
+  [
+    '--watchdog-device DEVICE',
+    'watchdog of this machine (default: /dev/watchdog); softdog is loaded if it does not exist',
+  ],
   directoryOption,
 ] as const;
 
 export const initOptions = [
   ['--name CLUSTER', 'name of the cluster (required)'],
+  [
+    '--watchdog',
+    'like --start, and fence with a watchdog, which lets Systole RESET a machine that hangs or loses quorum',
+  ],
+  ['--start', 'start the cluster now and at boot, and print a token with which other machines add themselves'],
   ...nodeOptions,
   ['--nodes A,B,…', 'names of all nodes, so that their votes count toward quorum from the first start'],
   ['--two-node', 'allow one of two nodes to keep quorum; requires --nodes with two names, and fencing'],
-  ['--multicast GROUP', 'multicast group for cluster traffic (default: 239.255.77.1)'],
+  [
+    '--multicast GROUP',
+    'multicast group for cluster traffic (default: 239.255.77.1; unicast with --start or --watchdog)',
+  ],
   ['--peers A,B,…', 'use unicast instead of multicast; list the IP addresses of all nodes'],
   ['--port N', 'UDP port for cluster traffic (default: 5405)'],
   ['--corosync', 'send cluster traffic through Corosync, using the addresses in corosync.conf'],
@@ -41,8 +53,13 @@ export const tokenOptions = [
   ['--single-use', 'print a token that works once, and expires'],
   ['--expires DURATION', 'lifetime of a single-use token (default: 15m; at most 24h)'],
   ['--port N', 'TCP port for a single-use token (default: 5405)'],
-  ['--revoke', 'revoke the single-use tokens of this node that have not been used'],
+  ['--revoke', 'revoke the invitations and unused single-use tokens of this node'],
   directoryOption,
+] as const;
+
+export const inviteOptions = [
+  ['--expires DURATION', 'lifetime of the token (default and maximum: 24h)'],
+  ['--port N', 'TCP port to listen on (default: 5405)'],
 ] as const;
 
 export const startOptions = [

@@ -4,6 +4,7 @@ import { readCommandOptions } from '../shell/command-options.ts';
 import { memberCommands, quorumSettingCommands } from './members.ts';
 import {
   initOptions,
+  inviteOptions,
   joinOptions,
   rotateKeyOptions,
   startOptions,
@@ -28,12 +29,17 @@ export const cluster: Level = {
       word: 'init',
       summary: 'create a new cluster with this machine as its first node',
       safety: 'bypasses-daemon',
-      usage: ['--name CLUSTER {--address ADDRESS | --interface NAME | --corosync} [OPTION …]'],
+      usage: ['--name CLUSTER [--watchdog | --start] [OPTION …]'],
       details:
-        'Writes the configuration file and a new cluster key, and prints the join token for the other nodes. ' +
-        'Afterwards, start the daemon with "systole cluster start".',
+        'Writes the configuration file and a new cluster key, and prints the join command for the other machines.\n\n' +
+        'With --watchdog or --start, that is all: the daemon starts now and at boot, and the cluster grows as machines join. ' +
+        'The watchdog timeout is the grace period, and at least 5 s. A failover that needs fencing takes twice that, plus 2 s.\n\n' +
+        'Without them, only the files are written. List all nodes with --nodes, and start each with "systole cluster start".',
       options: initOptions,
-      examples: ['systole cluster init --name shop --address 10.0.0.1 --nodes n1,n2,n3'],
+      examples: [
+        'systole cluster init --name shop --watchdog',
+        'systole cluster init --name shop --address 10.0.0.1 --nodes n1,n2,n3',
+      ],
       arguments: [any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await setupCommands()).init(context, args),
@@ -44,13 +50,28 @@ export const cluster: Level = {
       safety: { simulatedAs: 'procedure add' },
       usage: ['{TOKEN | --token-file FILE} [--address ADDRESS | --interface NAME] [OPTION …]'],
       details:
-        'Writes the configuration file and the cluster key. To get TOKEN, run "systole cluster token" on an ' +
-        'existing node. --address or --interface is required unless the cluster uses Corosync. If the cluster has ' +
-        'several links, give one address per link, separated by commas.',
+        'With a token from "cluster init --watchdog", "cluster init --start" or "cluster invite", adds this machine to the cluster, ' +
+        'and starts the daemon now and at boot. If the cluster uses a watchdog, Systole can then reset this machine. ' +
+        'A failed join is rolled back.\n\nWith any other token, only writes the configuration file and the cluster key. ' +
+        'If the cluster has several links, give one address per link, separated by commas.',
       options: joinOptions,
       arguments: [any('TOKEN', 'text')],
       isRaw: true,
       run: async (context, args) => (await setupCommands()).join(context, args),
+    },
+    {
+      word: 'invite',
+      needsCluster: true,
+      summary: 'print a join command with which new machines add themselves',
+      safety: 'harmless',
+      details:
+        'Each machine that runs the command is added to the cluster, sets up a watchdog if this node has one, and starts its daemon. ' +
+        'The token does not contain the cluster key, but lets anyone obtain it, over TLS. This node listens on a TCP port until ' +
+        'the token expires, the machine reboots, or you run "systole cluster token --revoke".',
+      options: inviteOptions,
+      arguments: [any('OPTION', 'text')],
+      isRaw: true,
+      run: async (context, args) => (await import('../commands/cluster/admit.ts')).invite(context, args),
     },
     {
       word: 'token',
@@ -69,10 +90,10 @@ export const cluster: Level = {
     {
       word: 'serve-token',
       isHidden: true,
-      summary: 'hand out a join token once; used by cluster token --single-use',
+      summary: 'serve a token that expires; used by cluster invite and cluster token --single-use',
       safety: 'harmless',
       arguments: [],
-      run: async () => (await import('../commands/cluster/invitation.ts')).serveFromInput(),
+      run: async (context) => (await import('../commands/cluster/admit.ts')).serve(context),
     },
     {
       word: 'start',

@@ -23,7 +23,7 @@ export const sbd: Level = {
       summary: 'show or change the watchdog and SBD settings of this node',
       safety: 'bypasses-daemon',
       details:
-        'The settings are watchdog-device, watchdog-timeout, start (always or clean) and timeout-action (reboot, ' +
+        'The settings are watchdog-device, watchdog-module, watchdog-timeout, start (always or clean) and timeout-action (reboot, ' +
         'off or crashdump). They are saved in the configuration file. An empty value removes a setting. Disk ' +
         'timeouts are set by "sbd device add".',
       arguments: [any('NAME=VALUE', 'text')],

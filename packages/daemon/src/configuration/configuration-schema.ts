@@ -302,6 +302,10 @@ export const configurationSchema = strictObject({
     '`true`',
   ),
   watchdog: optional(text, 'Watchdog device, such as `/dev/watchdog`.'),
+  watchdog_module: optional(
+    text,
+    'Kernel module that the daemon loads if the watchdog device does not exist, such as `softdog`.',
+  ),
   watchdog_timeout: optional(
     duration,
     'Watchdog timeout in whole seconds, as `10s` or `10`. With `disks`, the timeout stored on the disks applies instead.',

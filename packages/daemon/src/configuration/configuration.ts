@@ -90,6 +90,7 @@ export interface DaemonConfiguration {
   readonly console: ConsoleConfiguration;
   readonly isRealtime: boolean;
   readonly watchdog?: string;
+  readonly watchdogModule?: string;
   readonly watchdogS?: number;
   readonly disks?: DiskSettings;
   readonly policyInputs: InputBounds;
@@ -142,7 +143,7 @@ function complete(file: File): Result<DaemonConfiguration, readonly string[]> {
     ...defined({ socketGroup: group }),
     console: consoleConfiguration(file),
     isRealtime: written.realtime ?? true,
-    ...defined({ watchdog: written.watchdog, watchdogS }),
+    ...defined({ watchdog: written.watchdog, watchdogModule: written.watchdog_module, watchdogS }),
     ...(written.disks === undefined ? {} : { disks: diskSettings(written.disks) }),
     policyInputs: {
       countMax: written.policy_inputs?.count ?? inputBounds.countMax,

@@ -39,6 +39,7 @@ import { preparedLinks } from '../host/messaging/links.ts';
 import type { Logger } from '@systole/linux/system/log';
 import { MessagingClient } from '../host/messaging/messaging-client.ts';
 import { resetSelf, SelfFencing } from '../host/self-fencing/self-fencing.ts';
+import { loadWatchdogModule } from '../host/self-fencing/watchdog-module.ts';
 import { NetworkFile } from '../host/messaging/network-changes.ts';
 import { corosyncConfWriter } from '../host/takeover/corosync-conf-file.ts';
 import type { Takeover } from '../host/takeover/takeover.ts';
@@ -82,6 +83,7 @@ export async function startNode(
   const availabilityProblem = (err: Error): void =>
     log.error({ event: 'availability.failed', err }, 'cannot update the availability record');
   const availabilityFile = await AvailabilityFile.open(configuration.state, availabilityProblem);
+  await loadWatchdogModule(configuration);
   const selfFencing = await SelfFencing.prepare({
     node: self,
     ...defined({ watchdog: configuration.watchdog, watchdogS: configuration.watchdogS, disks: configuration.disks }),

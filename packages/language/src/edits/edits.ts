@@ -60,6 +60,10 @@ export function endStandby(draft: Draft, nodes: readonly string[], status: Cib['
 
 /** Turns cluster-wide maintenance mode on or off. */
 export function setMaintenance(draft: Draft, isOn: boolean): void {
+  setProperty(draft, 'maintenance-mode', String(isOn));
+}
+
+export function setProperty(draft: Draft, name: string, value: string): void {
   const id = defaultSetIds.options;
-  draft.add({ kind: 'options', id, value: { id, pairs: [{ name: 'maintenance-mode', value: String(isOn) }] } });
+  draft.add({ kind: 'options', id, value: { id, pairs: [{ name, value }] } });
 }

@@ -22,6 +22,7 @@ const omittedSettings = [
   ['site'],
   ['disks'],
   ['watchdog'],
+  ['watchdog_module'],
   ['watchdog_timeout'],
 ] as const;
 

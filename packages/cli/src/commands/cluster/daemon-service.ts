@@ -10,10 +10,12 @@ const JOURNAL_TIMEOUT_MS = 5000;
 /** Enough for a list of configuration errors or a stack trace. */
 const MAX_ERROR_LINES = 20;
 
+const startAgain = 'Fix the cause, then run systole cluster start again. Full log: journalctl -u systoled';
+
 export type ServiceAction = 'start' | 'restart' | 'enable' | 'disable';
 
 /** @throws SystoleError `failed`. `file` is only used in the advice for machines without systemd. */
-export function controlDaemon(action: ServiceAction, file = DEFAULT_CONFIG): void {
+export function controlDaemon(action: ServiceAction | 'stop', file = DEFAULT_CONFIG, remedy = startAgain): void {
   const isStart = action === 'start' || action === 'restart';
   // Clears the start limit that earlier failures have reached. It fails harmlessly if the unit is not loaded.
   if (isStart) spawnSync('systemctl', ['reset-failed', UNIT], { stdio: 'ignore' });
@@ -31,7 +33,7 @@ export function controlDaemon(action: ServiceAction, file = DEFAULT_CONFIG): voi
   const errors = isStart ? startErrors(since) : [];
   if (errors.length === 0) throw new SystoleError('failed', `systemctl ${action} systoled: ${stderr.trim()}`);
   const advice = existsSync(DEFAULT_CONFIG)
-    ? 'Fix the cause, then run systole cluster start again. Full log: journalctl -u systoled'
+    ? remedy
     : 'This node is not set up yet: run systole cluster init or systole cluster join first.';
   throw new SystoleError(
     'failed',

@@ -1,7 +1,8 @@
 /**
- * Single-use join tokens. Such a token holds no cluster key, only an address and a random secret. A background process on
- * the inviting node hands the real join token to the first client that proves the secret in a TLS handshake, and then
- * exits. It also exits when the token expires or is revoked, so no secret is stored and no port stays open.
+ * Join tokens that expire. Such a token holds no cluster key, only an address and a random secret. A background process on
+ * the inviting node serves the clients that prove the secret in a TLS handshake. For a single-use token, it hands the real
+ * join token to the first one and exits. For a reusable token, it adds one machine after another to the cluster
+ * (`enrollment.ts`). It exits when the token expires or is revoked, so no secret is stored and no port stays open.
  */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -11,10 +12,14 @@ import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
 import { text as readAll } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect, createServer } from 'node:tls';
+import { connect, createServer, type TLSSocket } from 'node:tls';
 import { ignoringCodes, SystoleError } from '@systole/kernel';
+import { durationArgument } from '../../shell/arguments.ts';
+import { UsageError } from '../../shell/failure.ts';
+import { PORT } from './join-token.ts';
 
 const mark = 'systole-once1.';
+const reusableMark = 'systole-join1.';
 /** Pre-shared keys are bound to SHA-256, so the default cipher with SHA-384 cannot be used. */
 const tlsOptions = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
 const identity = 'systole-join';
@@ -33,7 +38,8 @@ export interface Invitation {
 
 /** What the background process needs. */
 export interface Offer extends Invitation {
-  readonly token: string;
+  /** The real join token, for a single-use token. */
+  readonly token?: string;
   /** The token is valid while this file contains `expiresAt`. */
   readonly marker: string;
 }
@@ -56,6 +62,20 @@ export async function revokeOffers(nodeFile: string, port?: number): Promise<num
   return open.length;
 }
 
+export function readPort(text: string | undefined): number {
+  const port = text === undefined ? PORT : Number(text);
+  if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new UsageError(`invalid port "${text ?? ''}"`);
+  return port;
+}
+
+const lifetimeMaxMs = 24 * 3_600_000;
+
+export function readLifetime(text: string): number {
+  const ms = durationArgument(text, '--expires');
+  if (ms <= 0 || ms > lifetimeMaxMs) throw new UsageError('--expires must be more than 0, and at most 24h');
+  return ms;
+}
+
 export const newInvitation = (host: string, port: number, lifetimeMs: number): Invitation => ({
   host,
   port,
@@ -63,14 +83,18 @@ export const newInvitation = (host: string, port: number, lifetimeMs: number): I
   expiresAt: new Date(Date.now() + lifetimeMs).toISOString(),
 });
 
-export const writeInvitation = (invitation: Invitation): string =>
-  mark + Buffer.from(JSON.stringify(invitation)).toString('base64url');
+export const writeInvitation = (invitation: Invitation, canReuse = false): string =>
+  (canReuse ? reusableMark : mark) + Buffer.from(JSON.stringify(invitation)).toString('base64url');
 
 export const isInvitation = (text: string): boolean => text.startsWith(mark);
 
-function readInvitation(text: string): Invitation {
+export const isReusable = (text: string): boolean => text.startsWith(reusableMark);
+
+export function readInvitation(text: string): Invitation {
   try {
-    const read = JSON.parse(Buffer.from(text.slice(mark.length), 'base64url').toString()) as Partial<Invitation>;
+    const read = JSON.parse(
+      Buffer.from(text.slice(text.indexOf('.') + 1), 'base64url').toString(),
+    ) as Partial<Invitation>;
     const { host, port, secret, expiresAt } = read;
     if (
       typeof host !== 'string' ||
@@ -85,9 +109,13 @@ function readInvitation(text: string): Invitation {
   }
 }
 
-/** Resolves once it listens. `finished` resolves when the token has been used or has expired. */
+/** Serves one client of a reusable token. It must not reject. */
+type Admit = (socket: TLSSocket) => Promise<void>;
+
+/** Resolves once it listens. `finished` resolves when the token has been used up or has expired. */
 export async function serveOffer(
   offer: Offer,
+  admit?: Admit,
 ): Promise<{ readonly port: number; readonly finished: Promise<unknown> }> {
   const isCurrent = (): boolean => readMarker(offer.marker) === offer.expiresAt;
   // Timers stand still while a machine is suspended, so the clock is checked.
@@ -98,9 +126,15 @@ export async function serveOffer(
     server.close();
   };
   const pskCallback = (): Uint8Array => Buffer.from(offer.secret, 'hex');
+  let queue = Promise.resolve();
   const server = createServer({ ...tlsOptions, pskCallback, handshakeTimeout: connectionTimeoutMs }, (socket) => {
-    socket.on('error', () => socket.destroy()).setTimeout(connectionTimeoutMs, () => socket.destroy());
-    socket.end(isOpen() ? offer.token : '');
+    socket.on('error', () => socket.destroy());
+    if (admit !== undefined) {
+      // Only one procedure can run at a time.
+      queue = queue.then(() => (isOpen() ? admit(socket) : void socket.destroy()));
+      return;
+    }
+    socket.setTimeout(connectionTimeoutMs, () => socket.destroy()).end(isOpen() ? (offer.token ?? '') : '');
     close();
   });
   server.on('tlsClientError', (_, socket) => socket.destroy());
@@ -111,16 +145,18 @@ export async function serveOffer(
 }
 
 /** The hidden command `cluster serve-token`. It prints one line: empty when it listens, or else the error. */
-export async function serveFromInput(): Promise<void> {
+export async function serveFromInput(admit: Admit): Promise<void> {
   const offer = JSON.parse(await readAll(process.stdin)) as Offer;
-  const served = await serveOffer(offer).catch((error: unknown) => error as Error);
+  const served = await serveOffer(offer, offer.token === undefined ? admit : undefined).catch(
+    (error: unknown) => error as Error,
+  );
   process.stdout.write(served instanceof Error ? `${served.message}\n` : '\n');
   if (!(served instanceof Error)) await served.finished;
 }
 
 /** Starts the background process. The secrets go through a pipe, so they do not appear in the process list. */
-export async function startOffer(offer: Offer): Promise<void> {
-  const child = spawn(process.execPath, [process.argv[1] ?? '', 'cluster', 'serve-token'], {
+export async function startOffer(offer: Offer, globalOptions: readonly string[] = []): Promise<void> {
+  const child = spawn(process.execPath, [process.argv[1] ?? '', ...globalOptions, 'cluster', 'serve-token'], {
     detached: true,
     stdio: ['pipe', 'pipe', 'ignore'],
   });
@@ -135,23 +171,32 @@ export async function startOffer(offer: Offer): Promise<void> {
   throw new SystoleError('failed', `cannot listen on TCP port ${offer.port}: ${problem}${advice}`);
 }
 
+/** Connects to the inviting node. Both sides prove that they know the secret. */
+export async function dial({ host, port, secret }: Invitation): Promise<TLSSocket> {
+  const socket = connect({
+    ...tlsOptions,
+    host,
+    port,
+    checkServerIdentity: () => undefined, // the pre-shared key authenticates the server
+    pskCallback: () => ({ psk: Buffer.from(secret, 'hex'), identity }),
+  });
+  const timer = setTimeout(() => socket.destroy(new Error('timeout')), connectionTimeoutMs);
+  await once(socket, 'secureConnect').finally(() => clearTimeout(timer));
+  if (socket.getPeerX509Certificate() === undefined) return socket;
+  socket.destroy();
+  throw new Error('the server presented a certificate instead of proving that it knows the secret');
+}
+
 /** Exchanges a single-use token for the real one. */
 export async function redeem(text: string): Promise<string> {
-  const { host, port, secret, expiresAt } = readInvitation(text);
+  const invitation = readInvitation(text);
+  const { host, port, expiresAt } = invitation;
   let token = '';
   let problem = 'the node sent nothing';
   try {
-    const socket = connect({
-      ...tlsOptions,
-      host,
-      port,
-      checkServerIdentity: () => undefined, // the pre-shared key authenticates the server
-      pskCallback: () => ({ psk: Buffer.from(secret, 'hex'), identity }),
-    });
+    const socket = await dial(invitation);
     socket.setTimeout(connectionTimeoutMs, () => socket.destroy(new Error('timeout')));
-    await once(socket, 'secureConnect');
-    // A server that presents a certificate instead has not proved that it knows the secret.
-    if (socket.getPeerX509Certificate() === undefined) token = await readAll(socket);
+    token = await readAll(socket);
     socket.destroy();
   } catch (error) {
     problem = (error as NodeJS.ErrnoException).code ?? (error as Error).message;

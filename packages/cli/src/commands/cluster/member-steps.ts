@@ -1,8 +1,10 @@
-/** What the operator still has to do after `cluster add`, `replace` and `remove`. */
+/** What the operator still has to do after `cluster add`, `replace`, `remove` and `join`. */
 import { allPrimitives, clusterOption, type Configuration, isFenceHost } from '@systole/cib';
 import { configuredDevices } from '@systole/diagnostics/lint/configured-fencing';
+import { pairFencingAdvice } from '@systole/diagnostics/lint/pair';
 import { splitBrainFindings } from '@systole/diagnostics/lint/split';
 import type { ClusterSettings } from '@systole/procedures/host';
+import { UsageError } from '../../shell/failure.ts';
 import { secretMark } from '../../shell/secret-files.ts';
 
 export interface MemberChange {
@@ -13,8 +15,13 @@ export interface MemberChange {
   readonly pair: 'twoNodeMode' | 'bothNeeded' | undefined;
 }
 
+export function checkNodeName(node: string): void {
+  if (!/^[A-Za-z0-9]([A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$/.test(node))
+    throw new UsageError(`invalid node name "${node}": use up to 64 letters, digits, dots, hyphens and underscores`);
+}
+
 export const bothNeededStep =
-  'With two nodes, quorum needs both, so losing either node stops all resources. Add an arbiter (systole quorum device add), or set up fencing and enable two-node mode: systole quorum set two_node auto';
+  'With two nodes, quorum needs both, so losing either node stops all resources. Add a third vote (systole quorum device add), or set up fence devices and enable two-node mode: systole quorum set two_node auto';
 
 const retire = 'run systole cluster disable, and move /etc/systole and /var/lib/systole aside';
 
@@ -43,6 +50,28 @@ export function stepsToJoin(change: MemberChange, addresses: readonly string[], 
     ...(hasNoVote ? [`Give ${node} a vote: systole quorum votes ${node}=1`] : []),
     ...pairSteps(change),
     `Check systole status, then let ${node} run resources: systole node online ${node}`,
+  ];
+}
+
+/** For a machine that has joined by invitation, and whose daemon is running. */
+export function notesAfterJoin(joined: Omit<MemberChange, 'pair'>, isInStandby: boolean): readonly string[] {
+  const { node, settings, configuration } = joined;
+  const isPair = settings.members.length === 2 && settings.quorum.device === undefined;
+  const change: MemberChange = {
+    ...joined,
+    pair: isPair ? (settings.quorum.tieRule === undefined ? 'bothNeeded' : 'twoNodeMode') : undefined,
+  };
+  const hasDevices = configuredDevices(configuration).length > 0;
+  const fencing = usesWatchdog(configuration)
+    ? 'Watchdog fencing is active.'
+    : 'Stateless services need no fencing. Before you add a service that stores data, set it up: docs/how-to/fencing.md';
+  return [
+    ...(hasDevices ? fenceDeviceSteps(change, false) : isPair ? [] : [fencing]),
+    ...secretSteps(change),
+    ...pairSteps(change),
+    ...(isInStandby
+      ? [`${node} votes, but is in standby. Install the services on it, then run: systole node online ${node}`]
+      : []),
   ];
 }
 
@@ -98,9 +127,9 @@ export function stepsAfterRemoval(change: MemberChange): string[] {
 function pairSteps({ pair, configuration }: MemberChange): readonly string[] {
   if (pair === undefined) return [];
   if (pair === 'bothNeeded') return [bothNeededStep];
-  if (usesWatchdog(configuration) && configuredDevices(configuration).length === 0)
+  if (configuredDevices(configuration).length === 0)
     return [
-      'In two-node mode, a watchdog does not fence a node, so a failed node blocks recovery. Add an arbiter (systole quorum device add) or fence devices',
+      `Two nodes are enough for stateless services. For a service that stores data, ${pairFencingAdvice(configuration)}.`,
     ];
   return splitBrainFindings(configuration).map(
     ({ text, advice }) => `Set a fencing delay, because ${text}. Run: ${advice}`,

@@ -19,7 +19,7 @@ import { clusterSettings, execute, startRun } from '../../shell/procedure.ts';
 import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 import { remainingSteps } from './cluster-settings.ts';
-import { bothNeededStep, stepsAfterRemoval, stepsToJoin } from './member-steps.ts';
+import { bothNeededStep, checkNodeName, stepsAfterRemoval, stepsToJoin } from './member-steps.ts';
 
 function readRequest(kind: MemberRequest['kind'], args: readonly string[]): MemberRequest {
   const { values, positionals } = readCommandOptions(args, drainOptions, { allowPositionals: true });
@@ -37,8 +37,7 @@ export const replace = (context: Context, args: readonly string[]): Promise<void
 async function prepareJoin(context: Context, request: MemberRequest): Promise<void> {
   const { node, addresses } = request;
   const isReplacement = request.kind === 'replace';
-  if (!/^[A-Za-z0-9]([A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$/.test(node))
-    throw new UsageError(`invalid node name "${node}": use up to 64 letters, digits, dots, hyphens and underscores`);
+  checkNodeName(node);
   const { links } = await clusterSettings(context);
   if (addresses.length > 0 && addresses.length !== links.length)
     throw new UsageError(`expected one address per link (${links.length}), found ${addresses.length}`);

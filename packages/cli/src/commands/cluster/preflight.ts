@@ -19,7 +19,7 @@ const outputOf = (program: string, ...args: readonly string[]): string =>
   spawnSync(program, args, { encoding: 'utf8', timeout: RESOLVE_MS }).stdout?.trim() ?? '';
 
 /** Returns warnings about this machine that do not depend on the network settings. */
-export function preflight(): readonly string[] {
+export function preflight(loadsWatchdog = false): readonly string[] {
   const missing: string[] = [];
   if (!has('ip')) missing.push('the ip command (iproute2) is not installed, so floating IP addresses will not work');
   if (!has('systemctl')) missing.push('systemd is not available; start the daemon manually: systoled --config FILE');
@@ -27,7 +27,7 @@ export function preflight(): readonly string[] {
     missing.push(
       'Pacemaker is running, and two cluster managers would both start the same services; before defining resources, run systemctl disable --now pacemaker corosync, or migrate with systole takeover check',
     );
-  if (!existsSync('/dev/watchdog'))
+  if (!loadsWatchdog && !existsSync('/dev/watchdog'))
     missing.push('/dev/watchdog does not exist, so a hung node can only be stopped by a fence device');
   if (outputOf('timedatectl', 'show', '--property=NTPSynchronized', '--value') === 'no')
     missing.push(

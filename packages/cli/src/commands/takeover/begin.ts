@@ -21,7 +21,8 @@ import {
 import { corosyncGrace } from '@systole/takeover/corosync-grace';
 import { siteEnvironment } from '@systole/takeover/site-environment';
 import { newKey, writeKey } from '../cluster/key-file.ts';
-import { DIRECTORY, readToken, writeToken } from '../cluster/setup.ts';
+import { readToken, writeToken } from '../cluster/join-token.ts';
+import { DIRECTORY } from '../cluster/node-files.ts';
 import { networkPreflight } from '../cluster/preflight.ts';
 import { outputOf, pacemakerDropIns, textOf } from './machine.ts';
 

@@ -50,7 +50,7 @@ test('a cluster that fences by watchdog needs one on the new node, and an arbite
   const steps = stepsToJoin(change, [], false).join('\n');
   expect(steps).toContain('systole sbd configure');
   expect(steps).not.toContain('Set up a fence device');
-  expect(stepsAfterRemoval(change).at(-1)).toContain('Add an arbiter');
+  expect(stepsAfterRemoval(change).at(-1)).toContain('add a third vote');
 });
 
 test('after a removal, only what no other node uses is to be deleted', () => {

@@ -1,0 +1,77 @@
+/** Detects this machine's firewall, and prints the commands that open the cluster's port. It never changes a firewall. */
+import { spawnSync } from 'node:child_process';
+import process from 'node:process';
+import { isJson, sh } from '@systole/kernel';
+
+const commandTimeoutMs = 5000;
+
+function outputOf(program: string, ...args: readonly string[]): string {
+  const env = { ...process.env, LC_ALL: 'C', PATH: `${process.env['PATH'] ?? '/usr/bin'}:/usr/sbin` };
+  return spawnSync(program, args, { encoding: 'utf8', timeout: commandTimeoutMs, env }).stdout?.trim() ?? '';
+}
+
+interface Chain {
+  readonly family: string;
+  readonly table: string;
+  readonly name: string;
+  readonly hook?: string;
+  readonly policy?: string;
+}
+
+interface Ruleset {
+  readonly nftables?: readonly {
+    readonly chain?: Chain;
+    readonly rule?: { readonly family: string; readonly table: string; readonly expr?: readonly object[] };
+  }[];
+}
+
+const firewalld = (port: number): string =>
+  `firewall-cmd --permanent --add-port=${port}/udp --add-port=${port}/tcp && firewall-cmd --reload`;
+
+const ufw = (port: number): string => `ufw allow ${port}`;
+
+function nftables(port: number, { family, table, name }: Chain): string {
+  // iptables stores its rules in nftables, and rejects a table that nft has changed.
+  if (name === 'INPUT' && family !== 'inet') {
+    const program = family === 'ip6' ? 'ip6tables' : 'iptables';
+    const rules = ['udp', 'tcp'].map((protocol) => `${program} -I INPUT -p ${protocol} --dport ${port} -j ACCEPT`);
+    return `${rules.join(' && ')}   # then save the rules`;
+  }
+  return `${sh`nft insert rule ${family} ${table} ${name}`} meta l4proto '{ tcp, udp }' th dport ${port} accept   # also in /etc/nftables.conf`;
+}
+
+/** The rules for each input chain that may drop packets. `json` is the output of `nft --json list ruleset`. */
+export function nftablesRules(json: string, port: number): readonly string[] {
+  const entries = (isJson(json) ? (JSON.parse(json) as Ruleset).nftables : undefined) ?? [];
+  const mayDrop = ({ family, table, policy }: Chain): boolean =>
+    policy === 'drop' ||
+    entries.some(
+      ({ rule }) =>
+        rule?.family === family && rule.table === table && rule.expr?.some((one) => 'drop' in one || 'reject' in one),
+    );
+  return entries
+    .flatMap(({ chain }) => chain ?? [])
+    .filter((chain) => chain.hook === 'input' && ['inet', 'ip', 'ip6'].includes(chain.family) && mayDrop(chain))
+    .map((chain) => nftables(port, chain));
+}
+
+/** The commands for this machine's firewall; none if no firewall is found. */
+export function localFirewallRules(port: number): readonly string[] {
+  if (outputOf('firewall-cmd', '--state') === 'running') return [firewalld(port)];
+  if (outputOf('ufw', 'status').startsWith('Status: active')) return [ufw(port)];
+  return nftablesRules(outputOf('nft', '--json', 'list', 'ruleset'), port);
+}
+
+/** @param rules The commands for the firewall in that place, if it is known. */
+export function firewallAdvice(place: string, port: number, rules: readonly string[] = []): string {
+  const lines =
+    rules.length > 0
+      ? rules
+      : [
+          `ufw:        ${ufw(port)}`,
+          `firewalld:  ${firewalld(port)}`,
+          `nftables:   ${nftables(port, { family: 'inet', table: 'filter', name: 'input' })}`,
+          'Also check the firewall or security group of the hypervisor or cloud.',
+        ];
+  return [`On ${place}, allow UDP and TCP port ${port}:`, ...lines.map((line) => `  ${line}`)].join('\n');
+}
