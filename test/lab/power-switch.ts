@@ -16,6 +16,7 @@ export interface Outlets {
 
 export class PowerSwitch {
   readonly socketPath: string;
+  readonly #machines: Outlets;
   readonly #server: Server;
   /** Every command with its time, so that tests can tell when a node was fenced. */
   readonly log: { readonly at: number; readonly command: string; readonly node: string }[] = [];
@@ -24,6 +25,7 @@ export class PowerSwitch {
 
   constructor(socketPath: string, outlets: Outlets) {
     this.socketPath = socketPath;
+    this.#machines = outlets;
     this.#server = createServer((socket) => this.#serve(socket, outlets));
   }
 
@@ -37,6 +39,11 @@ export class PowerSwitch {
   async close(): Promise<void> {
     this.#server.close();
     await once(this.#server, 'close');
+  }
+
+  /** Switches an outlet as a fence agent would, after any operation that is in progress on it. */
+  async turn(state: 'on' | 'off', node: string): Promise<void> {
+    await this.#carryOut(state, node, this.#machines);
   }
 
   #serve(socket: Socket, outlets: Outlets): void {

@@ -54,14 +54,14 @@ export class SystemdCluster implements AsyncDisposable {
     await Promise.all(this.nodes.map((node) => this.sh(node, script)));
   }
 
-  async form(): Promise<void> {
+  async form(profile = 'wan'): Promise<void> {
     const quorum = this.nodes.length === 2 ? '--two-node' : '';
     const init = `systole cluster init --name lab --address ${this.lab.address('n1')} --nodes ${this.nodes.join()} ${quorum}`;
     const [token] = /systole1\.\S+/u.exec(await this.sh('n1', init)) ?? [];
     for (const node of this.nodes.slice(1))
       await this.sh(node, `systole cluster join ${token} --address ${this.lab.address(node)}`);
     await this.onAll(
-      "echo 'timing: { profile: wan }' >>/etc/systole/systole.yaml; systole cluster enable; systole cluster start",
+      `echo 'timing: { profile: ${profile} }' >>/etc/systole/systole.yaml; systole cluster enable; systole cluster start`,
     );
     await this.sh('n1', 'systole cluster wait_for_startup');
   }

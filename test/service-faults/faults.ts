@@ -16,6 +16,8 @@ export interface Scene {
   readonly impose: (nodes: readonly string[], condition: Condition) => Promise<() => Promise<void>>;
   /** Records something that the cluster claims although it is false. */
   readonly falseClaim: (text: string) => void;
+  /** Records a detail of this run of the fault. */
+  readonly note: (text: string) => void;
   /** Waits until the client's requests succeed steadily, or until they count as waiting for an operator. */
   readonly serviceWorks: () => Promise<boolean>;
   /** Waits until the cluster stops claiming to be healthy or to survive a failure. A timeout is a false claim. */
@@ -26,6 +28,8 @@ export interface Fault extends Expectation {
   readonly name: string;
   /** False if the fault has no meaning for a set-up. */
   readonly appliesTo?: (setup: Setup) => boolean;
+  /** If set, the next fault follows this long after the service is back, whether or not its redundancy is. */
+  readonly nextFaultAfterMs?: number | undefined;
   readonly inject: (scene: Scene) => Promise<unknown>;
 }
 
@@ -57,7 +61,8 @@ async function move({ cluster, setup, active, standby }: Scene): Promise<void> {
 }
 
 const fullDisk = (directory: string): Condition => ({
-  begin: `cat /dev/zero >${directory}/filler 2>/dev/null || :`,
+  begin: `fallocate -l $(df -B1 --output=avail ${directory} | tail -n 1) ${directory}/filler || :
+cat /dev/zero >>${directory}/filler 2>/dev/null || :`,
   end: `rm -f ${directory}/filler`,
 });
 

@@ -1,8 +1,10 @@
-/** `npm run faults`: runs the service fault table, or part of it, and prints each cell. It needs root. */
+/** `npm run faults`: runs the service fault table, part of it or the database soak, and prints each cell. It needs root. */
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { buildDebianPackage, buildPrograms } from '../support/build.ts';
 import { faults } from './faults.ts';
+import { postgresql } from './setups/postgresql.ts';
+import { soakFaults } from './soak.ts';
 import { setups } from './table.ts';
 import { runFaults } from './trial.ts';
 
@@ -10,7 +12,11 @@ const usage = `Usage: npm run faults -- [OPTION...]
 
   --setup REGEX    run only the set-ups whose name matches
   --fault REGEX    cause only the faults whose name matches
+  --soak COUNT     cause this many random faults on the postgresql set-up instead
+  --seed NUMBER    the seed of those faults (default: 1)
   --package FILE   test this Debian package, such as that of a release, instead of the checkout
+
+Set LAB_LOG to a file to record every command, and the machines' logs after a failed cell.
 
 Exit status: 1 if a cell breaks a rule, even if that is a known failure.`;
 
@@ -18,6 +24,8 @@ const { values } = parseArgs({
   options: {
     setup: { type: 'string' },
     fault: { type: 'string' },
+    soak: { type: 'string' },
+    seed: { type: 'string', default: '1' },
     package: { type: 'string' },
     help: { type: 'boolean' },
   },
@@ -27,14 +35,23 @@ if (values.help === true) {
   process.exit(0);
 }
 
-const debianPackage: string = values.package ?? (await buildPrograms().then(() => buildDebianPackage()));
-const selected = faults.filter(({ name }) => new RegExp(values.fault ?? '', 'u').test(name));
+if (!/^[1-9]\d*$/u.test(values.soak ?? '1') || !/^\d+$/u.test(values.seed)) {
+  process.stderr.write(`--soak and --seed need whole numbers.\n\n${usage}\n`);
+  process.exit(2);
+}
 
-for (const setup of setups.filter(({ name }) => new RegExp(values.setup ?? '', 'u').test(name))) {
-  for await (const { fault, outageMs, violations } of runFaults(setup, selected, debianPackage)) {
+const [rows, columns] =
+  values.soak === undefined ? [faults, setups] : [soakFaults(Number(values.seed), Number(values.soak)), [postgresql]];
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(0)} s`;
+const debianPackage: string = values.package ?? (await buildPrograms().then(() => buildDebianPackage()));
+const selected = rows.filter(({ name }) => new RegExp(values.fault ?? '', 'u').test(name));
+
+for (const setup of columns.filter(({ name }) => new RegExp(values.setup ?? '', 'u').test(name))) {
+  for await (const { fault, outageMs, degradedMs, notes, violations } of runFaults(setup, selected, debianPackage)) {
     const broken = Object.entries(violations).map(([rule, text]) => `${rule}: ${text}`);
     const verdict = broken.length === 0 ? 'ok' : `FAILED (${broken.join('; ')})`;
-    process.stdout.write(`${setup.name} | ${fault} | ${(outageMs / 1000).toFixed(0)} s | ${verdict}\n`);
+    const times = `${seconds(outageMs)}${degradedMs === undefined ? '' : `, redundant after ${seconds(degradedMs)}`}`;
+    process.stdout.write(`${[setup.name, fault, times, verdict, ...notes].join(' | ')}\n`);
     if (broken.length > 0) process.exitCode = 1;
   }
 }

@@ -61,5 +61,7 @@ export interface Setup {
   readonly restart: string;
   /** A directory on the file system of the service's data, which is filled. It must not be the machine's root. */
   readonly dataDirectory?: string;
+  /** A shell pattern for the service's log files, which are shown after a failed cell. */
+  readonly logFiles?: string;
   readonly standby?: Standby;
 }

@@ -4,10 +4,11 @@ import type { Setup } from './setup.ts';
 import { application } from './setups/application.ts';
 import { compose } from './setups/compose.ts';
 import { database } from './setups/database.ts';
+import { postgresql } from './setups/postgresql.ts';
 import { redis } from './setups/redis.ts';
 import { webServer } from './setups/web-server.ts';
 
-export const setups: readonly Setup[] = [application, compose, webServer, database, redis];
+export const setups: readonly Setup[] = [application, compose, webServer, database, postgresql, redis];
 
 const ownTest = (file: string): string => `it has no set-up yet; test/netns/${file}.test.ts covers its failover`;
 const ownKernel = 'it needs machines with their own kernel, which the table does not provide';
@@ -34,7 +35,6 @@ export const leftOut: Readonly<Record<string, string>> = {
   web: ownTest('examples-web'),
   'web-content': ownTest('examples-web'),
   mariadb: ownTest('examples-replication'),
-  postgresql: ownTest('examples-replication'),
 };
 
 interface KnownFailure {

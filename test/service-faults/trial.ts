@@ -1,11 +1,13 @@
 /** Runs faults one after another on one cluster, so that each also meets what the earlier ones have left behind. */
 import type { NodeStatus } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
-import { SystemdCluster } from '../lab/systemd-cluster.ts';
+import type { SystemdCluster } from '../lab/systemd-cluster.ts';
 import type { Fault, Scene } from './faults.ts';
 import { judge, type Verdict } from './judge.ts';
 import { Observer } from './observer.ts';
+import { openSetup } from './open-setup.ts';
 import { serviceAddress, type Setup } from './setup.ts';
+import { holdsWithin } from './wait.ts';
 
 /** After this long, a service counts as waiting for an operator. It exceeds a check's confirmation plus a stop timeout. */
 const recoveryMs = 180_000;
@@ -19,21 +21,20 @@ const falseRedundancy = 'the status reported no problem while a standby could no
 export interface Cell extends Verdict {
   readonly setup: string;
   readonly fault: string;
+  /** From the beginning of the fault until the standbys were last seen unready. */
+  readonly degradedMs: number | undefined;
+  readonly notes: readonly string[];
 }
 
 /** Yields one cell for each fault that applies. */
 export async function* runFaults(setup: Setup, faults: readonly Fault[], debianPackage: string): AsyncGenerator<Cell> {
-  await using cleanUp = new AsyncDisposableStack();
-  await using cluster = await SystemdCluster.open(debianPackage, setup.nodes);
-  await setup.install(cluster, cleanUp);
-  await cluster.form();
-  await cluster.enableFencing();
-  await cluster.configure('rsc_defaults resource-stickiness=100');
-  await (typeof setup.configure === 'string' ? cluster.sh('n1', setup.configure) : setup.configure(cluster));
+  await using stack = new AsyncDisposableStack();
+  const cluster = await openSetup(setup, debianPackage, stack);
   using observer = new Observer(cluster.lab, setup);
   const trial = new Trial(cluster, setup, observer);
+  await trial.awaitStart();
   for (const fault of faults.filter(({ appliesTo }) => appliesTo?.(setup) !== false)) {
-    await trial.prepare();
+    await trial.repair();
     yield { setup: setup.name, fault: fault.name, ...(await trial.run(fault)) };
   }
 }
@@ -52,29 +53,33 @@ class Trial {
   }
 
   /** After a failed cell, repairs the service as an operator would, so that the next cell is judged on its own. */
-  async prepare(): Promise<void> {
+  async repair(): Promise<void> {
+    if (!this.#needsOperator) return;
     const { resource, mainProcess } = this.#setup;
-    if (this.#needsOperator) {
-      for (const node of this.#cluster.nodes)
-        for (const pid of this.#observer.processes(node, mainProcess))
-          await this.#cluster.trySh(node, `kill -CONT ${pid}; pkill -CONT -P ${pid}`);
-      const steps = [
-        'resource refresh',
-        `resource stop ${resource}`,
-        `resource cleanup ${resource}`,
-        `resource start ${resource}`,
-      ];
-      await this.#cluster.trySh('n1', steps.map((step) => `timeout 100 systole --wait ${step} || :`).join('\n'));
-    }
+    for (const node of this.#cluster.nodes)
+      for (const pid of this.#observer.processes(node, mainProcess))
+        await this.#cluster.trySh(node, `kill -CONT ${pid}; pkill -CONT -P ${pid}`);
+    const steps = [
+      'resource refresh',
+      `resource stop ${resource}`,
+      `resource cleanup ${resource}`,
+      `resource start ${resource}`,
+    ];
+    await this.#cluster.trySh('n1', steps.map((step) => `timeout 100 systole --wait ${step} || :`).join('\n'));
+    await this.awaitStart();
+  }
+
+  async awaitStart(): Promise<void> {
     if (!(await this.#recovers()) || !(await this.#regainsRedundancy()))
       throw new Error(`the service does not work:\n${await this.#ask('status')}`);
   }
 
-  async run(fault: Fault): Promise<Verdict> {
+  async run(fault: Fault): Promise<Omit<Cell, 'setup' | 'fault'>> {
     const cluster = this.#cluster;
     const observer = this.#observer;
     const active = observer.copies()[0]?.node ?? '';
     const falseClaims: string[] = [];
+    const notes: string[] = [];
     const conditions = new Set<() => Promise<void>>();
     const scene: Scene = {
       cluster,
@@ -90,9 +95,10 @@ class Trial {
         return end;
       },
       falseClaim: (text) => falseClaims.push(text),
+      note: (text) => void notes.push(text),
       serviceWorks: () => this.#serviceWorks(),
       reportsLostRedundancy: async () => {
-        if (!(await eventually(async () => !(await this.#claimsRedundancy()), reportedAfterMs, 2000)))
+        if (!(await holdsWithin(reportedAfterMs, async () => !(await this.#claimsRedundancy()), 2000)))
           falseClaims.push(falseRedundancy);
       },
     };
@@ -101,10 +107,13 @@ class Trial {
     const firstProbe = observer.probes.length;
     const play = async (): Promise<boolean> => {
       await fault.inject(scene);
-      const isBack = await this.#recovers();
+      const { nextFaultAfterMs } = fault;
+      const isBack = await (nextFaultAfterMs === undefined ? this.#recovers() : this.#serviceWorks());
       // A standby cannot be ready while a condition lasts on it.
       for (const end of conditions) await end();
-      return isBack && this.#regainsRedundancy();
+      if (nextFaultAfterMs === undefined) return isBack && this.#regainsRedundancy();
+      await sleep(nextFaultAfterMs);
+      return isBack && holdsWithin(recoveryMs, () => observer.streakMs(true, since) > 0);
     };
     const outcome = play();
     await this.#watchClaims(outcome, since, scene);
@@ -122,7 +131,18 @@ class Trial {
       },
     );
     this.#needsOperator = !hasRecovered || observer.copies().length > 1;
-    return verdict;
+    if (Object.keys(verdict.violations).length > 0) await this.#logEvidence(since);
+    const degradedUntil = observer.probes.slice(firstProbe).findLast(({ state }) => state === 'unready')?.at ?? since;
+    const isMeasured = this.#setup.standby !== undefined && fault.nextFaultAfterMs === undefined && hasRecovered;
+    return { ...verdict, degradedMs: isMeasured ? degradedUntil - since : undefined, notes };
+  }
+
+  /** Every script's output is appended to the file in `LAB_LOG`. */
+  async #logEvidence(since: number): Promise<void> {
+    const seconds = Math.ceil((performance.now() - since) / 1000) + 30;
+    const script = `set +e; systole status full; journalctl -q --merge -o short-precise --since -${seconds}s
+tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
+    for (const node of this.#cluster.nodes) await this.#cluster.trySh(node, script);
   }
 
   /** Until `done`, checks that the cluster reports a long outage as critical, and a long loss of redundancy. */
@@ -142,22 +162,26 @@ class Trial {
 
   #serviceWorks(): Promise<boolean> {
     const since = performance.now();
-    return eventually(() => this.#observer.streakMs(true, since) > stableMs);
+    return holdsWithin(recoveryMs, () => this.#observer.streakMs(true, since) > stableMs);
   }
 
   /** Whether the service works again, and all nodes are members. A second copy is left to the judge. */
   #recovers(): Promise<boolean> {
     const since = performance.now();
     const works = (): boolean => this.#observer.streakMs(true, since) > stableMs;
-    return eventually(async () => works() && isSettled(await this.#cluster.lab.status(this.#queriedNode)) && works());
+    return holdsWithin(
+      recoveryMs,
+      async () => works() && isSettled(await this.#cluster.lab.status(this.#queriedNode)) && works(),
+    );
   }
 
   /** Whether the standbys are ready again, and the cluster knows it, because otherwise it would not use them. */
   async #regainsRedundancy(): Promise<boolean> {
     if (this.#setup.standby === undefined) return true;
-    const isReady = (): boolean => performance.now() - this.#observer.redundantAt() < stableMs;
+    const since = performance.now();
+    const isReady = (): boolean => this.#observer.redundantAt() > Math.max(since, performance.now() - stableMs);
     const isKnown = async (): Promise<boolean> => /^Survives/mu.test(await this.#ask('resilience'));
-    return eventually(async () => isReady() && (await isKnown()), recoveryMs, 2000);
+    return holdsWithin(recoveryMs, async () => isReady() && (await isKnown()), 1000);
   }
 
   async #lostWrites(): Promise<readonly number[]> {
@@ -182,17 +206,6 @@ class Trial {
   async #ask(command: string): Promise<string> {
     return (await this.#cluster.trySh(this.#queriedNode, `systole ${command}`)).stdout;
   }
-}
-
-/** Whether a condition holds before the timeout. */
-async function eventually(
-  holds: () => Promise<boolean> | boolean,
-  timeoutMs = recoveryMs,
-  everyMs = 500,
-): Promise<boolean> {
-  for (const since = performance.now(); performance.now() - since < timeoutMs; await sleep(everyMs))
-    if (await holds()) return true;
-  return false;
 }
 
 /** Only the cluster knows whether a node has rejoined it. */
