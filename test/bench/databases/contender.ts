@@ -11,6 +11,13 @@ export interface Contender extends AsyncDisposable {
   readonly server: string;
   /** A shell command that inserts row `$i`, and exits with 0 only if the insert was acknowledged. */
   readonly insert: string;
+  /**
+   * A shell command that succeeds while a synchronous standby is connected. Only managers that restore redundancy by
+   * themselves have it, and only they meet a hang.
+   */
+  readonly isRedundant?: string;
+  /** The manager's log since a time, if the lab does not collect it. */
+  readonly steps?: (since: number) => Promise<readonly string[]>;
   stored(): Promise<ReadonlySet<number>>;
   /** Waits until all replicas have caught up, and returns the node that accepts writes. */
   primary(): Promise<string>;

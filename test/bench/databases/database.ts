@@ -1,7 +1,7 @@
 /** What the benchmark needs to know about a database to measure its failovers. */
 import type { TestCluster } from '../../netns/cluster.ts';
 
-export type Fault = 'power cut' | 'server killed' | 'switchover';
+export type Fault = 'power cut' | 'server killed' | 'hang' | 'switchover';
 
 export interface Database {
   readonly nodes: readonly string[];

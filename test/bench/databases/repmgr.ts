@@ -1,24 +1,20 @@
 /**
- * Two PostgreSQL servers managed by Debian's Patroni or repmgr, with short timeouts. Neither uses fencing or a floating
+ * Two PostgreSQL servers managed by Debian's repmgr, with short timeouts. There is no fencing and no floating
  * IP address, so the client tries both servers concurrently.
  */
 import { existsSync } from 'node:fs';
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Lab } from '../../lab/cluster.ts';
-import { run, until } from '../../lab/command.ts';
+import { until } from '../../lab/command.ts';
 import { makeDisks, programs } from '../../netns/postgresql.ts';
 import { backMs, type Contender } from './contender.ts';
 
 const nodes = ['n1', 'n2'] as const;
 const asPostgres = ['runuser', '-u', 'postgres', '--'];
 const psql = (host: string): string => `PGCONNECT_TIMEOUT=2 ${programs}/psql -h ${host} -U postgres -qtAc`;
-/** Patroni promotes a standby only after recording in etcd that it is synchronous, which takes several cycles. */
-const notedWithinMs = 3000;
 const unheard = (): void => undefined;
 
-export const hasPatroni: boolean = ['/usr/bin/patroni', '/usr/bin/etcd'].every((path) => existsSync(path));
 export const hasRepmgr: boolean = existsSync(`${programs}/repmgrd`);
 
 const query = async (lab: Lab, node: string, text: string): Promise<string> =>
@@ -38,14 +34,13 @@ const nodeWhere = (lab: Lab, text: string): Promise<string> =>
 
 const writable = (lab: Lab): Promise<string> => nodeWhere(lab, 'SELECT NOT pg_is_in_recovery()');
 
-type Managed = Pick<Contender, 'move' | 'repair'>;
+type Managed = Pick<Contender, 'repair'>;
 
-/** `inStep` is the `sync_state` of a standby that is eligible for promotion. */
-async function pair(inStep: string, manage: (lab: Lab) => Promise<Managed>): Promise<Contender> {
+async function pair(manage: (lab: Lab) => Promise<Managed>): Promise<Contender> {
   const lab = await Lab.open({ nodes, prepare: 'install -d -o postgres /run/postgresql &&' });
   try {
     const managed = await manage(lab);
-    const follows = `SELECT count(*) = 1 FROM pg_stat_replication WHERE state = 'streaming' AND sync_state = '${inStep}'`;
+    const follows = "SELECT count(*) = 1 FROM pg_stat_replication WHERE state = 'streaming'";
     await query(lab, await nodeWhere(lab, follows), 'CREATE TABLE orders (number INT PRIMARY KEY)');
     const inserts = nodes.map((node) => `${psql(lab.address(node))} "INSERT INTO orders VALUES ($i)" && echo &`);
     return {
@@ -55,11 +50,7 @@ async function pair(inStep: string, manage: (lab: Lab) => Promise<Managed>): Pro
       insert: `{ ${inserts.join(' ')} } | read -r _`,
       stored: async () =>
         new Set((await query(lab, await writable(lab), 'SELECT * FROM orders')).split('\n').map(Number)),
-      primary: async () => {
-        const node = await nodeWhere(lab, follows);
-        await sleep(notedWithinMs);
-        return node;
-      },
+      primary: () => nodeWhere(lab, follows),
       [Symbol.asyncDispose]: () => lab.close(),
     };
   } catch (error) {
@@ -68,61 +59,12 @@ async function pair(inStep: string, manage: (lab: Lab) => Promise<Managed>): Pro
   }
 }
 
-/** Synchronous replication, with a 20 s lease in an etcd on the client machine. */
-export const patroni = (work: string): Promise<Contender> =>
-  pair('sync', async (lab) => {
-    const etcd = '10.77.0.250:2379';
-    const urls = ['--listen-client-urls', `http://${etcd}`, '--advertise-client-urls', `http://${etcd}`];
-    lab.client.start(['etcd', '--data-dir', join(work, 'etcd'), ...urls], unheard);
-    const file = (node: string): string => join(work, node, 'patroni.yml');
-    const start = (node: string): unknown => lab.machine(node).start([...asPostgres, 'patroni', file(node)], unheard);
-    for (const node of nodes) {
-      const at = (port: number): object => ({
-        listen: `${lab.address(node)}:${port}`,
-        connect_address: `${lab.address(node)}:${port}`,
-      });
-      const settings = {
-        scope: 'shop',
-        name: node,
-        restapi: at(8008),
-        etcd3: { host: etcd },
-        watchdog: { mode: 'off' },
-        bootstrap: {
-          dcs: { ttl: 20, loop_wait: 1, retry_timeout: 3, synchronous_mode: true },
-          pg_hba: ['host all all 10.77.0.0/24 trust', 'host replication all 10.77.0.0/24 trust'],
-        },
-        postgresql: {
-          ...at(5432),
-          bin_dir: programs,
-          data_dir: join(work, node, 'main'),
-          pgpass: join(work, node, 'pgpass'),
-          basebackup: { checkpoint: 'fast' },
-          authentication: { superuser: { username: 'postgres' }, replication: { username: 'postgres' } },
-        },
-      };
-      await mkdir(join(work, node));
-      await writeFile(file(node), JSON.stringify(settings));
-      await run(['chown', 'postgres', join(work, node)]);
-      start(node);
-    }
-    return {
-      move: (from, to) =>
-        lab.client.run('patronictl', '-c', file(from), 'switchover', '--leader', from, '--candidate', to, '--force'),
-      repair: async (node, fault) => {
-        if (fault !== 'power cut') return;
-        await rm(join(work, node, 'main'), { recursive: true });
-        await lab.switchOn(node);
-        start(node);
-      },
-    };
-  });
-
 /**
  * Asynchronous replication. The primary is declared dead after 3 attempts, 1 s apart. Switchover needs SSH and is not
  * measured.
  */
 export const repmgr = (work: string): Promise<Contender> =>
-  pair('async', async (lab) => {
+  pair(async (lab) => {
     const data = (node: string): string => join(work, node, 'main');
     const file = (node: string): string => join(work, node, 'repmgr.conf');
     const tool = (node: string): string => `${programs}/repmgr -f ${file(node)}`;

@@ -1,0 +1,38 @@
+/** Starts a command on the client at a fixed rate. It never waits for an earlier attempt, so timeouts do not affect the measurement. */
+import type { Lab } from '../../lab/cluster.ts';
+import { holdsWithin } from '../../service-faults/wait.ts';
+
+/** Shorter gaps also occur without a fault on a busy host. */
+const steadyGapMs = 1500;
+
+export class Attempts {
+  /** `number` is the command's `$i`. */
+  readonly successes: { readonly number: number; readonly at: number }[] = [];
+
+  constructor(lab: Lab, command: string, everyMs: number) {
+    const attempt = 'timeout 3 sh -c "$0" >/dev/null 2>&1 && echo $i';
+    const loop = `export i=0; while :; do i=$((i + 1)); ( { ${attempt}; } & ); sleep ${everyMs / 1000}; done`;
+    lab.client.start(['sh', '-c', loop, command], (line, stream) => {
+      if (stream === 'stdout') this.successes.push({ number: Number(line), at: Date.now() });
+    });
+  }
+
+  /** Whether attempts succeed for two seconds without a significant gap, before the timeout. */
+  becomeSteady(timeoutMs: number): Promise<boolean> {
+    const asked = Date.now();
+    return holdsWithin(timeoutMs, () => {
+      const since = (this.successes.at(-1)?.at ?? 0) - 2000;
+      return since >= asked && this.longestGap(since).ms < steadyGapMs;
+    });
+  }
+
+  /** The longest gap between two successes that ends after `since`. */
+  longestGap(since: number): { readonly ms: number; readonly endedAt: number } {
+    let longest = { ms: 0, endedAt: since };
+    for (const [index, { at }] of this.successes.entries()) {
+      const ms = at - (this.successes[index - 1]?.at ?? at);
+      if (at >= since && ms > longest.ms) longest = { ms, endedAt: at };
+    }
+    return longest;
+  }
+}
