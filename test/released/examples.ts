@@ -375,6 +375,23 @@ export const queries = {
       { node: 'n1', act: { type: 'close' } },
     ],
   },
+  service: {
+    what: 'service',
+    request: {
+      name: 'shop',
+      unit: 'shop.service',
+      command: 'shop',
+      user: 'shop',
+      directory: '/srv',
+      environmentFile: '/etc/shop',
+      compose: '/srv/shop',
+      engine: 'docker',
+      address: '10.0.0.100',
+      url: 'http://localhost/',
+      isFull: true,
+      orders: [{ node: 'n1', action: 'stop' }],
+    },
+  },
 } satisfies OneOfEach<ClusterQuery, 'what'>;
 
 /** The ordered messages, by the subsystem that receives them. */

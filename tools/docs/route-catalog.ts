@@ -37,6 +37,7 @@ import {
   type RotateKeyRequest,
   type SessionsRevoked,
   type StatusReport,
+  type ServiceSurveyRequest,
   type TakeoverRequest,
   type TestAlertsRequest,
   type TransitionRow,
@@ -96,6 +97,7 @@ export interface RouteBodies {
   disableConsole: { request: Empty; response: Empty };
   createConsoleLink: { request: LinkRequest; response: ConsoleLink };
   endConsoleSessions: { request: RevokeSessionsRequest; response: SessionsRevoked };
+  surveyService: { request: ServiceSurveyRequest; response: Gathered };
   takeOver: { request: TakeoverRequest; response: Gathered };
   runTool: object;
   getMetrics: object;
@@ -210,6 +212,7 @@ export const routeCatalog: Readonly<Record<keyof RouteBodies, Route>> = {
   disableConsole: post(routes.disableConsole, 'Close the web console of this node'),
   createConsoleLink: post(routes.consoleLink, 'Create a single-use sign-in link for the caller'),
   endConsoleSessions: post(routes.endPasses, 'Revoke console sessions'),
+  surveyService: post(routes.serviceSurvey, 'Inspect and prepare the members for a new service'),
   takeOver: post(routes.takeover, 'Run steps of a takeover from Pacemaker on the members; root only'),
   runTool: post(
     routes.agentCommand,

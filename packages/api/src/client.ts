@@ -40,6 +40,7 @@ import type {
   TransitionRow,
 } from './status.ts';
 
+import type { ServiceSurveyRequest } from './service-survey.ts';
 import type { TakeoverRequest } from './takeover.ts';
 
 export { routes } from './routes.ts';
@@ -260,6 +261,10 @@ export class Client {
 
   resourceLogs(resource: string, lines: number): Promise<ResourceLogs> {
     return this.#get(`${routes.resourceLogs}?resource=${encodeURIComponent(resource)}&lines=${lines}`, GATHER_MS);
+  }
+
+  surveyService(request: ServiceSurveyRequest): Promise<Gathered> {
+    return this.#post(routes.serviceSurvey, request, GATHER_MS);
   }
 
   /** Runs takeover steps on the given nodes and returns the resulting state of every node. */

@@ -13,6 +13,7 @@ export type * from './load-balancers.ts';
 export * from './requests.ts';
 export { type ErrorBody, statusOfCode } from './routes.ts';
 export * from './shared-settings.ts';
+export * from './service-survey.ts';
 export * from './status.ts';
 export * from './takeover.ts';
 export type * from './status-finding.ts';

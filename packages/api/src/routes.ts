@@ -47,6 +47,8 @@ export const routes = {
    */
   gather: '/v1/gather',
   eventStream: '/v1/events/stream',
+  /** Inspects a unit, command or Compose project on all members, and stops or restores its running copies. */
+  serviceSurvey: '/v1/services/survey',
   /** Runs the steps of a takeover from Pacemaker. Requires root. */
   takeover: '/v1/takeover',
   /** Responds once the cluster is idle, or after `?timeout=` milliseconds. */

@@ -6,6 +6,7 @@ import type { Incident } from './incident.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
 import type { DirectorReport } from './load-balancers.ts';
 import type { ResourceLog } from './resource-logs.ts';
+import type { ServiceSurvey } from './service-survey.ts';
 import type { TakeoverFacts } from './takeover.ts';
 import type { StandbyReport } from './standby-checks.ts';
 import type { StatusFinding } from './status-finding.ts';
@@ -507,6 +508,7 @@ export interface GatheredPart {
   /** Sent with `likeness`: how long the machine has been running. */
   readonly uptimeMs?: number;
   readonly takeover?: TakeoverFacts;
+  readonly service?: ServiceSurvey;
   readonly remote?: RemoteReach;
   readonly logs?: readonly ResourceLog[];
   readonly directors?: readonly DirectorReport[];

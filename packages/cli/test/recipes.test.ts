@@ -15,6 +15,7 @@ const samples: Readonly<Record<string, string>> = {
   address: '10.0.0.100',
   id: 'sample',
   number: '24',
+  duration: '100s',
   path: '/srv/x',
   name: 'word',
   words: '/srv/x /srv/y',
@@ -22,6 +23,7 @@ const samples: Readonly<Record<string, string>> = {
 /** Values for all parameters, or only for the required ones. */
 const words = (recipe: Recipe, isFull: boolean): readonly string[] =>
   recipe.parameters
+    .filter(({ requires = '' }) => (recipe.oneOf?.indexOf(requires) ?? 0) <= 0)
     .filter(({ name, fallback, isOptional }) =>
       recipe.oneOf?.includes(name) === true
         ? name === recipe.oneOf.at(isFull ? 0 : -1)

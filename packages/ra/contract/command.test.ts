@@ -119,3 +119,17 @@ test('a second attempt runs beside a slow one, and either passes the check', asy
   );
   expect(log()).toMatch(/^\n\n$/);
 });
+
+test('a forking command runs for as long as its daemon, even if a worker outlives it', async () => {
+  const daemon = `setsid sh -c 'echo $$ >pid; sleep 60 & exec sleep 61' & sleep 0.1`;
+  const parameters = { command: daemon, forking: 'true' };
+  expect(await act('start', parameters)).toMatchObject({ exitCode: 0 });
+  expect(await act('monitor', parameters)).toMatchObject({ exitCode: 0 });
+  process.kill(Number(readFileSync(join(work, 'pid'), 'utf8')), 'SIGKILL');
+  await expect.poll(async () => (await act('monitor', parameters)).exitReason, patiently).toMatch(/daemon has exited/);
+});
+
+test('a forking command fails to start if it exits with an error, or leaves no daemon', async () => {
+  for (const command of ['sleep 60 & exit 3', 'true'])
+    expect(await act('start', { command, forking: 'true' })).toMatchObject({ exitCode: 1 });
+});

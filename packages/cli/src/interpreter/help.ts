@@ -42,7 +42,7 @@ const tasks: Readonly<Record<string, readonly string[]>> = {
   'See what is happening:': ['status', 'explain', 'history', 'resilience', 'availability', 'report'],
   'Operate the cluster:': ['resource', 'node', 'maintenance', 'site'],
   'Set up the cluster:': ['cluster', 'stonith', 'sbd', 'quorum', 'net', 'remote', 'key'],
-  'Configure services:': ['script', 'configure', 'apply', 'diff', 'verify', 'simulate', 'rule', 'ra', 'cib'],
+  'Configure services:': ['service', 'script', 'configure', 'apply', 'diff', 'verify', 'simulate', 'rule', 'ra', 'cib'],
   'Monitor:': ['console', 'metrics', 'alert'],
   'Back up and migrate:': ['backup', 'restore', 'takeover', 'import'],
   'Other commands:': [],

@@ -1,21 +1,26 @@
 /** The recipe for a stateless service that runs on every node, so that a failover only moves its address. */
 import { address, addressOptions } from './address.ts';
-import { healthCheck, type Recipe } from './recipe.ts';
+import { engine, program, programParameters, supervision, supervisionParameters } from './application.ts';
+import type { Recipe } from './recipe.ts';
 
 export const hotStandby: Recipe = {
   name: 'hot-standby',
-  summary: 'a stateless systemd service on every node, with a floating IP address that follows its health check',
+  summary:
+    'a stateless unit, command or Compose project on every node, with a floating IP address that follows its health check',
   details:
     'The service must store no data, and must listen on all addresses. It needs neither fencing nor quorum, so in a split\n' +
     'brain both sides have the address. Without url, a crash is detected, but a hang is not.',
   parameters: [
     { name: 'id', meaning: 'name of the clone', kind: 'id', fallback: 'web' },
-    { name: 'unit', meaning: 'the systemd unit' },
-    healthCheck,
+    ...programParameters,
+    { name: 'compose', meaning: 'the directory of a Compose project', kind: 'path', isOptional: true },
+    { ...engine, requires: 'compose' },
+    ...supervisionParameters('compose'),
     address,
     ...addressOptions,
   ],
-  text: `primitive {id}-server systemd:{unit}{url? meta health-check={url}} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=2s timeout=100s
+  oneOf: ['command', 'compose', 'unit'],
+  text: `primitive {id}-server ${program}{compose?ocf:systole:compose params directory={compose}}{engine? engine={engine}}${supervision} op monitor interval=2s timeout=100s
 clone {id} {id}-server meta hot-standby=true allow-duplicates=true interleave=true
 primitive {id}-ip ocf:systole:vip params ip={ip}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}} meta allow-duplicates=true resource-stickiness=100 op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=20s
 colocation {id}-ip-with-{id} 1000: {id}-ip {id}`,

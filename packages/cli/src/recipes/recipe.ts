@@ -42,9 +42,10 @@ const kinds = {
   id: [/^[\p{L}_][\p{L}\p{N}_.-]*$/u, 'an ID (letters, digits, dots and hyphens)'],
   address: [/^(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f:]*:[\da-f:.]+)$/i, 'an IP address'],
   number: [/^\d+$/, 'a number'],
+  duration: [/^\d+(?:ms|s|m|min|h)?$/, 'a duration, such as 90s'],
   path: [/^\/\S*$/, 'an absolute path'],
   name: [/^\S+$/, 'a word without spaces'],
-  words: [/^\S+(?: \S+)*$/, 'words separated by spaces'],
+  words: [/^\S(?:.*\S)?$/, 'words separated by spaces'],
 } as const;
 
 /** Parses `NAME=VALUE …`. @throws SystoleError listing all errors. */
@@ -93,7 +94,8 @@ export function fill(recipe: Recipe, values: ReadonlyMap<string, string>): strin
   const chosen = recipe.text.replace(/\{(\w+)\?((?:[^{}]|\{\w+\})*)\}/g, (_, name: string, words: string) =>
     values.has(name) ? words : '',
   );
-  return substitute(chosen)
+  // Each optional meta attribute has its own keyword, but they belong in one set.
+  return substitute(chosen.replace(/(?<= meta (?:\S+=\S+ )+)meta /g, ''))
     .split('\n')
     .map((line) => line.trimEnd())
     .filter((line) => line !== '')

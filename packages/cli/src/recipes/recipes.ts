@@ -1,5 +1,6 @@
 /** The recipes of `systole script`: templates for common cluster configurations. */
 import { address, addressOptions } from './address.ts';
+import { application, compose } from './application.ts';
 import { hotStandby } from './hot-standby.ts';
 import { healthCheck, type Recipe } from './recipe.ts';
 import { serviceRecipes } from './services.ts';
@@ -19,66 +20,14 @@ const vip: Recipe = {
   text: vipLine('{id}'),
 };
 
-const application: Recipe = {
-  name: 'application',
-  summary: 'your own command or systemd unit, with a health check and a floating IP address',
-  details:
-    'Specify either command or unit. The application must be installed on all nodes. Only the cluster can start the unit.\n' +
-    'A command must stay in the foreground. Without url, a crash is detected, but a hang is not.',
-  parameters: [
-    { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'app' },
-    { name: 'command', meaning: 'the program and its arguments', kind: 'words', isOptional: true },
-    { name: 'user', meaning: 'the user that runs the command', isOptional: true, requires: 'command' },
-    {
-      name: 'directory',
-      meaning: "the command's working directory",
-      kind: 'path',
-      isOptional: true,
-      requires: 'command',
-    },
-    {
-      name: 'environment',
-      meaning: "the command's variables, as NAME=VALUE …",
-      kind: 'words',
-      isOptional: true,
-      requires: 'command',
-    },
-    { name: 'unit', meaning: 'the systemd unit', isOptional: true },
-    healthCheck,
-    address,
-    ...addressOptions,
-  ],
-  oneOf: ['command', 'unit'],
-  text: `${vipLine('{id}-ip')}
-primitive {id}-server {unit?systemd:{unit}}{command?ocf:systole:command params command={command}}{user? user={user}}{directory? directory={directory}}{environment? environment={environment}}{unit? meta prevent-external-start=true}{url? meta health-check={url}} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=5s timeout=100s
-group {id} {id}-ip {id}-server meta resource-stickiness=100`,
-};
-
-const compose: Recipe = {
-  name: 'compose',
-  summary: 'a Docker or Podman Compose project with a floating IP address',
-  details:
-    'The project and its images must be on all nodes, and no unit may start it at boot. Volumes are not replicated.\n' +
-    'The cluster replaces the restart policies. With url, it also stops a copy that was started on a standby.',
-  parameters: [
-    { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'stack' },
-    { name: 'directory', meaning: 'the directory of the Compose file', kind: 'path' },
-    { name: 'engine', meaning: 'docker or podman (default: docker if it is installed)', isOptional: true },
-    healthCheck,
-    address,
-    ...addressOptions,
-  ],
-  text: `${vipLine('{id}-ip')}
-primitive {id}-containers ocf:systole:compose params directory={directory}{engine? engine={engine}}{url? meta health-check={url}} op start timeout=100s interval=0 op stop timeout=100s interval=0 op monitor interval=5s timeout=60s
-group {id} {id}-ip {id}-containers meta resource-stickiness=100`,
-};
-
 /** The configuration files of well-known web servers, and the command that checks them. */
-const standbyChecks: ReadonlyMap<string | undefined, { readonly files: string; readonly check: string }> = new Map([
-  ['nginx', { files: '/etc/nginx', check: 'nginx -t' }],
-  ['apache2', { files: '/etc/apache2', check: 'apachectl configtest' }],
-  ['httpd', { files: '/etc/httpd/conf /etc/httpd/conf.d', check: 'apachectl configtest' }],
-]);
+export const standbyChecks: ReadonlyMap<string | undefined, { readonly files: string; readonly check: string }> =
+  new Map([
+    ['nginx', { files: '/etc/nginx', check: 'nginx -t' }],
+    ['apache2', { files: '/etc/apache2', check: 'apachectl configtest' }],
+    ['haproxy', { files: '/etc/haproxy', check: 'haproxy -c -f /etc/haproxy/haproxy.cfg' }],
+    ['httpd', { files: '/etc/httpd/conf /etc/httpd/conf.d', check: 'apachectl configtest' }],
+  ]);
 
 const web: Recipe = {
   name: 'web-server',

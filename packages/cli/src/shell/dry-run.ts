@@ -13,6 +13,7 @@ function isReadOnly({ method, path, body = '{}' }: TransportRequest): boolean {
     readonly isDryRun?: boolean;
     readonly orders?: readonly unknown[];
   };
+  if (path === routes.serviceSurvey) return orders === undefined;
   return (path === routes.network && isDryRun === true) || (path === routes.takeover && orders?.length === 0);
 }
 

@@ -17,6 +17,7 @@ import { node } from './node.ts';
 import { remote } from './remote.ts';
 import { resource } from './resource.ts';
 import { sbd } from './sbd.ts';
+import { service } from './service.ts';
 import { site } from './site.ts';
 import { optionsLevel, scripts } from './settings.ts';
 import { takeover } from './takeover.ts';
@@ -78,6 +79,7 @@ export const root: Level = {
     cluster,
     node,
     remote,
+    service,
     resource,
     configure,
     cib,

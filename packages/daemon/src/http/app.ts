@@ -15,6 +15,7 @@ import { fencingRoutes } from './routes/fencing.ts';
 import { historyRoutes } from './routes/history.ts';
 import { networkRoutes } from './routes/network.ts';
 import { resiliencePreviewRoutes, resilienceRoutes } from './routes/resilience.ts';
+import { serviceRoutes } from './routes/services.ts';
 import { takeoverRoutes } from './routes/takeover.ts';
 
 /** Maximum request size. A configuration with several thousand resources has a few megabytes. */
@@ -41,6 +42,7 @@ export function createApp(backend: Backend): App {
     historyRoutes,
     agentRoutes,
     takeoverRoutes,
+    serviceRoutes,
     networkRoutes,
     resilienceRoutes,
     resiliencePreviewRoutes,

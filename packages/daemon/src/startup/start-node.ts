@@ -22,6 +22,7 @@ import { collect } from '../host/cluster-query/collector.ts';
 import { inputDirectory } from '../host/policy/policy-inputs.ts';
 import { fileDigestKey } from '../host/console/derived-secrets.ts';
 import { LocalStandbyChecks } from '../host/readiness/local-standby-checks.ts';
+import { ServiceSurveyor } from '../host/readiness/service-surveyor.ts';
 import { DiskWatch } from '../host/storage/disk-watch.ts';
 import { saveSettingsRevision } from '../host/storage/settings-revision.ts';
 import { beginCib } from '../host/storage/stored-state.ts';
@@ -202,6 +203,7 @@ export async function startNode(
     hostNames.resolver.lookup,
   );
   const standbyChecks = new LocalStandbyChecks({
+    environment: { SYSTOLE_AGENTS: places.own },
     self,
     cib: () => node.cib,
     present: () => ({ now: systemClock.wall(), timeZone }),
@@ -212,6 +214,7 @@ export async function startNode(
     { node, timeZone, wall: () => systemClock.wall(), events: history.events, problem: availabilityProblem },
     availabilityFile,
   );
+  const surveyor = new ServiceSurveyor(node.self, places);
   const daemon = new Daemon({
     node,
     clock: systemClock,
@@ -229,6 +232,7 @@ export async function startNode(
         metrics: () => metrics.metrics(),
         takeover,
         standbyChecks,
+        surveyor,
         answerConsole: (notice) => consolePeers.answer(notice),
         probeRemote: (wanted) => dialer.probe(wanted),
       }),

@@ -96,7 +96,8 @@ function settingHazards({ unit, healthCheck, stopTimeoutMs }: UnitService, units
 
 const spanUnitsMs: Readonly<Record<string, number>> = { us: 0, ms: 1, s: 1000, min: 60_000, h: 3_600_000 };
 
-const timeSpanMs = (text: string): number =>
+/** Reads a duration as systemd prints it. */
+export const timeSpanMs = (text: string): number =>
   text === 'infinity'
     ? Infinity
     : [...text.matchAll(/([\d.]+)([a-z]+)/g)].reduce(

@@ -7,7 +7,15 @@
  * to peers must survive a crash. Other saves do not block later effects; the parts that need them wait for `saved`.
  */
 import type { QuorumSettings } from '@systole/quorum';
-import type { ConsoleNotice, HistoryTopic, NetworkChange, Override, SharedSettings, TakeoverOrder } from '@systole/api';
+import type {
+  ConsoleNotice,
+  HistoryTopic,
+  NetworkChange,
+  Override,
+  SharedSettings,
+  ServiceSurveyRequest,
+  TakeoverOrder,
+} from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ClientRequest, KeepInput, LastCommit, Rank, ScheduleOutcome } from '@systole/crm';
 import type { Epoch, KillProcess, ProcessEnded, ProcessGone, Report, StartProcess } from '@systole/kernel';
@@ -117,6 +125,7 @@ export type ClusterQuery =
   | { readonly what: 'remote'; readonly node: string; readonly server: string; readonly port: number }
   | { readonly what: 'events' | 'files' | 'inputs'; readonly since: number; readonly topic?: HistoryTopic }
   | { readonly what: 'logs'; readonly resource: string; readonly lines: number }
+  | { readonly what: 'service'; readonly request: ServiceSurveyRequest }
   | { readonly what: 'input'; readonly transition: string }
   | { readonly what: 'takeover'; readonly orders: readonly TakeoverOrder[] };
 

@@ -5,14 +5,20 @@
  * addressed to the node that asked. Members that do not reply in time are listed as missing. No decision depends on the
  * replies, so one that is late, lost or too large only leaves a gap in a report.
  */
-import { checkRequest, type ConsoleNotice, logLinesMax, type TakeoverRequest } from '@systole/api';
+import {
+  checkRequest,
+  type ConsoleNotice,
+  logLinesMax,
+  type ServiceSurveyRequest,
+  type TakeoverRequest,
+} from '@systole/api';
 import type { Answer } from '@systole/crm';
 import type { ClusterQuery, Collect } from '../context/contract.ts';
 import type { Envelope } from './submissions.ts';
 
 /** Validates a query. Returns undefined if it is malformed or comes from a release with queries that this one lacks. */
 export function readClusterQuery(question: unknown): ClusterQuery | undefined {
-  const { what, since, topic, transition, orders, notice, node, server, port, resource, lines } = (question ??
+  const { what, since, topic, transition, orders, notice, node, server, port, resource, lines, request } = (question ??
     {}) as Partial<Record<string, unknown>>;
   if (what === 'input')
     return typeof transition === 'string' && /^tr_[\w-]{1,64}$/.test(transition) ? { what, transition } : undefined;
@@ -29,6 +35,10 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
   if (what === 'takeover') {
     const checked = checkRequest<TakeoverRequest>('takeover', { orders });
     return checked.ok ? { what, orders: checked.value.orders } : undefined;
+  }
+  if (what === 'service') {
+    const checked = checkRequest<ServiceSurveyRequest>('serviceSurvey', request);
+    return checked.ok ? { what, request: checked.value } : undefined;
   }
   if (what === 'console') {
     const checked = checkRequest<ConsoleNotice>('consoleNotice', notice);

@@ -11,6 +11,8 @@ import type {
   HistoryTopic,
   GatheredPart,
   RemoteReach,
+  ServiceSurvey,
+  ServiceSurveyRequest,
   TakeoverAct,
   TakeoverOrder,
 } from '@systole/api';
@@ -52,6 +54,7 @@ interface CollectorParts {
   readonly profile: NodeProfileParts;
   readonly takeover: Takeover;
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
+  readonly surveyor: { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
   readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;
   readonly probeRemote: (wanted: Extract<ClusterQuery, { what: 'remote' }>) => Promise<RemoteReach>;
 }
@@ -82,6 +85,11 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
     }
     case 'standby':
       return await pack(defined({ standby: await parts.standbyChecks.reply() }));
+    case 'service':
+      return await parts.surveyor.reply(question.request).then(
+        (service) => pack({ service }),
+        (error: unknown) => pack({ problem: (error as Error).message }),
+      );
     case 'console':
       return await pack({ console: await parts.answerConsole(question.notice) });
     case 'remote':

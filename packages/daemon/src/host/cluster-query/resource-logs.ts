@@ -108,9 +108,9 @@ function timestamped(text: string): Output {
   return { lines, ...(at === undefined ? {} : { at }) };
 }
 
-/** A unit such as Debian's `postgresql.service` only launches the units that do the work. */
+/** A unit such as Debian's `postgresql.service` or a timer only launches the units that do the work. */
 async function withParts(unit: string): Promise<readonly string[]> {
-  const parts = /^ConsistsOf=(.*)$/m.exec(await showUnit(unit, 'ConsistsOf'))?.[1]?.match(/\S+/g) ?? [];
+  const parts = (await showUnit(unit, 'ConsistsOf,Triggers')).replaceAll(/^\w+=/gm, '').match(/\S+/g) ?? [];
   return [unit, ...parts];
 }
 

@@ -26,6 +26,7 @@ export interface LocalCheckParts {
   /** The key of the digests, which changes with the cluster key. */
   readonly key: () => Promise<{ readonly id: number; readonly secret: Uint8Array<ArrayBuffer> }>;
   readonly launch: Launch;
+  readonly environment?: Readonly<Record<string, string>>;
   readonly commandTimeoutMs?: number;
 }
 
@@ -102,7 +103,7 @@ export class LocalStandbyChecks {
         type: 'startProcess',
         id: String(++this.#commands),
         argv: ['/bin/sh', '-c', command],
-        environment: {},
+        environment: this.#parts.environment ?? {},
         stdin: '',
         timeoutMs,
         killAfterMs: 1000,

@@ -9,7 +9,7 @@ import { basename, dirname, join } from 'node:path';
 import { guardDirectory } from '@systole/diagnostics/findings/unit-hazards';
 import { systemctl } from '../takeover/systemctl.ts';
 
-const dropInOf = (unit: string): string => `/etc/systemd/system/${unit}.d/50-systole-guard.conf`;
+export const guardDropInOf = (unit: string): string => `/etc/systemd/system/${unit}.d/50-systole-guard.conf`;
 
 const dropInText = (
   unit: string,
@@ -49,18 +49,18 @@ export class GuardDropIns {
     if (key === this.#applied || !canGuard()) return;
     const isRetry = this.#applied === failed;
     this.#applied = failed;
-    const present = (await Array.fromAsync(glob(dropInOf('*')))).map((path) => basename(dirname(path), '.d'));
+    const present = (await Array.fromAsync(glob(guardDropInOf('*')))).map((path) => basename(dirname(path), '.d'));
     const removed = present.filter((unit) => !units.includes(unit));
     const added = units.filter((unit) => !present.includes(unit));
-    for (const path of removed.map(dropInOf)) {
+    for (const path of removed.map(guardDropInOf)) {
       await rm(path);
       if ((await readdir(dirname(path))).length === 0) await rmdir(dirname(path));
     }
     for (const unit of added) {
-      await mkdir(dirname(dropInOf(unit)), { recursive: true });
+      await mkdir(dirname(guardDropInOf(unit)), { recursive: true });
       // A full disk or a power cut must not leave an empty drop-in, which would count as installed.
-      await writeFile(`${dropInOf(unit)}.new`, dropInText(unit), { flush: true, mode: 0o644 });
-      await rename(`${dropInOf(unit)}.new`, dropInOf(unit));
+      await writeFile(`${guardDropInOf(unit)}.new`, dropInText(unit), { flush: true, mode: 0o644 });
+      await rename(`${guardDropInOf(unit)}.new`, guardDropInOf(unit));
     }
     if (isRetry || removed.length + added.length > 0) await systemctl('daemon-reload');
     this.#applied = key;

@@ -205,7 +205,7 @@ export class CallerAccess {
         return { type: 'cleanUp', ...defined({ resource, node }) };
       }
       case 'gather':
-        if (request.question.what === 'takeover' || request.question.what === 'console')
+        if (['takeover', 'console', 'service'].includes(request.question.what))
           return { type: 'all', right: 'write', what: describeRequest(request) };
         return { type: 'all', right: 'read', what: describeRequest(request) };
       case 'findDevices':
@@ -266,6 +266,7 @@ function attributed(request: NodeRequest, user: string): NodeRequest {
 }
 
 const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
+  service: 'prepare the nodes for a new service',
   events: 'read the events of all nodes',
   files: 'read the files of all nodes',
   inputs: 'list the stored policy engine inputs of all nodes',

@@ -1,0 +1,89 @@
+/** What `systole service add` needs to know about each member, and the steps that it runs there outside the cluster's control. */
+import { Type } from 'typebox';
+import { strictObject } from './strict-object.ts';
+
+/**
+ * `stop` ends a copy that was running before the service was added. If the service cannot be added, `restore` starts that
+ * copy again, and `reset` clears what the attempt has left on another node. `disable` keeps a unit from starting at boot.
+ */
+export type ServiceAction = 'stop' | 'restore' | 'reset' | 'disable';
+
+export interface ServiceSurveyRequest {
+  readonly name: string;
+  readonly unit?: string;
+  readonly command?: string;
+  readonly user?: string;
+  readonly directory?: string;
+  readonly environmentFile?: string;
+  /** The directory of a Compose project. */
+  readonly compose?: string;
+  readonly engine?: 'docker' | 'podman';
+  /** An IP address that no host should have yet. */
+  readonly address?: string;
+  /** A health check URL to request once. */
+  readonly url?: string;
+  /** Also reports the `installation`, which takes longer. */
+  readonly isFull?: boolean;
+  readonly orders?: readonly { readonly node: string; readonly action: ServiceAction }[];
+}
+
+const text = Type.Optional(Type.String({ minLength: 1, maxLength: 4096 }));
+const order = strictObject({
+  node: Type.String({ maxLength: 255 }),
+  action: Type.Enum(['stop', 'restore', 'reset', 'disable']),
+});
+
+export const serviceSurveySchema = strictObject({
+  name: Type.String({ pattern: '^[^/\\s]{1,200}$' }),
+  unit: Type.Optional(Type.String({ pattern: '^[\\w:.\\\\@-]{1,255}$' })),
+  command: text,
+  user: text,
+  directory: text,
+  environmentFile: text,
+  compose: text,
+  engine: Type.Optional(Type.Enum(['docker', 'podman'])),
+  address: text,
+  url: text,
+  isFull: Type.Optional(Type.Boolean()),
+  orders: Type.Optional(Type.Array(order, { maxItems: 64 })),
+});
+
+export interface ServiceSurvey {
+  /** An ordered action is still in progress. */
+  readonly isBusy: boolean;
+  /** Why the last ordered action has failed. */
+  readonly actionProblem?: string;
+  /** Listening TCP sockets. */
+  readonly listeners: readonly ServiceListener[];
+  /** Why the request to `url` has failed. */
+  readonly checkProblem?: string;
+  readonly installation?: Installation;
+}
+
+export interface ServiceListener {
+  /** As `ss` prints it, such as `*`, `0.0.0.0` or `[::1]`. */
+  readonly address: string;
+  readonly port: number;
+  readonly process?: string;
+  /** It belongs to the unit. */
+  readonly isOwn?: true;
+}
+
+export interface Installation {
+  /** Why the service cannot start on this node. */
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+  readonly isRunning: boolean;
+  /** The unit is enabled, or the Compose project has containers. */
+  readonly isSetUp: boolean;
+  /** The unit's own timeouts, unless they are infinite. */
+  readonly startTimeoutMs?: number;
+  readonly stopTimeoutMs?: number;
+  /** The files that the command line names, and that exist. */
+  readonly namedFiles: readonly string[];
+  /** A digest of each file or directory that appears to be the service's configuration. */
+  readonly configuration: Readonly<Record<string, string>>;
+  readonly networks: readonly { readonly nic: string; readonly address: string; readonly prefix: number }[];
+  /** The hardware address of another host that responds for `address`. */
+  readonly addressOwner?: string;
+}

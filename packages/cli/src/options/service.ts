@@ -1,0 +1,35 @@
+/** Options of the `service` commands. */
+
+export const addOptions = [
+  ['--unit UNIT', 'a systemd unit, such as nginx or report.timer'],
+  ['--command COMMAND', 'a shell command line that stays in the foreground'],
+  ['--compose DIRECTORY', 'the directory of a Docker or Podman Compose project'],
+  ['--ip IP[/PREFIX]', 'the floating IP address that clients connect to; a worker needs none'],
+  ['--nic INTERFACE', 'its network interface (default: the one on the matching network)'],
+  [
+    '--check CHECK',
+    'the health check: a URL such as http://localhost:8080/health or tcp://localhost:5432, or a command',
+  ],
+  ['--stateless', 'declare that the service stores no data: it runs on every node, and only the address moves'],
+  ['--start-timeout DURATION', "time allowed for a start, including the warm-up (default: the unit's, or 100s)"],
+  ['--stop-timeout DURATION', "time allowed for a graceful shutdown (default: the unit's, or 10s for a command)"],
+  ['--standby-check COMMAND', 'a command that tests whether the service could start on a standby'],
+  [
+    '--standby-files PATHS',
+    'files that must be the same on all nodes (default: its configuration in /etc; "" for none)',
+  ],
+  ['--user USER', 'the user that runs the command (default: root)'],
+  ['--directory DIRECTORY', "the command's working directory"],
+  ['--env NAME=VALUE', 'a variable for the command; may be repeated', 'repeatable'],
+  ['--env-file FILE', 'a file on each node with variables for the command; use it for secrets'],
+  ['--forking', 'the command starts a daemon and exits'],
+  ['--engine docker|podman', 'the engine of the Compose project (default: docker if it is installed)'],
+] as const;
+
+export const deployOptions = [
+  ['--node NODE', 'restart only the instance on this node'],
+  [
+    '--min-uptime DURATION',
+    'how long a restarted instance must stay healthy before the next one is restarted (default: 5s)',
+  ],
+] as const;

@@ -1,0 +1,61 @@
+/** The `service` level: makes a unit, a command or a Compose project highly available, without the configuration language. */
+import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
+import { logOptions } from '../options/resource-logs.ts';
+import { addOptions } from '../options/service.ts';
+
+export const service: Level = {
+  word: 'service',
+  summary: 'make a systemd unit, a command or a Compose project highly available, and deploy it',
+  children: [
+    {
+      word: 'add',
+      summary: 'turn a systemd unit, a command or a Compose project into a highly available service',
+      safety: { simulatedAs: 'import' },
+      needsCluster: true,
+      usage: [
+        'NAME {--unit UNIT | --command COMMAND | --compose DIRECTORY} [--ip IP[/PREFIX]] [--check CHECK] [OPTION …]',
+      ],
+      details:
+        'Checks all nodes, shows the configuration that it creates, and waits until the service answers. Copies that are ' +
+        'already running are stopped first, and the unit is disabled, so that only the cluster starts it. If the service ' +
+        'does not start, or you interrupt the command, everything is rolled back.\n\n' +
+        'The service runs on one node at a time, which requires fencing. With --stateless, it needs no fencing, and fails ' +
+        'over without a warm-up. With --force, a failed check of the nodes is only a warning.',
+      options: addOptions,
+      examples: [
+        'systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/ --stateless',
+        'systole service add worker --command "/opt/shop/worker --queue mail" --user shop',
+        'systole service add report --unit report.timer',
+      ],
+      arguments: [one('NAME', 'text'), any('OPTION', 'text')],
+      isRaw: true,
+      run: async (context, args) => (await import('../commands/service/add.ts')).add(context, args),
+    },
+    {
+      word: 'list',
+      summary: 'list the services with their addresses and nodes',
+      safety: 'read-only',
+      arguments: [],
+      run: async (context) => (await import('../commands/service/list.ts')).list(context),
+    },
+    {
+      word: 'logs',
+      summary: 'show the recent output of a service on all nodes',
+      safety: 'read-only',
+      options: logOptions,
+      arguments: [one('NAME', 'resource'), optional('NODE', 'node')],
+      isRaw: true,
+      run: async (context, args) => (await import('../commands/resource/logs.ts')).showLogs(context, args),
+    },
+    {
+      word: 'remove',
+      aliases: ['delete'],
+      summary: 'stop a service, and delete it and its address from the cluster',
+      safety: { simulatedAs: 'import' },
+      needsCluster: true,
+      details: 'The software stays installed and stopped. On a terminal, the command asks for confirmation.',
+      arguments: [one('NAME', 'resource')],
+      run: async (context, [name = '']) => (await import('../commands/service/remove.ts')).remove(context, name),
+    },
+  ],
+};

@@ -1,0 +1,126 @@
+import type { Installation } from '@systole/api';
+import { lint } from '@systole/diagnostics/lint/lint';
+import { describe, expect, test } from 'vitest';
+import { definitionOf, differingConfiguration } from '../../../src/commands/service/definition.ts';
+import { loopbackOnly, preflight, type SurveyedNode } from '../../../src/commands/service/preflight.ts';
+import { readNewService } from '../../../src/commands/service/request.ts';
+import { configured } from '../../support.ts';
+
+const service = (line: string, ...more: readonly string[]) => readNewService([...line.split(' '), ...more]);
+const shop = service('shop --unit shop --ip 10.0.0.100 --check http://localhost:8080/');
+
+const node = (name: string, found: Partial<Installation> = {}, rest: Partial<SurveyedNode> = {}): SurveyedNode => ({
+  node: name,
+  isBusy: false,
+  listeners: [],
+  installation: {
+    problems: [],
+    warnings: [],
+    isRunning: false,
+    isSetUp: false,
+    namedFiles: [],
+    configuration: {},
+    networks: [{ nic: 'eth0', address: `10.0.0.${name.slice(1)}`, prefix: 24 }],
+    ...found,
+  },
+  ...rest,
+});
+
+describe('the command line of service add', () => {
+  test.each([
+    ['shop', 'specify exactly one of'],
+    ['shop --unit a --command b', 'specify exactly one of'],
+    ['shop --command sleep 5', 'put a command with arguments in quotes'],
+    ['1shop --unit a', 'invalid name'],
+    ['shop --unit /etc/a.service', 'is not the name of a unit'],
+    ['shop --unit a --user b', '--user requires --command'],
+    ['shop --unit a --stateless', '--stateless requires --ip'],
+    ['shop --unit a --ip 10.0.0.300', 'expected an IP address'],
+    ['shop --unit a --ip 10.0.0.1/33', 'expected an IP address'],
+    ['shop --unit a --check localhost:80/health', 'did you mean http://localhost:80/health'],
+    ['shop --unit a --ip 10.0.0.9 --stateless --check http://10.0.0.9/', 'use localhost'],
+    ['shop --command a --env 1A=b', 'not the name of a variable'],
+    ['shop --unit a --start-timeout 0', 'at least 1s'],
+  ])('refuses %s', (line, message) => expect(() => service(line)).toThrow(message));
+
+  test('accepts the Compose file in place of its directory', () => {
+    expect(service('a --compose /srv/a/docker-compose.yml').target.compose).toBe('/srv/a');
+  });
+});
+
+describe('the checks of the nodes', () => {
+  const problems = (nodes: readonly SurveyedNode[], wanted = shop) => preflight(wanted, nodes).problems;
+  const listener = { address: '*', port: 8080, process: 'python3' };
+
+  test('accept a unit that is running on every node, and may still be warming up', () => {
+    const rest = { listeners: [{ ...listener, isOwn: true }], checkProblem: 'status 503' } as const;
+    expect(problems(['n1', 'n2'].map((name) => node(name, { isRunning: true }, rest)))).toEqual([]);
+  });
+
+  test('refuse a URL that the running service does not know', () => {
+    expect(problems([node('n1', { isRunning: true }, { checkProblem: 'status 404' })])).toEqual([
+      expect.stringContaining('correct --check'),
+    ]);
+  });
+
+  test('name each problem once, with its nodes', () => {
+    const nodes = [node('n1', { namedFiles: ['/opt/shop.py'] }), node('n2'), node('n3')];
+    expect(problems(nodes)).toEqual(['on n2, n3: /opt/shop.py is missing, but other nodes have it']);
+  });
+
+  test('find another process on a port that the unit uses elsewhere', () => {
+    const nodes = [
+      node('n1', { isRunning: true }, { listeners: [{ ...listener, isOwn: true }] }),
+      node('n2', {}, { listeners: [listener] }),
+    ];
+    expect(problems(nodes, service('shop --unit shop'))).toEqual([
+      'on n2: port 8080 is in use by python3; stop it first',
+    ]);
+  });
+
+  test('require an unused address on a connected network, unless the interface is named', () => {
+    const at = (rest: string, found = {}) => problems([node('n1', found)], service(`a --unit a --ip ${rest}`)).join();
+    expect(at('10.0.0.1')).toContain('already assigned to eth0');
+    expect(at('10.0.0.9', { addressOwner: '02:00:00:00:00:09' })).toContain('in use by the host');
+    expect(at('10.0.1.9')).toContain('not on a connected network');
+    expect(at('fd00::9')).toContain('not on a connected network');
+    expect(at('10.0.1.9/32 --nic eth0')).toBe('');
+  });
+
+  test('notice a service that listens only on the loopback interface', () => {
+    const listening = (...addresses: readonly string[]) => ({
+      isBusy: false,
+      listeners: [{ address: '*', port: 22 }, ...addresses.map((address) => ({ address, port: 80 }))],
+    });
+    expect(loopbackOnly(listening(), listening('127.0.0.1'))).toEqual(['127.0.0.1:80']);
+    expect(loopbackOnly(listening(), listening('127.0.0.1', '10.0.0.100'))).toEqual([]);
+  });
+});
+
+describe('the generated configuration', () => {
+  test.each([
+    'a --unit report.timer',
+    'a --unit nginx --ip 10.0.0.100 --stateless',
+    'a --command run --ip 10.0.0.100 --stateless',
+    'a --compose /srv/a --ip 10.0.0.100 --stateless',
+    'a --unit nginx --ip 10.0.0.100/24 --check http://localhost/',
+    'a --command run --forking --user u --directory /srv --env A=1 --env-file /etc/a --stop-timeout 5min',
+    'a --compose /srv/a --engine podman --ip fd00::9',
+  ])('is valid for %s', (line) => {
+    const configuration = configured(`node 1: n1\nnode 2: n2\n${definitionOf(service(line), [node('n1')])}`);
+    expect(lint(configuration, 0, { hasDevice: true }).filter(({ text }) => !/fenc/.test(text))).toEqual([]);
+  });
+
+  test("outlasts the unit's longest timeouts, unless the operator sets them", () => {
+    const nodes = [node('n1', { startTimeoutMs: 5000 }), node('n2', { stopTimeoutMs: 180_000 })];
+    expect(definitionOf(shop, nodes)).toContain('op start timeout=100s interval=0 op stop timeout=190s');
+    expect(definitionOf(service('a --unit a --start-timeout 5min'), nodes)).toContain('op start timeout=300s');
+  });
+
+  test('compares only the configuration files that are the same now', () => {
+    const nodes = ['n1', 'n2'].map((name) => node(name, { configuration: { '/etc/a': 'same', '/etc/b': name } }));
+    expect(definitionOf(shop, nodes)).toContain('standby-files="/etc/a" ');
+    expect(differingConfiguration(nodes)).toEqual(['/etc/b']);
+    expect(definitionOf(service('a --unit a --standby-files', ''), nodes)).not.toContain('standby-files');
+  });
+});

@@ -1,0 +1,217 @@
+/** Inspects how a unit, command or Compose project that is about to become a service is installed on this machine. */
+import { createHash, subtle } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { existsSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { BlockList, isIPv6 } from 'node:net';
+import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Installation, ServiceSurveyRequest } from '@systole/api';
+import { inspectUnits, withParts } from '@systole/diagnostics/findings/unit-facts';
+import { timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
+import { defined, ignoreCodes } from '@systole/kernel';
+import { runFile } from '../runtime/run-file.ts';
+import { type Interface, listOf } from '../takeover/network-state.ts';
+import { programMs, systemctlOutput } from '../takeover/systemctl.ts';
+import { FileScan } from './file-facts.ts';
+
+/** How long a neighbour may take to respond. The kernel repeats its request after a second. */
+const neighbourMs = 1200;
+
+/** What a program needs in order to start. */
+interface Needs {
+  readonly program?: string | undefined;
+  readonly user?: string | undefined;
+  readonly directory?: string | undefined;
+  readonly environmentFiles: readonly string[];
+  readonly args: readonly string[];
+}
+
+type Software = Omit<Installation, 'networks' | 'addressOwner'>;
+
+/** Runs an action of the Compose agent, and returns its output. @throws Error with the agent's reason. */
+export type ComposeAgent = (action: string) => Promise<string>;
+
+export async function installation(request: ServiceSurveyRequest, compose: ComposeAgent): Promise<Installation> {
+  const { unit, command, address } = request;
+  const networks = (await listOf<Interface>('address')).flatMap(({ ifname: nic, addr_info: all }) =>
+    all.map(({ local, prefixlen: prefix }) => ({ nic, address: local, prefix })),
+  );
+  const software = (): Promise<Software> => {
+    if (unit !== undefined) return installedUnit(unit);
+    return command === undefined ? installedProject(compose) : installedCommand(command, request);
+  };
+  const [found, addressOwner] = await Promise.all([software(), address && ownerOf(address, networks)]);
+  return { ...found, networks, ...defined({ addressOwner }) };
+}
+
+const nothing: Software = {
+  problems: [],
+  warnings: [],
+  isRunning: false,
+  isSetUp: false,
+  namedFiles: [],
+  configuration: {},
+};
+
+/** The unit, its parts, and the service that a timer, socket or path starts. */
+export async function unitsOfService(unit: string): Promise<readonly string[]> {
+  const units = await inspectUnits([unit], systemctlOutput);
+  return [...withParts(unit, units), ...(units.get(unit)?.triggers ?? [])];
+}
+
+const unitProperties =
+  'LoadState,ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,ExecStart,User,DynamicUser,RootDirectory,RootImage,' +
+  'WorkingDirectory,EnvironmentFiles,FragmentPath,TimeoutStartUSec,TimeoutStopUSec';
+
+async function showUnit(name: string) {
+  const text = await systemctlOutput('show', `--property=${unitProperties}`, '--', name);
+  const value = (key: string): string | undefined => new RegExp(`^${key}=(.+)$`, 'm').exec(text)?.[1];
+  const isConfined = (value('RootDirectory') ?? value('RootImage')) !== undefined;
+  const needs: Needs = {
+    program: isConfined ? undefined : /^ExecStart=\{ path=(\/\S+) ;.*ignore_errors=no/m.exec(text)?.[1],
+    user: value('DynamicUser') === 'yes' ? undefined : value('User'),
+    // systemd itself creates the directories of RuntimeDirectory=, StateDirectory= and their like.
+    directory: /^\/(?!run\/|var\/(?:lib|cache|log)\/).*/.exec(isConfined ? '' : (value('WorkingDirectory') ?? ''))?.[0],
+    environmentFiles: [...text.matchAll(/^EnvironmentFiles=(\/etc\/[^*?]+) \(ignore_errors=no\)$/gm)].map(
+      ([, path = '']) => path,
+    ),
+    args: /argv\[\]=(.*?) ; /.exec(text)?.[1]?.split(' ').slice(1) ?? [],
+  };
+  return { name, value, needs };
+}
+
+async function installedUnit(unit: string): Promise<Software> {
+  if (!existsSync('/run/systemd/system')) return { ...nothing, problems: ['systemd is not running; use --command'] };
+  const [own, ...others] = await Promise.all((await unitsOfService(unit)).map(showUnit));
+  if (own?.value('LoadState') === undefined) return { ...nothing, problems: [`systemd cannot describe ${unit}`] };
+  const all = [own, ...others];
+  const problems = await Promise.all(
+    all.map(async ({ name, value, needs }) => {
+      const state = value('LoadState');
+      if (state === 'loaded') return await unmet(needs);
+      if (state === 'not-found') return [`the unit ${name} is not installed`];
+      return [`the unit ${name} cannot be loaded (${state}); see: systemctl status ${name}`];
+    }),
+  );
+  if (own.value('Type') === 'oneshot' && own.value('RemainAfterExit') !== 'yes')
+    problems.push([
+      `${unit} runs once and exits; add its timer instead, with --unit ${own.value('TriggeredBy') ?? unit.replace(/service$/, 'timer')}`,
+    ]);
+  // A timer's start and stop do not wait for its service.
+  const timed = unit.endsWith('.timer') ? [own] : all;
+  const longest = (key: string): number | undefined => {
+    const spans = timed.flatMap(({ value }) => value(key) ?? []).map(timeSpanMs);
+    return spans.length > 0 && spans.every(Number.isFinite) ? Math.max(...spans) : undefined;
+  };
+  const paths = all.flatMap(({ value, needs }) => [value('FragmentPath') ?? '', ...needs.environmentFiles]);
+  return {
+    ...nothing,
+    problems: problems.flat(),
+    isRunning: timed.some(({ value }) => /^(?:active|activating|reloading)$/.test(value('ActiveState') ?? '')),
+    isSetUp: own.value('UnitFileState') === 'enabled',
+    ...defined({ startTimeoutMs: longest('TimeoutStartUSec'), stopTimeoutMs: longest('TimeoutStopUSec') }),
+    ...(await filesOf(
+      unit.replace(/(?:@.*)?\.\w+$/, ''),
+      all.map(({ needs }) => needs),
+      paths,
+    )),
+  };
+}
+
+async function installedCommand(command: string, request: ServiceSurveyRequest): Promise<Software> {
+  const { name, user, directory, environmentFile } = request;
+  const [first = '', ...args] = command.split(/\s+/);
+  // Only the shell can tell what anything but a plain word runs, and an environment file may set PATH.
+  const isKnown = /^[\w./+-]+$/.test(first) && (first.includes('/') || environmentFile === undefined);
+  const environmentFiles = environmentFile === undefined ? [] : [environmentFile];
+  const needs = { program: isKnown ? first : undefined, user, directory, environmentFiles, args };
+  return { ...nothing, problems: await unmet(needs), ...(await filesOf(name, [needs], environmentFiles)) };
+}
+
+async function installedProject(compose: ComposeAgent): Promise<Software> {
+  try {
+    const report = await compose('survey');
+    const images = [...report.matchAll(/^missing-image (\S+)$/gm)].map(([, image]) => image);
+    return {
+      ...nothing,
+      warnings: images.map((image) => `the image ${image} is missing, so a failover would have to pull or build it`),
+      isRunning: /^running$/m.test(report),
+      isSetUp: /^created$/m.test(report),
+    };
+  } catch (error) {
+    return { ...nothing, problems: [(error as Error).message] };
+  }
+}
+
+/** Whether a program exits with 0. @throws if it cannot run. */
+const succeeds = (program: string, ...args: readonly string[]): Promise<boolean> =>
+  runFile(program, args, { timeout: programMs }).then(
+    () => true,
+    (error: { readonly code?: unknown }) => (typeof error.code === 'number' ? false : Promise.reject(error)),
+  );
+
+const statOf = (path: string) => stat(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'ENAMETOOLONG', 'ELOOP'));
+
+async function unmet({ program, user, directory = '/', environmentFiles }: Needs): Promise<readonly string[]> {
+  const problems: string[] = [];
+  if (user !== undefined && !/^\d+$/.test(user) && !(await succeeds('id', '--', user)))
+    problems.push(`the user ${user} does not exist`);
+  if ((await statOf(directory))?.isDirectory() !== true) problems.push(`the directory ${directory} does not exist`);
+  else if (program?.includes('/') === true) {
+    const found = await statOf(resolve(directory, program));
+    if (found === undefined) problems.push(`the program ${program} does not exist`);
+    else if (!found.isFile() || (found.mode & 0o111) === 0) problems.push(`the program ${program} is not executable`);
+  } else if (program !== undefined && !(await succeeds('sh', '-c', 'command -v -- "$0"', program)))
+    problems.push(`the program ${program} is not in the daemon's PATH; install it, or specify its full path`);
+  for (const path of environmentFiles)
+    if ((await statOf(path)) === undefined) problems.push(`the environment file ${path} does not exist`);
+  return problems;
+}
+
+/** A service creates such files itself, so they exist only where it has run. */
+const generated = /^\/(?:run|tmp|dev|proc|sys|var\/(?:run|tmp|lib|log|cache|spool))\/|\.(?:log|pid|db|sqlite3?)$/;
+
+/** Only /etc counts as configuration. Programs differ between nodes during every rolling update. */
+async function filesOf(
+  name: string,
+  all: readonly Needs[],
+  known: readonly string[],
+): Promise<Pick<Software, 'namedFiles' | 'configuration'>> {
+  const named = all.flatMap(({ args, directory = '/' }) =>
+    args.map((arg) => resolve(directory, arg.replace(/^-[\w-]+=/, ''))).filter((path) => !generated.test(path)),
+  );
+  const namedFiles: string[] = [];
+  for (const path of named) if ((await statOf(path))?.isFile() === true) namedFiles.push(path);
+  const usual = ['', '.conf', '.cfg', '.ini', '.env', '.json', '.toml', '.yaml', '.yml'].map(
+    (end) => `/etc/${name}${end}`,
+  );
+  const paths = [...new Set([...known, ...namedFiles, ...usual, `/etc/default/${name}`, `/etc/sysconfig/${name}`])];
+  const key = await subtle.importKey('raw', Buffer.from(name), { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
+  const configuration: Record<string, string> = {};
+  for (const path of paths) {
+    if (!/^\/etc\/\S+$/.test(path) || paths.some((other) => other !== '' && path.startsWith(`${other}/`))) continue;
+    // What a standby check could not read, such as a very large directory, is not proposed for one.
+    const facts = await new FileScan({ key, volumes: [], previous: new Map() }).read([path]).catch(() => []);
+    if ((facts[0]?.type ?? 'missing') === 'missing') continue;
+    const version = facts.map((one) => [one.path, one.content, one.mode, one.owner].join()).toSorted();
+    configuration[path] = createHash('sha256').update(version.join('\n')).digest('hex');
+  }
+  return { namedFiles, configuration };
+}
+
+/** A datagram makes the kernel resolve the address, which works for both families and through any firewall. */
+async function ownerOf(address: string, networks: Installation['networks']): Promise<string | undefined> {
+  const family = isIPv6(address) ? 'ipv6' : 'ipv4';
+  const connected = new BlockList();
+  for (const one of networks) connected.addSubnet(one.address, one.prefix, isIPv6(one.address) ? 'ipv6' : 'ipv4');
+  if (!connected.check(address, family)) return undefined;
+  await succeeds('ip', 'neighbour', 'flush', 'to', address);
+  const socket = createSocket(family === 'ipv6' ? 'udp6' : 'udp4');
+  // An error, such as "host unreachable", says no more than the neighbour table does.
+  socket.on('error', () => undefined).send('', 9, address, () => undefined);
+  await sleep(neighbourMs);
+  socket.close();
+  const entries = await listOf<{ readonly lladdr?: string }>('neighbour', 'show', 'to', address, 'nud', 'reachable');
+  return entries[0]?.lladdr;
+}

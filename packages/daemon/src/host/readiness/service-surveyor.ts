@@ -1,0 +1,140 @@
+/** Answers `systole service add` for this machine, and runs its orders. An order may outlast the query that brought it. */
+import { existsSync } from 'node:fs';
+import { readdir, rm, rmdir } from 'node:fs/promises';
+import process from 'node:process';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ServiceAction, ServiceListener, ServiceSurvey, ServiceSurveyRequest } from '@systole/api';
+import { defined, ignoreCodes, printable } from '@systole/kernel';
+import { type AgentPlaces, driverPath } from '@systole/ra';
+import { parseHealthCheck } from '@systole/ra/health-check-attribute';
+import { runFile } from '../runtime/run-file.ts';
+import { programMs, systemctl, systemctlOutput } from '../takeover/systemctl.ts';
+import { installation, unitsOfService } from './installation.ts';
+import { guardDropInOf } from './start-guards.ts';
+
+/** A quick action is finished in the same reply. */
+const replyWithinMs = 1500;
+/** Longer than any stop timeout that the command waits for. */
+const actionTimeoutMs = 3_600_000;
+const checkTimeoutMs = 2000;
+/** How long the daemon may take to remove the guard of a deleted resource. */
+const unguardMs = 20_000;
+
+interface Job {
+  readonly done: Promise<void>;
+  isBusy: boolean;
+  problem?: string;
+}
+
+export class ServiceSurveyor {
+  readonly #self: string;
+  readonly #places: AgentPlaces;
+  /** The last order for each service name. Orders for one service run in sequence. */
+  readonly #jobs = new Map<string, Job>();
+
+  constructor(self: string, places: AgentPlaces) {
+    this.#self = self;
+    this.#places = places;
+  }
+
+  async reply(request: ServiceSurveyRequest): Promise<ServiceSurvey> {
+    const { name, orders = [], url, isFull } = request;
+    for (const { node, action } of orders) if (node === this.#self) this.#begin(action, request);
+    const job = this.#jobs.get(name);
+    if (job !== undefined) await Promise.race([job.done, sleep(replyWithinMs, undefined, { ref: false })]);
+    const { isBusy = false, problem: actionProblem } = job ?? {};
+    const [listeners, checkProblem, found] = await Promise.all([
+      listenersOf(isFull === true ? request.unit : undefined),
+      url && this.#checkProblem(url),
+      isFull === true ? installation(request, (action) => this.#compose(action, request, programMs)) : undefined,
+    ]);
+    return { isBusy, listeners, ...defined({ actionProblem, checkProblem, installation: found }) };
+  }
+
+  #begin(action: ServiceAction, request: ServiceSurveyRequest): void {
+    const previous = this.#jobs.get(request.name)?.done ?? Promise.resolve();
+    const job: Job = {
+      isBusy: true,
+      done: previous
+        .then(() => this.#act(action, request))
+        .catch((error: unknown) => void (job.problem = reasonOf(error)))
+        .finally(() => (job.isBusy = false)),
+    };
+    this.#jobs.set(request.name, job);
+  }
+
+  async #act(action: ServiceAction, request: ServiceSurveyRequest): Promise<void> {
+    const { unit, compose } = request;
+    if (compose !== undefined && action !== 'disable') await this.#compose(action, request, actionTimeoutMs);
+    if (unit === undefined) return;
+    if (action === 'restore' || action === 'reset') {
+      const end = performance.now() + unguardMs;
+      while (existsSync(guardDropInOf(unit)) && performance.now() < end) await sleep(200);
+      await removeParkedDropIns(unit);
+      // This fails if systemd has already forgotten the unit.
+      await systemctlOutput('reset-failed', '--', unit);
+    }
+    const verb = action === 'restore' ? 'start' : action;
+    if (verb !== 'reset') await runFile('systemctl', [verb, '--', unit], { timeout: actionTimeoutMs });
+  }
+
+  async #compose(action: string, { name, compose, engine }: ServiceSurveyRequest, timeout: number): Promise<string> {
+    const env = {
+      PATH: process.env['PATH'],
+      HOME: process.env['HOME'],
+      OCF_RESOURCE_INSTANCE: name,
+      OCF_RESKEY_directory: compose,
+      OCF_RESKEY_engine: engine,
+      OCF_RESKEY_CRM_meta_timeout: '100000',
+    };
+    try {
+      return (await runFile(`${this.#places.own}/compose/compose`, [action], { env, timeout })).stdout;
+    } catch (error) {
+      throw new Error(reasonOf(error), { cause: error });
+    }
+  }
+
+  async #checkProblem(target: string): Promise<string | undefined> {
+    if (parseHealthCheck(target).kind !== 'network') return undefined;
+    const env = { PATH: process.env['PATH'], SYSTOLE_NODE: process.execPath };
+    const job = { target, timeoutMs: checkTimeoutMs, remainingMs: programMs, waits: false, monitor: [] };
+    const run = runFile(driverPath(this.#places, 'health-check'), [], { env, timeout: programMs });
+    run.child.stdin?.on('error', () => run.child.kill()).end(JSON.stringify(job));
+    return await run.then(() => undefined, reasonOf);
+  }
+}
+
+/** `ra/drivers/systemd-unit` only renames the drop-ins of a unit that has died, because it expects to restart it. */
+async function removeParkedDropIns(unit: string): Promise<void> {
+  const directory = `/run/systemd/system/${unit}.d`;
+  const names = (await readdir(directory).catch(ignoreCodes('ENOENT'))) ?? [];
+  const parked = names.filter((name) => name.endsWith('-systole.off'));
+  if (parked.length === 0) return;
+  for (const name of parked) await rm(`${directory}/${name}`);
+  if (parked.length === names.length) await rmdir(directory);
+  await systemctl('daemon-reload');
+}
+
+function reasonOf(error: unknown): string {
+  const { stderr = '', killed, message } = error as Error & { readonly stderr?: string; readonly killed?: boolean };
+  if (killed === true) return 'a command has timed out';
+  const reason = [...stderr.matchAll(/ocf-exit-reason:(.+)/g)].at(-1)?.[1];
+  return printable(reason ?? (stderr.trim().replaceAll('\n', '; ') || message));
+}
+
+/** Empty without `ss`. Before iproute2 5.9, it cannot show a socket's cgroup. */
+async function listenersOf(unit: string | undefined): Promise<readonly ServiceListener[]> {
+  const list = (...more: readonly string[]) => runFile('ss', ['-Hltnp', ...more], { timeout: programMs });
+  const [output, own] = await Promise.all([
+    list('--cgroup').catch(() => list().catch(ignoreCodes('ENOENT'))),
+    unit === undefined ? [] : unitsOfService(unit),
+  ]);
+  return [...(output?.stdout ?? '').matchAll(/^LISTEN +\d+ +\d+ +([^\s%]+)(?:%\S+)?:(\d+) (.*)$/gm)].map(
+    ([, address = '', port, rest = '']) => ({
+      address,
+      port: Number(port),
+      ...defined({ process: /users:\(\("([^"]+)"/.exec(rest)?.[1] }),
+      ...(own.some((name) => rest.includes(`/${name}`)) && { isOwn: true }),
+    }),
+  );
+}
