@@ -1,4 +1,6 @@
 import { healthName, statelessResources } from '@systole/cib';
+import { Draft } from '@systole/language/draft/draft';
+import { withMovedResource } from '@systole/language/edits/move';
 import { applyTransition, inject } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { configured } from '../../diagnostics/test/support.ts';
@@ -123,4 +125,12 @@ test.for([
 ] as const)('with "%s", the stateless resources are "%s"', ([more, expected]) => {
   const configuration = configured(`node n1\n${service()}primitive db ocf:heartbeat:Dummy\n${more}`);
   expect([...statelessResources(configuration)].toSorted().join(' ')).toBe(expected);
+});
+
+test('a move of the clone applies to its address', () => {
+  const moved = (more = '') => withMovedResource(new Draft(configured(`node n1\n${service()}${more}`)), ['web', 'n1']);
+  expect(moved()).toEqual(['ip', 'n1']);
+  expect(() => moved('primitive ip2 ocf:systole:vip params ip=10.0.0.101\ncolocation c 1000: ip2 web')).toThrow(
+    'move one of its addresses: ip, ip2',
+  );
 });

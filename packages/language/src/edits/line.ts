@@ -9,7 +9,7 @@ import { didYouMean } from '../text/suggest.ts';
 import { type Statement, readText } from '../text/words.ts';
 import { assignValue, beginStandby, endStandby, setMaintenance, setNodeAttribute, standbyArguments } from './edits.ts';
 import { findResource } from './find.ts';
-import { ban, move, readTarget } from './move.ts';
+import { ban, move, readTarget, withMovedResource } from './move.ts';
 import { type AttributeUpdate, namedNodes, type OperationFacts } from './operation.ts';
 import { clearPlacement } from './placement.ts';
 import { setResourceMaintenance, setResourceMeta, setRole } from './resource-meta.ts';
@@ -123,7 +123,7 @@ const commands: Readonly<Record<string, LineCommand>> = {
   'resource move': {
     usage: 'RESOURCE [NODE] [DURATION|keep]',
     count: [1, 3],
-    edit: (draft, args, facts) => void move(draft, readTarget(args, facts)),
+    edit: (draft, args, facts) => void move(draft, readTarget(withMovedResource(draft, args), facts)),
   },
   'resource ban': {
     usage: 'RESOURCE [NODE] [DURATION]',

@@ -1,7 +1,9 @@
 /** The commands `resource move` and `resource ban`: their arguments, defaults and refusals. */
 import type { ResourceRow } from '@systole/api';
+import { optionValue, resourceMeta } from '@systole/cib';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft/draft.ts';
+import { readValue } from '../model/values.ts';
 import { rowsNamed } from './find.ts';
 import { ArgumentError, noNode, type OperationFacts } from './operation.ts';
 import { banResource, moveResource } from './placement.ts';
@@ -15,6 +17,21 @@ export interface Target {
   readonly at: readonly string[];
   /** Whether the cluster removes the constraints of a move when it has finished. */
   readonly isTemporary: boolean;
+}
+
+/** A hot standby clone already runs everywhere, so its move means that of the resource that follows it. */
+export function withMovedResource(draft: Draft, [id = '', ...rest]: readonly string[]): readonly string[] {
+  const item = draft.find(id);
+  if (item?.kind !== 'clone' || !optionValue(resourceMeta['hot-standby'], readValue(item, 'meta', 'hot-standby')))
+    return [id, ...rest];
+  const followers = draft.items.flatMap(({ kind, value }) =>
+    kind === 'constraint' && value.kind === 'colocation' && value.primary === id && (value.score ?? 0) > 0
+      ? (value.dependent ?? [])
+      : [],
+  );
+  if (followers.length > 1)
+    throw new SystoleError('refused', `${id} runs on every node; move one of its addresses: ${followers.join(', ')}`);
+  return [followers[0] ?? id, ...rest];
 }
 
 /** Reads `RESOURCE [NODE] [DURATION|keep]`. */

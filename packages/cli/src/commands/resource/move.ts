@@ -16,7 +16,8 @@ const readTarget = async (context: Context, args: readonly string[]): Promise<ed
   edits.readTarget(args, operationFacts(context, await context.client.status()));
 
 export async function move(context: Context, args: readonly string[]): Promise<void> {
-  const target = await readTarget(context, args);
+  const { configuration } = await context.client.cib();
+  const target = await readTarget(context, edits.withMovedResource(new Draft(configuration), args));
   const { id, node = '', isTemporary } = target;
   if (edits.isThereAlready(target)) return context.remark(`${id} is already on ${node}`);
   let ids: readonly string[] = [];
