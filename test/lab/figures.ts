@@ -14,7 +14,7 @@ export function sideBySide(found: readonly (readonly [name: string, values: read
   const own = median(found[0]?.[1] ?? []);
   return found
     .map(([name, values], index) => {
-      const ratio = index === 0 ? '' : `, ${(median(values) / own).toFixed(2)} times ours`;
+      const ratio = index === 0 || own === 0 ? '' : `, ${(median(values) / own).toFixed(2)} times ours`;
       return `${name} ${spread(values, digits)}${ratio}`;
     })
     .join('; ');

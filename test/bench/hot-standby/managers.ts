@@ -1,0 +1,151 @@
+/** The two ways to run nginx on every node behind one address: the tutorial's commands, and keepalived. */
+import { join } from 'node:path';
+import process from 'node:process';
+import type { Lab } from '../../lab/cluster.ts';
+import { sleep, until } from '../../lab/command.ts';
+import type { InstalledMachines } from '../../lab/installed-machines.ts';
+import type { Answer } from '../../lab/probe.ts';
+import { stepsOf, withLabAddresses } from '../../netns/manual-steps.ts';
+import { read, root } from '../../support/repository.ts';
+
+const address = '10.77.0.100';
+const waitMs = 180_000;
+
+/** The machines, and a client that keeps requesting the page. */
+export class Site {
+  readonly lab: Lab;
+  readonly #machines: InstalledMachines;
+  readonly #answers: Answer[] = [];
+
+  constructor(machines: InstalledMachines) {
+    this.lab = machines.lab;
+    this.#machines = machines;
+    const probe = [process.execPath, join(root, 'test', 'lab', 'probe.ts'), `http://${address}/`, '10'];
+    machines.client.start(probe, (line, stream) => {
+      if (stream === 'stdout') this.#answers.push(JSON.parse(line) as Answer);
+    });
+  }
+
+  async succeeds(node: string, script: string): Promise<boolean> {
+    return (await this.#machines.sh(node, script)).code === 0;
+  }
+
+  async sh(node: string, script: string): Promise<string> {
+    const { code, stdout } = await this.#machines.sh(node, script);
+    if (code !== 0) throw new Error(`on ${node}, exit status ${code}: ${script}\n${stdout}`);
+    return stdout;
+  }
+
+  onAll(script: string): Promise<unknown> {
+    return Promise.all(this.lab.nodes.map((node) => this.sh(node, script)));
+  }
+
+  until(node: string, script: string): Promise<unknown> {
+    return until(`${script} succeeds on ${node}`, () => this.succeeds(node, script), waitMs, 1000);
+  }
+
+  answersSince(time: number): readonly Answer[] {
+    return this.#answers.filter(({ asked }) => asked >= time);
+  }
+
+  async answeringNode(): Promise<string> {
+    const now = Date.now();
+    const node = (): string | undefined => this.answersSince(now).find(({ from }) => from !== undefined)?.from;
+    await until('the service answers', () => node() !== undefined, waitMs);
+    return node() ?? '';
+  }
+
+  async allServe(): Promise<void> {
+    for (const node of this.lab.nodes) await this.until(node, 'curl -fsm 1 http://localhost/');
+  }
+}
+
+export interface Manager {
+  install(): Promise<unknown>;
+  /** Waits until every node could take over. */
+  ready(): Promise<unknown>;
+  tune(isFast: boolean): Promise<unknown>;
+  booted(node: string): Promise<unknown>;
+  /** Brings back a killed nginx. */
+  restart(node: string): Promise<unknown>;
+  moveFrom(holder: string): Promise<unknown>;
+  /** Restarts nginx on all nodes, and stops at the first failure. Resolves to whether there was none. */
+  deploy(): Promise<boolean>;
+}
+
+export const systole = (site: Site): Manager => ({
+  install: async () => {
+    const steps = stepsOf(read('docs/getting-started/tutorial.md'));
+    let token = '';
+    for (const { places, script } of steps.slice(0, steps.findIndex((one) => one.script.includes('service add')) + 1)) {
+      for (const node of places.includes('every node') ? site.lab.nodes : places) {
+        const output = await site.sh(node, withLabAddresses(script).replaceAll(/\bTOKEN\b/gu, token));
+        token = /systole-join1\.\S+/u.exec(output)?.[0] ?? token;
+      }
+    }
+  },
+  ready: async () => {
+    await site.allServe();
+    await site.until('n1', 'systole --wait resource cleanup; systole status simple');
+  },
+  tune: (isFast) => site.sh('n1', `systole net set timing.profile ${isFast ? 'fast' : 'lan'}`),
+  // Repeated failures of one node would trigger flap damping.
+  booted: (node) => site.until(node === 'n1' ? 'n2' : 'n1', `systole node readmit ${node}`),
+  restart: () => Promise.resolve(),
+  moveFrom: (holder) => site.sh('n1', `systole resource move web ${holder === 'n1' ? 'n2' : 'n1'}`),
+  deploy: () => site.succeeds('n1', 'systole service deploy web'),
+});
+
+const keepalivedConfiguration = (node: string, advertS: number): string => `
+global_defs {
+  vrrp_version 3
+  script_user root
+}
+vrrp_script web {
+  script "/usr/bin/curl -fso /dev/null http://localhost/"
+  interval 1
+}
+vrrp_instance web {
+  state BACKUP
+  nopreempt
+  interface eth0
+  virtual_router_id 51
+  priority ${200 - 50 * Number(node.slice(1))}
+  advert_int ${advertS}
+  virtual_ipaddress {
+    ${address}/24
+  }
+  track_script {
+    web
+  }
+}`;
+
+export function keepalived(site: Site): Manager {
+  const tune = async (isFast: boolean): Promise<void> => {
+    for (const node of site.lab.nodes) {
+      const text = keepalivedConfiguration(node, isFast ? 0.1 : 1);
+      await site.sh(node, `cat >/etc/keepalived/keepalived.conf <<'END'${text}\nEND`);
+    }
+    await site.onAll('systemctl restart keepalived');
+  };
+  return {
+    install: async () => {
+      await site.onAll('hostname >/var/www/html/index.html; systemctl start nginx');
+      await tune(false);
+    },
+    ready: async () => {
+      await site.allServe();
+      await sleep(2000);
+    },
+    tune,
+    booted: (node) => site.until(node, 'systemctl start nginx keepalived'),
+    restart: (node) => site.sh(node, 'systemctl restart nginx'),
+    moveFrom: (holder) => site.sh(holder, 'systemctl restart keepalived'),
+    deploy: async () => {
+      const holder = await site.answeringNode();
+      for (const node of [...site.lab.nodes.filter((one) => one !== holder), holder])
+        if (!(await site.succeeds(node, 'systemctl restart nginx'))) return false;
+      return true;
+    },
+  };
+}
