@@ -77,7 +77,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   order(),
   cibsAreIdentical(),
   fencingNeedsQuorum(),
-  fencedMeansOff(),
+  withoutDuplicates(settings, fencedMeansOff()),
   fencingEndsWhenOff(),
   rebootIsCompleted(),
   withoutDuplicates(settings, followsNoQuorumPolicy(settings)),

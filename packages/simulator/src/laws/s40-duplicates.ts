@@ -1,6 +1,6 @@
 /**
  * S40: a resource with `allow-duplicates` runs exactly once in every partition, with or without quorum. This replaces the
- * laws that forbid a second copy or a start without quorum, which `withoutDuplicates` hides the resource from.
+ * laws that forbid a second copy, or running without quorum, which `withoutDuplicates` hides the resource from.
  */
 import { resourceIdOf } from '@systole/cib';
 import { type ClusterSettings, hasOutsideMachines, primitivesOf } from '../plan/settings.ts';

@@ -1,0 +1,61 @@
+/** A stateless service runs on every node, beside `web0`, which has state. The address starts on n2. */
+import { type Fault, type FaultPlan, hotStandbyPlan, hotStandbyResources, run, shipped } from '@systole/simulator';
+import { expect, test } from 'vitest';
+import { plan } from './plan.ts';
+
+test.for([1])('hot standby keeps every law in seed %i', (seed) => {
+  const { violation, transcript } = run(hotStandbyPlan(seed), shipped);
+  expect(violation, transcript.lines((violation?.at ?? Infinity) - 8000).join('\n')).toBeUndefined();
+});
+
+const FAULT_S = 30;
+
+function scenario(faults: readonly Fault[], settings: Partial<FaultPlan['settings']> = {}): FaultPlan {
+  const web = { id: 'web0', kind: 'primitive', members: [], stickiness: 100, migrationThreshold: 0 } as const;
+  const resources = [web, ...hotStandbyResources(20_000).map((one) => (one.follows ? { ...one, prefers: 2 } : one))];
+  const timed = faults.map((fault) => [FAULT_S, fault] as const);
+  const common = { selfHealing: true, loadMs: 0, noQuorumPolicy: 'stop', resources } as const;
+  return { ...plan(timed, { ...common, ...settings }), faultsMs: 90_000 };
+}
+
+/** The seconds from the fault to each start of the address within the next minute, and the lines of that time. */
+function outcome(faults: FaultPlan) {
+  const { violation, transcript } = run(faults, shipped);
+  expect(violation, transcript.lines((violation?.at ?? Infinity) - 8000).join('\n')).toBeUndefined();
+  const lines = transcript.lines(FAULT_S * 1000, Number.MAX_SAFE_INTEGER).filter((line) => parseFloat(line) < 90);
+  const starts = lines.filter((line) => / address: starting → started/u.test(line));
+  return { delays: starts.map((line) => parseFloat(line) - FAULT_S), text: lines.join('\n') };
+}
+
+const failing = (forMs: number, where = {}): Fault => ({
+  kind: 'agent',
+  fault: { kind: 'fails', resource: 'standby-p', operation: 'health-check', ...where },
+  forMs,
+});
+
+test.for([
+  ['a watchdog and a grace period', { watchdog: true, graceMs: 15_000 }],
+  ['no fencing', { fencing: false }],
+  ['an arbiter', { nodes: 2, quorum: 'arbiter', watchdog: true, graceMs: 15_000 }],
+] as const)('with %s, the address leaves a lost node within two seconds', ([, settings]) => {
+  const [delay] = outcome(scenario([{ kind: 'power', node: 2, forMs: 50_000 }], settings)).delays;
+  expect(delay).toBeLessThan(2);
+});
+
+test('the last node keeps serving without quorum, and its watchdog does not reset it', () => {
+  const cuts = [1, 2].map((node): Fault => ({ kind: 'power', node, forMs: 55_000 }));
+  const { delays, text } = outcome(scenario(cuts, { watchdog: true }));
+  expect(delays).toHaveLength(1);
+  expect(text).not.toMatch(/n3 .*address: started → /u);
+});
+
+test('the address stays while the check fails on all nodes, and when it passes again', () => {
+  expect(outcome(scenario([failing(12_000)])).delays).toEqual([]);
+});
+
+test('S73 catches the same colocation with an ordinary clone', () => {
+  const resources = hotStandbyResources(20_000).map((one) =>
+    one.follows ? { ...one, prefers: 2 } : { ...one, allowsDuplicates: false },
+  );
+  expect(run(scenario([failing(55_000, { machine: 2 })], { resources }), shipped).violation?.law).toBe('S73');
+});
