@@ -80,6 +80,14 @@ groups:
           summary: 'A standby check of {{ $labels.resource }} fails on {{ $labels.node }}'
           description: 'Run "systole resilience" on a node for the file or the output of the command'
 
+      - alert: SystoleReplicaBroken
+        expr: max by (cluster, resource, node) (systole_replica_state{state=~"broken|invalid"}) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The replica of {{ $labels.resource }} on {{ $labels.node }} is broken'
+          description: 'Run "systole status" on a node for the cause'
+
       - alert: SystoleUnrest
         expr: changes(systole_view[15m]) > 6
         labels: { severity: warning }

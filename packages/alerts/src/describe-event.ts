@@ -1,8 +1,31 @@
 /** Describes an event in one short line, for logs and notifications. */
-import { diskHealthAttribute, parseDiskHealth, procedureAttribute, resilienceAttribute } from '@systole/crm';
+import {
+  diskHealthAttribute,
+  parseDiskHealth,
+  procedureAttribute,
+  replicaOfAlert,
+  resilienceAttribute,
+} from '@systole/crm';
 import { describeOutcome } from '@systole/kernel';
-import { maskValue } from '@systole/cib';
+import { maskValue, parseReplication } from '@systole/cib';
 import type { NotifiableEvent } from './notifiable-event.ts';
+
+/** Defined if the event reports that a replica is broken, or in sync again. */
+export function replicaNews(
+  event: NotifiableEvent,
+): { readonly resource: string; readonly text: string; readonly isOver: boolean } | undefined {
+  if (event.kind !== 'attribute') return undefined;
+  const resource = replicaOfAlert(event.name);
+  const { state, cause } = parseReplication(event.value ?? undefined) ?? {};
+  if (resource === undefined || state === undefined) return undefined;
+  const problem = `${state === 'invalid' ? 'has an invalid replication report' : 'is broken'}${cause === undefined ? '' : `: ${cause}`}`;
+  const isOver = state === 'in-sync';
+  return {
+    resource,
+    isOver,
+    text: `the replica of ${resource} on ${event.node} ${isOver ? 'is in sync again' : problem}`,
+  };
+}
 
 export function describeEvent(event: NotifiableEvent): string {
   const { node } = event;
@@ -32,8 +55,11 @@ export function describeEvent(event: NotifiableEvent): string {
         const health = parseDiskHealth(event.value);
         return health === undefined ? `the state disk of ${node} has recovered` : `${node}: ${health.description}`;
       }
-      return event.value === null
-        ? `attribute ${event.name} of ${node} was removed`
-        : `attribute ${event.name} of ${node} is ${maskValue(event.name, event.value)}`;
+      return (
+        replicaNews(event)?.text ??
+        (event.value === null
+          ? `attribute ${event.name} of ${node} was removed`
+          : `attribute ${event.name} of ${node} is ${maskValue(event.name, event.value)}`)
+      );
   }
 }

@@ -6,7 +6,7 @@ import { diskHealthAttribute, leadsToFencing, notedCause, procedureAttribute, re
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
 import { confirmedManually, defined, describeOutcome, printable, sh } from '@systole/kernel';
 import type { AlertsOptions } from './context.ts';
-import { describeEvent } from './describe-event.ts';
+import { describeEvent, replicaNews } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** A notification. JSON webhooks receive this object unchanged, so fields may be added but never removed. */
@@ -136,13 +136,15 @@ const listed = (names: readonly string[]): string =>
 function describe(event: NotifiableEvent, context: MessageContext): AlertMessageEvent {
   const { id, at, kind, node } = event;
   const { text, ...more } = lineOf(event, context);
-  const resource = 'resource' in event ? { resource: event.resource } : {};
+  const resource = defined({ resource: 'resource' in event ? event.resource : replicaNews(event)?.resource });
   return { id, at, kind, node, ...resource, text: printable(text), ...more, ...problemsOf(event) };
 }
 
 function problemsOf(event: NotifiableEvent): Pick<AlertMessageEvent, 'problem' | 'resolves'> {
   const [lost, unfenced] = [`node/${event.node}`, `fencing/${event.node}`];
   const lasting = (key: string, isOver: boolean) => (isOver ? { resolves: [key] } : { problem: key });
+  const replica = replicaNews(event);
+  if (replica !== undefined) return lasting(`replica/${replica.resource}/${event.node}`, replica.isOver);
   switch (event.kind) {
     case 'node':
       if (event.state === 'left') return {};
@@ -232,7 +234,7 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf }: MessageC
         return { level: 'error', text: describeEvent(event) };
       if (event.name === resilienceAttribute && event.value !== null)
         return { level: 'warning', text: describeEvent(event), advice: 'for details: systole resilience' };
-      if (event.name === diskHealthAttribute && event.value !== null)
+      if ((event.name === diskHealthAttribute && event.value !== null) || replicaNews(event)?.isOver === false)
         return { level: 'warning', text: describeEvent(event), advice: 'for details: systole status' };
       return { level: 'info', text: describeEvent(event) };
   }

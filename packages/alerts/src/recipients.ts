@@ -1,5 +1,5 @@
 /** Reads the recipients of alerts from the configuration, each with the settings that currently apply to it. */
-import { diskHealthAttribute, procedureAttribute, resilienceAttribute } from '@systole/crm';
+import { diskHealthAttribute, procedureAttribute, replicaOfAlert, resilienceAttribute } from '@systole/crm';
 import {
   type Alert,
   alertMeta,
@@ -76,6 +76,7 @@ function isSelected({ select }: Alert, event: NotifiableEvent): boolean {
       return resources || !isAny;
     case 'attribute':
       if ([diskHealthAttribute, procedureAttribute, resilienceAttribute].includes(event.name)) return nodes || !isAny;
+      if (replicaOfAlert(event.name) !== undefined) return resources || !isAny;
       return attributes?.length === 0 || attributes?.some(({ name }) => name === event.name) === true;
   }
 }

@@ -35,3 +35,14 @@ test("an outage alert has its incident's cause and next step", () => {
 test('the alert for a dependent service names the one that failed', () => {
   expect(textFor('app')).toContain(': db is not running: it failed to start on n1');
 });
+
+test('a broken replica is a lasting problem, which ends when it is in sync', () => {
+  const events = ['broken: no route', 'in-sync'].map(
+    (value) => ({ kind: 'attribute', id: value, at: epoch(0), node: 'n2', name: '#replication-db', value }) as const,
+  );
+  const context = { cluster: 'shop', node: 'n1', hasQuorum: true, omittedCount: 0, cib: emptyCib };
+  expect(composeMessage(events, context).events).toMatchObject([
+    { level: 'warning', resource: 'db', text: 'the replica of db on n2 is broken: no route', problem: 'replica/db/n2' },
+    { level: 'info', text: 'the replica of db on n2 is in sync again', resolves: ['replica/db/n2'] },
+  ]);
+});

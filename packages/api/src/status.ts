@@ -1,5 +1,5 @@
 /** The response to `GET /v1/status`, in the format `systole-status/1`. Fields may be added but never removed. */
-import type { Procedure } from '@systole/cib';
+import type { Procedure, Replication } from '@systole/cib';
 import type { AvailabilityRecord, Period } from './availability.ts';
 import type { ConsoleNotice } from './console-notice.ts';
 import type { Incident } from './incident.ts';
@@ -302,6 +302,8 @@ export interface ResourceRow {
   readonly timeRule?: string;
   /** Set on an unpromoted instance if none is meant to be promoted, for example at a passive site. */
   readonly isPassive?: true;
+  /** For a running, unpromoted instance whose agent reports it. */
+  readonly replication?: Replication;
   /** The state of the whole service that this instance belongs to. Absent in reports from earlier releases. */
   readonly serviceState?: 'up' | 'unknown' | 'crash-loop' | 'changing' | 'no-primary' | 'down' | 'unwanted';
   /** For a service that is not up, the probes that failed. They have no fail count. */

@@ -144,6 +144,7 @@ export { unmetChecks } from './configuration/check-results.ts';
 export { allAllowDuplicates, allowsDuplicates } from './configuration/duplicates.ts';
 export { isStateless, statelessResources } from './configuration/stateless.ts';
 export * from './configuration/floating-addresses.ts';
+export * from './model/replication.ts';
 export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';
 export { standbyMeta, checkSettings } from './configuration/check-settings.ts';
 export { withClusterOptions } from './options/override.ts';

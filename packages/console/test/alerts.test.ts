@@ -54,6 +54,14 @@ const cases: Readonly<Record<string, Case>> = {
     after: '3m',
     firing: `alertname="SystoleStandbyCheckFailed",${shop},node="n2",resource="www",severity="warning"`,
   },
+  'a broken replica, and not one that is catching up': {
+    series: {
+      [`systole_replica_state{${shop},resource="db",node="n2",state="broken",instance="n1"}`]: '1x20',
+      [`systole_replica_state{${shop},resource="db",node="n3",state="catching-up",instance="n1"}`]: '1x20',
+    },
+    after: '2m',
+    firing: `alertname="SystoleReplicaBroken",${shop},node="n2",resource="db",severity="warning"`,
+  },
   'the first fencing that fails': {
     series: {
       [`systole_fencing_total{${shop},instance="n1",outcome="failed"}`]: '0x4 1x8',

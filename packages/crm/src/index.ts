@@ -40,6 +40,7 @@ export { type Ordered, withCommandsPending } from './dc/in-flight.ts';
 export { removedNodes } from './status/removed-nodes.ts';
 export { isUnguarded, persistentNodeStates } from './status/unguarded.ts';
 export { type DiskHealth, diskHealthAttribute, formatDiskHealth, parseDiskHealth } from './status/disk-health.ts';
+export { replicaAlertAttribute, replicaOfAlert } from './status/replica-attribute.ts';
 export { resilienceAttribute } from './status/resilience-attribute.ts';
 export { procedureAttribute } from './status/procedure-attribute.ts';
 export { compareRanks, type Rank, rankIn } from './contract/rank.ts';

@@ -6,7 +6,7 @@ import { isFenceDevice } from '@systole/api/resource-rows';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
 import { firstOf } from './obstacles.ts';
 import { isOnline, refused, type Run } from './run.ts';
-import { moveServices, runningOn, stateIn, survey, watching } from './take-out.ts';
+import { awaitReplicas, moveServices, runningOn, stateIn, survey, watching } from './take-out.ts';
 
 export interface DrainPlan {
   /** The resources that have to move. */
@@ -25,12 +25,13 @@ export function lacksTieRule({ quorum }: ClusterSettings, members: readonly { re
 /** @throws SystoleError if the node cannot be drained now without an outage. */
 export function* planDrain(run: Run, node: string): Steps<DrainPlan> {
   if ((yield* run.observe()).status.node === node) throw refused(`this is ${node}; run the command on another node`);
+  yield* awaitReplicas(run, [node]);
   yield* run.until('the cluster to become idle', ({ isIdle, status }) => isIdle && status.quorate);
   const { seen, obstacles } = yield* survey(run, node);
   if (!isOnline(seen, node)) return { resources: [], needsVote: false };
   const obstacle = firstOf(obstacles, 'busy', 'unmanaged', 'witness');
   if (obstacle !== undefined) throw refused(obstacle);
-  const stranded = firstOf(obstacles, 'placement');
+  const stranded = firstOf(obstacles, 'soleCopy', 'placement');
   if (stranded !== undefined && !run.options.isForced) throw refused(`${stranded}. To drain it anyway, use --force`);
   const { settings } = seen;
   const needsVote = firstOf(obstacles, 'quorum') !== undefined || lacksTieRule(settings, settings.members);

@@ -1,7 +1,8 @@
 /** Why a node should not be taken out of service now. Each command decides by the code whether to wait, refuse or warn. */
 import type { LossProblem, StandbyProblem } from '@systole/api';
 import { clusterOption, describeProcedure, type Procedure } from '@systole/cib';
-import type { ClusterState } from '@systole/pe';
+import { soleCopiesOn } from '@systole/diagnostics/findings/replicas';
+import { type ClusterState, observedRows } from '@systole/pe';
 import { describeOutage, lostServices, type Snapshot, stateOf } from './services.ts';
 
 export type ObstacleCode =
@@ -20,6 +21,8 @@ export type ObstacleCode =
   | 'maintenance'
   | 'unmanaged'
   | 'offline'
+  /** The node has a primary, and the other nodes only replicas that are out of sync. */
+  | 'soleCopy'
   | 'placement'
   | 'fencing'
   | 'standbyCheck';
@@ -62,6 +65,7 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
   return [
     ...when(!isIdle || loss === undefined, 'busy', 'the cluster is busy, has no quorum, or has an unclean node'),
     ...immovable(node, state, offline.length < others.length),
+    ...soleCopiesOn(observedRows(state), [node]).map(({ text }): Obstacle => ({ code: 'soleCopy', text })),
     ...(loss ?? []).flatMap(({ kind, text, fix, isFailureOnly }) =>
       when(isFailureOnly !== true, kind, `without ${node}, ${text}; ${fix}`),
     ),

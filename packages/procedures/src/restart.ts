@@ -6,6 +6,7 @@ import { call, type Observation, type Steps } from './host.ts';
 import { firstOf } from './obstacles.ts';
 import { defaultTimeoutMs, type Run, refused } from './run.ts';
 import {
+  awaitReplicas,
   awaitReturn,
   hasPeers,
   moveServices,
@@ -58,9 +59,10 @@ function* takeTurn(run: Run): Steps<string | undefined> {
 }
 
 function* prepare(run: Run, node: string): Steps {
+  yield* awaitReplicas(run, [node]);
   let found = yield* check(run, node);
   if (run.procedure !== undefined && canMove(found, node)) {
-    const stranded = firstOf(found.obstacles, 'placement');
+    const stranded = firstOf(found.obstacles, 'soleCopy', 'placement');
     if (stranded !== undefined) yield* call('remark', `warning: ${stranded}`);
     const watched = { ...watching(found.seen, found.stranded), ...run.procedure.data };
     yield* moveServices(run, node, watched, Math.max(run.timeoutMs, defaultTimeoutMs));

@@ -2,6 +2,7 @@
 import { witnessTest } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption, withQuorum } from '@systole/cib';
+import { type SoleCopy, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
 import { SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
@@ -20,6 +21,8 @@ export interface Survey {
 const verifyTimeoutMs = 40_000;
 /** How long the membership may lag behind an action. A node that is not seen to leave by then has already returned. */
 const departureMs = 5000;
+/** Enough for a replica that has just returned, but not for a full copy. */
+const catchUpTimeoutMs = 60_000;
 const pollMs = 500;
 
 const factsOf = ({ cib, status, settings, isIdle, wall }: Observation, node?: string): ClusterFacts => ({
@@ -133,7 +136,7 @@ export function* warnOfDeparture(run: Run, node: string, how: 'stop' | 'fence'):
   const harm =
     quorum !== undefined && hasPeers(seen, node)
       ? `${quorum}. The other nodes would ${withoutQuorum[policy] ?? 'recover nothing'}`
-      : lackOfTakeover(seen, node);
+      : (firstOf(obstacles, 'soleCopy') ?? lackOfTakeover(seen, node));
   if (harm === undefined || !isVoter) return false;
   yield* call('remark', `warning: ${harm}`, node);
   return true;
@@ -160,6 +163,19 @@ const withoutQuorum: Readonly<Record<string, string>> = {
 export const watching = (seen: Observation, mayStop: readonly string[] = []): Readonly<Record<string, string>> => ({
   down: [...downIn(stateIn(seen)), ...mayStop].join(' '),
 });
+
+/** Waits while a replica that has to take over from these nodes is catching up. The caller warns of what is left, or refuses. */
+export function* awaitReplicas(run: Run, nodes: readonly string[]): Steps {
+  const awaitedIn = ({ status }: Observation): SoleCopy | undefined =>
+    soleCopiesOn(status.resources, nodes).find(({ replicas }) =>
+      replicas.some(({ replication }) => replication.state === 'catching-up'),
+    );
+  const awaited = run.options.isForced ? undefined : awaitedIn(yield* run.observe());
+  if (awaited === undefined) return;
+  const { timeoutMs = catchUpTimeoutMs } = run.options;
+  yield* call('remark', `waiting up to ${Math.round(timeoutMs / 1000)} s, because ${awaited.text}`);
+  yield* run.poll((seen) => awaitedIn(seen) === undefined, timeoutMs);
+}
 
 /** Puts the node in standby, and returns once its services are up elsewhere. */
 export function* moveServices(

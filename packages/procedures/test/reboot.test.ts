@@ -2,8 +2,9 @@ import type { StandbyProblem } from '@systole/api';
 import { type Cib, type Procedure, withProcedure } from '@systole/cib';
 import { type Injections, inject, servicesIn } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { isOnlyRetrying } from '../src/retries.ts';
-import { cluster, edited, present, web } from '../../status/test/resilience-support.ts';
+import { cluster, edited, present, replicated, web } from '../../status/test/resilience-support.ts';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import type { ClusterFacts } from '../src/obstacles.ts';
 import { finishPhase, phaseOf, type Restart } from '../src/reboot/phases.ts';
@@ -163,6 +164,16 @@ describe('a reboot', () => {
     expect(rollout.wait(4).procedure).toBeUndefined();
   });
 
+  test('keeps the turn until the replica is in sync, even if it has a promotion score', () => {
+    const rollout = new Rollout(replicated({ n2: 'in-sync', n3: 'in-sync' })).update();
+    const report = (value: string): Rollout =>
+      rollout.commit(
+        withAttributeUpdate(rollout.cib, { node: 'n1', values: { 'replication-db': value, 'master-db': '1' } }),
+      );
+    expect(phaseOf(report('catching-up').boot().wait(40).procedure)).toBe('syncing');
+    expect(report('in-sync').wait(15).procedure).toBeUndefined();
+  });
+
   test('is stopped by the DC if the node does not return', () => {
     const rollout = new Rollout().update().inject({ nodesDown: ['n1'] });
     rollout.machine = undefined;
@@ -295,6 +306,10 @@ describe('a reboot', () => {
 
 describe('a command that waits for the turn', () => {
   const { facts } = new Rollout();
+  const soleCopyOnN3 = settled(
+    withAttributeUpdate(replicated({ n1: 'broken', n2: 'broken' }), { node: 'n3', values: { 'master-db': '99' } }),
+    present,
+  );
   const later = (ms: number, more: Partial<ClusterFacts> = {}): ClusterFacts => ({
     ...facts,
     present: { ...present, now: present.now + ms },
@@ -314,6 +329,7 @@ describe('a command that waits for the turn', () => {
       true,
       { loss: [{ kind: 'placement', text: 'web could not be recovered', fix: '' }] },
     ],
+    ['n3 has the only current copy of db', true, { cib: soleCopyOnN3 }],
     ['broken', true, { standbyProblems: [failedCheck] }],
     ['differs', true, { standbyProblems: [drift] }],
     ['the cluster is busy', false, { isIdle: false }],
@@ -326,7 +342,8 @@ describe('a command that waits for the turn', () => {
     });
     expect(waiter.decide(later(61_000, more))).toMatchObject({ type: 'giveUp', code: 'timedOut' });
     const forced = new TurnWaiter(requestOf('n3', { isForced: true }), present.now);
-    expect(forced.decide(later(0, more)).type).toBe(isForceable ? 'commit' : 'wait');
+    forced.decide(later(0, more));
+    expect(forced.decide(later(5000, more)).type).toBe(isForceable ? 'commit' : 'wait');
   });
 
   test('waits for an overdue procedure only as long as its own timeout', () => {

@@ -22,7 +22,7 @@ async function create(options: readonly string[], body = 'sleep 60; exit'): Prom
   const text = readFileSync(path, 'utf8')
     .replaceAll('/usr/local/bin/shop', `${path}.sh`)
     .replaceAll(/\/var\/log|\/run\b/g, directory)
-    .replaceAll('crm_attribute', 'echo');
+    .replaceAll(/crm_attribute|attrd_updater/g, 'echo');
   writeFileSync(path, text);
   return path;
 }

@@ -64,6 +64,10 @@ const isSmall = ({ cib, report }: LossFacts): boolean =>
   report.nodes.length * Math.max(report.resources.length, allPrimitives(cib.configuration.resources).length) <=
   smallClusterMax;
 
+/** A lag changes at every monitor, and affects no prediction. */
+const withoutLag = (key: string, value: unknown): unknown =>
+  key === 'lagSeconds' || key === 'lagBytes' ? undefined : value;
+
 export class ResilienceMonitor {
   readonly #parts: ResilienceParts;
   #analysis: Analysis | undefined;
@@ -126,16 +130,19 @@ export class ResilienceMonitor {
     const unclean = report.nodes.find((row) => row.unclean === true);
     if (unclean !== undefined) return unknownResilience(`recovery is blocked until ${unclean.name} is fenced`);
     const facts = this.#factsOf(node.cib, report);
-    const key = JSON.stringify([
-      node.cib.version.epoch,
-      facts.report,
-      facts.unusableDevices,
-      facts.links,
-      facts.votes,
-      facts.membersByAge,
-      [...facts.readiness],
-      publishedProblems(node.cib),
-    ]);
+    const key = JSON.stringify(
+      [
+        node.cib.version.epoch,
+        facts.report,
+        facts.unusableDevices,
+        facts.links,
+        facts.votes,
+        facts.membersByAge,
+        [...facts.readiness],
+        publishedProblems(node.cib),
+      ],
+      withoutLag,
+    );
     const known = this.#analysis;
     const isFresh = known?.key === key && (isSmall(facts) ? known.cib === node.cib : now() < known.validUntil);
     const analysis = isFresh ? known : this.#start(key, facts);

@@ -2,6 +2,7 @@
 import type { ResiliencePreview, ResiliencePreviewRequest } from '@systole/api';
 import { type Cib, resourceIdOf } from '@systole/cib';
 import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { soleCopiesLost } from '@systole/diagnostics/findings/replicas';
 import { readCib } from './status-report.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
@@ -62,7 +63,15 @@ export async function previewResilience(
 
   // Admission control already warns of a change that disables fencing.
   const known = [...risksOf(before).map(({ fix }) => fix), ...(change === undefined ? [] : [enableFencing])];
-  const weakPoints = risksOf(after).filter(({ fix }) => !known.includes(fix));
+  // A command that stops a node has a warning of its own.
+  const soleCopies = change === undefined ? [] : soleCopiesLost(current.report.resources, after.report.resources);
+  const weakPoints = [
+    ...soleCopies.map(({ resource, text }) => ({
+      text: `${resource} would have no up-to-date primary, because ${text}`,
+      fix: 'wait until a replica is in sync',
+    })),
+    ...risksOf(after).filter(({ fix }) => !known.includes(fix)),
+  ];
   return {
     lowered: loweredLosses(lossesBefore, lossesAfter),
     ...(weakPoints.length === 0 ? {} : { weakPoints }),

@@ -4,6 +4,7 @@ import { type Cib, emptyCib, withQuorum } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { epoch } from '@systole/kernel';
 import { editByLines } from '@systole/language/edits/line';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inject } from '@systole/pe';
 import type { LossFacts } from '../src/resilience/loss-facts.ts';
 import { readCib } from '../src/status-report.ts';
@@ -24,6 +25,24 @@ export function cluster(statements: readonly string[], nodes = names): Cib {
   const online = inject(withQuorum(edited(emptyCib, lines, nodes), true), { nodesUp: nodes }, present.now);
   if (!online.ok) throw new Error(online.error.join());
   return settled(online.value, present);
+}
+
+/** A database with its primary on n1, whose agent has made these reports. `isScored`: stale replicas keep their promotion score. */
+export function replicated(reports: Readonly<Record<string, string>>, isScored = false): Cib {
+  let cib = cluster([
+    fence,
+    'primitive db ocf:heartbeat:Stateful op monitor interval=10s',
+    'clone dbs db meta promotable=true',
+  ]);
+  for (const node of names) {
+    const report = reports[node] ?? null;
+    const score = isScored || report === null || report === 'in-sync' ? '5' : null;
+    cib = withAttributeUpdate(cib, {
+      node,
+      values: { 'replication-db': report, 'master-db': node === 'n1' ? '10' : score },
+    });
+  }
+  return settled(cib, present);
 }
 
 export function factsOf(

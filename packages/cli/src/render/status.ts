@@ -3,7 +3,7 @@
  * one line for the first part.
  */
 import type { Incident, NodeRow, Resilience, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
-import { isFenceDevice } from '@systole/api/resource-rows';
+import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
 import { counted, printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { isSteady } from '@systole/diagnostics/findings/running';
@@ -188,6 +188,9 @@ function roleText(resource: ResourceRow, paint: Paint): string {
 const notes = (resource: ResourceRow, paint: Paint): string =>
   [
     ...resource.flags.map((flag) => paint(flag === 'failed' || flag === 'blocked' ? 'red' : 'yellow', flag)),
+    ...(resource.replication === undefined
+      ? []
+      : [paint(resource.replication.state === 'in-sync' ? 'green' : 'yellow', replicationLabel(resource.replication))]),
     ...(isFenceDevice(resource) && resource.nodes.length > 1
       ? [paint('dim', 'a fence device may be on several nodes')]
       : []),

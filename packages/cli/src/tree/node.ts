@@ -42,7 +42,8 @@ export const node: Level = {
       safety: { simulatedAs: 'standby' },
       details:
         'NODE defaults to this node. With "reboot", standby ends when the node leaves the cluster. With --wait, ' +
-        'returns when the last resource has moved.',
+        'returns when the last resource has moved. If a replica that has to take over is catching up, it is awaited ' +
+        'first, for up to a minute or the timeout of --wait; --force skips that.',
       arguments: [any('NODE … [reboot|forever]', 'node')],
       run: async (context, args) => (await nodeCommands()).standby(context, args),
     },

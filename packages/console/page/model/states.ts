@@ -1,6 +1,6 @@
 /** Classifies resources and nodes into the few states that the console counts, filters and colours. */
 import type { NodeRow, ResourceRow } from '@systole/api';
-import { isFenceDevice } from '@systole/api/resource-rows';
+import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
 
 /** A status colour, with its own icon. */
 export type Tone = 'ok' | 'warning' | 'error' | 'busy' | 'neutral';
@@ -10,6 +10,7 @@ export const resourceStates = {
   failed: { label: 'Failed', tone: 'error' },
   stopped: { label: 'Stopped', tone: 'error' },
   changing: { label: 'In progress', tone: 'busy' },
+  outOfSync: { label: 'Out of sync', tone: 'warning' },
   unmanaged: { label: 'Unmanaged', tone: 'warning' },
   running: { label: 'Running', tone: 'ok' },
   inactive: { label: 'Inactive', tone: 'neutral' },
@@ -41,16 +42,20 @@ export function classify(rows: readonly ResourceRow[]): readonly Instance[] {
 }
 
 /** `hasActiveCopy`: an interchangeable instance of the same clone is active, so a stopped one is not an outage. */
-function stateOf({ role, failed, flags, serviceState }: ResourceRow, hasActiveCopy: boolean): ResourceState {
+function stateOf(
+  { role, failed, flags, serviceState, replication }: ResourceRow,
+  hasActiveCopy: boolean,
+): ResourceState {
   const has = (...wanted: readonly string[]): boolean => wanted.some((flag) => flags.includes(flag));
   if (failed || has('blocked', 'unclean', 'crash-loop') || serviceState === 'no-primary') return 'failed';
   if (role === 'Stopped')
     return hasActiveCopy || serviceState === 'unwanted' || has('disabled', 'awaits-ticket') ? 'inactive' : 'stopped';
   if (role.endsWith('ing') || has('migrating')) return 'changing';
+  if (replication !== undefined && replication.state !== 'in-sync') return 'outOfSync';
   return has('unmanaged', 'maintenance') ? 'unmanaged' : 'running';
 }
 
-function labelOf({ role, failed, flags, serviceState }: ResourceRow, state: ResourceState): string {
+function labelOf({ role, failed, flags, serviceState, replication }: ResourceRow, state: ResourceState): string {
   const others = flags.filter((flag) => !['failed', 'unclean', 'disabled', 'monitoring', 'crash-loop'].includes(flag));
   let main = role === 'Started' ? 'Running' : role;
   if (flags.includes('unclean')) main = 'Unknown (node lost)';
@@ -58,7 +63,7 @@ function labelOf({ role, failed, flags, serviceState }: ResourceRow, state: Reso
   else if (failed) main = 'Failed';
   else if (serviceState === 'no-primary') main = `${role}, no primary`;
   else if (state === 'inactive' && flags.includes('disabled')) main = 'Disabled';
-  return [main, ...others].join(', ');
+  return [main, ...others, ...(replication === undefined ? [] : [replicationLabel(replication)])].join(', ');
 }
 
 export const isProblem = ({ tone }: Instance): boolean => tone === 'error';
@@ -66,7 +71,7 @@ export const isProblem = ({ tone }: Instance): boolean => tone === 'error';
 /** Fence devices are resources, but nobody uses them as a service. */
 export const isService = ({ row }: Instance): boolean => !isFenceDevice(row);
 
-export const isUp = ({ state }: Instance): boolean => state === 'running' || state === 'unmanaged';
+export const isUp = ({ state }: Instance): boolean => ['running', 'outOfSync', 'unmanaged'].includes(state);
 
 /** For sorting: lower is more urgent. */
 export const urgencyOf = ({ state }: Instance): number => stateNames.indexOf(state);

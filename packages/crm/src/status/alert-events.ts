@@ -6,6 +6,7 @@ import type { ControllerMessage, Position } from '../contract/messages.ts';
 import { causeOfLoss } from '../contract/reports.ts';
 import { diskHealthAttribute } from './disk-health.ts';
 import { procedureAttribute } from './procedure-attribute.ts';
+import { replicaOfAlert } from './replica-attribute.ts';
 import { resilienceAttribute } from './resilience-attribute.ts';
 import { nodeState, transientAttributes } from './node-state.ts';
 import { outageEvents } from './outages.ts';
@@ -68,7 +69,8 @@ function eventsOf({ from, position, message }: Delivery, part: number, before: C
       return changed.filter(
         (event) =>
           event.kind === 'attribute' &&
-          [diskHealthAttribute, procedureAttribute, resilienceAttribute].includes(event.name),
+          ([diskHealthAttribute, procedureAttribute, resilienceAttribute].includes(event.name) ||
+            replicaOfAlert(event.name) !== undefined),
       );
     }
     default:

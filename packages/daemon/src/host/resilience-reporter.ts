@@ -7,7 +7,7 @@ import type { ClusterNode } from '@systole/node';
 import type { ResilienceMonitor } from '@systole/status/resilience-monitor';
 
 /** A weak point is reported when two checks in a row find it, so a rolling restart sends no alert. */
-const checkIntervalMs = 15_000;
+export const checkIntervalMs = 15_000;
 /** How many failed standby checks an alert lists. */
 const problemsMax = 3;
 

@@ -3,7 +3,8 @@
  * cluster-wide metrics. Otherwise each series would appear once per node, with stale values next to current ones. All
  * metrics have a `cluster` label.
  */
-import { resourceIdOf } from '@systole/cib';
+import { replicationStates, resourceIdOf } from '@systole/cib';
+import { replicasIn } from '@systole/diagnostics/findings/replicas';
 import { isFailureIgnored } from '@systole/diagnostics/findings/running';
 import { silenceOf } from '@systole/diagnostics/history/logged-outages';
 import type { EventRow, Resilience, ResourceRow, StatusReport } from '@systole/api';
@@ -61,12 +62,14 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
     'resource',
     'node',
   ]);
+  const exportReplicas = replicaMetrics(gauge);
   return async () => {
     const report = sources.isLeading() ? await sources.status() : undefined;
     const { losses = [], standbyProblems = [] } = report === undefined ? {} : await sources.resilience();
     for (const one of [findings, online, running, wanted, unavailable, failures, survives, standby]) one.reset();
     for (const { resource, node } of standbyProblems) standby.set({ resource, node }, 1);
     for (const { kind, name, isSurvived } of losses) survives.set({ kind, name }, Number(isSurvived));
+    exportReplicas(report?.resources ?? []);
     if (report !== undefined) {
       for (const { code, level, about } of (report.troubles ?? []).slice(0, findingsMax))
         findings.set({ code, level, resource: about.resource ?? '', node: about.node ?? '' }, 1);
@@ -90,6 +93,26 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
     }
     registry.setDefaultLabels({ cluster: sources.cluster() });
     return await registry.metrics();
+  };
+}
+
+function replicaMetrics(
+  gauge: (name: string, help: string, labelNames: readonly string[]) => Gauge,
+): (rows: readonly ResourceRow[]) => void {
+  const labels = ['resource', 'node'];
+  const states = gauge('replica_state', '1 for the state of a replica: in-sync, catching-up, broken or invalid', [
+    ...labels,
+    'state',
+  ]);
+  const seconds = gauge('replica_lag_seconds', 'lag of a replica, while its agent reports one in seconds', labels);
+  const bytes = gauge('replica_lag_bytes', 'lag of a replica, while its agent reports one in bytes', labels);
+  return (rows) => {
+    for (const one of [states, seconds, bytes]) one.reset();
+    for (const { resource, node, replication } of replicasIn(rows)) {
+      for (const state of replicationStates) states.set({ resource, node, state }, Number(state === replication.state));
+      if (replication.lagSeconds !== undefined) seconds.set({ resource, node }, replication.lagSeconds);
+      if (replication.lagBytes !== undefined) bytes.set({ resource, node }, replication.lagBytes);
+    }
   };
 }
 

@@ -17,6 +17,7 @@ import { runWhileNeeded } from '../host/periodic-check.ts';
 import { procedureReporter } from '../host/procedure-reporter.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
 import { UnitSupervisor } from '../host/readiness/unit-supervisor.ts';
+import { ReplicaReporter } from '../host/replica-reporter.ts';
 import { ResilienceReporter } from '../host/resilience-reporter.ts';
 import { periodicStandbyCheck } from '../http/request/standby-checks.ts';
 import { Identity } from '../http/request/caller-identity.ts';
@@ -199,6 +200,12 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
   });
   resilience.start();
+  const replicas = new ReplicaReporter({
+    node,
+    report: () => status.current(),
+    setAttributes: (target, values) => daemon.request({ type: 'setAttributes', node: target, values, isPrivate: true }),
+  });
+  replicas.start();
   const units = new UnitSupervisor({
     sources: backend,
     places: started.places,
@@ -239,6 +246,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   const { exitCode, reason, needsWatchdog } = await done;
   health.stop();
   resilience.stop();
+  replicas.stop();
   readiness.stop();
   stopChecks();
   addresses.stop();

@@ -27,6 +27,7 @@ const report = {
     { ...row('box-0', ['n1']), inside: 'cache' },
     row('web:0', ['n1']),
     row('web:1', ['n3']),
+    { ...row('pg', ['n3']), role: 'Unpromoted', replication: { state: 'broken', lagSeconds: 45 } },
   ],
   failures: [{ resource: 'db', node: 'n1', operation: 'start', intervalMs: 0, count: 3, last: 1 }],
   troubles: [{ code: 'node.offline', level: 'error', text: 'n2 is offline', about: { node: 'n2' }, cures: [] }],
@@ -68,6 +69,14 @@ test("the DC reports the cluster's metrics", async () => {
   expect(await value('resource_wanted{resource="old",cluster="shop"}')).toBe(0);
   expect(await value('resource_failures{resource="db",node="n1",cluster="shop"}')).toBe(3);
   expect(await value('trouble{code="node.offline",level="error",resource="",node="n2",cluster="shop"}')).toBe(1);
+});
+
+test('a replica has a series for each state, and one for its lag', async () => {
+  const { value } = cluster();
+  expect(await value('replica_state{resource="pg",node="n3",state="broken",cluster="shop"}')).toBe(1);
+  expect(await value('replica_state{resource="pg",node="n3",state="in-sync",cluster="shop"}')).toBe(0);
+  expect(await value('replica_lag_seconds{resource="pg",node="n3",cluster="shop"}')).toBe(45);
+  expect(await value('replica_lag_bytes{resource="pg",node="n3",cluster="shop"}')).toBeUndefined();
 });
 
 test('a clone without running instances is reported, although it has no status row', async () => {

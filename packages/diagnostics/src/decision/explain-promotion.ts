@@ -2,7 +2,7 @@
  * Explains why an instance of a promotable clone is or is not promoted. The policy engine makes that choice in
  * `placement/promotion.ts`.
  */
-import { formatScore } from '@systole/cib';
+import { formatScore, parseReplication, replicationAttribute } from '@systole/cib';
 import {
   type Decision,
   describeCause,
@@ -12,6 +12,7 @@ import {
   topOf,
   whyNotRunning,
 } from '@systole/pe';
+import { describeReplicas, isOutOfSync } from '../findings/replicas.ts';
 
 /** Returns undefined if the instance is not promotable or will not run. */
 export function explainPromotion(decision: Decision, instance: PrimitiveInstance): string | undefined {
@@ -28,7 +29,9 @@ export function explainPromotion(decision: Decision, instance: PrimitiveInstance
   }
   const against = [
     decision.placement.promotionBars.get(unit) ?? [],
-    score < 0 ? [...negativeLocations(decision, instance, node), ...unscored(instance, node)] : [],
+    score < 0
+      ? [...negativeLocations(decision, instance, node), ...unscored(instance, node), ...outOfSync(instance, node)]
+      : [],
   ].flat();
   if (against.length > 0) return `it is not promoted: ${against.join('; ')}`;
   if (score < 0) return `it is not promoted: its promotion score is ${formatScore(score)}`;
@@ -59,6 +62,11 @@ function negativeLocations({ constraints }: Decision, instance: PrimitiveInstanc
     }
   }
   return [...new Set(found)];
+}
+
+function outOfSync({ configId: resource }: PrimitiveInstance, { name: node, attributes }: Node): readonly string[] {
+  const replication = parseReplication(attributes.get(replicationAttribute(resource)));
+  return replication && isOutOfSync({ replication }) ? [describeReplicas([{ resource, node, replication }])] : [];
 }
 
 /** Reports a missing or negative promotion score. In a group, one member with a score is sufficient. */

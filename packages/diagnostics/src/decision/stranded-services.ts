@@ -176,10 +176,14 @@ function afterTransition(cib: Cib, when: Planning): Cib {
 }
 
 /** A ban without a resource applies to all resources. */
-export function withBans(cib: Cib, bans: readonly { readonly node: string; readonly resource?: string }[]): Cib {
-  const added = bans.map(({ node, resource }): Location => ({
+export function withBans(
+  cib: Cib,
+  bans: readonly (Pick<Location, 'resource' | 'role'> & { readonly node: string })[],
+): Cib {
+  const added = bans.map(({ node, resource, role }): Location => ({
     kind: 'location',
-    id: `resilience-${resource ?? 'all'}-on-${node}`,
+    id: `resilience-${resource ?? 'all'}-on-${node}${role === undefined ? '' : `-${role}`}`,
+    ...defined({ role }),
     ...(resource === undefined ? { pattern: '.*' } : { resource }),
     node,
     score: banScore,

@@ -16,6 +16,7 @@ import { networkFindings } from './network.ts';
 import { settingsFindings } from './settings.ts';
 import { nameFindings, nodeFindings, watchdogFindings } from './nodes.ts';
 import { procedureFindings } from './procedure.ts';
+import { replicaFindings } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
 import { quorumDeviceFindings } from './quorum-device.ts';
@@ -50,6 +51,7 @@ export function collectFindings(
     ...watchdogFindings(report, facts),
     ...machineFindings(report),
     ...resourceFindings(report, facts),
+    ...replicaFindings(report),
     ...procedureFindings(report, now),
     ...moveNotes(report, facts),
     ...startingNotes(report),

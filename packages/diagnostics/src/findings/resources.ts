@@ -8,6 +8,7 @@ import { isKnownToRun, servicesOf } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
 import { healthCheckFinding } from './health-checks.ts';
 import { listed, groupNames } from './names.ts';
+import { stalePromotionAdvice, staleReplicas } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { isFailureIgnored, isSteady } from './running.ts';
 
@@ -263,14 +264,16 @@ const timeRuleNotes = (stopped: readonly ResourceRow[]): readonly StatusFinding[
 /** While the cluster is busy, a promotion may be about to begin. */
 function unpromotedFindings(report: StatusReport): readonly StatusFinding[] {
   if (!isSteady(report) || !report.quorate) return [];
-  const clones = [...servicesOf(report).values()]
-    .filter(({ name, state }) => state === 'no-primary' && !aboutToStart(report).includes(name))
-    .map(({ name, rows }) => rows[0]?.within ?? name);
-  return [...new Set(clones)].map((clone) => ({
+  const services = [...servicesOf(report).values()].filter(
+    ({ name, state }) => state === 'no-primary' && !aboutToStart(report).includes(name),
+  );
+  return [...Map.groupBy(services, ({ name, rows }) => rows[0]?.within ?? name)].map(([clone, members]) => ({
     code: 'resource.unpromoted',
     level: 'error',
     text: `${clone} is running but has no promoted instance`,
-    advice: `for details: ${sh`systole explain ${clone}`}`,
+    ...(members.some(({ name, rows }) => staleReplicas(rows, name).length > 0)
+      ? { cause: 'no replica is in sync', advice: stalePromotionAdvice(clone) }
+      : { advice: `for details: ${sh`systole explain ${clone}`}` }),
     about: { resource: clone },
     cures: [],
   }));

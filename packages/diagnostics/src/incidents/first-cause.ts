@@ -8,6 +8,8 @@ const exception = /^(?:Caused by: |Exception in thread \S+ )?[\w.$]*\w(?:Error|E
 const fatal = /\b(?:emerg|fatal|panic(?:ked)?|crit(?:ical)?)\b/iu;
 const error =
   /\b(?:alert|err(?:or|no)?|denied|cannot|can't|could ?n[o']t|unable|no such|not (?:found|exist)|doesn't exist|invalid|unknown|unexpected|refused|in use|fail(?:ed|ure)|killed)\b/iu;
+/** It explains every error around it. */
+const fullDisk = /\b(?:no space left on device|ENOSPC|disk (?:\S+ ){0,3}full|disk quota exceeded)\b/iu;
 /** A low log level or an access log entry. Such lines may contain any of the words above. */
 const routine =
   /^\W*(?:debug|info|notice|warn(?:ing)?)\b|(?:\[|level"?[=:] ?"?|- )(?:debug|info|notice|warn(?:ing)?)\b|HTTP\/[\d.]+" \d{3}\b|\] code \d{3}, message /iu;
@@ -63,6 +65,7 @@ function lastWords({ operation }: Failure, output: readonly string[]): readonly 
 function errorIn(lines: readonly string[]): string | undefined {
   const upToLast = lines.slice(0, lines.findLastIndex((line) => error.test(line)) + 1);
   return (
+    lines.find((line) => fullDisk.test(line)) ??
     lines.findLast((line) => exception.test(line)) ??
     lines.find((line) => fatal.test(line)) ??
     upToLast[upToLast.findLastIndex((line) => !error.test(line)) + 1]

@@ -2,6 +2,7 @@
 import type { Incident, Remedy, StatusFinding } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { endStandby, removeConstraint, start } from '@systole/language/edits/remedies';
+import { findingText } from '../findings/format.ts';
 import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
 import { isAllInStandby, isOutage, namesOf, probeFailuresOf, type Service } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
@@ -22,17 +23,28 @@ export const missingPrimaries = (situation: Situation): readonly Incident[] =>
       const dependents = namesOf(
         situation.claimStopped((one) => services.prerequisitesOf(one).some(({ top }) => top === clone)),
       );
+      const replicas = situation.claimFindings(
+        ({ code, about }) => code.startsWith('replica.') && members.some(({ name }) => name === about.resource),
+      );
       const isUnscored = members.every(({ name }) => situation.facts.hasPromotionScore?.(name) === false);
       return {
-        ...summaryOf([finding]),
+        ...summaryOf([finding, ...replicas]),
         key: `resource ${clone}`,
         level: 'down',
         title: `${clone} has no primary`,
-        reason: isUnscored
-          ? 'its agent has not set a promotion score on any node'
-          : 'it is running but has no promoted instance',
-        details: dependents.length === 0 ? [] : [`As a result, ${are(dependents)} stopped too.`],
-        next: `To see why no instance is promoted, run: ${sh`systole explain ${clone}`}`,
+        reason:
+          finding.cause ??
+          (isUnscored
+            ? 'its agent has not set a promotion score on any node'
+            : 'it is running but has no promoted instance'),
+        details: [
+          ...replicas.map(findingText),
+          ...(dependents.length === 0 ? [] : [`As a result, ${are(dependents)} stopped too.`]),
+        ],
+        next:
+          finding.cause === undefined
+            ? `To see why no instance is promoted, run: ${sh`systole explain ${clone}`}`
+            : instruction(finding.advice ?? ''),
         resources: distinct([clone, ...namesOf(members), ...dependents]),
       };
     });

@@ -17,7 +17,15 @@ import {
   withoutSecrets,
 } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
-import { type Change as PlannedChange, explain, inject, readClusterState, schedule, summarize } from '@systole/pe';
+import {
+  type Change as PlannedChange,
+  explain,
+  inject,
+  observedRows,
+  readClusterState,
+  schedule,
+  summarize,
+} from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { admitChange } from '../admission/admit-change.ts';
 import { refusalOf } from '../admission/refusal.ts';
@@ -36,6 +44,8 @@ import {
 import { beyondOperating } from '@systole/language/edits/operating';
 import { fromConfiguration, type Item, keyOf, toConfiguration } from '@systole/language/model/items';
 import { mapSets } from '@systole/language/model/walk';
+import { settled } from '../decision/stranded-services.ts';
+import { isOutOfSync, soleCopiesLost } from '../findings/replicas.ts';
 import { addedFindings } from '../lint/finding.ts';
 import { type LintFacts, newFindings } from '../lint/lint.ts';
 import type { AgentLookup } from '../lint/parameters.ts';
@@ -112,6 +122,7 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
         ...admission.errors,
         ...admission.warnings,
         ...(agents === undefined || beyond === undefined ? [] : timeoutFindings(seen, seenAfter, agents)),
+        ...(reader === undefined && steps.length > 0 ? soleCopyWarnings(cib, after, present) : []),
         ...newFindings(cib.configuration, configuration, present.now, { ...facts, timeZone: present.timeZone }),
       ].map((finding) => ({ ...finding, text: withoutSecrets(finding.text, secrets) })),
       steps,
@@ -129,6 +140,14 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
     ...(admission.errors[0] === undefined ? {} : { refusal: admission.errors[0].text }),
     ...defined({ beyondOperating: beyond }),
   };
+}
+
+function soleCopyWarnings(before: Cib, after: Cib, present: Present): readonly Finding[] {
+  const rowsOf = (cib: Cib) => observedRows(readClusterState(policyInput(cib, 'recorded'), present));
+  const rows = rowsOf(before);
+  return (rows.some(isOutOfSync) ? soleCopiesLost(rows, rowsOf(settled(after, present))) : []).map(
+    ({ resource, text }) => ({ level: 'warning', id: resource, text, advice: 'wait until a replica is in sync' }),
+  );
 }
 
 const lookUpIn =

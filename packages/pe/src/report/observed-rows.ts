@@ -3,11 +3,20 @@
  * `on-fail=ignore`, for example, the engine treats a failed operation as a success, and so considers a dead service
  * started.
  */
-import { isCrashLooping, isLapsed, isTicketHeld, resourceIdOf } from '@systole/cib';
+import {
+  isCrashLooping,
+  isLapsed,
+  isTicketHeld,
+  parseReplication,
+  type Replication,
+  replicationAttribute,
+  resourceIdOf,
+} from '@systole/cib';
+import { defined } from '@systole/kernel';
 import { readConstraints } from '../constraints/read-constraints.ts';
 import { ticketDependents } from '../constraints/ticket-dependents.ts';
 import { cloneOf, type ClusterState, type History, isPrimitive } from '../observe/cluster-state.ts';
-import { type Service, servicesOf } from './services.ts';
+import { isKnownToRun, type Service, servicesOf } from './services.ts';
 import { resourceRows, type ResourceStatusRow } from './status-rows.ts';
 import { outsideTimeRules } from './time-rules.ts';
 
@@ -18,6 +27,7 @@ export interface ObservedRow extends Omit<ResourceStatusRow, 'flags'> {
   /** For a resource with the flag `outside-time-rule`: the location constraint that keeps it stopped. */
   readonly timeRule?: string;
   readonly isPassive?: true;
+  readonly replication?: Replication;
 }
 
 export const servicesIn = (state: ClusterState): ReadonlyMap<string, Service<ObservedRow>> =>
@@ -33,8 +43,12 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
       return { ...row, failed: true };
     if (row.managed && historiesOf(state, row).some((history) => isLooping(history, state.now)))
       return { ...row, flags: [...row.flags, 'crash-loop'] };
-    if (row.role === 'Unpromoted' && isPassive(state, name, tickets?.promoted.get(name)))
-      return { ...row, isPassive: true };
+    if (row.role === 'Unpromoted')
+      return {
+        ...row,
+        ...(isPassive(state, name, tickets?.promoted.get(name)) && { isPassive: true }),
+        ...defined({ replication: replicationOf(state, row, name) }),
+      };
     if (row.role !== 'Stopped') return row;
     const ticket = tickets?.started.get(name);
     if (ticket !== undefined && isElsewhere(state, ticket))
@@ -44,6 +58,16 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
     if (ticket !== undefined) return { ...row, ticket };
     return isLeftStopped(state, row, name) ? { ...row, flags: [...row.flags, 'left-stopped'] } : row;
   });
+}
+
+/** The attribute outlives its instance, so it counts only while that is known to run. In a bundle, it is on the guest node or its host. */
+function replicationOf({ nodeByName }: ClusterState, row: ResourceStatusRow, name: string): Replication | undefined {
+  if (!isKnownToRun(row)) return undefined;
+  const [value] = [...(row.inside === undefined ? [] : [row.id]), ...row.nodes].flatMap((holder) => {
+    const node = nodeByName.get(holder);
+    return (node?.isOnline === true ? node.attributes.get(replicationAttribute(name)) : undefined) ?? [];
+  });
+  return parseReplication(value);
 }
 
 /** Whether a stopped resource has not failed, and the operator has told the cluster to leave it alone. */

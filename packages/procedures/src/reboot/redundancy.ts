@@ -1,5 +1,6 @@
 /** What a reboot must not take away from services that stay up: their instances, and replicas that can be promoted. */
 import { parseScore, resourceIdOf } from '@systole/cib';
+import { describeReplicas, isOutOfSync, type Replica, replicasIn } from '@systole/diagnostics/findings/replicas';
 import { type ClusterState, servicesIn } from '@systole/pe';
 import { isKnownToRun } from '@systole/pe/services';
 
@@ -7,8 +8,9 @@ interface Instances {
   readonly name: string;
   readonly nodes: readonly string[];
   readonly isReplicated: boolean;
-  /** Those that are promoted, or have a positive promotion score. */
+  /** Those that are promoted, or have a positive promotion score and are not out of sync. */
   readonly promotable: number;
+  readonly stale: readonly Replica[];
 }
 
 function instancesIn(state: ClusterState): readonly Instances[] {
@@ -16,13 +18,19 @@ function instancesIn(state: ClusterState): readonly Instances[] {
   return wanted.map(({ name, rows }) => {
     const running = rows.filter(isKnownToRun);
     const replicated = running.filter(({ role }) => role === 'Promoted' || role === 'Unpromoted');
-    const promotable = replicated.filter(({ id, role, nodes: [node = ''] }) => {
+    const promotable = replicated.filter(({ id, role, replication, nodes: [node = ''] }) => {
       const attributes = state.nodeByName.get(node)?.attributes;
       const score = attributes?.get(`master-${id}`) ?? attributes?.get(`master-${name}`);
-      return role === 'Promoted' || (parseScore(score ?? '0') ?? 0) > 0;
+      return role === 'Promoted' || ((parseScore(score ?? '0') ?? 0) > 0 && !isOutOfSync({ replication }));
     });
     const nodes = running.flatMap((row) => row.nodes);
-    return { name, nodes, isReplicated: replicated.length > 0, promotable: promotable.length };
+    return {
+      name,
+      nodes,
+      isReplicated: replicated.length > 0,
+      promotable: promotable.length,
+      stale: replicasIn(rows).filter(isOutOfSync),
+    };
   });
 }
 
@@ -57,9 +65,10 @@ function compare(recorded: string, state: ClusterState): readonly Comparison[] {
  * only one of them synchronous.
  */
 export function missingRedundancy(recorded: string, state: ClusterState): string | undefined {
-  for (const { name, nodes, promotable, before } of compare(recorded, state)) {
+  for (const { name, nodes, promotable, stale, before } of compare(recorded, state)) {
     if (nodes.length < before.instances) return `${name} runs on ${nodes.length} of ${before.instances} nodes`;
-    if (promotable < before.promotable) return `a replica of ${name} cannot be promoted yet`;
+    if (promotable < before.promotable)
+      return `a replica of ${name} cannot be promoted yet${stale.length === 0 ? '' : `: ${describeReplicas(stale)}`}`;
   }
   return undefined;
 }

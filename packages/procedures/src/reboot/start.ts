@@ -27,7 +27,10 @@ export function obstacleTo(
   const obstacles = obstaclesTo(node, facts);
   const absolute = firstOf(obstacles, 'busy', 'maintenance', 'unmanaged', 'quorum');
   if (absolute !== undefined || isForced) return absolute;
-  return firstOf(obstacles, 'placement', 'standbyCheck') ?? lastReplicaProblem(node, stateOf(facts.cib, facts.present));
+  return (
+    firstOf(obstacles, 'soleCopy', 'placement', 'standbyCheck') ??
+    lastReplicaProblem(node, stateOf(facts.cib, facts.present))
+  );
 }
 
 /** Resumes a failed reboot with its checks, if nothing is left to install or restart. Undefined if it has to start over. */

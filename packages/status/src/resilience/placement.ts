@@ -7,11 +7,15 @@ import {
   type StrandedServices,
   withBans,
 } from '@systole/diagnostics/decision/stranded-services';
+import { describeReplicas, isOutOfSync, replicaAdvice, staleReplicas } from '@systole/diagnostics/findings/replicas';
 import { sh } from '@systole/kernel';
 import { listed, type LossFacts, namesListedMax } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';
 
-/** Bans resources from the nodes that lack their software. Probes are disabled, because the caller may have removed their results. */
+/**
+ * Bans resources from the nodes that lack their software, and stale replicas from promotion, whatever their score. Probes are disabled,
+ * because the caller may have removed their results.
+ */
 export function predictionInput({ cib, report }: LossFacts, missing: readonly Missing[]): Cib {
   const running = new Set(report.resources.flatMap(({ rsc, nodes }) => nodes.map((node) => `${node} ${rsc}`)));
   const bans = missing.filter(
@@ -20,7 +24,15 @@ export function predictionInput({ cib, report }: LossFacts, missing: readonly Mi
   const byId = new Map(
     bans.map(({ node, resource, bundle = resource }) => [`${node} ${bundle}`, { node, resource: bundle }]),
   );
-  const { configuration, ...rest } = withBans(cib, [...byId.values()]);
+  const stale = new Map(
+    report.resources
+      .filter(isOutOfSync)
+      .map(({ id, within: resource = id, nodes: [node = ''] }) => [
+        `${node} ${resource}`,
+        { node, resource, role: 'Promoted' as const },
+      ]),
+  );
+  const { configuration, ...rest } = withBans(cib, [...byId.values(), ...stale.values()]);
   const name = 'enable-startup-probes';
   const options = [
     ...configuration.options.map((set) => ({ ...set, pairs: set.pairs.filter((pair) => pair.name !== name) })),
@@ -55,7 +67,9 @@ export function placementProblems(
     const own = [first, ...more].map(({ cause }) => cause.resource);
     const affected = index === 0 ? [...new Set([...own, ...resources.filter((id) => !later.has(id))])] : own;
     const reasons = reasonsFor(first.cause, first.absent).slice(0, namesListedMax);
-    const why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
+    const stale = staleReplicas(facts.report.resources, first.cause.resource, [lost]).slice(0, namesListedMax);
+    let why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
+    if (stale.length > 0) why = `, because ${describeReplicas(stale)}`;
     const outcome = first.cause.isUnpromoted ? 'promoted on another node' : 'recovered';
     return {
       kind: 'placement',
@@ -105,6 +119,8 @@ function fixFor(facts: LossFacts, lost: string, cause: StrandedCause, absent: re
   const { resource, obstacles, isUnpromoted } = cause;
   const unmanaged = unmanagedFix(facts, lost, resource);
   if (unmanaged !== undefined) return unmanaged;
+  const [stale] = staleReplicas(facts.report.resources, resource, [lost]);
+  if (stale !== undefined) return replicaAdvice(stale);
   const [first] = absent;
   if (first?.failedCheck !== undefined) return first.failedCheck.fix;
   if (first !== undefined) {

@@ -1,0 +1,38 @@
+/** The node attribute `replication-PRIMITIVE`, in which a promotable agent reports a replica: `STATE[ lag=NUMBER(s|B)][: CAUSE]`. */
+import { printable } from '@systole/kernel';
+
+export const replicationStates = ['in-sync', 'catching-up', 'broken', 'invalid'] as const;
+
+export interface Replication {
+  /** Only an `in-sync` replica may be promoted. `invalid`: the agent's report is malformed, and `cause` quotes it. */
+  readonly state: (typeof replicationStates)[number];
+  readonly lagSeconds?: number;
+  readonly lagBytes?: number;
+  readonly cause?: string;
+}
+
+export const replicationAttribute = (primitive: string): string => `replication-${primitive}`;
+
+/** A cause appears in single lines of the status and of alerts. */
+const causeLengthMax = 300;
+
+const syntax = /^(in-sync|catching-up|broken)(?: lag=(\d{1,20}(?:\.\d+)?)([sB]))?(?::(.*))?$/su;
+
+/** Undefined if the agent reports nothing. */
+export function parseReplication(value: string | undefined): Replication | undefined {
+  const text = value?.trim() ?? '';
+  if (text === '') return undefined;
+  const [, state, lag, unit, rest = ''] = syntax.exec(text) ?? [];
+  if (state === undefined) return { state: 'invalid', cause: excerpt(text) };
+  const cause = excerpt(rest.trim());
+  return {
+    state: state as Replication['state'],
+    ...(lag !== undefined && { [unit === 's' ? 'lagSeconds' : 'lagBytes']: Number(lag) }),
+    ...(cause !== '' && { cause }),
+  };
+}
+
+function excerpt(raw: string): string {
+  const text = printable(raw.replaceAll(/\s+/gu, ' '));
+  return text.length <= causeLengthMax ? text : `${text.slice(0, causeLengthMax).toWellFormed()}…`;
+}

@@ -1,0 +1,127 @@
+/** Replicas that are not in sync: their findings, and the services that have no other current copy than the primary. */
+import type { ResourceRow, StatusFinding, StatusReport } from '@systole/api';
+import { describeLag } from '@systole/api/resource-rows';
+import type { Replication } from '@systole/cib';
+import { defined, sh } from '@systole/kernel';
+import { isKnownToRun, serviceNameOf } from '@systole/pe/services';
+
+export interface Replica {
+  /** The primitive. */
+  readonly resource: string;
+  readonly node: string;
+  readonly replication: Replication;
+}
+
+/** The running replicas whose agent reports their state. */
+export const replicasIn = (rows: readonly ResourceRow[]): readonly Replica[] =>
+  rows.flatMap((row) => {
+    const { replication, nodes } = row;
+    return replication === undefined ? [] : nodes.map((node) => ({ resource: serviceNameOf(row), node, replication }));
+  });
+
+/** A replica whose agent reports nothing is not known to be behind. */
+export const isOutOfSync = ({ replication }: { readonly replication?: Replication | undefined }): boolean =>
+  replication !== undefined && replication.state !== 'in-sync';
+
+/** The replicas of a service outside these nodes, if all of them are out of sync. Otherwise none. */
+export function staleReplicas(
+  rows: readonly ResourceRow[],
+  resource: string,
+  without: readonly string[] = [],
+): readonly Replica[] {
+  const others = rows.filter(
+    (row) => serviceNameOf(row) === resource && isKnownToRun(row) && !row.nodes.some((node) => without.includes(node)),
+  );
+  return others.every(isOutOfSync) ? replicasIn(others) : [];
+}
+
+/** A service whose current data would be offline. */
+export interface SoleCopy {
+  readonly resource: string;
+  readonly replicas: readonly Replica[];
+  readonly text: string;
+}
+
+/** The services that have their primary on one of these nodes, and only stale replicas on the others. */
+export function soleCopiesOn(rows: readonly ResourceRow[], nodes: readonly string[]): readonly SoleCopy[] {
+  const primaries = rows.filter((row) => row.role === 'Promoted' && row.nodes.some((node) => nodes.includes(node)));
+  return [...Map.groupBy(primaries, serviceNameOf)].flatMap(([resource, [primary]]) => {
+    const replicas = staleReplicas(rows, resource, nodes);
+    const text = `${primary?.nodes.join()} has the only current copy of ${resource}: ${describeReplicas(replicas)}`;
+    return replicas.length === 0 ? [] : [{ resource, replicas, text }];
+  });
+}
+
+/** The services for which the step from `before` to `after` takes the only current copy out of service. */
+export const soleCopiesLost = (before: readonly ResourceRow[], after: readonly ResourceRow[]): readonly SoleCopy[] =>
+  [...Map.groupBy(before, serviceNameOf)].flatMap(([resource, rows]) => {
+    const stays = (old: ResourceRow): boolean =>
+      after.some(
+        (row) =>
+          serviceNameOf(row) === resource &&
+          row.nodes.join() === old.nodes.join() &&
+          (old.role !== 'Promoted' || row.role === 'Promoted'),
+      );
+    if (!rows.some(isOutOfSync)) return [];
+    return soleCopiesOn(
+      rows,
+      rows.filter((row) => !stays(row)).flatMap(({ nodes }) => nodes),
+    );
+  });
+
+const phrases: Readonly<Record<Replication['state'], string>> = {
+  'in-sync': 'is in sync',
+  'catching-up': 'is catching up',
+  broken: 'is broken',
+  invalid: 'has an invalid replication report',
+};
+
+export const replicaTitle = ({ resource, node, replication }: Replica): string =>
+  `the replica of ${resource} on ${node} ${phrases[replication.state]}`;
+
+/** Without the lag, so that the text stays the same while the problem lasts. */
+export const describeReplicas = (replicas: readonly Replica[]): string =>
+  replicas
+    .map(({ node, replication: { state, cause } }) =>
+      cause === undefined
+        ? `the replica on ${node} ${phrases[state]}`
+        : `the replica on ${node} ${phrases[state]} (${cause})`,
+    )
+    .join(', ');
+
+export function replicaAdvice({ resource, node, replication: { state } }: Replica): string {
+  if (state === 'catching-up') return `wait until the replica of ${resource} on ${node} is in sync`;
+  return state === 'invalid'
+    ? `fix the agent: replication-${resource} must be in-sync, catching-up or broken, optionally followed by " lag=45s" and ": CAUSE"`
+    : `repair the replication of ${resource} on ${node}; the warning then clears by itself`;
+}
+
+/** What to do about a clone that has no primary, because no replica is in sync. */
+export const stalePromotionAdvice = (clone: string): string =>
+  `bring back the former primary, which has the newest data; to see why it does not run: ${sh`systole explain ${clone}`}. If it is lost permanently, promote a replica manually, which loses the writes that it has missed (docs/how-to/troubleshooting.md)`;
+
+/** A replica that is catching up needs no attention while another one could take over. */
+export const replicaFindings = ({ resources }: Pick<StatusReport, 'resources'>): readonly StatusFinding[] =>
+  replicasIn(resources)
+    .filter(isOutOfSync)
+    .map((replica) => {
+      const { resource, node, replication } = replica;
+      const lag = describeLag(replication);
+      const hasSpare = resources.some(
+        (row) => serviceNameOf(row) === resource && row.role === 'Unpromoted' && isKnownToRun(row) && !isOutOfSync(row),
+      );
+      return {
+        code: codes[replication.state] ?? 'replica.broken',
+        level: replication.state === 'catching-up' && hasSpare ? 'note' : 'warning',
+        text: `${replicaTitle(replica)}${lag === undefined ? '' : ` (${lag})`}`,
+        ...defined({ cause: replication.cause }),
+        advice: replicaAdvice(replica),
+        about: { resource, node },
+        cures: [],
+      };
+    });
+
+const codes: Partial<Record<Replication['state'], string>> = {
+  'catching-up': 'replica.catchingUp',
+  invalid: 'replica.invalid',
+};

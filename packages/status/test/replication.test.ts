@@ -1,0 +1,106 @@
+/** What agents report about their replicas is part of the status, the resilience analysis and the warnings before a drain. */
+import type { StatusReport } from '@systole/api';
+import { type Cib, diff, parseReplication } from '@systole/cib';
+import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { collectFindings } from '@systole/diagnostics/findings/findings';
+import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
+import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
+import { type Injections, inject } from '@systole/pe';
+import { expect, test } from 'vitest';
+import { previewResilience } from '../src/resilience-preview.ts';
+import { analyzeLosses } from '../src/resilience/losses.ts';
+import { summarizeLosses } from '../src/resilience/summary.ts';
+import { edited, factsOf, present, replicated } from './resilience-support.ts';
+
+const statusOf = (cib: Cib): StatusReport =>
+  ({
+    ...factsOf(cib).report,
+    quorate: true,
+    dc: 'n1',
+    transition: { state: 'idle' },
+    fencing: [],
+  }) as unknown as StatusReport;
+
+const predict = (cib: Cib, node: string) => Promise.resolve(strandedServices(cib, node, present));
+const resilienceOf = async (cib: Cib) => summarizeLosses(await analyzeLosses(factsOf(cib), predict), []);
+
+function injected(cib: Cib, injections: Injections): Cib {
+  const result = inject(cib, injections, present.now);
+  if (!result.ok) throw new Error(result.error.join());
+  return result.value;
+}
+
+test.for([
+  ['in-sync', { state: 'in-sync' }],
+  [
+    'catching-up lag=1048576B: copying from n1',
+    { state: 'catching-up', lagBytes: 1_048_576, cause: 'copying from n1' },
+  ],
+  ['broken lag=4.5s: FATAL:\n \u001B[2Jno', { state: 'broken', lagSeconds: 4.5, cause: String.raw`FATAL: \x1b[2Jno` }],
+  [`broken: ${'x'.repeat(400)}`, { state: 'broken', cause: `${'x'.repeat(300)}…` }],
+  ['in-sync lag=5', { state: 'invalid', cause: 'in-sync lag=5' }],
+  ['invalid', { state: 'invalid', cause: 'invalid' }],
+  ['', undefined],
+] as const)('the report %j is parsed', ([value, replication]) => {
+  expect(parseReplication(value)).toEqual(replication);
+});
+
+test.for([
+  ['in-sync', 'in-sync', 'OK: 3 of 3'],
+  ['catching-up lag=1536B', 'in-sync', 'OK: 3 of 3'],
+  ['catching-up lag=1536B', 'broken', 'WARNING: the replica of db on n2 is catching up (1.5 KiB behind); the replica'],
+  ['in-sync', 'broken lag=45s: no route', 'WARNING: the replica of db on n3 is broken (45 s behind): no route ('],
+  ['ok', 'in-sync', 'WARNING: the replica of db on n2 has an invalid replication report: ok ('],
+] as const)('with replicas that are %s and %s, the status is %s', ([n2, n3, text]) => {
+  expect(simpleStatus(statusOf(replicated({ n2, n3 })), present.now).slice(0, text.length)).toBe(text);
+});
+
+test('the report of a primary, a stopped instance or a lost node is ignored', () => {
+  const cib = replicated({ n1: 'broken', n2: 'broken', n3: 'in-sync' });
+  const { resources } = statusOf(injected(settled(edited(cib, ['node standby n2']), present), { nodesFailed: ['n3'] }));
+  expect(resources.filter(({ replication }) => replication !== undefined)).toEqual([]);
+});
+
+test.for([true, false])('no survival is claimed without a replica in sync (they have scores: %s)', async (isScored) => {
+  expect(await resilienceOf(replicated({ n2: 'broken lag=9s: no route', n3: 'catching-up' }, isScored))).toMatchObject({
+    state: 'degraded',
+    summary:
+      'Would not survive the loss of n1: db could not be promoted on another node, because the replica on n2 is broken (no route), the replica on n3 is catching up',
+    fix: expect.stringContaining('repair the replication of db on n2') as string,
+  });
+});
+
+test('one replica that is in sync, or whose agent reports nothing, is enough', async () => {
+  expect((await resilienceOf(replicated({ n2: 'broken', n3: 'in-sync' }))).state).toBe('resilient');
+  expect((await resilienceOf(replicated({ n2: 'broken' }))).state).toBe('resilient');
+});
+
+test('a missing primary is explained by its stale replicas, in one incident', () => {
+  const stale = replicated({ n2: 'broken: no route', n3: 'catching-up' });
+  const report = statusOf(settled(injected(stale, { nodesDown: ['n1'] }), present));
+  const [first, ...others] = incidentsOf({ ...report, troubles: collectFindings(report, present.now) }, present.now);
+  expect(first).toMatchObject({
+    level: 'down',
+    title: 'dbs has no primary',
+    reason: 'no replica is in sync',
+    details: ['the replica of db on n2 is broken: no route', 'the replica of db on n3 is catching up'],
+    next: expect.stringMatching(/^Bring back the former primary/) as string,
+  });
+  expect(others.flatMap(({ codes }) => codes)).toEqual(['node.offline']);
+});
+
+test.for([
+  [['node standby n1'], 'broken', true],
+  [['node standby n1'], 'in-sync', false],
+  [['node standby n1', 'node standby n3'], 'in-sync', true],
+  [['node standby n2'], 'broken', false],
+] as const)('%j, with n2 broken and n3 %s, takes the only current copy down: %s', async ([lines, n3, isWarned]) => {
+  const cib = replicated({ n2: 'broken', n3 });
+  const after = edited(cib, lines);
+  const planner = { settle: (given: Cib) => Promise.resolve(settled(given, present)), predict };
+  const { weakPoints = [] } = await previewResilience(
+    { request: { change: diff(cib, after) }, current: factsOf(cib), planned: factsOf(after), isIdle: true },
+    { before: planner, after: planner },
+  );
+  expect(weakPoints.some(({ text }) => text.includes('n1 has the only current copy of db'))).toBe(isWarned);
+});
