@@ -1,70 +1,69 @@
 /** What a promotable agent reports about its replicas, as an operator sees it on real daemons. */
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import process from 'node:process';
 import { expect, test } from 'vitest';
+import type { Lab } from '../lab/cluster.ts';
 import { skipIf } from '../support/needs.ts';
+import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
+
+const receiver = '10.77.0.250';
 
 const configuration = `
 primitive db ocf:systole:stateful params state=/run/db op monitor interval=1s role=Promoted op monitor interval=1100ms role=Unpromoted
 clone dbs db meta promotable=true
-location home dbs role=Promoted 1: n1
-alert log FOLDER/alert
+alert chat systole:webhook meta digest=1s to http://${receiver}:8000/hook
 property fencing-enabled=false
 `;
 
-test(
-  'a broken replica is reported, alerted and waited for',
-  { ...skipIf(tooSlow, notHere), timeout: 300_000 },
-  async () => {
-    await using cluster = await openCluster(configuration, {
-      settings: { timing: { profile: 'wan' } },
-      beforeDaemons: async ({ folder }) => {
-        const script = `#!/bin/sh\necho "$CRM_alert_node $CRM_alert_attribute_name $CRM_alert_attribute_value" >>${folder}/alerts\n`;
-        writeFileSync(join(folder, 'alert'), script, { mode: 0o755 });
-        writeFileSync(join(folder, 'alerts'), '', { mode: 0o666 });
-        chmodSync(join(folder, 'alerts'), 0o666);
-      },
-    });
-    const { lab } = cluster;
-    const replicate = (node: string, line: string) =>
-      lab.machine(node).run('sh', '-c', `echo '${line}' >/run/db.replication`);
-    const shows = (pattern: RegExp): Promise<string> =>
-      lab.until(`the status matches ${pattern}`, async () => {
-        const { stdout } = await lab.trySystole('n1', ['status']);
-        return pattern.test(stdout) ? stdout : undefined;
-      });
-    const alerted = (line: string) =>
-      lab.until(`the alert "${line}"`, () => readFileSync(join(lab.folder, 'alerts'), 'utf8').includes(line), 90_000);
-    await lab.systole('n1', '--wait', 'resource', 'move', 'dbs', 'n1');
-    await lab.systole('n1', '--wait', 'resource', 'clear', 'dbs');
-    await shows(/Cluster is healthy[^]*Promoted +n1[^]*in sync/);
+const options = { ...skipIf(tooSlow, notHere), timeout: 400_000 };
 
-    // The attribute is lost with the daemon's membership, and the agent has to restore it.
-    await replicate('n3', 'broken 45s the disk of /data is full');
-    await replicate('n2', 'catching-up 2097152B');
-    const degraded = await shows(/Would not survive the loss of n1: db could not be promoted.*disk of \/data is full/);
-    console.log(degraded);
-    expect(degraded).not.toContain('healthy');
-    expect((await lab.trySystole('n2', ['status', 'simple'])).code).toBe(1);
-    await alerted('n3 #replication-db broken: the disk of /data is full');
+test('a broken replica is reported, alerted and waited for', options, async () => {
+  let alerts = '';
+  const beforeDaemons = async (lab: Lab): Promise<void> => {
+    const program = [process.execPath, join(root, 'test/lab/message-receiver.ts'), receiver, '8000', '2525'];
+    lab.client.start(program, (line) => (alerts = line));
+    await lab.until('the receiver listens', () => alerts === '"ready"');
+  };
+  await using cluster = await openCluster(configuration, { settings: { timing: { profile: 'wan' } }, beforeDaemons });
+  const { lab } = cluster;
+  const replicate = (node: string, line: string): Promise<string> =>
+    lab.machine(node).run('sh', '-c', `echo '${line}' >/run/db.replication`);
+  const shows = (pattern: RegExp): Promise<string> =>
+    lab.until(`the status matches ${pattern}`, async () => {
+      const { stdout } = await lab.trySystole('n1', ['status']);
+      if (pattern.test(stdout)) console.log(stdout); // DEBUG
+      return pattern.test(stdout) ? stdout : undefined;
+    }, 60_000);
+  const alerted = (text: string): Promise<unknown> => lab.until(`the alert "${text}"`, () => alerts.includes(text), 90_000);
+  await shows(/Promoted/);
+  await lab.systole('n1', '--wait', 'resource', 'move', 'dbs', 'n1');
+  await shows(/Cluster is healthy[^]*in sync[^]*in sync/);
 
-    const forced = await lab.trySystole('n1', ['--dry-run', 'node', 'standby', 'n1']);
-    expect(forced.stderr).toContain('n1 has the only current copy of db');
-    const lines: string[] = [];
-    console.log(forced, await lab.trySystole('n1', ['explain', 'dbs']));
-    const standby = lab.trySystole('n1', ['--wait', 'node', 'standby', 'n1']);
-    await new Promise((resolve) => setTimeout(resolve, 8000));
-    await replicate('n2', 'in-sync');
-    console.log(await standby, lines);
-    await shows(/Promoted +n2/);
-    await lab.systole('n1', '--wait', 'node', 'standby', 'n2').catch(console.log);
-    console.log(await shows(/no primary/));
-    await lab.systole('n1', '--wait', 'node', 'online', 'n2');
+  await replicate('n3', 'broken 45s the disk of /data is full');
+  await replicate('n2', 'catching-up 2097152B');
+  expect(await shows(/Would not survive the loss of n1: db could not be promoted.*disk of \/data is full/)).not.toContain('healthy');
+  expect((await lab.trySystole('n2', ['status', 'simple'])).code).toBe(1);
+  await alerted('the replica of db on n3 is broken: the disk of /data is full');
 
-    await replicate('n3', 'in-sync');
-    await alerted('n3 #replication-db in-sync');
-    console.log(await lab.trySystole('n1', ['history', 'events', '1h']));
-  },
-);
+  // The wait ends at its timeout, and the drain then leaves the service without a primary.
+  const { stderr } = await lab.trySystole('n1', ['--wait=3s', 'node', 'standby', 'n1']);
+  console.log(stderr); // DEBUG
+  expect(stderr).toMatch(/waiting up to 3 s[^]*warning: .*n1 has the only current copy of db/);
+  await shows(/dbs has no primary.*no replica is in sync/);
+  console.log(await lab.trySystole('n1', ['explain', 'dbs'])); // DEBUG
+  await lab.systole('n1', '--wait', 'node', 'online', 'n1');
+  await shows(/Promoted +n1/);
+
+  const standby = lab.trySystole('n1', ['--wait', 'node', 'standby', 'n1']);
+  await replicate('n2', 'in-sync');
+  expect((await standby).code).toBe(0);
+  await shows(/Promoted +n2/);
+
+  await replicate('n3', 'in-sync');
+  await alerted('the replica of db on n3 is in sync again');
+  expect(alerts).not.toContain('replica of db on n2');
+  console.log(await lab.trySystole('n1', ['history', 'events', '1h']), await lab.trySystole('n1', ['--dry-run', 'node', 'reboot'])); // DEBUG
+  await lab.systole('n1', 'cib', 'new', 'x'); console.log(await lab.trySystole('n1', ['--cib', 'x', '--dry-run', 'node', 'reboot'])); // DEBUG
+});

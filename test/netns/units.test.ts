@@ -69,6 +69,16 @@ describe(
       expect(await output('n1', 'systole node reboot --dry-run')).toMatch(/shop.socket can start.*enabled at boot/s);
     });
 
+    test('node reboot only warns of a unit that another one starts at boot', async () => {
+      const unit =
+        '[Unit]\\nWants=store.service\\n[Service]\\nExecStart=/bin/true\\n[Install]\\nWantedBy=multi-user.target\\n';
+      await sh('n2', `printf '${unit}' >/etc/systemd/system/report.service; systemctl enable report`);
+      const text = await output('n2', 'systole node reboot --dry-run');
+      await sh('n2', 'systemctl disable report');
+      expect(text).toContain('warning: report.service starts store.service at boot on n2');
+      expect(text).not.toMatch(/could not start now: .*at boot/);
+    });
+
     test('a copy on the standby is stopped and explained, and the serving copy keeps running', async () => {
       const before = await runs();
       await sh('n1', 'exec 3<>/dev/tcp/127.0.0.1/8090; systemctl start store@main');

@@ -3,8 +3,9 @@
  * time, and continues with the result, or with the SystoleError that the call failed with. The shell executes the calls
  * against a daemon, and the simulator against a simulated node.
  */
-import type { Loss, NetworkChange, NetworkReport, StatusReport } from '@systole/api';
+import type { Loss, NetworkChange, NetworkReport, StandbyProblem, StatusReport } from '@systole/api';
 import type { Change, Cib } from '@systole/cib';
+import type { Restart } from './reboot/phases.ts';
 
 export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'members' | 'quorum'>>;
 
@@ -40,16 +41,32 @@ export interface ProcedureHost {
   readonly remark: (text: string, outageWithout?: string) => void;
 }
 
+/** What `node reboot` needs in addition. A call that can fail on this machine returns the reason. */
+export interface RebootHost {
+  /** Runs the standby checks of the nodes that would take over from this one. */
+  readonly checkStandbys: (node: string) => readonly StandbyProblem[];
+  /** Whether the operator has gone, so that the turn must not be taken. */
+  readonly isAbandoned: () => boolean;
+  readonly update: () => string | undefined;
+  /** Has all resources probed again on the node. */
+  readonly probe: (node: string) => void;
+  /** What the updates require, or why the machine could not reboot and rejoin safely. */
+  readonly inspectMachine: () => { readonly restart: Restart } | { readonly failure: string };
+  readonly restart: (what: Exclude<Restart, 'nothing'>) => string | undefined;
+}
+
+export type Calls = ProcedureHost & RebootHost;
+
 interface Call {
-  readonly name: keyof ProcedureHost;
+  readonly name: keyof Calls;
   readonly args: readonly unknown[];
 }
 
 export type Steps<Result = void> = Generator<Call, Result, unknown>;
 
-export function* call<Name extends keyof ProcedureHost>(
+export function* call<Name extends keyof Calls>(
   name: Name,
-  ...args: Parameters<ProcedureHost[Name]>
-): Steps<ReturnType<ProcedureHost[Name]>> {
-  return (yield { name, args }) as ReturnType<ProcedureHost[Name]>;
+  ...args: Parameters<Calls[Name]>
+): Steps<ReturnType<Calls[Name]>> {
+  return (yield { name, args }) as ReturnType<Calls[Name]>;
 }

@@ -25,7 +25,7 @@ const departureMs = 5000;
 const catchUpTimeoutMs = 60_000;
 const pollMs = 500;
 
-const factsOf = ({ cib, status, settings, isIdle, wall }: Observation, node?: string): ClusterFacts => ({
+export const factsOf = ({ cib, status, settings, isIdle, wall }: Observation, node?: string): ClusterFacts => ({
   cib: withQuorum(cib, status.quorate),
   present: { now: wall, timeZone: status.timeZone ?? 'UTC' },
   isIdle: isIdle && status.quorate,

@@ -2,11 +2,12 @@
  * The phase of a run that tests law L4. The converged cluster is weakened at random, so that many predictions are close
  * calls. One of the nodes whose loss is predicted to be survived then loses power, and does not return.
  */
+import { resourceIdOf } from '@systole/cib';
 import { epoch, instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
 import { between, draw, pick, share } from './determinism/random-choices.ts';
 import { activeRoles, predictsSurvival } from './laws/l4-predicted-survival.ts';
-import { type Fault, operatorFault } from './plan/fault.ts';
+import { type Fault, type FaultKind, operatorFault } from './plan/fault.ts';
 import type { FaultPlan } from './plan/fault-plan.ts';
 import type { OperatorCommand } from './plan/operator-command.ts';
 import { hasArbiter } from './plan/settings.ts';
@@ -20,8 +21,9 @@ const IDLE_MAX_MS = 20_000;
 const RECOVERY_MAX_MS = 100_000;
 /** The faults of the drill last until it ends. */
 const FOREVER_MS = 1_000_000;
-/** The status allows an arbiter this long to vote for a new view. */
-const ARBITER_NOTICED_MS = 5500;
+const STALE_SHARE = 0.4;
+/** The status allows an arbiter this long to vote for a new view, and a replica's state is known at its next monitor. */
+const NOTICED_MS: Partial<Record<FaultKind, number>> = { arbiterDown: 5500, replication: 7000 };
 
 export interface DrillParts {
   readonly plan: FaultPlan;
@@ -33,9 +35,9 @@ export interface DrillParts {
 /** Returns the violation of L4, if any. The caller must end the faults. */
 export function runLossDrill(parts: DrillParts): string | undefined {
   const { plan, world, advance } = parts;
-  for (const fault of weaknesses(parts)) {
+  for (const fault of [...staleReplicas(parts), ...weaknesses(parts)]) {
     world.inject(fault);
-    advance(fault.kind === 'arbiterDown' ? ARBITER_NOTICED_MS : 500);
+    advance(NOTICED_MS[fault.kind] ?? 500);
     if (!waitUntil(parts, IDLE_MAX_MS, () => isIdle(parts))) return undefined;
   }
   const lost = members(parts)
@@ -90,6 +92,25 @@ function isIdle(parts: DrillParts): boolean {
     })
   );
 }
+
+/** All replicas of some promotable clones stop receiving changes. */
+const staleReplicas = ({ plan: { seed, settings }, world }: DrillParts): readonly Fault[] =>
+  settings.resources
+    .filter(({ id, kind }) => kind === 'promotable' && share(seed, 'drillStale', id) < STALE_SHARE)
+    .map(({ id: resource }) => ({
+      kind: 'replication',
+      resource,
+      nodes: [...world.machines, ...world.remotes]
+        .map(({ id }) => id)
+        .filter(
+          (id) =>
+            !world
+              .running(id)
+              .some(({ instance, state }) => state === 'promoted' && resourceIdOf(instance) === resource),
+        ),
+      keepsScore: share(seed, 'drillStaleScore', resource) < 0.5,
+      forMs: FOREVER_MS,
+    }));
 
 /** Up to two random weaknesses, or all members but one in standby. */
 function weaknesses(parts: DrillParts): readonly Fault[] {

@@ -31,6 +31,7 @@ class FakeWorld implements TrueWorld {
   /** Paused machines whose arbiter lease has expired. */
   asleep: readonly number[] = [];
   isPowered = (): boolean => true;
+  isStale = (): boolean => false;
   isPaused(): boolean {
     return false;
   }

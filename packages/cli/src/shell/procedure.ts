@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CibVersion, compareVersions } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import type { ClusterSettings, ProcedureHost, Steps } from '@systole/procedures/host';
+import type { Calls, ClusterSettings, ProcedureHost, Steps } from '@systole/procedures/host';
 import { Run } from '@systole/procedures/run';
 import { warnOfDeparture } from '@systole/procedures/take-out';
 import { isOnlyRetrying } from '@systole/procedures/retries';
@@ -10,10 +10,10 @@ import type { Context } from './context.ts';
 import { interruptible } from './interrupt.ts';
 import { runIdentity } from './turn.ts';
 
-type Host = {
-  readonly [Name in keyof ProcedureHost]: (
-    ...args: Parameters<ProcedureHost[Name]>
-  ) => ReturnType<ProcedureHost[Name]> | Promise<ReturnType<ProcedureHost[Name]>>;
+export type Host<Of = ProcedureHost> = {
+  readonly [Name in keyof Of]: Of[Name] extends (...args: infer Args) => infer Result
+    ? (...args: Args) => Result | Promise<Result>
+    : never;
 };
 
 export async function clusterSettings(context: Context): Promise<ClusterSettings> {
@@ -34,7 +34,7 @@ function versionOf(text: string): CibVersion {
   return { adminEpoch, epoch, updates };
 }
 
-function hostOf(context: Context, act: Host['act']): Host {
+export function hostOf(context: Context, act: Host['act'] = () => undefined): Host {
   const { client, terminal } = context;
   /** The result of this command's last change, until the status reflects it. */
   let written: CibVersion | undefined;
@@ -71,12 +71,10 @@ function hostOf(context: Context, act: Host['act']): Host {
   };
 }
 
-export async function execute<Result>(
-  context: Context,
-  steps: Steps<Result>,
-  act: Host['act'] = () => undefined,
-): Promise<Result> {
-  const host = hostOf(context, act);
+export const execute = <Result>(context: Context, steps: Steps<Result>, act?: Host['act']): Promise<Result> =>
+  executeOn(hostOf(context, act), steps);
+
+export async function executeOn<Result>(host: Host & Partial<Host<Calls>>, steps: Steps<Result>): Promise<Result> {
   let next = steps.next();
   while (next.done !== true) {
     const { name, args } = next.value;

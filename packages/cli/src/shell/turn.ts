@@ -3,14 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { userInfo } from 'node:os';
 import process from 'node:process';
 import type { TurnClaim } from '@systole/cib';
-import type { Context } from './context.ts';
 
 export const runIdentity = (): Pick<TurnClaim, 'runId' | 'user'> => ({
   runId: randomUUID(),
   user: process.env['SUDO_USER'] ?? userInfo().username,
-});
-
-export const newRun = async (context: Context): Promise<Pick<TurnClaim, 'runId' | 'user' | 'holder'>> => ({
-  ...runIdentity(),
-  holder: (await context.client.status()).node,
 });

@@ -37,6 +37,7 @@ import { commandsAreHarmless } from './s41-careless-commands.ts';
 import { configurationStaysValid } from './s48-valid-configurations.ts';
 import { neededNodesServe } from './l8-needed-nodes.ts';
 import { rebootsInTurn } from './s42-rolling-reboots.ts';
+import { currentCopyStays } from './s43-only-current-copy.ts';
 import { order } from './s5-order.ts';
 import { fencingEndsWhenOff, miswiredDeviceIsExposed, rebootIsCompleted } from './s50-power.ts';
 import { changesAreDurable } from './s6-durable-changes.ts';
@@ -101,6 +102,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   oneOperationPerResource(),
   sparesBootingNodes(),
   rebootsInTurn(),
+  currentCopyStays(),
   neededNodesServe(),
   dampensAttributes(),
   recoversDespiteAttributes(),

@@ -24,15 +24,18 @@ export function predictsSurvival(node: ClusterNode, lost: string, now: Instant, 
   return losses.lossOf(lost, stranded).isSurvived;
 }
 
-/** The roles that are really active somewhere, such as `web started` and `db-p promoted`. */
+/** The roles that are really active somewhere, such as `web started` and `db-p promoted`. A stale primary does not count. */
 export function activeRoles(world: World): ReadonlySet<string> {
-  const services = [...world.machines, ...world.remotes].flatMap(({ id }) => world.running(id));
+  const services = [...world.machines, ...world.remotes].flatMap(({ id }) =>
+    world.running(id).map((service) => ({ ...service, machine: id })),
+  );
   return new Set(
-    services.flatMap(({ instance, state }) => {
+    services.flatMap(({ instance, state, machine }) => {
       // The replicas of a bundle are interchangeable, like the instances of a clone.
       const resource = resourceIdOf(instance).replace(/-podman-\d+$/, '-podman');
-      if (state === 'promoted') return [`${resource} started`, `${resource} promoted`];
-      return state === 'started' ? [`${resource} started`] : [];
+      if (state === 'promoted' && !world.isStale(machine, resource))
+        return [`${resource} started`, `${resource} promoted`];
+      return state === 'started' || state === 'promoted' ? [`${resource} started`] : [];
     }),
   );
 }

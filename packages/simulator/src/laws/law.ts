@@ -35,6 +35,8 @@ export interface TrueWorld {
   notedView(): number;
   /** The services that are actually running on a machine. */
   running(machine: number): readonly Service[];
+  /** Whether the resource's replica on that machine receives no changes. */
+  isStale(machine: number, resource: string): boolean;
   /** Ids of the processes on a machine, including those that were killed and have not exited. */
   processes(machine: number): readonly string[];
   /**

@@ -16,6 +16,8 @@ export function rebootsInTurn(): Law {
   const rebooted = new Set<number>();
   /** Daemons that have had quorum, and are not shutting down. */
   const quorate = new Set<number>();
+  /** The machines that are restarting only their daemon. */
+  const restarting = new Set<number>();
   let isFaultFree = true;
   let requestedAt = 0;
 
@@ -53,8 +55,11 @@ export function rebootsInTurn(): Law {
     id: 'S42',
     statement: 'nodes are updated and rebooted one at a time, and a bad update reaches only one',
     see: (event, world) => {
+      if (event.type === 'reboot' && event.isDaemonOnly === true) restarting.add(event.machine);
       if (event.type === 'reboot') return step(event, world);
-      if (event.type === 'power' && event.isOn && taken.get(event.machine) === 'shutdown') {
+      const isBack =
+        (event.type === 'power' && event.isOn) || (event.type === 'daemonStarted' && restarting.delete(event.machine));
+      if (isBack && taken.get(event.machine) === 'shutdown') {
         taken.delete(event.machine);
         rebooted.add(event.machine);
       }

@@ -1,21 +1,19 @@
 /**
- * `systole node reboot`: the command on each machine and the daemons' part of it, both driven by the shipped state machine. After
- * the faults, the commands are killed and the operator cancels whatever still holds the turn.
+ * `systole node reboot`: runs the shipped command on each machine, and the daemons' part of it. After the faults, the commands are
+ * killed and the operator cancels whatever still holds the turn.
  */
 import type { StandbyProblem } from '@systole/api';
-import { type Cib, diff, type Procedure as Turn, withQuorum } from '@systole/cib';
-import type { ClusterFacts } from '@systole/procedures/obstacles';
-import { finishPhase, phaseOf, postponement } from '@systole/procedures/reboot/phases';
-import { advanceReboot, factsNeeded } from '@systole/procedures/reboot/reboot';
-import { failProcedure } from '@systole/procedures/record';
-import { TurnWaiter } from '@systole/procedures/reboot/turn-waiter';
+import { diff, type Procedure as Turn } from '@systole/cib';
 import { cancel } from '@systole/procedures/cancel';
+import type { Observation } from '@systole/procedures/host';
+import { rebootNode } from '@systole/procedures/reboot/command';
+import { advanceReboot, factsNeeded } from '@systole/procedures/reboot/reboot';
+import { factsOf } from '@systole/procedures/take-out';
 import type { RebootCommand } from '../plan/operator-command.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { type Procedure, runProcedure, sleep } from './procedure.ts';
-import { Terminal, type TerminalParts } from './terminal.ts';
+import { type CommandOptions, Terminal, type TerminalParts, unavailable } from './terminal.ts';
 
-const SHELL_POLL_MS = 500;
 const DAEMON_TICK_MS = 1000;
 const TIMEOUT_MS = 40_000;
 
@@ -57,37 +55,15 @@ export class Reboots {
     return this.#clients.get(runId) === boots && power === 'on';
   }
 
-  #factsOn(machine: Machine, needsLoss: (facts: ClusterFacts) => boolean): ClusterFacts | undefined {
-    const terminal = new Terminal(this.#parts, machine.id);
-    const seen = machine.isPaused ? undefined : terminal.seen;
-    if (seen === undefined) return undefined;
-    const isIdle = seen.isIdle && seen.status.quorate;
-    const standbyProblems = [...this.#broken].map((id): StandbyProblem => ({
+  #problemsIn({ status }: Observation): readonly StandbyProblem[] {
+    return [...this.#broken].map((id) => ({
       kind: 'command',
       resource: '',
-      primitives: seen.status.resources.map(({ rsc }) => rsc),
+      primitives: status.resources.map(({ rsc }) => rsc),
       node: this.#parts.machines.get(id).name,
       text: 'the check fails',
       fix: '',
     }));
-    const facts = {
-      cib: withQuorum(seen.cib, seen.status.quorate),
-      present: { now: seen.wall, timeZone: 'UTC' },
-      isIdle,
-      standbyProblems,
-    };
-    return { ...facts, loss: isIdle && needsLoss(facts) ? terminal.lossOf(machine.name)?.problems : undefined };
-  }
-
-  #commit(machine: Machine, before: Cib, after: Cib): Procedure<boolean> {
-    const { node = machine.name, step = 'finished', failure = step } = after.status.procedure ?? {};
-    const command = `reboot of ${node}: ${failure}`;
-    return new Terminal(this.#parts, machine.id).request(command, {
-      type: 'change',
-      change: diff(before, after),
-      user: 'root',
-      command,
-    });
   }
 
   *#daemon(machine: Machine): Procedure {
@@ -107,23 +83,25 @@ export class Reboots {
   }
 
   *#advance(machine: Machine, procedure: Turn): Procedure {
+    const terminal = new Terminal(this.#parts, machine.id);
+    const seen = machine.isPaused ? undefined : terminal.seen;
+    if (seen === undefined) return;
     const isOwn = procedure.node === machine.name;
-    const facts = this.#factsOn(machine, (seen) => isOwn && factsNeeded(seen, procedure) === 'absence');
-    if (facts === undefined) return;
-    const checked = factsNeeded(facts, procedure) === 'checks' ? facts.standbyProblems : undefined;
-    const problems = checked?.filter(({ node }) => node === machine.name);
+    const needed = isOwn ? factsNeeded(factsOf(seen), procedure) : undefined;
+    const standbyProblems = this.#problemsIn(seen);
+    const loss = needed === 'absence' ? terminal.lossOf(machine.name)?.problems : undefined;
+    const facts = { ...factsOf(seen), standbyProblems, loss };
+    const problems = needed === 'checks' ? standbyProblems.filter(({ node }) => node === machine.name) : undefined;
     const own = { bootId: String(machine.boots), isClientAlive: this.#isAlive(procedure.runId, machine), problems };
     const next = advanceReboot(facts, isOwn ? own : undefined);
-    if (next !== undefined) yield* this.#commit(machine, facts.cib, next);
+    if (next === undefined) return;
+    const { step = 'finished', failure = step } = next.status.procedure ?? {};
+    const command = `reboot of ${procedure.node}: ${failure}`;
+    yield* terminal.request(command, { type: 'change', change: diff(facts.cib, next), user: 'root', command });
   }
 
   *#shell(machine: Machine, runId: string, command: RebootCommand): Procedure {
-    if (yield* this.#takeTurn(machine, runId)) yield* this.#follow(machine, runId, command);
-    this.#clients.delete(runId);
-  }
-
-  *#takeTurn(machine: Machine, runId: string): Procedure<boolean> {
-    const { events, see } = this.#parts;
+    const terminal = new Terminal(this.#parts, machine.id);
     const identity = { runId, node: machine.name, user: 'root', command: 'node reboot', client: runId };
     const request = {
       ...identity,
@@ -132,57 +110,56 @@ export class Reboots {
       isForced: false,
       hasUpdate: true,
     };
-    const waiter = new TurnWaiter(request, machine.wall());
-    for (; this.#isAlive(runId, machine); yield* sleep(events, SHELL_POLL_MS)) {
-      const facts = this.#factsOn(machine, ({ cib }) => waiter.needsAnalysis(cib));
-      if (facts === undefined) continue;
-      if (facts.cib.status.procedure?.runId === runId) return true;
-      const decision = waiter.decide(facts);
-      if (decision.type === 'commit') yield* this.#commit(machine, facts.cib, decision.cib);
-      if (decision.type !== 'giveUp') continue;
-      see({ type: 'answered', machine: machine.id, text: request.command, problem: decision.reason });
-      break;
-    }
-    return false;
+    yield* terminal.command(identity.command, (run) => rebootNode(run, request), {
+      isKilled: () => !this.#isAlive(runId, machine),
+      host: this.#hostOn(machine, terminal, command),
+    });
+    this.#clients.delete(runId);
   }
 
-  *#follow(machine: Machine, runId: string, { updateMs, update }: RebootCommand): Procedure {
+  #hostOn(machine: Machine, terminal: Terminal, command: RebootCommand): NonNullable<CommandOptions['host']> {
+    return {
+      observe: () => this.#when(machine, () => terminal.seen ?? unavailable()),
+      checkStandbys: () => this.#when(machine, () => this.#problemsIn(terminal.seen ?? unavailable())),
+      isAbandoned: () => this.#when(machine, () => false),
+      update: () => this.#update(machine, command),
+      probe: (node) => terminal.probe(node),
+      inspectMachine: () =>
+        this.#when(machine, () => ({ restart: command.restartsDaemon === true ? 'daemon' : 'machine' })),
+      restart: (what) => this.#restart(machine, terminal, what),
+    };
+  }
+
+  /** A paused machine runs no command. */
+  *#when<Result>(machine: Machine, answer: () => Result): Procedure<Result> {
+    while (machine.isPaused) yield* sleep(this.#parts.events, 100);
+    return answer();
+  }
+
+  *#update({ id: machine }: Machine, { update, updateMs }: RebootCommand): Procedure<string | undefined> {
     const { events, see } = this.#parts;
-    const updateFailure = update === 'fails' ? 'the command failed' : undefined;
-    let isUpdated = false;
-    for (; this.#isAlive(runId, machine); yield* sleep(events, SHELL_POLL_MS)) {
-      const cib = this.#factsOn(machine, () => false)?.cib;
-      if (cib === undefined) continue;
-      const { procedure } = cib.status;
-      if (procedure?.runId !== runId || procedure.failure !== undefined) return;
-      if (phaseOf(procedure) === 'rebooting') return yield* this.#reboot(machine);
-      if (phaseOf(procedure) !== 'updating') continue;
-      const failure = isUpdated ? updateFailure : postponement(procedure);
-      if (isUpdated || failure !== undefined) {
-        const next = failure
-          ? failProcedure(cib, procedure, failure)
-          : finishPhase(cib, procedure, 'machine', machine.wall());
-        yield* this.#commit(machine, cib, next);
-        continue;
-      }
-      see({
-        type: 'reboot',
-        machine: machine.id,
-        step: update === 'works' ? 'update' : 'bad update',
-        failsChecks: update === 'breaks',
-      });
-      if (update === 'breaks') this.#broken.add(machine.id);
-      yield* sleep(events, updateMs);
-      isUpdated = true;
-    }
+    see({
+      type: 'reboot',
+      machine,
+      step: update === 'works' ? 'update' : 'bad update',
+      failsChecks: update === 'breaks',
+    });
+    if (update === 'breaks') this.#broken.add(machine);
+    yield* sleep(events, updateMs);
+    return update === 'fails' ? 'the command failed' : undefined;
+  }
+
+  *#restart(machine: Machine, terminal: Terminal, what: 'machine' | 'daemon'): Procedure<undefined> {
+    this.#parts.see({ type: 'reboot', machine: machine.id, step: 'shutdown', isDaemonOnly: what === 'daemon' });
+    yield* what === 'daemon' ? terminal.restartDaemon() : this.#reboot(machine);
+    return undefined;
   }
 
   /** systemd stops the daemon gracefully first. */
   *#reboot(machine: Machine): Procedure {
-    const { events, daemons, machines, see } = this.#parts;
+    const { events, daemons, machines } = this.#parts;
     const { id, boots } = machine;
     const number = daemons.of(id)?.number;
-    see({ type: 'reboot', machine: id, step: 'shutdown' });
     daemons.leave(machine, TIMEOUT_MS);
     while (daemons.of(id)?.number === number) yield* sleep(events, 50);
     daemons.setDowntime(id, DAEMON_TICK_MS);

@@ -3,7 +3,7 @@ import type { Loss, NetworkChange } from '@systole/api';
 import { type Cib, diff, mayStillRun } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { epoch, type Epoch, instant, type Instant, nodeIdOf, SystoleError } from '@systole/kernel';
-import type { Observation, ProcedureHost, Steps } from '@systole/procedures/host';
+import type { Calls, Observation, ProcedureHost, Steps } from '@systole/procedures/host';
 import { Run } from '@systole/procedures/run';
 import type { ClusterNode, NodeRequest } from '@systole/node';
 import { quorumOn } from '@systole/status/disk-problems';
@@ -42,6 +42,11 @@ export interface CommandOptions {
   readonly progress?: (step: string) => void;
   /** How the command takes its node down. */
   readonly act?: (runId: string) => Procedure;
+  readonly isKilled?: () => boolean;
+  /** Adds or replaces calls. */
+  readonly host?: {
+    readonly [Name in keyof Calls]?: (...args: Parameters<Calls[Name]>) => Procedure<ReturnType<Calls[Name]>>;
+  };
 }
 
 /** The shell reads the status and the CIB between two requests, and the cluster may act meanwhile. */
@@ -106,7 +111,12 @@ export class Terminal {
     };
     try {
       for (let next = steps.next(); next.done !== true;) {
-        if (this.#requests >= killedAfter || this.#machine.boots !== boots || this.#machine.power !== 'on')
+        if (
+          this.#requests >= killedAfter ||
+          options.isKilled?.() === true ||
+          this.#machine.boots !== boots ||
+          this.#machine.power !== 'on'
+        )
           return end('killed');
         if (next.value.name === 'progress') options.progress?.(String(next.value.args[0]));
         const { name, args } = next.value;
@@ -149,12 +159,14 @@ export class Terminal {
   }
 
   *#call(
-    name: keyof ProcedureHost,
+    name: keyof Calls,
     args: readonly unknown[],
     runId: string,
-    { act }: CommandOptions,
+    { act, host }: CommandOptions,
   ): Procedure<unknown> {
-    switch (name) {
+    const own = host?.[name] as ((...given: readonly unknown[]) => Procedure<unknown>) | undefined;
+    if (own !== undefined) return yield* own(...args);
+    switch (name as keyof ProcedureHost) {
       case 'observe':
         return this.#observe(this.#node ?? unavailable());
       case 'assess':
@@ -193,6 +205,10 @@ export class Terminal {
     see({ type: 'answered', machine: this.machine, text, ...(answer.ok ? {} : { problem: answer.message }) });
     yield* sleep(events, between(1, PAUSE_MAX_MS, plan.seed, 'shellPause', events.now));
     if (!answer.ok) throw new SystoleError(answer.code, answer.message, { details: answer.details ?? {} });
+  }
+
+  probe(node: string): Procedure {
+    return this.#send(`probe ${node}`, { type: 'cleanUp', node, isWhole: true });
   }
 
   fence(target: string): Procedure {
@@ -286,7 +302,7 @@ function* attempt<Result>(step: Procedure<Result>): Procedure<Result | SystoleEr
   }
 }
 
-function unavailable(): never {
+export function unavailable(): never {
   throw new SystoleError('unavailable', 'the daemon is not running');
 }
 

@@ -127,6 +127,14 @@ export type Fault =
       readonly dampenMs?: number;
       readonly forMs: number;
     }
+  /** The replicas on these nodes receive no changes. With `keepsScore`, their agent reports that but still allows a promotion. */
+  | {
+      readonly kind: 'replication';
+      readonly resource: string;
+      readonly nodes: readonly number[];
+      readonly keepsScore: boolean;
+      readonly forMs: number;
+    }
   | { readonly kind: 'serviceDies'; readonly resource: string }
   | { readonly kind: 'fence'; readonly fault: FenceFault; readonly forMs: number }
   /** All traffic is blocked between a remote node, given by its machine number, and these members. */

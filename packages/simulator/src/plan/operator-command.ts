@@ -59,6 +59,8 @@ export interface RebootCommand {
   readonly node: number;
   readonly updateMs: number;
   readonly update: 'works' | 'fails' | 'breaks';
+  /** The update needs only a restart of the daemon. */
+  readonly restartsDaemon?: boolean;
   readonly killedAfterMs?: number;
 }
 

@@ -79,6 +79,7 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
     node,
     updateMs: ms,
     update: oneOf('works', 'fails', 'breaks'),
+    restartsDaemon: Type.Optional(Type.Boolean()),
     killedAfterMs: Type.Optional(ms),
   }),
   stopCluster: Type.Object({ downMs: ms }),
@@ -168,6 +169,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
     dampenMs: Type.Optional(ms),
     forMs: ms,
   }),
+  replication: Type.Object({ resource: id, nodes, keepsScore: Type.Boolean(), forMs: ms }),
   serviceDies: Type.Object({ resource: id }),
   fence: Type.Object({
     fault: Type.Object(

@@ -5,6 +5,7 @@
 import { between, pick, share } from '../determinism/random-choices.ts';
 import { type Fault, operatorFault } from './fault.ts';
 import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
+import { firstMachines } from './machine-numbers.ts';
 import type { RebootCommand } from './operator-command.ts';
 import { type ClusterSettings, plainSettings, startupMs } from './settings.ts';
 
@@ -13,6 +14,8 @@ const NODE_MS = 32_000;
 const SLOW_UPDATE_MS = 32_000;
 const SLOW_SHARE = 0.4;
 const FAULT_FREE_SHARE = 0.3;
+const DAEMON_ONLY_SHARE = 0.25;
+const STALE_SHARE = 0.3;
 
 const clusters = [
   { nodes: 3, quorum: 'majority' },
@@ -27,7 +30,8 @@ const clusters = [
 const rebootOf = (seed: number, node: number, more: Partial<RebootCommand> = {}): Fault => {
   const update = pick(['works', 'works', 'works', 'works', 'fails', 'breaks'] as const, seed, 'rebootUpdate');
   const updateMs = between(0, 4000, seed, 'rebootUpdateMs', node);
-  return operatorFault({ type: 'reboot', node, updateMs, update, ...more });
+  const restartsDaemon = share(seed, 'rebootDaemonOnly', node) < DAEMON_ONLY_SHARE;
+  return operatorFault({ type: 'reboot', node, updateMs, update, restartsDaemon, ...more });
 };
 
 function faultOf(seed: number, nodes: number, index: number): Fault {
@@ -59,6 +63,19 @@ function slowUpdate(seed: number, nodes: number, at: number): readonly PlanEntry
   ];
 }
 
+/** The replicas on all nodes, or on all but one, are stale for a part of the rollout. */
+function staleReplicas(seed: number, nodes: number, at: number): PlanEntry {
+  const spared = between(1, 2 * nodes, seed, 'rebootStaleSpared');
+  const fault: Fault = {
+    kind: 'replication',
+    resource: 'db1',
+    nodes: firstMachines(nodes).filter((node) => node !== spared),
+    keepsScore: share(seed, 'rebootStaleScore') < 0.5,
+    forMs: between(10_000, nodes * NODE_MS, seed, 'rebootStaleMs'),
+  };
+  return { at, fault };
+}
+
 export function rebootPlan(seed: number): FaultPlan {
   const common = { members: [], stickiness: 100, migrationThreshold: 0 };
   const settings: ClusterSettings = {
@@ -84,5 +101,6 @@ export function rebootPlan(seed: number): FaultPlan {
     at: at + between(0, nodes * NODE_MS * 0.6, seed, 'rebootFaultAt', index),
     fault: faultOf(seed, nodes, index),
   }));
-  return withEntries({ seed, settings, faultsMs, entries: commands }, [...slow, ...faults]);
+  const stale = share(seed, 'rebootStale') < STALE_SHARE ? [staleReplicas(seed, nodes, at)] : [];
+  return withEntries({ seed, settings, faultsMs, entries: commands }, [...slow, ...stale, ...faults]);
 }

@@ -124,6 +124,7 @@ export type WorldEvent =
       readonly machine: number;
       readonly step: 'update' | 'bad update' | 'shutdown';
       readonly failsChecks?: boolean;
+      readonly isDaemonOnly?: boolean;
     }
   /** A record on a machine's disk differed from what had been written. */
   | { readonly type: 'damage'; readonly machine: number; readonly text: string; readonly isBelieved: boolean }

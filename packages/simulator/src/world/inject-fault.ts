@@ -1,5 +1,6 @@
 /** Applies each kind of fault to the world, and schedules its end. */
 import type { EventQueue } from '../determinism/event-queue.ts';
+import type { Replicas } from './services/replicas.ts';
 import type { Agents } from './services/agents.ts';
 import { diskName } from '../configuration/cluster-configuration.ts';
 import { nextProtocol } from '../configuration/node-configuration.ts';
@@ -28,6 +29,7 @@ export interface FaultyParts {
   readonly network: Network;
   readonly services: Services;
   readonly agents: Agents;
+  readonly replicas: Replicas;
   readonly fence: FenceDevices;
   readonly operator: Operator;
   readonly device: QuorumDevice | undefined;
@@ -213,6 +215,10 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'agent':
       agents.add(fault.fault);
       later(fault.forMs, () => agents.remove(fault.fault));
+      break;
+    case 'replication':
+      parts.replicas.add(fault);
+      later(fault.forMs, () => parts.replicas.remove(fault));
       break;
     case 'serviceDies': {
       for (const { machine, service } of services.where(fault.resource))

@@ -12,6 +12,7 @@ import { cryptoSeal, type KeyRing } from '@systole/messaging';
 import type { ClusterNode } from '@systole/node';
 import { EventQueue } from '../determinism/event-queue.ts';
 import { AimedFaults } from './aimed-faults.ts';
+import { Replicas } from './services/replicas.ts';
 import { Agents } from './services/agents.ts';
 import { HealthChecks } from './health-checks.ts';
 import { fenceDisksFor } from '../configuration/cluster-configuration.ts';
@@ -109,6 +110,7 @@ export class World {
       bootsOf: (machine) => machines.get(machine).boots,
     });
     const agents = new Agents(seed, services, hypervisors);
+    const replicas = new Replicas();
     const checks = new HealthChecks(services, agents, () => this.now);
     const fence = new FenceDevices(seed, {
       names: [...ids, ...remoteIds].map(machineName),
@@ -144,6 +146,7 @@ export class World {
           })
         : undefined;
     const daemons = new Daemons({
+      replicas,
       seed,
       seal,
       device,
@@ -161,6 +164,7 @@ export class World {
       powerDown: (id, how, why) => (how === 'off' ? machines.powerOff(id, why) : machines.reset(id, why)),
     });
     const remotes = new RemoteExecutors({
+      replicas,
       events,
       streams: new Streams(seed, events, (from, to) => network.isOpen(from, to, settings.links)),
       makeRemote,
@@ -213,6 +217,7 @@ export class World {
       network,
       services,
       agents,
+      replicas,
       fence,
       operator,
       device,
@@ -279,6 +284,10 @@ export class World {
 
   isPowered(machine: number): boolean {
     return this.#parts.machines.isOn(machine);
+  }
+
+  isStale(machine: number, resource: string): boolean {
+    return this.#parts.replicas.faultOf(machine, resource) !== undefined;
   }
 
   isPaused(machine: number): boolean {
@@ -391,6 +400,7 @@ export class World {
     if (device?.nameServer !== undefined) device.nameServer.isDown = false;
     network.heal();
     agents.heal();
+    this.#parts.replicas.heal();
     fence.heal();
     fenceDisks?.heal();
     machines.heal();

@@ -5,6 +5,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import process from 'node:process';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
+import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { type DescribedHazard, describeHazards } from '@systole/diagnostics/findings/unit-hazards';
 import type { Restart } from '@systole/procedures/reboot/phases';
 import {
@@ -36,19 +37,21 @@ export function machineProblem(): string | undefined {
 }
 
 /**
- * What could start a second copy on this machine. A start at boot is certain, and is a `problem` unless the resource is
- * a clone or unmanaged. The others are `warnings`.
+ * What could start a second copy on this machine. It is a `problem` if the service's own unit is enabled, unless the resource is a
+ * clone or unmanaged. An indirect start is among the `warnings`, because the probe after the boot stops that copy.
  */
 export async function otherStarters(
   cib: Cib,
-  { node, resources }: StatusReport,
+  { node, resources, timeZone = 'UTC' }: StatusReport,
 ): Promise<{ readonly problem: string | undefined; readonly warnings: readonly string[] }> {
   const hazards = describeHazards([{ name: node, unitHazards: await localHazards(cib, node) }]).filter(
     ({ kind }) => kind === 'boot' || kind === 'trigger',
   );
-  const certain = hazards.find(({ kind, resource }) => {
+  const services = unitServices(cib, node, { now: Date.now(), timeZone });
+  const certain = hazards.find(({ kind, resource, detail = '' }) => {
+    const isOwnUnit = services.some(({ id, units }) => id === resource && units.includes(detail));
     const rows = resources.filter(({ rsc }) => rsc === resource);
-    return kind === 'boot' && rows.length === 1 && rows.every(({ managed }) => managed);
+    return kind === 'boot' && isOwnUnit && rows.length === 1 && rows.every(({ managed }) => managed);
   });
   const format = ({ text, advice }: DescribedHazard): string => `${text}; ${advice}`;
   return { problem: certain && format(certain), warnings: hazards.filter((one) => one !== certain).map(format) };

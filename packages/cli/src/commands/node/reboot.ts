@@ -1,24 +1,20 @@
 /**
- * `systole node reboot`: waits for the turn, runs the update and reboots this machine. The decisions are in
- * `procedures/src/reboot`. Nothing is imported lazily, because the update may replace this program's files.
+ * `systole node reboot`: reads the options, and performs this machine's part of the procedure in `procedures/src/reboot`. Nothing is
+ * imported lazily, because the update may replace this program's files.
  */
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport } from '@systole/api';
-import { type Cib, diff, type Procedure, withQuorum } from '@systole/cib';
-import type { ClusterFacts } from '@systole/procedures/obstacles';
-import { finishPhase, phaseOf, postponement, type Restart } from '@systole/procedures/reboot/phases';
-import { obstacleTo, type RebootRequest } from '@systole/procedures/reboot/start';
-import { failProcedure } from '@systole/procedures/record';
-import { TurnWaiter } from '@systole/procedures/reboot/turn-waiter';
 import { parseDuration, printable, sh, SystoleError } from '@systole/kernel';
-import { testWitness } from '@systole/procedures/take-out';
-import { isOnlyRetrying } from '@systole/procedures/retries';
+import type { Calls } from '@systole/procedures/host';
+import { planReboot, rebootNode } from '@systole/procedures/reboot/command';
+import { phaseOf } from '@systole/procedures/reboot/phases';
+import type { RebootRequest } from '@systole/procedures/reboot/start';
 import { rebootOptions } from '../../options/node-reboot.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { newRun } from '../../shell/turn.ts';
+import { executeOn, type Host, hostOf, startRun } from '../../shell/procedure.ts';
 import { controlDaemon } from '../cluster/daemon-service.ts';
 import { bootId, machineProblem, neededRestart, otherStarters, rebootMachine } from './reboot-machine.ts';
 import {
@@ -30,11 +26,7 @@ import {
   takeWorkerArguments,
 } from './reboot-session.ts';
 import { downloadUpdates, runScript } from './reboot-update.ts';
-import { clusterSettings, execute, startRun } from '../../shell/procedure.ts';
 
-const POLL_MS = 500;
-/** The analysis runs the standby checks on all nodes. */
-const ANALYSIS_POLL_MS = 2000;
 const COMMAND_CHARACTERS_MAX = 2000;
 
 interface Options {
@@ -91,7 +83,9 @@ async function perform(context: Context, options: Options, session: Session): Pr
   // An earlier daemon would never advance the procedure.
   if (report.version === undefined)
     throw new SystoleError('refused', 'node reboot needs a daemon of version 0.4.0 or later; restart the daemon first');
-  const { runId, holder: node, user } = await newRun(context);
+  const procedureRun = startRun(context);
+  const { runId, user } = procedureRun.options;
+  const { node } = report;
   const finish = (result: string, text: string): void =>
     session.send({ type: 'result', facts: { node, result }, text });
   const starters = await otherStarters(await context.client.cib(), report);
@@ -124,8 +118,7 @@ async function perform(context: Context, options: Options, session: Session): Pr
   for (const warning of starters.warnings) say(`warning: ${warning}`);
   if (isDryRun) return await describe(run, problem);
   if (problem !== undefined) throw new SystoleError('refused', `cannot reboot ${node}: ${problem}`);
-  await waitForTurn(run);
-  const result = await follow(run);
+  const result = await executeOn(rebootHost(run), rebootNode(procedureRun, request));
   finish(
     result,
     result === 'rebooting'
@@ -147,28 +140,31 @@ const isRestartPending = async ({ node, nodes }: StatusReport): Promise<boolean>
     ({ name, outdatedUnits, pendingRestart }) => name === node && (outdatedUnits ?? pendingRestart) !== undefined,
   ) || (await neededRestart()) !== 'nothing';
 
-async function factsOf({ context, request }: Reboot, needsAnalysis: (cib: Cib) => boolean): Promise<ClusterFacts> {
+function rebootHost({ context, session, update = '', isIfNeeded, say }: Reboot): Host<Calls> {
   const { client } = context;
-  const [stored, { quorate, transition, timeZone = 'UTC' }] = await Promise.all([client.cib(), client.status()]);
-  const cib = withQuorum(stored, quorate);
-  const isIdle = quorate && (transition.state === 'idle' || isOnlyRetrying(cib, transition.remaining));
-  const facts = { cib, present: { now: Date.now(), timeZone }, isIdle };
-  if (!facts.isIdle || !needsAnalysis(cib)) return facts;
-  const { standbyProblems = [] } = await client.previewResilience({ stoppedNode: request.node });
-  const { losses } = await client.resilience({ wait: true });
-  // Another node may have taken the turn meanwhile, and the analysis would then advise ending its standby.
-  if ((await client.cib()).status.procedure?.runId !== cib.status.procedure?.runId) return facts;
-  const loss = losses.find(({ kind, name }) => kind === 'node' && name === request.node)?.problems;
-  return { ...facts, loss, standbyProblems };
+  return {
+    ...hostOf(context),
+    // Ctrl-C ends the process, and the daemon then fails the procedure.
+    sleep: (ms) => sleep(ms),
+    progress: say,
+    remark: (text) => say(text),
+    checkStandbys: async (stoppedNode) => (await client.previewResilience({ stoppedNode })).standbyProblems ?? [],
+    isAbandoned: session.isAbandoned,
+    update: async () => (await runScript(update, (text) => session.send({ type: 'output', text }))).failure,
+    probe: async (node) => void (await client.cleanUp({ node, isWhole: true })),
+    inspectMachine: async () => {
+      const failure = machineProblem() ?? (await otherStarters(await client.cib(), await client.status())).problem;
+      return failure === undefined ? { restart: isIfNeeded ? await neededRestart() : 'machine' } : { failure };
+    },
+    restart: (what) => (what === 'machine' ? rebootMachine() : void controlDaemon('restart')),
+  };
 }
 
 async function describe(run: Reboot, problem: string | undefined): Promise<void> {
   const { context, request, update, isUpgrade, isIfNeeded } = run;
   const { node } = request;
-  const facts = await factsOf(run, () => true);
-  const decision = new TurnWaiter(request, facts.present.now).decide(facts);
-  const isBehind = facts.cib.status.procedure !== undefined && decision.type !== 'commit';
-  const obstacle = problem ?? (isBehind ? decision.reason : obstacleTo(request, facts));
+  const plan = await executeOn(rebootHost(run), planReboot(request));
+  const obstacle = problem ?? plan.obstacle;
   const { resources: rows } = await context.client.status();
   const resources = [...new Set(rows.filter(({ nodes }) => nodes.includes(node)).map(({ id }) => id))];
   const steps = [
@@ -181,9 +177,7 @@ async function describe(run: Reboot, problem: string | undefined): Promise<void>
     isIfNeeded ? `reboot ${node} or restart its daemon, if an update requires it` : `reboot ${node}`,
     'run its standby checks, restore its earlier state, and wait for its replicas',
   ];
-  const isResumed = decision.type === 'commit' && phaseOf(decision.cib.status.procedure) === 'checking';
-  const planned = isResumed ? steps.slice(-1) : steps;
-  warnOfDrift(run, facts);
+  const planned = plan.isResumed ? steps.slice(-1) : steps;
   context.answer(
     { node, steps: planned, ...(obstacle === undefined ? {} : { obstacle }), isDryRun: true },
     [
@@ -191,121 +185,4 @@ async function describe(run: Reboot, problem: string | undefined): Promise<void>
       ...planned.map((text) => `would ${text}`),
     ].join('\n'),
   );
-}
-
-function warnOfDrift({ say }: Reboot, { standbyProblems = [] }: ClusterFacts): void {
-  for (const { resource, node, text } of standbyProblems)
-    say(`warning: ${resource} would move to ${node}, but ${text}`);
-}
-
-async function waitForTurn(run: Reboot): Promise<void> {
-  const { request, session, say } = run;
-  const waiter = new TurnWaiter(request, Date.now());
-  for (;;) {
-    const facts = await patiently(run, () => factsOf(run, (cib) => waiter.needsAnalysis(cib)));
-    // The reply to an earlier attempt may have been lost.
-    if (facts.cib.status.procedure?.runId === request.runId) return;
-    if (session.isAbandoned())
-      throw new SystoleError('refused', `${request.node} was not changed: the command ended before its turn`);
-    const decision = waiter.decide(facts);
-    if (decision.type === 'giveUp')
-      throw new SystoleError(decision.code, `${request.node} was not changed: ${decision.reason}`);
-    if (decision.type === 'wait') say(`waiting: ${decision.reason}`);
-    else if (await tryCommit(run, facts.cib, decision.cib)) return warnOfDrift(run, facts);
-    await sleep(decision.type === 'wait' && facts.loss !== undefined ? ANALYSIS_POLL_MS : POLL_MS);
-  }
-}
-
-/** Does this machine's part of each phase, until the machine reboots or the turn is released. */
-async function follow(run: Reboot): Promise<'rebooting' | 'finished'> {
-  const { context, request, say } = run;
-  let seen: Procedure | undefined;
-  let done: { readonly step: string; readonly outcome: Outcome } | undefined;
-  for (; ; await sleep(POLL_MS)) {
-    const cib = await patiently(run, () => context.client.cib());
-    const { procedure } = cib.status;
-    if (procedure?.runId !== request.runId) {
-      if (phaseOf(seen) === 'syncing') return 'finished';
-      throw new SystoleError('conflict', `the reboot of ${request.node} was cancelled`);
-    }
-    const { step, failure } = (seen = procedure);
-    if (failure !== undefined) {
-      const advice =
-        'The other nodes will not be rebooted. To resume, repeat this command; to cancel, run: systole cluster cancel';
-      throw new SystoleError('failed', `the reboot of ${request.node} failed while ${step}: ${failure}. ${advice}`);
-    }
-    const postponed = postponement(procedure);
-    say(`${request.node}: ${step}${postponed === undefined ? '' : ` (postponed: ${postponed})`}`);
-    if (done?.step !== step) {
-      done = { step, outcome: await act(run, procedure) };
-      if (phaseOf(procedure) === 'rebooting' && done.outcome === undefined) return 'rebooting';
-    } else if (done.outcome !== undefined) {
-      const { outcome } = done;
-      await tryCommit(
-        run,
-        cib,
-        'failure' in outcome
-          ? failProcedure(cib, procedure, outcome.failure)
-          : finishPhase(cib, procedure, outcome.restart, Date.now()),
-      );
-    }
-  }
-}
-
-/** Undefined if the next step is the daemon's. */
-type Outcome = { readonly restart: Restart } | { readonly failure: string } | undefined;
-
-async function act(run: Reboot, procedure: Procedure): Promise<Outcome> {
-  const { context, session, update, isIfNeeded } = run;
-  const phase = phaseOf(procedure);
-  if (phase === 'updating') {
-    const postponed = postponement(procedure);
-    if (postponed !== undefined && update !== undefined) return { failure: postponed };
-    const report = await patiently(run, () => context.client.status());
-    const cib = await patiently(run, () => context.client.cib());
-    const ran = update === undefined ? {} : await runScript(update, (text) => session.send({ type: 'output', text }));
-    // Package scripts sometimes start or enable their units, even if the update then fails.
-    if (update !== undefined)
-      await patiently(run, () => context.client.cleanUp({ node: procedure.node, isWhole: true }));
-    const failure = ran.failure ?? machineProblem() ?? (await otherStarters(cib, report)).problem;
-    if (failure !== undefined) return { failure };
-    const restart = isIfNeeded ? await neededRestart() : 'machine';
-    if (restart === 'nothing') return { restart };
-    const [obstacle] = await patiently(run, async () =>
-      execute(context, testWitness(startRun(context), await clusterSettings(context), procedure.node)),
-    );
-    return obstacle === undefined ? { restart } : { failure: obstacle.text };
-  }
-  if (phase === 'restarting') {
-    controlDaemon('restart');
-    return { restart: 'nothing' };
-  }
-  const failure = phase === 'rebooting' ? rebootMachine() : undefined;
-  return failure === undefined ? undefined : { failure };
-}
-
-const isTransient = (error: unknown): boolean =>
-  error instanceof SystoleError && ['conflict', 'unavailable', 'noQuorum', 'timedOut'].includes(error.code);
-
-/** Retries a query while the daemon restarts. */
-async function patiently<T>({ request }: Reboot, query: () => Promise<T>): Promise<T> {
-  for (const end = performance.now() + request.timeoutMs; ; await sleep(POLL_MS)) {
-    try {
-      return await query();
-    } catch (error) {
-      if (!isTransient(error) || performance.now() > end) throw error;
-    }
-  }
-}
-
-/** Returns false if the caller has to read the CIB again to learn what happened. */
-async function tryCommit({ context, request }: Reboot, before: Cib, after: Cib): Promise<boolean> {
-  const { step = '', failure = step } = after.status.procedure ?? {};
-  try {
-    await context.client.change(diff(before, after), { command: `${request.command}: ${failure}` });
-    return true;
-  } catch (error) {
-    if (isTransient(error)) return false;
-    throw error;
-  }
 }

@@ -20,6 +20,7 @@ import { type Epoch, epoch, seededRandom, type StartProcess } from '@systole/ker
 import { canWait, type KeyRing, type Seal } from '@systole/messaging';
 import { targetOf } from '@systole/stonith';
 import { operationIn } from '../services/agents.ts';
+import type { Replicas } from '../services/replicas.ts';
 import type { Hints } from '../services/hints.ts';
 import type { LockKernels } from '../locks/lock-kernels.ts';
 import { eventsIn, isAlertMessage } from '../services/alert-messages.ts';
@@ -72,6 +73,7 @@ export interface DaemonsParts {
   /** Set if the cluster has a quorum device. */
   readonly device: QuorumDevice | undefined;
   readonly hints: Hints;
+  readonly replicas: Replicas;
   readonly remotes: () => RemoteExecutors;
   readonly see: (event: WorldEvent) => void;
   /** Set if Corosync carries the datagrams. */
@@ -543,7 +545,7 @@ export class Daemons {
       if (ended.type === 'processGone') return this.#running.get(machine.id)?.daemon.give(ended);
       if (isAlertMessage(effect) && ended.outcome.type === 'exited' && ended.outcome.code === 0)
         this.#parts.see({ type: 'alertSent', machine: machine.id, daemon: number, events: eventsIn(effect) });
-      const score = promotionScore(machine.name, effect, ended);
+      const score = promotionScore(this.#parts.replicas, machine, effect, ended);
       if (score !== undefined) this.ask(machine.id, score, () => undefined);
       this.#running.get(machine.id)?.daemon.give(ended);
     });

@@ -17,6 +17,7 @@ import type { Machine } from '../machines/machine.ts';
 import type { Stream, StreamEnd, Streams } from '../network/streams.ts';
 import { operationIn } from '../services/agents.ts';
 import { promotionScore } from '../services/promotion-scores.ts';
+import type { Replicas } from '../services/replicas.ts';
 
 /** The part of `RemoteNode` that the simulator uses. */
 interface SimRemote {
@@ -39,6 +40,7 @@ interface Running {
 
 export interface ExecutorParts {
   readonly events: EventQueue;
+  readonly replicas: Replicas;
   readonly streams: Streams;
   readonly makeRemote: MakeRemote;
   readonly see: (event: WorldEvent) => void;
@@ -312,7 +314,8 @@ export class RemoteExecutors {
     if (operation !== undefined)
       this.#parts.see({ type: 'operation', machine: machine.id, daemon: running.number, ...operation });
     machine.start(effect, (ended) => {
-      const score = ended.type === 'processEnded' ? promotionScore(machine.name, effect, ended) : undefined;
+      const score =
+        ended.type === 'processEnded' ? promotionScore(this.#parts.replicas, machine, effect, ended) : undefined;
       const now = this.#running.get(machine.id);
       if (now === undefined) return;
       if (score !== undefined) this.#give(machine, now, { type: 'ask', id: effect.id, call: score });
