@@ -31,28 +31,32 @@ test('a broken replica is reported, alerted and waited for', options, async () =
   const replicate = (node: string, line: string): Promise<string> =>
     lab.machine(node).run('sh', '-c', `echo '${line}' >/run/db.replication`);
   const shows = (pattern: RegExp): Promise<string> =>
-    lab.until(`the status matches ${pattern}`, async () => {
-      const { stdout } = await lab.trySystole('n1', ['status']);
-      if (pattern.test(stdout)) console.log(stdout); // DEBUG
-      return pattern.test(stdout) ? stdout : undefined;
-    }, 60_000);
-  const alerted = (text: string): Promise<unknown> => lab.until(`the alert "${text}"`, () => alerts.includes(text), 90_000);
+    lab.until(
+      `the status matches ${pattern}`,
+      async () => {
+        const { stdout } = await lab.trySystole('n1', ['status']);
+        return pattern.test(stdout) ? stdout : undefined;
+      },
+      60_000,
+    );
+  const alerted = (text: string): Promise<unknown> =>
+    lab.until(`the alert "${text}"`, () => alerts.includes(text), 90_000);
   await shows(/Promoted/);
   await lab.systole('n1', '--wait', 'resource', 'move', 'dbs', 'n1');
   await shows(/Cluster is healthy[^]*in sync[^]*in sync/);
 
   await replicate('n3', 'broken 45s the disk of /data is full');
   await replicate('n2', 'catching-up 2097152B');
-  expect(await shows(/Would not survive the loss of n1: db could not be promoted.*disk of \/data is full/)).not.toContain('healthy');
+  expect(
+    await shows(/Would not survive the loss of n1: db could not be promoted.*disk of \/data is full/),
+  ).not.toContain('healthy');
   expect((await lab.trySystole('n2', ['status', 'simple'])).code).toBe(1);
   await alerted('the replica of db on n3 is broken: the disk of /data is full');
 
   // The wait ends at its timeout, and the drain then leaves the service without a primary.
   const { stderr } = await lab.trySystole('n1', ['--wait=3s', 'node', 'standby', 'n1']);
-  console.log(stderr); // DEBUG
   expect(stderr).toMatch(/waiting up to 3 s[^]*warning: .*n1 has the only current copy of db/);
   await shows(/dbs has no primary.*no replica is in sync/);
-  console.log(await lab.trySystole('n1', ['explain', 'dbs'])); // DEBUG
   await lab.systole('n1', '--wait', 'node', 'online', 'n1');
   await shows(/Promoted +n1/);
 
@@ -63,7 +67,5 @@ test('a broken replica is reported, alerted and waited for', options, async () =
 
   await replicate('n3', 'in-sync');
   await alerted('the replica of db on n3 is in sync again');
-  expect(alerts).not.toContain('replica of db on n2');
-  console.log(await lab.trySystole('n1', ['history', 'events', '1h']), await lab.trySystole('n1', ['--dry-run', 'node', 'reboot'])); // DEBUG
-  await lab.systole('n1', 'cib', 'new', 'x'); console.log(await lab.trySystole('n1', ['--cib', 'x', '--dry-run', 'node', 'reboot'])); // DEBUG
+  expect(alerts).not.toMatch(/on n2 is (?:broken|in sync again)/);
 });

@@ -4,7 +4,7 @@
  */
 import { diskHealthAttribute, leadsToFencing, notedCause, procedureAttribute, resilienceAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
-import { confirmedManually, defined, describeOutcome, printable, sh } from '@systole/kernel';
+import { confirmedManually, defined, describeOutcome, printable, sh, withAdvice } from '@systole/kernel';
 import type { AlertsOptions } from './context.ts';
 import { describeEvent, replicaNews } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
@@ -81,15 +81,13 @@ export function composeMessage(events: readonly NotifiableEvent[], context: Mess
     cluster,
     node,
     subject: `${cluster}: ${first?.text ?? ''}${more}`,
-    text: [...lines.filter((line) => shown.has(line)).map(lineText), ...left].join('\n'),
+    text: [...lines.filter((line) => shown.has(line)).map(withAdvice), ...left].join('\n'),
     events: described.slice(-eventsMax),
     omitted: omittedCount + Math.max(0, described.length - eventsMax),
   };
 }
 
 type Line = Pick<AlertMessageEvent, 'level' | 'text' | 'advice'>;
-
-const lineText = ({ text, advice }: Line): string => (advice === undefined ? text : `${text}\n  → ${advice}`);
 
 const noQuorum = (node: string): Line => ({
   level: 'error',

@@ -2,6 +2,7 @@
  * The web console's API under `/v1/console/`, identical in the browser and on `console.sock`. This file imports only
  * types, so that it can be bundled into the page.
  */
+import type { Diagnostic } from '@systole/kernel';
 import type { Incident } from './incident.ts';
 import type { InstanceAnswer, NodeAnswer } from './explanation.ts';
 import type { Availability } from './availability.ts';
@@ -201,15 +202,13 @@ export interface PlanStep {
 }
 
 /** A known configuration mistake. */
-export interface Finding {
-  readonly level: 'error' | 'warning';
+export interface Finding extends Diagnostic<'error' | 'warning'> {
   /** The id of the affected object, if any. */
   readonly id?: string;
   /** The offending resource parameter. */
   readonly parameter?: string;
   /** The node that is fenced as a result of the change. */
   readonly fences?: string;
-  readonly text: string;
   readonly advice: string;
 }
 

@@ -2,20 +2,14 @@
  * Findings about the cluster and their remedies. The daemon computes them, so the shell, the console and monitoring all
  * show the same.
  */
+import type { Diagnostic } from '@systole/kernel';
 
 /** Something an operator should act on. */
-export interface StatusFinding {
+export interface StatusFinding extends Diagnostic {
   /** Stable identifier: `resource.failed`, `node.offline`, … */
   readonly code: string;
-  /** A `note` is a reminder of a deliberate state such as standby. It does not indicate a failure. */
-  readonly level: 'error' | 'warning' | 'note';
-  readonly text: string;
-  /** The cause, and what the cluster has done in response. */
-  readonly cause?: string;
   /** Milliseconds since the Unix epoch. */
   readonly since?: number;
-  /** Manual steps that no remedy can perform. */
-  readonly advice?: string;
   /** The last lines that the failed agent printed, with secrets removed. For a systemd unit, its last journal lines. */
   readonly output?: readonly string[];
   readonly about: { readonly resource?: string; readonly node?: string };

@@ -1,4 +1,5 @@
 /** Prints the warnings of admission control on standard error. */
+import { formatDiagnostic } from '@systole/kernel';
 import type { Finding } from '@systole/api';
 import type { CommandContext, CommandOutput } from './call/command-context.ts';
 
@@ -14,6 +15,6 @@ export async function withAdmissionWarnings(
       warnings.push(...((answer.value as { readonly warnings?: readonly Finding[] } | undefined)?.warnings ?? []));
     return answer;
   });
-  const lines = warnings.map(({ text, advice }) => `warning: ${text}\n  → ${advice}`);
+  const lines = warnings.map(formatDiagnostic);
   return lines.length === 0 ? output : { ...output, errors: [...lines, ...output.errors] };
 }

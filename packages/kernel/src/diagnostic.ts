@@ -1,8 +1,7 @@
 /** What every finding has, whether it is about the status, the configuration or a planned change, and its form in a terminal. */
 
-export type DiagnosticLevel = 'error' | 'warning' | 'note';
-
-export interface Diagnostic<Level extends DiagnosticLevel = DiagnosticLevel> {
+/** The common part of all findings. */
+export interface Diagnostic<Level extends string = 'error' | 'warning' | 'note'> {
   /** A `note` is a reminder of a deliberate state such as standby. It does not indicate a failure. */
   readonly level: Level;
   readonly text: string;

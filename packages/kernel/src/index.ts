@@ -6,6 +6,7 @@ export * from './agent-result.ts';
 export * from './brand.ts';
 export * from './counted.ts';
 export * from './defined.ts';
+export * from './diagnostic.ts';
 export * from './duration.ts';
 export * from './errors.ts';
 export * from './is-json.ts';

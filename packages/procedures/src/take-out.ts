@@ -177,6 +177,8 @@ export function* awaitReplicas(run: Run, nodes: readonly string[]): Steps {
   yield* run.poll((seen) => awaitedIn(seen) === undefined, timeoutMs);
 }
 
+export const movingStep = (node: string): string => `moving resources off ${node}`;
+
 /** Puts the node in standby, and returns once its services are up elsewhere. */
 export function* moveServices(
   run: Run,
@@ -184,7 +186,7 @@ export function* moveServices(
   data: Readonly<Record<string, string | undefined>>,
   timeoutMs = run.timeoutMs,
 ): Steps {
-  yield* run.step(`moving resources off ${node}`, { beginsStandby: true, data, timeoutMs });
+  yield* run.step(movingStep(node), { beginsStandby: true, data, timeoutMs });
   const seen = yield* run.until(`the resources to move off ${node}`, (one) => factsOf(one).isIdle, timeoutMs);
   const left = isOnline(seen, node) ? runningOn(seen, node).filter((row) => !isFenceDevice(row)) : [];
   const lost = yield* verify(run, timeoutMs);

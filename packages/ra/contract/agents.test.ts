@@ -10,7 +10,7 @@ import { needs, skipIf } from '../../../test/support/needs.ts';
 import { root } from '../../../test/support/repository.ts';
 import { runCommand } from '../../../test/support/run-command.ts';
 import { installFor, shells } from '../../../test/support/shells.ts';
-import { type AgentCommand, type AgentName, checkAgent, type Finding, locateAgent } from '../src/index.ts';
+import { type AgentCommand, type AgentName, checkAgent, type CheckResult, locateAgent } from '../src/index.ts';
 import { parseAgentName } from '../test/parse-agent-name.ts';
 
 const places = ownPlaces();
@@ -36,7 +36,7 @@ interface Options {
 async function findings(
   name: string,
   { parameters = {}, meta = {}, inside = [], folders = [], own = places.own }: Options = {},
-): Promise<readonly Finding[]> {
+): Promise<readonly CheckResult[]> {
   const parsed = parseAgentName(name);
   if (!parsed.ok) throw new Error(parsed.error);
   const agent: AgentName = parsed.value;
@@ -59,7 +59,7 @@ async function findings(
   return Array.fromAsync(checkAgent(trial));
 }
 
-const broken = (all: readonly Finding[]): readonly string[] =>
+const broken = (all: readonly CheckResult[]): readonly string[] =>
   all.filter(({ verdict }) => verdict !== 'kept').map(({ check, text }) => `${check}: ${text}`);
 
 describe('the bundled agents follow the contract', () => {

@@ -18,7 +18,7 @@ import { type AgentDescription, parseDescription } from './metadata.ts';
 import type { AgentPlaces, LocatedAgent } from './places.ts';
 import { operationResult } from './result.ts';
 
-export interface Finding {
+export interface CheckResult {
   /** A description of the check. */
   readonly check: string;
   /** A `warning` means that the agent works, but not in every situation. */
@@ -84,7 +84,7 @@ const fences = 'a failed stop causes the node to be fenced';
 const setsScore = /crm_master|crm_attribute|promotion_score/i;
 
 /** Yields the findings in the order of the checks. Stops early only if the remaining checks would be meaningless. */
-export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
+export async function* checkAgent(trial: Trial): AsyncGenerator<CheckResult> {
   const unfit = await checkExecutable(trial);
   if (unfit !== undefined) {
     yield unfit;
@@ -225,7 +225,7 @@ export async function* checkAgent(trial: Trial): AsyncGenerator<Finding> {
 }
 
 /** A probe must work even if the service is not installed, because nodes that never run the resource are probed too. */
-async function* checkAbsence(step: Step, reason: string): AsyncGenerator<Finding> {
+async function* checkAbsence(step: Step, reason: string): AsyncGenerator<CheckResult> {
   yield {
     check: 'the managed software',
     verdict: 'broken',
@@ -237,7 +237,7 @@ async function* checkAbsence(step: Step, reason: string): AsyncGenerator<Finding
   });
 }
 
-async function* checkPromotion(step: Step): AsyncGenerator<Finding> {
+async function* checkPromotion(step: Step): AsyncGenerator<CheckResult> {
   yield judge('promote', await step('promote'), [exitCode.ok]);
   yield judge('monitor when promoted', await step('monitor', 10_000), [exitCode.promoted], {
     why: 'the cluster uses this code to identify the promoted instance',
@@ -249,7 +249,7 @@ async function* checkPromotion(step: Step): AsyncGenerator<Finding> {
 }
 
 /** Reports an agent that cannot be executed at all once, instead of once for each action. */
-async function checkExecutable(trial: Trial): Promise<Finding | undefined> {
+async function checkExecutable(trial: Trial): Promise<CheckResult | undefined> {
   if (trial.located.kind === 'systemd') return undefined;
   const { path } = trial.located;
   const status = { argv: [path, 'status'], environment: baseEnvironment(trial.places), stdin: '' };
@@ -266,7 +266,7 @@ async function checkExecutable(trial: Trial): Promise<Finding | undefined> {
 }
 
 /** A process that outlives the stop becomes a second copy when the resource starts on another node. */
-async function* checkSurvivors({ processesAfter }: Trial): AsyncGenerator<Finding> {
+async function* checkSurvivors({ processesAfter }: Trial): AsyncGenerator<CheckResult> {
   if (processesAfter === undefined) return;
   const check = 'processes after the stop';
   const atFirst = await processesAfter(0);
@@ -339,7 +339,7 @@ function judge(
   tried: Tried,
   wanted: readonly number[],
   more: { readonly tolerated?: readonly number[]; readonly why?: string; readonly advice?: string } = {},
-): Finding {
+): CheckResult {
   const said = tried.hasTimedOut
     ? `${tried.action} timed out after ${tried.timeoutMs / 1000} s`
     : `${exitCodeWord(tried.exitCode)} (${tried.statusCode ?? tried.exitCode})`;
@@ -362,7 +362,7 @@ function judge(
 }
 
 /** Checks the metadata. Its findings do not stop the suite, because an agent with bad metadata may still work. */
-async function* checkDescription(trial: Trial): AsyncGenerator<Finding, AgentDescription | undefined> {
+async function* checkDescription(trial: Trial): AsyncGenerator<CheckResult, AgentDescription | undefined> {
   const check = 'metadata';
   if (trial.located.kind === 'lsb') {
     const info = trial.script === undefined ? undefined : parseLsbInfo(trial.script);

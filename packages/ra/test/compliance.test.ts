@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { checkAgent, type Finding, type Run, standardPlaces } from '../src/index.ts';
+import { checkAgent, type CheckResult, type Run, standardPlaces } from '../src/index.ts';
 
 const actions = ['start', 'stop', 'monitor', 'meta-data'].map((name) => `<action name="${name}" timeout="30s"/>`);
 const description = `<resource-agent name="web"><shortdesc>A web</shortdesc><actions>${actions.join('')}</actions></resource-agent>`;
@@ -20,9 +20,9 @@ const notStarted = (code: string): Agent => ({
 });
 
 /** The problems that `systole ra test` reports for an agent. */
-async function faults(agent: Agent, script = '#!/bin/sh\n'): Promise<readonly Finding[]> {
+async function faults(agent: Agent, script = '#!/bin/sh\n'): Promise<readonly CheckResult[]> {
   const service = { runs: false };
-  const findings: Finding[] = [];
+  const findings: CheckResult[] = [];
   for await (const finding of checkAgent({
     agent: { class: 'ocf', provider: 'mine', type: 'web' },
     located: { kind: 'ocf', path: '/opt/web' },

@@ -6,7 +6,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } 
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Finding, locateAgent } from '@systole/ra';
+import { type CheckResult, locateAgent } from '@systole/ra';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { run } from '../../../test/lab/command.ts';
 import { diskFolder, newDiskFile } from '../../../test/support/disk-folder.ts';
@@ -57,7 +57,7 @@ async function findings(
   parameters: Readonly<Record<string, string>>,
   target = 'alpha',
   directories: readonly string[] = [],
-): Promise<readonly Finding[]> {
+): Promise<readonly CheckResult[]> {
   const own = ownPlaces();
   const places = { ...own, fence: [...directories, ...own.fence], node: process.execPath };
   const device: FenceDevice = {
@@ -72,7 +72,7 @@ async function findings(
   return Array.fromAsync(checkFenceAgent({ device, located, places, target, timeoutMs: 20_000, run: runCommand }));
 }
 
-const broken = (all: readonly Finding[]): readonly string[] =>
+const broken = (all: readonly CheckResult[]): readonly string[] =>
   all.filter(({ verdict }) => verdict === 'broken').map(({ check, text }) => `${check}: ${text}`);
 
 describe('fence agents satisfy the contract', () => {

@@ -12,7 +12,7 @@ import {
   type AgentPlaces,
   describeCommand,
   fenceCommand,
-  type Finding,
+  type CheckResult,
   type LocatedAgent,
   parseDescription,
 } from '@systole/ra';
@@ -47,7 +47,7 @@ interface Tried {
 /** A node name that no device knows. */
 const noSuchNode = 'systole-no-such-node';
 
-export async function* checkFenceAgent(trial: FenceTrial): AsyncGenerator<Finding> {
+export async function* checkFenceAgent(trial: FenceTrial): AsyncGenerator<CheckResult> {
   const description = yield* checkDescription(trial);
   const offers = (action: string): boolean =>
     description === undefined || description.actions.some(({ name }) => name === action);
@@ -116,14 +116,14 @@ export async function* checkFenceAgent(trial: FenceTrial): AsyncGenerator<Findin
   }
 }
 
-const kept = (check: string, text: string, { durationMs }: Tried): Finding => ({
+const kept = (check: string, text: string, { durationMs }: Tried): CheckResult => ({
   check,
   verdict: 'kept',
   text,
   durationMs,
 });
 
-const judge = (check: string, tried: Tried, success: string): Finding =>
+const judge = (check: string, tried: Tried, success: string): CheckResult =>
   tried.code === 0
     ? kept(check, success, tried)
     : { check, verdict: 'broken', text: tried.text, durationMs: tried.durationMs };
@@ -151,7 +151,7 @@ async function attempt(
   };
 }
 
-async function* checkDescription(trial: FenceTrial): AsyncGenerator<Finding, AgentDescription | undefined> {
+async function* checkDescription(trial: FenceTrial): AsyncGenerator<CheckResult, AgentDescription | undefined> {
   const check = 'metadata';
   const command =
     trial.located.kind === 'fence' ? describeCommand(trial.device.agent, trial.located, trial.places) : undefined;

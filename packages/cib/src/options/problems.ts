@@ -1,5 +1,5 @@
 /** Lists every option value of a configuration that is invalid, misspelt or without effect. */
-import { nearest } from '@systole/kernel';
+import { type Diagnostic, nearest } from '@systole/kernel';
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
 import { type Operation, type Resource, resourcesWithin } from '../model/resources.ts';
@@ -11,9 +11,8 @@ import { alertMeta, nodeAttributes, operationAttributes, resourceMeta } from './
 import { allowsDateRules, hasDateRule, readClusterOptions } from './read.ts';
 import { duration, integer, type ValueProblem } from './value-types.ts';
 
-export interface OptionProblem {
-  /** A change that adds an error is refused. A stored configuration loads whatever its problems. */
-  readonly level: 'error' | 'warning';
+/** A change that adds an error is refused. A stored configuration loads whatever its problems. */
+export interface OptionProblem extends Diagnostic<'error' | 'warning'> {
   readonly kind: 'value' | 'name' | 'unsupported' | 'date-rule' | 'overridden';
   /** The id of the resource, alert or node; absent for cluster options and defaults. */
   readonly id?: string;

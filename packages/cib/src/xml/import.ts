@@ -4,7 +4,7 @@
  * All schema versions from 1.0 onwards are accepted. Obsolete syntax is rewritten (`upgrade.ts`) and reported in the
  * notes. Anything that Systole does not use is dropped and also reported, with its line number.
  */
-import { fail, ok, type Result } from '@systole/kernel';
+import { fail, ok, type Result, withAdvice } from '@systole/kernel';
 import { emptyCib } from '../configuration/empty.ts';
 import type { Cib, CibHeader } from '../model/cib.ts';
 import type { CibVersion } from '../model/version.ts';
@@ -106,7 +106,7 @@ export function lossesOf(edited: Imported, original?: Imported): Losses {
   const mistakes = edited.mistakes.filter(({ text }) => !known.has(text));
   const warnings = noteTexts(edited.notes).filter((text) => !known.has(text));
   if (mistakes.length === 0) return { warnings };
-  const lines = mistakes.slice(0, mistakesShown).map(({ text, advice }) => `${text}\n  → ${advice}`);
+  const lines = mistakes.slice(0, mistakesShown).map(withAdvice);
   return { refusal: [...lines, 'Nothing was changed.'].join('\n'), warnings };
 }
 

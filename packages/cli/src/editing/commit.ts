@@ -1,8 +1,8 @@
 /** Commits, discards, compares, simulates and verifies pending edits. */
+import { formatDiagnostic } from '@systole/kernel';
 import { type Cib, type Configuration, emptyCib, policyInput } from '@systole/cib';
 import { changedItems } from '@systole/language/draft/select';
 import type { Session } from '@systole/language/session';
-import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { commit } from '../shell/change.ts';
 import type { WantedState } from '../shell/wanted-state.ts';
 import type { Context } from '../shell/context.ts';
@@ -124,7 +124,7 @@ export async function printNewFindings(context: Context, before: Configuration, 
   const found = newFindings(before, after, Date.now(), facts);
   // The commit proceeds, so report errors as warnings here; `verify` reports them as errors.
   for (const finding of found.slice(0, MAX_FINDINGS_SHOWN))
-    context.remark(formatLintFinding({ ...finding, level: 'warning' }));
+    context.remark(formatDiagnostic({ ...finding, level: 'warning' }));
   if (found.length > MAX_FINDINGS_SHOWN)
     context.remark(`and ${found.length - MAX_FINDINGS_SHOWN} more: systole verify`);
 }

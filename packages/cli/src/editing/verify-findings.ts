@@ -3,9 +3,10 @@
  * agents.
  */
 import { readFileSync, statSync } from 'node:fs';
+import { formatDiagnostic } from '@systole/kernel';
 import { allPrimitives, type Configuration, emptyCib, emptyConfiguration } from '@systole/cib';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
-import { type Finding, formatLintFinding } from '@systole/diagnostics/lint/finding';
+import type { Finding } from '@systole/diagnostics/lint/finding';
 import { missingGrace } from '@systole/diagnostics/lint/grace';
 import { lint } from '@systole/diagnostics/lint/lint';
 import type { QuorumFacts } from '@systole/diagnostics/lint/split';
@@ -44,7 +45,7 @@ export async function verifyConfiguration(
     ...(facts === undefined ? await liveFindings(context, configuration) : []),
     ...(await agentFindings(configuration)),
   ];
-  const text = findings.map(formatLintFinding).join('\n');
+  const text = findings.map(formatDiagnostic).join('\n');
   context.answer(findings, text === '' ? 'no problems found' : text);
   return findings.some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
 }

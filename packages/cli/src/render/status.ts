@@ -4,7 +4,7 @@
  */
 import type { Incident, NodeRow, Resilience, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
 import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
-import { counted, printableValues } from '@systole/kernel';
+import { counted, diagnosticText, printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { isSteady } from '@systole/diagnostics/findings/running';
 import { table } from './table.ts';
@@ -12,7 +12,7 @@ import { wrap } from './wrap.ts';
 import { incidentHeadline } from '@systole/diagnostics/incidents/format';
 import { statusIncidents } from '@systole/diagnostics/incidents/incidents';
 import { formatSpan } from '@systole/diagnostics/text/time';
-import { remedies, sinceText, findingText } from '@systole/diagnostics/findings/format';
+import { remedies, sinceText } from '@systole/diagnostics/findings/format';
 import { failCountInfinity } from '@systole/diagnostics/findings/resources';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 
@@ -101,7 +101,7 @@ function findingLines(found: readonly StatusFinding[], paint: Paint, now: number
       const since = sinceText(finding, now);
       const output = (finding.output ?? []).map((line) => `\n        | ${line}`);
       const todo = remedies(finding).map((line) => `\n        ${paint('dim', `→ ${line}`)}`);
-      return `${mark} ${findingText(finding)}${since === '' ? '' : `, ${since}`}${output.join('')}${todo.join('')}`;
+      return `${mark} ${diagnosticText(finding)}${since === '' ? '' : `, ${since}`}${output.join('')}${todo.join('')}`;
     })
     .join('\n');
 }

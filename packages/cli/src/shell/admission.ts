@@ -1,15 +1,14 @@
 /** The shell's side of admission control. The daemon decides; only dry runs and copies of the CIB are checked here. */
 import type { AdmissionFacts } from '@systole/diagnostics/admission/admit-change';
-import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import type { Finding, Override } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import { defined, SystoleError } from '@systole/kernel';
+import { defined, formatDiagnostic, SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
 
 export const overrideOf = ({ options }: Context): Override | undefined => (options.isForced ? 'force' : undefined);
 
 export function printWarnings(context: Context, warnings: readonly Finding[] = []): void {
-  for (const warning of warnings) context.remark(formatLintFinding(warning));
+  for (const warning of warnings) context.remark(formatDiagnostic(warning));
 }
 
 /** Returns the warnings. @throws SystoleError with the error that the daemon would return. */

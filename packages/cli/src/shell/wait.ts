@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport, WaitingAction } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import { ignoreCodes, printable, SystoleError } from '@systole/kernel';
+import { diagnosticText, ignoreCodes, printable, SystoleError } from '@systole/kernel';
 import { ignoreRequestError } from './failure.ts';
 import { interruptible } from './interrupt.ts';
 import type { Context } from './context.ts';
@@ -31,10 +31,7 @@ export async function waitIfAsked(context: Context, wanted?: WantedState, before
 async function printErrors(context: Context, wanted: WantedState | undefined): Promise<void> {
   const report = await statusNow(context);
   if (report === undefined) return;
-  const [{ statusFindings }, { findingText }] = await Promise.all([
-    import('@systole/diagnostics/findings/findings'),
-    import('@systole/diagnostics/findings/format'),
-  ]);
+  const { statusFindings } = await import('@systole/diagnostics/findings/findings');
   // A start succeeds without a primary, because many agents set their promotion score only in a later monitor.
   const clones = wanted?.concerns(report).map(({ within }) => within);
   const errors = statusFindings(report, Date.now()).filter(({ level, code, about }) =>
@@ -42,7 +39,7 @@ async function printErrors(context: Context, wanted: WantedState | undefined): P
   );
   for (const error of errors.slice(0, MAX_FINDINGS_SHOWN))
     context.remark(
-      `the cluster ${report.transition.state === 'idle' ? 'is idle but ' : ''}has an error: ${findingText(error)}`,
+      `the cluster ${report.transition.state === 'idle' ? 'is idle but ' : ''}has an error: ${diagnosticText(error)}`,
     );
 }
 

@@ -16,7 +16,7 @@ import {
   refusalText,
 } from '@systole/cib';
 import { admitChange } from '@systole/diagnostics/admission/admit-change';
-import { fail, ok, type Result } from '@systole/kernel';
+import { fail, ok, type Result, withAdvice } from '@systole/kernel';
 import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
 import { nodeRows } from '@systole/status/status-rows';
 import {
@@ -126,8 +126,7 @@ export async function editCibFile(
     if (user !== undefined && refusal !== undefined) return failure(exitCodes.denied, refusalText(user, refusal));
     // A value that is only suspicious, such as an unknown node, may become valid by a later edit of the file.
     const { errors } = admitChange(cib, after, { now: live.wall, override });
-    if (errors.length > 0)
-      return failure(exitCodes.invalidConfiguration, ...errors.map(({ text, advice }) => `${text}\n  → ${advice}`));
+    if (errors.length > 0) return failure(exitCodes.invalidConfiguration, ...errors.map(withAdvice));
     const isSame = after === cib && edited.header === cib.header && edited.version === cib.version;
     if (!isSame)
       cib = {

@@ -46,7 +46,7 @@ export class ResilienceReporter {
     if (state === 'unknown' || isOutage) return;
     const weakPoints = [
       ...(state === 'resilient' ? [] : [{ text: summary, fix }]),
-      ...standbyProblems.filter(({ text }) => state === 'resilient' || !summary.includes(text)).slice(0, problemsMax),
+      ...standbyProblems.filter((problem) => state === 'resilient' || problem.fix !== fix).slice(0, problemsMax),
     ];
     const value =
       weakPoints.length === 0 ? null : weakPoints.map((one) => `${one.text}. Fix: ${one.fix ?? ''}`).join('. ');

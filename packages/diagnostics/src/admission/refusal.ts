@@ -1,4 +1,5 @@
 /** Formats the outcome of admission control as an error. */
+import { formatDiagnostic, withAdvice } from '@systole/kernel';
 import type { Violation } from '../lint/violation.ts';
 import type { Admission } from './admit-change.ts';
 
@@ -27,7 +28,7 @@ export function refusalOf({ errors, warnings, code, problems }: Admission): Refu
   const findings = limited([...errors, ...warnings]);
   const lines = findings.map(
     // The caller labels the first line.
-    ({ level, text, advice }, index) => `${index === 0 ? '' : `${level}: `}${text}\n  → ${advice}`,
+    (finding, index) => (index === 0 ? withAdvice : formatDiagnostic)(finding),
   );
   const canForce = errors.every(({ override }) => override === 'force');
   const outcome = `Nothing was changed.${canForce ? ' If this is intended, repeat the command with --force.' : ''}`;

@@ -1,14 +1,11 @@
 /** Formats findings as text for terminals, monitoring and alerts. */
+import { formatDiagnostic } from '@systole/kernel';
 import type { StatusFinding } from '@systole/api';
 import { formatSpan, formatTime } from '../text/time.ts';
 
-/** The problem and its cause, on one line. */
-export const findingText = ({ text, cause }: Pick<StatusFinding, 'text' | 'cause'>): string =>
-  cause === undefined ? text : `${text}${text.includes(': ') ? '; ' : ': '}${cause}`;
-
 /** The problem, followed by one line per remedy. */
 export const formatStatusFinding = (finding: StatusFinding): string =>
-  [`${finding.level}: ${findingText(finding)}`, ...remedies(finding)].join('\n  → ');
+  [formatDiagnostic(finding), ...remedies({ cures: finding.cures })].join('\n  → ');
 
 /**
  * Returns `since 03:07:40 (3min 2s)`, including the date if it is not today, or an empty string if the time is unknown.

@@ -2,6 +2,7 @@
  * Finds leased tickets whose loss policy cannot be enforced. The results appear in the status and as warnings after a
  * command.
  */
+import type { Diagnostic } from '@systole/kernel';
 import {
   type Cib,
   isBoothTicket,
@@ -13,10 +14,8 @@ import {
 } from '@systole/cib';
 import { type ClusterState, readConstraints, ticketUses } from '@systole/pe';
 
-export interface TicketRisk {
+export interface TicketRisk extends Diagnostic<'error' | 'warning'> {
   readonly ticket: string;
-  readonly level: 'error' | 'warning';
-  readonly text: string;
   /** Whether the voters will pin the ticket shortly, provided that they are reachable. */
   readonly awaitsPin: boolean;
 }

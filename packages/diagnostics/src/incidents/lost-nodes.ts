@@ -1,8 +1,8 @@
 /** One incident for each node that is missing or being fenced, with its services and the progress of its fencing. */
+import { diagnosticText } from '@systole/kernel';
 import type { Incident, NodeRow, StatusFinding } from '@systole/api';
 import { certainlyOff } from '@systole/language/edits/remedies';
 import { isKnownAlive } from '../findings/fencing.ts';
-import { findingText } from '../findings/format.ts';
 import { formatTime } from '../text/time.ts';
 import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
 import { isOutage, namesOf, type Service } from './services.ts';
@@ -46,8 +46,8 @@ function offline(
     ...(absence.cause === undefined ? {} : { reason: absence.cause }),
     details: [
       ...(isFine ? [`All services are running on ${inWords(hosts.toSorted())}.`] : []),
-      ...(hasFailed ? [findingText(result)] : []),
-      ...(staysOff === undefined ? [] : [findingText(staysOff)]),
+      ...(hasFailed ? [diagnosticText(result)] : []),
+      ...(staysOff === undefined ? [] : [diagnosticText(staysOff)]),
       ...(!hasFailed && staysOff === undefined && result?.cause !== undefined
         ? [`It was fenced because ${result.cause}.`]
         : []),

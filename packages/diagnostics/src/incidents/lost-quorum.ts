@@ -1,6 +1,6 @@
 /** A partition without quorum is one incident, however many nodes are missing and services are stopped. */
+import { diagnosticText } from '@systole/kernel';
 import type { Incident } from '@systole/api';
-import { findingText } from '../findings/format.ts';
 import { are, instruction, inWords } from './phrases.ts';
 import { isOutage, namesOf } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
@@ -36,7 +36,7 @@ export function lostQuorum(situation: Situation): readonly Incident[] {
       level: down.length === 0 ? 'error' : 'down',
       title: `${node} has no quorum`,
       reason: why === undefined ? quorum.reason : `${why} (${quorum.reason})`,
-      details: [...(causes.length > 0 && down.length === 0 ? [] : [impact]), ...causes.map(findingText)],
+      details: [...(causes.length > 0 && down.length === 0 ? [] : [impact]), ...causes.map(diagnosticText)],
       ...(advice === undefined ? {} : { next: instruction(advice) }),
       resources: down,
       nodes: [node, ...missing],

@@ -1,7 +1,6 @@
 /** The status as one line for monitoring plugins: `OK: …`, `WARNING: …` or `CRITICAL: …`. */
 import type { StatusReport } from '@systole/api';
-import { printableValues } from '@systole/kernel';
-import { findingText } from '../findings/format.ts';
+import { diagnosticText, printableValues } from '@systole/kernel';
 import { isFailureIgnored } from '../findings/running.ts';
 import { statusFindings } from '../findings/findings.ts';
 import { statusIncidents } from './incidents.ts';
@@ -22,5 +21,5 @@ export function simpleStatus(rawReport: StatusReport, now: number): string {
   const counts = `${online} of ${report.nodes.length} nodes online, ${running} resource instances running`;
   const word = healthOf(report, now);
   if (found.length === 0) return `${word}: ${counts}`;
-  return `${word}: ${found.map(findingText).join('; ')} (${counts})`;
+  return `${word}: ${found.map(diagnosticText).join('; ')} (${counts})`;
 }

@@ -1,8 +1,7 @@
 /** Incidents for services that should be running and have not failed, but that the cluster has not started or promoted. */
 import type { Incident, Remedy, StatusFinding } from '@systole/api';
-import { sh } from '@systole/kernel';
+import { diagnosticText, sh } from '@systole/kernel';
 import { endStandby, removeConstraint, start } from '@systole/language/edits/remedies';
-import { findingText } from '../findings/format.ts';
 import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
 import { isAllInStandby, isOutage, namesOf, probeFailuresOf, type Service } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
@@ -38,7 +37,7 @@ export const missingPrimaries = (situation: Situation): readonly Incident[] =>
             ? 'its agent has not set a promotion score on any node'
             : 'it is running but has no promoted instance'),
         details: [
-          ...replicas.map(findingText),
+          ...replicas.map(diagnosticText),
           ...(dependents.length === 0 ? [] : [`As a result, ${are(dependents)} stopped too.`]),
         ],
         next:

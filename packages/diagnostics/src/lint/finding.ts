@@ -4,16 +4,6 @@ import { type AttributeSet, parseBoolean, unconditionalValues } from '@systole/c
 
 export type { Finding };
 
-interface Printable {
-  readonly level: string;
-  readonly text: string;
-  readonly advice?: string;
-}
-
-/** Formats a finding, with its advice on the following line. */
-export const formatLintFinding = ({ level, text, advice }: Printable): string =>
-  `${level}: ${text}${advice === undefined ? '' : `\n  → ${advice}`}`;
-
 /** Returns the findings of `after` that are not in `before`. */
 export function addedFindings<T extends Finding>(before: readonly Finding[], after: readonly T[]): readonly T[] {
   const known = new Set(before.map(({ text }) => text));

@@ -1,11 +1,9 @@
 /** Resources as they are configured, with templates, inheritance, defaults and rules resolved. */
+import type { Diagnostic } from '@systole/kernel';
 import type { AgentName, AttributeSet, Operation } from '@systole/cib';
 
 /** A problem with the configuration or the status. */
-export interface Message {
-  readonly level: 'error' | 'warning';
-  readonly text: string;
-}
+export type Message = Diagnostic<'error' | 'warning'>;
 
 /** What the meta attributes of any kind of resource mean. */
 export interface Settings {

@@ -25,8 +25,10 @@ export function witnessHasOneHolder({ witness }: ClusterSettings): Law {
       if (effect.type !== 'quorum') return undefined;
       holders.delete(own.daemon);
       const isFirst = !isCopy(own.machine) && own.members[0] === nodeIdOf(machineName(own.machine));
-      if (effect.state.state !== 'held' || !isFirst || !effect.state.reason.includes('with the device'))
-        return undefined;
+      const { state, decision } = effect.state;
+      if (state !== 'held' || !isFirst || decision === undefined) return undefined;
+      const present = decision.memory.base.voters.filter(({ node }) => own.members.includes(node));
+      if (decision.votes <= present.reduce((sum, { votes }) => sum + votes, 0)) return undefined;
       holders.add(own.daemon);
       const rival = lastReports.all.find(
         ({ daemon, machine, members }) =>

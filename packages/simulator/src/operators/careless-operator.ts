@@ -9,7 +9,7 @@ import { changeAddress, permanentLinks, planAddressChange, temporaryPort } from 
 import { cancel } from '@systole/procedures/cancel';
 import { crashTest } from '@systole/procedures/crash-test';
 import { planProof, prove } from '@systole/procedures/prove';
-import { warnOfDeparture } from '@systole/procedures/take-out';
+import { movingStep, warnOfDeparture } from '@systole/procedures/take-out';
 import { call, type Observation } from '@systole/procedures/host';
 import { restartNode } from '@systole/procedures/restart';
 import { isOnline } from '@systole/procedures/run';
@@ -187,7 +187,7 @@ export class CarelessOperator {
       },
       {
         ...options,
-        progress: (step) => (step.startsWith('moving') ? retire() : undefined),
+        progress: (step) => (step === movingStep(name) ? retire() : undefined),
         *act(runId) {
           retire();
           if (kind === 'stop' || kind === 'fence') see({ type: 'takingDown', target: node, runId });

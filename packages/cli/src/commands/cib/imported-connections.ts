@@ -3,9 +3,9 @@
  * cluster can neither see nor stop the resources there, and would start a second copy on a member.
  */
 import { type Configuration, type ConnectedNode, connectedNodes, resourcesPreferring } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { formatDiagnostic, SystoleError } from '@systole/kernel';
 import { connections } from '@systole/diagnostics/lint/connections';
-import { addedFindings, formatLintFinding } from '@systole/diagnostics/lint/finding';
+import { addedFindings } from '@systole/diagnostics/lint/finding';
 import type { Context } from '../../shell/context.ts';
 
 /**
@@ -18,7 +18,7 @@ export async function agreeToConnections(
   after: Configuration,
 ): Promise<boolean> {
   for (const finding of addedFindings(connections(before), connections(after)))
-    context.remark(formatLintFinding(finding));
+    context.remark(formatDiagnostic(finding));
   const old = new Set(connectedNodes(before).map(({ name }) => name));
   for (const node of connectedNodes(after)) {
     if (node.kind === 'bundle' || old.has(node.name)) continue;

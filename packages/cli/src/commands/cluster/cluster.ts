@@ -1,7 +1,6 @@
 /** `systole cluster`: starts, stops and waits for the local daemon, and reports cluster status and health. */
 import type { StatusReport } from '@systole/api';
-import { ignoreCodes, SystoleError } from '@systole/kernel';
-import { formatLintFinding } from '@systole/diagnostics/lint/finding';
+import { formatDiagnostic, ignoreCodes, SystoleError } from '@systole/kernel';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { durationArgument } from '../../shell/arguments.ts';
@@ -106,7 +105,7 @@ export async function health(context: Context): Promise<number> {
   const units = (await clusterHazards(cib, report)).map(({ text, advice }) => `${text}; ${advice}`);
   const lines = [
     ...found.map(formatStatusFinding),
-    ...findings.map(formatLintFinding),
+    ...findings.map(formatDiagnostic),
     ...units.map((text) => `warning: ${text}`),
     ...machine.map((text) => `this machine: ${text}`),
   ];

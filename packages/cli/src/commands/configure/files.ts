@@ -1,9 +1,9 @@
 /** Offline `configure`, which works on files without a daemon: `--base`, `--file`, `--to-xml` and `--from-xml`. */
+import { formatDiagnostic } from '@systole/kernel';
 import { type Cib, emptyCib, exportCib } from '@systole/cib';
 import { Session, withoutPrompt } from '@systole/language/session';
 import { readText } from '@systole/language/text/words';
 import { isQuitting } from '../../interpreter/script.ts';
-import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { addedViolations } from '@systole/diagnostics/lint/rules';
 import { readCibXml } from '../../shell/cib-xml.ts';
 import { readTextFile } from '../../shell/compressed-file.ts';
@@ -27,7 +27,7 @@ export function toXml(context: Context, args: readonly string[]): void {
   const configuration = session.draft.finish();
   printRemarks(context, session);
   for (const finding of addedViolations(base.configuration, configuration))
-    context.remark(formatLintFinding({ ...finding, level: 'warning' }));
+    context.remark(formatDiagnostic({ ...finding, level: 'warning' }));
   context.out(exportCib({ ...base, configuration }));
 }
 

@@ -156,7 +156,11 @@ function rebootHost({ context, session, update = '', isIfNeeded, say }: Reboot):
       const failure = machineProblem() ?? (await otherStarters(await client.cib(), await client.status())).problem;
       return failure === undefined ? { restart: isIfNeeded ? await neededRestart() : 'machine' } : { failure };
     },
-    restart: (what) => (what === 'machine' ? rebootMachine() : void controlDaemon('restart')),
+    restart: (what) => {
+      if (what === 'machine') return rebootMachine();
+      controlDaemon('restart');
+      return undefined;
+    },
   };
 }
 

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SystoleError } from '@systole/kernel';
-import { type AgentCommand, checkAgent, type Finding, formatAgentName, type Run } from '@systole/ra';
+import { type AgentCommand, checkAgent, type CheckResult, formatAgentName, type Run } from '@systole/ra';
 import { table } from '../../render/table.ts';
 import { pairArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
@@ -38,7 +38,7 @@ export async function test(context: Context, args: readonly string[]): Promise<n
   const { HA_RSCTMP: agentState } = process.env;
   const places = { ...agentPlaces(), ...(agentState === undefined ? {} : { agentState }) };
   const processes = new StartedProcesses();
-  const findings: Finding[] = [];
+  const findings: CheckResult[] = [];
   for await (const finding of checkAgent({
     agent,
     located,

@@ -7,11 +7,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { allPrimitives, type Cib, exportCib, maskSecrets, secretsIn, withoutSecrets } from '@systole/cib';
-import { printableJson, printableLines, SystoleError } from '@systole/kernel';
+import { formatDiagnostic, printableJson, printableLines, SystoleError } from '@systole/kernel';
 import { writePrivateFile } from '../../shell/private-file.ts';
 import { verifyFindings } from '../../editing/verify-findings.ts';
 import { printConfiguration } from '@systole/language/session';
-import { formatLintFinding } from '@systole/diagnostics/lint/finding';
 import { renderStatus } from '../../render/status.ts';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
@@ -81,7 +80,7 @@ async function collect(
       'verify.txt',
       async () =>
         verifyFindings((await context.client.cib()).configuration, await liveQuorumFacts(context))
-          .map(formatLintFinding)
+          .map(formatDiagnostic)
           .join('\n'),
     ],
     [

@@ -1,6 +1,6 @@
 /** `systole stonith prove`: runs the procedure, and reports whether the node has returned with a new boot. */
 import type { FencingProof } from '@systole/api';
-import { sh, SystoleError } from '@systole/kernel';
+import { formatDiagnostic, sh, SystoleError } from '@systole/kernel';
 import { planProof, prove } from '@systole/procedures/prove';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
@@ -39,7 +39,7 @@ export async function proveFencing(context: Context, [target = '']: readonly str
   // A later device or level may have succeeded after the first one had switched another machine.
   const { troubles: findings = [] } = await context.client.status();
   const distrusted = findings.filter(({ code, about }) => code === 'fencing.distrusted' && about.node === target);
-  for (const { text, advice } of distrusted) context.remark(`error: ${text}\n  → ${advice}`);
+  for (const finding of distrusted) context.remark(formatDiagnostic(finding));
   context.answer(proof, `fencing of ${target} is proven: ${proof.devices?.join(', ')} rebooted it`);
   return distrusted.length === 0 ? exitStatus.done : exitStatus.failed;
 }
