@@ -10,7 +10,7 @@ import type { Background } from './command.ts';
 export async function writeRemoteFile(lab: Lab, node: string, settings: object): Promise<string> {
   const folder = join(lab.folder, node);
   await mkdir(folder, { recursive: true });
-  const { lines } = await lab.ask<RemoteKey>('n1', 'GET', `${routes.remoteKey}?node=${node}`);
+  const { lines } = await lab.ask<RemoteKey>('n1', 'GET', `${routes.getRemoteKey.path}?node=${node}`);
   await writeFile(join(folder, 'remote-key'), `${lines.join('\n')}\n`, { mode: 0o600 });
   return lab.file(join(node, 'remote.yaml'), JSON.stringify({ cluster: 'lab', node, state: 'state', ...settings }));
 }

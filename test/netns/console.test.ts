@@ -101,7 +101,7 @@ describe.for(ways)('the console, by %s', { ...skipIf(unmet, notHere), timeout: 4
     const ask = ['curl', '-sS', '--unix-socket', '/run/systole/systole.sock', '-H', 'content-type: application/json'];
     const answer = await cluster.lab
       .machine('n1')
-      .run(...asCarol, ...ask, '-d', '{}', `http://n1${routes.consoleLink}`);
+      .run(...asCarol, ...ask, '-d', '{}', `http://n1${routes.createConsoleLink.path}`);
     return (JSON.parse(answer) as ConsoleLink).url;
   }
 

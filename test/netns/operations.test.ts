@@ -67,9 +67,9 @@ describe('the cluster', skipIf(notHere), () => {
       await lab.settled(nodes, 180_000);
       const statements = ['primitive a ocf:systole:dummy', 'primitive b ocf:systole:dummy'];
       await lab.trySystole('n1', ['configure'], statements.join('\n'));
-      const { cib } = await lab.ask<{ readonly cib: Cib }>('n1', 'GET', routes.cib);
+      const { cib } = await lab.ask<{ readonly cib: Cib }>('n1', 'GET', routes.getCib.path);
       const change = (node: string, edit: Partial<Configuration>): Promise<unknown> =>
-        lab.ask(node, 'POST', routes.change, {
+        lab.ask(node, 'POST', routes.changeConfiguration.path, {
           change: diff(cib, { ...cib, configuration: { ...cib.configuration, ...edit } }),
         });
 
@@ -98,7 +98,7 @@ describe('the cluster', skipIf(notHere), () => {
       });
       await Promise.all(writers);
       await lab.settled(nodes);
-      const after = await lab.ask<{ readonly cib: Cib }>('n3', 'GET', routes.cib);
+      const after = await lab.ask<{ readonly cib: Cib }>('n3', 'GET', routes.getCib.path);
       expect(after.cib.configuration.tags).toHaveLength(120);
     } finally {
       await lab.close();

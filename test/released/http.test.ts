@@ -28,7 +28,8 @@ test('routes keep the fields of their responses', async () => {
     answers[name in answers ? `${name} again` : name] = await describeAnswer(one, method, path, body);
     one.run(3000);
   }
-  expectKept('routes', { paths: routes, answers }, readers);
+  const paths = Object.fromEntries(Object.entries(routes).map(([id, { path }]) => [id, path]));
+  expectKept('routes', { paths, answers }, readers);
 });
 
 test('metrics keep their names and labels', async () => {

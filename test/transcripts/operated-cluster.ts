@@ -105,7 +105,7 @@ export class OperatedCluster {
     const [program = '', ...argv] = typeof line === 'string' ? line.split(' ') : line;
     const body = [program, instance, ...argv].map((word) => `${word.length}:${word},`).join('');
     const request = { method: 'POST', headers: { 'x-systole-user': 'root' }, body };
-    const response = await this.#whileTimePasses(Promise.resolve(this.#api.request(routes.agentCommand, request)));
+    const response = await this.#whileTimePasses(Promise.resolve(this.#api.request(routes.runTool.path, request)));
     const text = await response.text();
     return /^x 0$/m.test(text) ? undefined : text;
   }

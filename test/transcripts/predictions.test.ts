@@ -39,8 +39,8 @@ function status(): ReturnType<typeof statusReport> {
 }
 
 const daemon = createServer(({ url }, response) => {
-  if (url === routes.status) response.end(JSON.stringify(status()));
-  else if (url === routes.cib) response.end(JSON.stringify({ cib: withQuorum(cluster.cib, true) }));
+  if (url === routes.getStatus.path) response.end(JSON.stringify(status()));
+  else if (url === routes.getCib.path) response.end(JSON.stringify({ cib: withQuorum(cluster.cib, true) }));
   else response.writeHead(503).end();
 });
 

@@ -1,31 +1,48 @@
-/** The HTTP API reference and its OpenAPI description, from the route catalog and the types of `@systole/api`. */
-import { join } from 'node:path';
-import { statusOfCode } from '@systole/api';
-import { createGenerator } from 'ts-json-schema-generator';
-import { read, root } from '../../test/support/repository.ts';
+/** The HTTP API reference and its OpenAPI description, from the route table and the types of `@systole/api`. */
+import { type ErrorBody, type Permission, type Route, routes as routeTable, statusOfCode } from '@systole/api';
+import { read } from '../../test/support/repository.ts';
 import { code, type Sections, sentence, table } from './markdown.ts';
-import { errorCatalog, type Route, routeCatalog } from './route-catalog.ts';
+import { routeSchemas } from './route-schemas.ts';
 
-interface Schema {
-  readonly properties?: Readonly<Record<string, Schema>>;
-}
+const errorCatalog: Readonly<Record<ErrorBody['error']['code'], string>> = {
+  invalid: 'The request is malformed, or the change is invalid.',
+  signIn: 'The web console requires a sign-in.',
+  permission: 'The caller does not have permission.',
+  notFound: 'The route or object does not exist.',
+  conflict: 'The configuration has changed since it was read. `details.conflicts` lists the differences.',
+  refused: 'The request is valid, but not allowed in the current state.',
+  tooMany: 'Too many requests. Retry after `details.retryMs` milliseconds.',
+  failed: 'The operation failed.',
+  unavailable: 'The daemon cannot handle the request at the moment.',
+  noQuorum: 'This node has no quorum. Nothing was changed.',
+  timedOut: 'The request timed out. A change may still have taken effect.',
+};
+
+const permissionCatalog: Readonly<Record<Permission, string>> = {
+  none: 'ACLs do not apply.',
+  filtered: "The response omits what the caller's ACL roles hide.",
+  read: 'With ACLs, requires read access to the whole CIB.',
+  write: 'With ACLs, requires write access to the whole CIB.',
+  targets: 'With ACLs, requires access to whatever the request affects.',
+  root: 'Requires root.',
+};
 
 export function httpSections(): Sections {
-  const routeTable = (routes: readonly Route[]): string =>
+  const tableOf = (routes: readonly Route[]): string =>
     table(
       ['Route', 'Description', 'Parameters'],
-      routes.map(({ method, path, summary, parameters = {} }) => [
+      routes.map(({ method, path, summary, parameters }) => [
         code(`${method} ${path}`),
         sentence(summary),
-        Object.entries(parameters)
+        Object.entries(parameters?.descriptions ?? {})
           .map(([name, description]) => `${code(name)}: ${description}`)
           .join(' '),
       ]),
     );
-  const routes = Object.values(routeCatalog);
+  const routes = Object.values<Route>(routeTable);
   return {
-    socket: routeTable(routes.filter(({ monitoring }) => monitoring !== 'only')),
-    monitoring: routeTable(routes.filter(({ monitoring }) => monitoring !== undefined)),
+    socket: tableOf(routes.filter(({ monitoring }) => monitoring !== 'only')),
+    monitoring: tableOf(routes.filter(({ monitoring }) => monitoring !== undefined)),
     errors: table(
       ['Code', 'HTTP status', 'Meaning'],
       Object.entries(statusOfCode).map(([name, status]) => [
@@ -45,10 +62,10 @@ const monitoringServer = {
 };
 
 export function openApiDescription(): object {
-  const { RouteBodies: bodies, ...schemas } = jsonSchemas();
+  const { bodies, schemas } = routeSchemas();
   const paths: Record<string, Record<string, object>> = {};
-  for (const [operationId, route] of Object.entries(routeCatalog)) {
-    const { request, response } = bodies?.properties?.[operationId]?.properties ?? {};
+  for (const [operationId, route] of Object.entries<Route>(routeTable)) {
+    const { request, response } = bodies[operationId] ?? {};
     (paths[route.path] ??= {})[route.method.toLowerCase()] = { operationId, ...operation(route, request, response) };
   }
   return {
@@ -74,13 +91,14 @@ export function openApiDescription(): object {
 
 const json = (schema: object): object => ({ 'application/json': { schema } });
 
-function operation(route: Route, request: Schema | undefined, response: Schema | undefined): object {
-  const { method, path, summary, parameters = {}, mediaType, monitoring, statuses = {} } = route;
+function operation(route: Route, request: object | undefined, response: object | undefined): object {
+  const { method, path, summary, permission, parameters, mediaType, monitoring, statuses = {} } = route;
   const text = mediaType === undefined ? undefined : { [mediaType]: { schema: { type: 'string' } } };
   const requestContent = request === undefined ? (method === 'POST' ? text : undefined) : json(request);
   return {
     summary,
-    parameters: Object.entries(parameters).map(([name, description]) => {
+    description: permissionCatalog[permission],
+    parameters: Object.entries(parameters?.descriptions ?? {}).map(([name, description]) => {
       const isInPath = path.includes(`{${name}}`);
       return { name, in: isInPath ? 'path' : 'query', required: isInPath, description, schema: { type: 'string' } };
     }),
@@ -96,23 +114,4 @@ function operation(route: Route, request: Schema | undefined, response: Schema |
     // The empty requirement stands for the socket, and for endpoints that were opened with --open.
     security: monitoring && [{ bearerToken: [] }, { tokenAsPassword: [] }, {}],
   };
-}
-
-/** The JSON schemas of `RouteBodies`, `ErrorBody` and every named type that they use. */
-function jsonSchemas(): Readonly<Record<string, Schema>> {
-  const generator = createGenerator({
-    path: join(root, 'tools/docs/route-catalog.ts'),
-    tsconfig: join(root, 'tsconfig.json'),
-    skipTypeCheck: true,
-    additionalProperties: true,
-    encodeRefs: false,
-  });
-  const definitions = {
-    ...generator.createSchema('RouteBodies').definitions,
-    ...generator.createSchema('ErrorBody').definitions,
-  };
-  return JSON.parse(JSON.stringify(definitions).replaceAll('#/definitions/', '#/components/schemas/')) as Record<
-    string,
-    Schema
-  >;
 }

@@ -1,47 +1,21 @@
 /**
- * Typed client for the daemon's HTTP API. The caller supplies the transport (a Unix socket in the shell, `app.request`
- * in tests), so this package does no I/O.
+ * Typed client for the daemon's HTTP API, with one method for each JSON route in `routes.ts`. The caller supplies the
+ * transport (a Unix socket in the shell, `app.request` in tests), so this package does no I/O.
  */
-import type { Change, Cib, CibVersion, Configuration } from '@systole/cib';
+import type { Change, Cib, Configuration } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
-import type {
-  ConsoleAccess,
-  ConsoleLink,
-  ConsoleRequest,
-  RevokeSessionsRequest,
-  LinkRequest,
-  MetricsAccess,
-  MetricsRequest,
-  SessionsRevoked,
-} from './console-settings.ts';
-import type {
-  AttributesRequest,
-  CleanUpRequest,
-  DeviceRequest,
-  FenceRequest,
-  NetworkRequest,
-  Override,
-  TrustDeviceRequest,
-} from './requests.ts';
-import type { Finding } from './console.ts';
-import type { ConfigurationRow, HistoryTopic } from './history.ts';
-import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
-import type { ResourceLogs } from './resource-logs.ts';
-import { type ErrorBody, routes } from './routes.ts';
-import type {
-  AlertTestRow,
-  EventRow,
-  FencingRow,
-  Gathered,
-  KeyReport,
-  NetworkReport,
-  RemoteKey,
-  StatusReport,
-  TransitionRow,
-} from './status.ts';
-
-import type { ServiceSurveyRequest } from './service-survey.ts';
-import type { TakeoverRequest } from './takeover.ts';
+import type { ErrorBody } from './errors.ts';
+import type { HistoryTopic } from './history.ts';
+import type { Route } from './route.ts';
+import {
+  type JsonRouteId,
+  type ParametersOf,
+  type RequestOf,
+  type ResponseOf,
+  routes,
+  type Versioned,
+} from './routes.ts';
+import type { EventRow, Gathered, StatusReport } from './status.ts';
 
 export { routes } from './routes.ts';
 
@@ -55,14 +29,6 @@ export interface TransportRequest {
   readonly timeoutMs?: number;
 }
 
-/** The daemon limits fencing to `fencing-timeout` for each device that it tries. This only catches a hung daemon. */
-const fenceTimeoutMs = 4 * 3_600_000;
-
-/**
- * Timeout for cluster-wide queries. Members have 8 s to reply, and compressing the replies is slow on a busy machine.
- */
-const GATHER_MS = 30_000;
-
 export interface Transport {
   /** @throws SystoleError `unavailable` if no daemon is listening, `permission` if access to the socket is denied. */
   request(request: TransportRequest): Promise<{ readonly status: number; readonly body: string }>;
@@ -70,283 +36,89 @@ export interface Transport {
   lines(path: string): AsyncIterable<string>;
 }
 
-export interface Versioned {
-  readonly version: CibVersion;
-  readonly text: string;
-  /** Problems that admission control found in the change but that did not cause it to be rejected. */
-  readonly warnings?: readonly Finding[];
-}
+/** The fields of the request body and the query parameters, in one object. */
+type Input<Id extends JsonRouteId> = RequestOf<Id> & ParametersOf<Id> & object;
 
-interface ChangeOptions {
-  readonly ifEpoch?: number;
-  readonly command?: string;
-  readonly override?: Override | undefined;
-}
+/** The input may be omitted if it has no required field. */
+type RouteMethods = {
+  readonly [Id in JsonRouteId]: (
+    ...input: Record<string, never> extends Input<Id> ? [input?: Input<Id>] : [input: Input<Id>]
+  ) => Promise<ResponseOf<Id>>;
+};
+
+/** The base class of `Client`. A class cannot declare members that come from a mapped type. */
+const RouteClient = function (this: Record<string, unknown>, transport: Transport): void {
+  for (const [id, route] of Object.entries<Route>(routes))
+    if (route.response !== undefined) this[id] = (input = {}) => send(transport, route, input);
+} as unknown as new (transport: Transport) => RouteMethods;
+
+type ChangeOptions = Omit<Input<'changeConfiguration'>, 'change'>;
 
 /**
- * Adds `override` to the query string. It is not in the body because daemons of an earlier release reject unknown
- * fields.
+ * The methods declared here are shorthands for the most frequent calls. If the daemon rejects a request, the method
+ * throws a SystoleError with the daemon's code and message.
  */
-const overridden = (path: string, override: Override | undefined): string =>
-  override === undefined ? path : `${path}?override=${override}`;
-
-/** If the daemon rejects a request, the method throws a SystoleError with the daemon's code and message. */
-export class Client {
+export class Client extends RouteClient {
   readonly #transport: Transport;
 
   constructor(transport: Transport) {
+    super(transport);
     this.#transport = transport;
   }
 
   status(): Promise<StatusReport> {
-    return this.#get(routes.status);
-  }
-
-  /** `wait`: also for the analysis of a large cluster, which takes up to ten seconds per node. */
-  resilience({ wait }: { readonly wait: boolean }): Promise<Resilience> {
-    return wait ? this.#get(routes.resilience, 600_000) : this.#get(`${routes.resilience}?wait=false`);
-  }
-
-  previewResilience(request: ResiliencePreviewRequest): Promise<ResiliencePreview> {
-    return this.#post(routes.resiliencePreview, request);
+    return this.getStatus();
   }
 
   async cib(): Promise<Cib> {
-    return (await this.#get<{ readonly cib: Cib }>(routes.cib)).cib;
+    return (await this.getCib()).cib;
   }
 
-  /** Resolves once a quorum of members has written the change to disk. */
-  change(change: Change, { override, ...options }: ChangeOptions = {}): Promise<Versioned> {
-    return this.#post(overridden(routes.change, override), { change, ...options });
+  change(change: Change, options: ChangeOptions = {}): Promise<Versioned> {
+    return this.changeConfiguration({ change, ...options });
   }
 
-  replace(configuration: Configuration, { override, ...options }: ChangeOptions = {}): Promise<Versioned> {
-    return this.#post(overridden(routes.replace, override), { configuration, ...options });
-  }
-
-  async configurations(): Promise<readonly ConfigurationRow[]> {
-    return (await this.#get<{ readonly configurations: readonly ConfigurationRow[] }>(routes.configurations))
-      .configurations;
-  }
-
-  /** The configuration as of `epoch`. The last 100 are retained. */
-  async configurationAt(epoch: number): Promise<Configuration> {
-    return (await this.#get<{ readonly configuration: Configuration }>(`${routes.configurationAt}?epoch=${epoch}`))
-      .configuration;
-  }
-
-  undo(epoch: number, override?: Override): Promise<Versioned> {
-    return this.#post(overridden(routes.undo, override), { epoch });
-  }
-
-  setAttributes(request: AttributesRequest): Promise<unknown> {
-    return this.#post(routes.attributes, request);
-  }
-
-  cleanUp(request: CleanUpRequest): Promise<unknown> {
-    return this.#post(routes.cleanUp, request);
-  }
-
-  /** Resolves once the node is fenced, which can take minutes with some devices. */
-  fence(request: FenceRequest): Promise<{ readonly target: string; readonly reason: string }> {
-    return this.#post(routes.fence, request, fenceTimeoutMs);
-  }
-
-  readmit(target: string): Promise<unknown> {
-    return this.#post(routes.readmit, { target });
-  }
-
-  confirmDown(target: string): Promise<unknown> {
-    return this.#post(routes.confirmDown, { target });
-  }
-
-  async fencingHistory(): Promise<readonly FencingRow[]> {
-    return (await this.#get<{ readonly history: readonly FencingRow[] }>(routes.fencingHistory)).history;
-  }
-
-  cleanFencingHistory(target?: string): Promise<unknown> {
-    return this.#post(
-      `${routes.fencingHistory}/clean${target === undefined ? '' : `?target=${encodeURIComponent(target)}`}`,
-      {},
-    );
-  }
-
-  /** Resolves once every delivery has finished or timed out. */
-  async testAlerts(alert?: string): Promise<readonly AlertTestRow[]> {
-    const request = alert === undefined ? {} : { alert };
-    const answer = await this.#post<{ readonly recipients: readonly AlertTestRow[] }>(
-      routes.testAlerts,
-      request,
-      180_000,
-    );
-    return answer.recipients;
-  }
-
-  device(request: DeviceRequest): Promise<{
-    readonly isOk: boolean;
-    readonly reason: string;
-    readonly targets?: readonly string[];
-    readonly isOn?: boolean;
-  }> {
-    return this.#post(routes.device, request, fenceTimeoutMs);
-  }
-
-  trustDevice(request: TrustDeviceRequest): Promise<{ readonly wasDistrusted: boolean }> {
-    return this.#post(routes.trustDevice, request);
-  }
-
-  devices(target: string): Promise<{ readonly devices: readonly string[] } & Partial<FencingMeans>> {
-    return this.#get(`${routes.devices}?target=${encodeURIComponent(target)}`, fenceTimeoutMs);
-  }
-
-  messaging(): Promise<Readonly<Record<string, unknown>>> {
-    return this.#get(routes.messaging);
-  }
-
-  /** Writes the last minute of messaging activity to a file on the daemon's machine, and returns its path. */
-  async recordMessaging(): Promise<string> {
-    return (await this.#post<{ readonly path: string }>(routes.recordMessaging, {})).path;
-  }
-
-  quorum(): Promise<Readonly<Record<string, unknown>>> {
-    return this.#get(routes.quorum);
-  }
-
-  quorumProceed(): Promise<unknown> {
-    return this.#post(routes.quorumProceed, {});
-  }
-
-  quorumForce(): Promise<unknown> {
-    return this.#post(routes.quorumForce, {});
-  }
-
-  /** The link and timing settings in effect on the queried node. */
-  network(): Promise<NetworkReport> {
-    return this.#get(routes.network);
-  }
-
-  /** Resolves once the change is applied on all nodes, or rolled back on all. */
-  changeNetwork(change: NetworkRequest['change'], isDryRun = false): Promise<unknown> {
-    return this.#post(routes.network, { change, ...(isDryRun ? { isDryRun } : {}) });
-  }
-
-  keys(): Promise<KeyReport> {
-    return this.#get(routes.keys);
-  }
-
-  /**
-   * Resolves once the new key is on this node's disk. The rotation continues in the background; `keys` reports its
-   * progress.
-   */
-  rotateKey(without: readonly string[]): Promise<{ readonly to: number }> {
-    return this.#post(routes.rotateKey, { without });
-  }
-
-  async transitions(): Promise<readonly TransitionRow[]> {
-    return (await this.#get<{ readonly transitions: readonly TransitionRow[] }>(routes.transitions)).transitions;
-  }
-
-  /** The events that this daemon has retained, oldest first, starting at number `since`. */
-  async events(since = 0): Promise<readonly EventRow[]> {
-    return (await this.#get<{ readonly events: readonly EventRow[] }>(`${routes.events}?since=${since}`)).events;
+  replace(configuration: Configuration, options: ChangeOptions = {}): Promise<Versioned> {
+    return this.replaceConfiguration({ configuration, ...options });
   }
 
   /** Collects data from all members. `since` is in milliseconds since the Unix epoch. */
   gather(what: 'events' | 'files' | 'inputs' | 'likeness', since = 0, topic?: HistoryTopic): Promise<Gathered> {
-    return this.#get(
-      `${routes.gather}?what=${what}&since=${since}${topic === undefined ? '' : `&topic=${topic}`}`,
-      GATHER_MS,
-    );
-  }
-
-  resourceLogs(resource: string, lines: number): Promise<ResourceLogs> {
-    return this.#get(`${routes.resourceLogs}?resource=${encodeURIComponent(resource)}&lines=${lines}`, GATHER_MS);
-  }
-
-  surveyService(request: ServiceSurveyRequest): Promise<Gathered> {
-    return this.#post(routes.serviceSurvey, request, GATHER_MS);
-  }
-
-  /** Runs takeover steps on the given nodes and returns the resulting state of every node. */
-  takeover(request: TakeoverRequest): Promise<Gathered> {
-    return this.#post(routes.takeover, request, GATHER_MS);
-  }
-
-  /** Has every member test its connection to a remote node, without taking the node over. */
-  checkRemote(node: string, server: string, port: number): Promise<Gathered> {
-    const query = new URLSearchParams({ what: 'remote', node, server, port: String(port) });
-    return this.#get(`${routes.gather}?${query.toString()}`, GATHER_MS);
-  }
-
-  remoteKey(node: string): Promise<RemoteKey> {
-    return this.#get(`${routes.remoteKey}?node=${encodeURIComponent(node)}`);
+    return this.queryMembers({ what, since, topic });
   }
 
   /** Fetches the policy engine's input for a transition from the node that stores it. */
   gatherInput(transition: string): Promise<Gathered> {
-    return this.#get(`${routes.gather}?what=input&transition=${encodeURIComponent(transition)}`, GATHER_MS);
+    return this.queryMembers({ what: 'input', transition });
   }
 
   /** Streams events as they occur. */
   async *eventStream(): AsyncGenerator<EventRow> {
-    for await (const line of this.#transport.lines(routes.eventStream)) {
+    for await (const line of this.#transport.lines(routes.streamEvents.path)) {
       if (line.startsWith('data:')) yield JSON.parse(line.slice('data:'.length)) as EventRow;
     }
   }
-
-  /** Resolves to true once the cluster is idle, or to false after `timeoutMs`. */
-  async waitUntilIdle(timeoutMs: number): Promise<boolean> {
-    const path = `${routes.wait}?timeout=${timeoutMs}`;
-    return (await this.#get<{ readonly isIdle: boolean }>(path, timeoutMs + 5000)).isIdle;
-  }
-
-  /** Makes the node leave the cluster gracefully and its daemon exit. Resolves immediately. */
-  shutDown(): Promise<unknown> {
-    return this.#post(routes.shutDown, {});
-  }
-
-  enableMetrics(request: MetricsRequest): Promise<MetricsAccess> {
-    return this.#post(routes.enableMetrics, request);
-  }
-
-  disableMetrics(): Promise<unknown> {
-    return this.#post(routes.disableMetrics, {});
-  }
-
-  enableConsole(request: ConsoleRequest): Promise<ConsoleAccess> {
-    return this.#post(routes.enableConsole, request);
-  }
-
-  disableConsole(): Promise<unknown> {
-    return this.#post(routes.disableConsole, {});
-  }
-
-  consoleLink(request: LinkRequest): Promise<ConsoleLink> {
-    return this.#post(routes.consoleLink, request);
-  }
-
-  revokeSessions(request: RevokeSessionsRequest): Promise<SessionsRevoked> {
-    return this.#post(routes.endPasses, request);
-  }
-
-  async metrics(): Promise<string> {
-    const { status, body } = await this.#transport.request({ method: 'GET', path: routes.metrics });
-    return status === 200 ? body : thrown(status, body);
-  }
-
-  async #get<T>(path: string, timeoutMs?: number): Promise<T> {
-    const timeout = timeoutMs === undefined ? {} : { timeoutMs };
-    return parsed(await this.#transport.request({ method: 'GET', path, ...timeout }));
-  }
-
-  async #post<T>(path: string, body: unknown, timeoutMs?: number): Promise<T> {
-    const timeout = timeoutMs === undefined ? {} : { timeoutMs };
-    return parsed(await this.#transport.request({ method: 'POST', path, body: JSON.stringify(body), ...timeout }));
-  }
 }
 
-const parsed = <T>({ status, body }: { readonly status: number; readonly body: string }): T =>
-  status >= 200 && status < 300 ? (JSON.parse(body) as T) : thrown(status, body);
+async function send(transport: Transport, route: Route, input: Readonly<Record<string, unknown>>): Promise<unknown> {
+  const { method, parameters } = route;
+  const isParameter = (name: string): boolean => parameters?.descriptions[name] !== undefined;
+  const fields = Object.entries(input).filter(([, value]) => value !== undefined);
+  const query = fields
+    .filter(([name]) => isParameter(name))
+    .map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`)
+    .join('&');
+  const timeoutMs = typeof route.timeoutMs === 'function' ? route.timeoutMs(input as never) : route.timeoutMs;
+  const { status, body } = await transport.request({
+    method,
+    path: query === '' ? route.path : `${route.path}?${query}`,
+    ...(method === 'GET'
+      ? {}
+      : { body: JSON.stringify(Object.fromEntries(fields.filter(([name]) => !isParameter(name)))) }),
+    ...(timeoutMs === undefined ? {} : { timeoutMs }),
+  });
+  return status >= 200 && status < 300 ? (JSON.parse(body) as unknown) : thrown(status, body);
+}
 
 function thrown(status: number, body: string): never {
   let error: ErrorBody['error'] | undefined;

@@ -16,14 +16,6 @@ export const consoleFiles = {
   socket: 'console.sock',
 } as const;
 
-/** Monitoring routes. `systole-console` serves them and forwards them to the daemon under the same paths. */
-export const monitoringRoutes = {
-  metrics: '/metrics',
-  health: '/health',
-  /** `/here/RESOURCE?role=promoted`. */
-  here: '/here',
-} as const;
-
 export interface ListenAddress {
   /** Absent: listen on all addresses. */
   readonly host?: string;

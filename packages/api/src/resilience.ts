@@ -61,7 +61,7 @@ export interface FencingMeans {
   /** Devices that only other members may use. */
   readonly otherDevices: readonly string[];
   /** Present if the configuration and the recorded failures show that the node cannot be fenced. */
-  readonly problem?: WeakPoint;
+  readonly problem?: WeakPoint & { readonly kind?: string };
 }
 
 /** The predicted result of losing one component. */

@@ -447,6 +447,17 @@ export interface NetworkReport {
     readonly mode: string;
     readonly priority: number;
     readonly mtu: number;
+    readonly family?: 4 | 6;
+    /** This node's address on the link. */
+    readonly host?: string;
+    readonly port?: number;
+    /** The multicast group. */
+    readonly group?: string;
+    /** The configured unicast addresses, by node ID. */
+    readonly peers?: readonly {
+      readonly node: number;
+      readonly address: { readonly host: string; readonly port: number };
+    }[];
   }[];
   readonly linkMode: string;
   /** Milliseconds. */

@@ -160,7 +160,8 @@ export function sbdStopProblem(
   };
 }
 
-const literals = <T extends string>(values: readonly T[]) => Type.Union(values.map((value) => Type.Literal(value)));
+const literals = <T extends string>(values: readonly T[]) =>
+  Type.Unsafe<T>(Type.Union(values.map((value) => Type.Literal(value))));
 
 const act = Type.Union([
   strictObject({

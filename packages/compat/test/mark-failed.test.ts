@@ -8,7 +8,7 @@ test('crm_resource --fail triggers recovery of a running resource, and is refuse
   const one = new OneNode();
   const call = async (...argv: readonly string[]): Promise<string> => {
     const body = netstrings('crm_resource', '', ...argv);
-    const answer = one.app.request(routes.agentCommand, { method: 'POST', body });
+    const answer = one.app.request(routes.runTool.path, { method: 'POST', body });
     return (await answer).text();
   };
   const { body } = await one.get('/v1/cib');

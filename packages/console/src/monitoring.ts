@@ -1,8 +1,15 @@
 /** The endpoints for Prometheus, uptime monitors and load balancers. They have their own port and their own token. */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { type ConsoleSettings, monitoringRoutes as paths, type OpenToAll, selectMetrics } from '@systole/api';
+import { type ConsoleSettings, type OpenToAll, routes, selectMetrics } from '@systole/api';
 import { type Context, Hono } from 'hono';
 import type { DaemonClient, DaemonAnswer } from './daemon.ts';
+
+/** These are forwarded to the daemon under the same paths. */
+const paths = {
+  metrics: routes.getMetrics.path,
+  health: routes.getHealth.path,
+  here: routes.isResourceHere.path.replace('/{resource}', ''),
+};
 
 interface Sources {
   readonly settings: () => ConsoleSettings;

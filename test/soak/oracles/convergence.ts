@@ -55,13 +55,13 @@ async function readmit({ cluster, report }: Soak, statuses: readonly StatusRepor
   for (const { node, nodes } of statuses)
     for (const { name: target } of nodes.filter(({ keptOutMs }) => keptOutMs !== undefined))
       await cluster.lab
-        .ask(node, 'POST', routes.readmit, { target })
+        .ask(node, 'POST', routes.readmitNode.path, { target })
         .catch(({ message }: Error) => report.log(`${node} cannot readmit ${target}: ${message}`));
 }
 
 async function cleanUp(cluster: SoakCluster, { node, nodes, failures, procedure }: StatusReport): Promise<void> {
   if (procedure !== undefined) await cluster.shell(node, 'cluster', 'cancel');
-  const { members = [] } = await cluster.lab.ask<NetworkReport>(node, 'GET', routes.network);
+  const { members = [] } = await cluster.lab.ask<NetworkReport>(node, 'GET', routes.getNetwork.path);
   for (const { name } of members.filter(({ votes }) => votes === 0))
     await cluster.shell(node, 'quorum', 'votes', `${name}=1`);
   for (const { name } of nodes.filter(({ standby }) => standby)) await cluster.shell(node, 'node', 'online', name);

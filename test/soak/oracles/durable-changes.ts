@@ -51,7 +51,11 @@ export class ChangeWriters {
     const { nodes } = cluster.topology;
     const configurations = await Promise.all(
       nodes.map(async (node) => {
-        const reply = await cluster.lab.ask<{ cib: { configuration: { tags: Tag[] } } }>(node, 'GET', routes.cib);
+        const reply = await cluster.lab.ask<{ cib: { configuration: { tags: Tag[] } } }>(
+          node,
+          'GET',
+          routes.getCib.path,
+        );
         return reply.cib.configuration;
       }),
     );
@@ -73,6 +77,6 @@ export class ChangeWriters {
   async #edit(node: string, type: 'insert' | 'remove', tags: readonly Tag[]): Promise<void> {
     const edits = tags.map((value) => ({ type, path: ['configuration', 'tags'], value }));
     const change = { base: { adminEpoch: 0, epoch: 0, updates: 0 }, edits };
-    await this.#soak.cluster.lab.ask(node, 'POST', routes.change, { change });
+    await this.#soak.cluster.lab.ask(node, 'POST', routes.changeConfiguration.path, { change });
   }
 }

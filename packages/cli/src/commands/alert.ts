@@ -4,7 +4,7 @@ import { exitStatus } from '../shell/failure.ts';
 import { table } from '../render/table.ts';
 
 export async function testAlerts(context: Context, [alert]: readonly string[]): Promise<number> {
-  const rows = await context.client.testAlerts(alert);
+  const { recipients: rows } = await context.client.testAlerts(alert === undefined ? {} : { alert });
   context.answer(rows, () =>
     rows.length === 0
       ? 'no alerts are configured; to add one: systole configure alert ops systole:mail to ops@example.com'

@@ -33,7 +33,7 @@ export async function disableConsole(context: Context): Promise<void> {
 export async function link(context: Context, args: readonly string[], advice = ''): Promise<void> {
   const { look, for: span } = readCommandOptions(args, consoleLinkOptions).values;
   const forMs = span === undefined ? undefined : durationArgument(span);
-  const made = await context.client.consoleLink(defined({ look, forMs }));
+  const made = await context.client.createConsoleLink(defined({ look, forMs }));
   context.answer(
     made,
     () => `${made.url}\n\nThis sign-in link is single-use and expires in ten minutes.${about(made)}${advice}`,
@@ -46,7 +46,7 @@ export async function revokeSessions(context: Context, args: readonly string[]):
   const [user] = positionals;
   if (user === '' || positionals.length > (values.all === true ? 0 : 1))
     throw new UsageError('specify one user, or --all');
-  const ended = await context.client.revokeSessions(
+  const ended = await context.client.endConsoleSessions(
     values.all === true ? { all: true } : user === undefined ? {} : { user },
   );
   const later =

@@ -22,11 +22,11 @@ export function generateKey(context: Context, args: readonly string[], where = '
 export async function rotateKey(context: Context, args: readonly string[]): Promise<void> {
   const { without: lists = [] } = readCommandOptions(args, rotateKeyOptions).values;
   const without = lists.flatMap((names) => names.split(',')).filter((name) => name !== '');
-  const { to } = await context.client.rotateKey(without);
+  const { to } = await context.client.rotateKey({ without });
   context.remark(`rotating to key ${to}: all members accept it, switch to it, and then discard the old key`);
   const wait = { what: 'the key rotation', timeoutMs: TIMEOUT_MS, pollMs: POLL_INTERVAL_MS };
-  await until(wait, async () => (await context.client.keys()).rotation?.to !== to);
-  const report = await context.client.keys();
+  await until(wait, async () => (await context.client.getKeys()).rotation?.to !== to);
+  const report = await context.client.getKeys();
   if (report.rotation?.to === to) {
     context.answer(
       report,
@@ -43,7 +43,7 @@ export async function rotateKey(context: Context, args: readonly string[]): Prom
 }
 
 export async function keyStatus(context: Context): Promise<void> {
-  const report = await context.client.keys();
+  const report = await context.client.getKeys();
   context.answer(report, () => renderKeys(report));
 }
 

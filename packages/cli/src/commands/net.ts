@@ -7,7 +7,7 @@ import { UsageError } from '../shell/failure.ts';
 import { changeOnAllNodes } from './cluster/cluster-settings.ts';
 
 export async function showNetwork(context: Context): Promise<void> {
-  const facts = await context.client.messaging();
+  const facts = await context.client.getMessaging();
   const { renderNetwork } = await import('../render/network.ts');
   context.answer(facts, () => renderNetwork(facts));
 }
@@ -16,7 +16,7 @@ const noLink = (link: string | number, ids: readonly number[]): SystoleError =>
   new SystoleError('notFound', `link ${link} does not exist; configured links: ${ids.join(', ')}`);
 
 export async function showLinks(context: Context, args: readonly string[]): Promise<void> {
-  const facts = await context.client.messaging();
+  const facts = await context.client.getMessaging();
   const { linksOf, renderLinks } = await import('../render/network.ts');
   const all = linksOf(facts);
   const [wanted] = args;
@@ -30,7 +30,7 @@ export async function showLinks(context: Context, args: readonly string[]): Prom
  * Makes the local daemon write its recent messaging activity to a file, and copies the file if a destination is given.
  */
 export async function record(context: Context, args: readonly string[]): Promise<void> {
-  const written = await context.client.recordMessaging();
+  const { path: written } = await context.client.recordMessaging();
   const [file = written] = args;
   if (file !== written) withErrorContext('failed', `cannot copy ${written}`, () => copyFileSync(written, file));
   context.answer({ file }, `saved to ${file}; inspect it with: systoled --replay ${file}`);
@@ -43,7 +43,7 @@ const LINKS_MAX = 8;
 
 export async function addLink(context: Context, args: readonly string[]): Promise<void> {
   const { addresses, options } = readPairs(args);
-  const { links } = await context.client.network();
+  const { links } = await context.client.getNetwork();
   const used = new Set(links.map(({ id }) => id));
   const link = Array.from({ length: LINKS_MAX }, (_, id) => id).find((id) => !used.has(id));
   if (link === undefined) throw new SystoleError('refused', `cannot add a link: the maximum is ${LINKS_MAX}`);
@@ -62,14 +62,14 @@ export async function updateLink(context: Context, [word = '', ...args]: readonl
 
 export async function removeLink(context: Context, [word = '']: readonly string[]): Promise<void> {
   const link = readLink(word);
-  const ids = (await context.client.network()).links.map(({ id }) => id);
+  const ids = (await context.client.getNetwork()).links.map(({ id }) => id);
   if (!ids.includes(link)) throw noLink(link, ids);
   if (!(await changeOnAllNodes(context, { type: 'removeLink', link }, `remove link ${link}`))) return;
   context.answer({ link }, `link ${link} was removed from all nodes`);
 }
 
 export async function getValue(context: Context, [name]: readonly string[]): Promise<void> {
-  const { linkMode, timing } = await context.client.network();
+  const { linkMode, timing } = await context.client.getNetwork();
   const values: Readonly<Record<string, string | number>> = {
     link_mode: linkMode,
     'timing.heartbeat': timing.heartbeatMs,

@@ -30,7 +30,7 @@ interface Address extends RemoteAddress {
 }
 
 export async function remoteKey(context: Context, [node = '']: readonly string[]): Promise<void> {
-  const key = await context.client.remoteKey(node);
+  const key = await context.client.getRemoteKey({ node });
   context.answer(key, () => key.lines.join('\n'));
 }
 
@@ -66,7 +66,7 @@ interface Row extends Pick<Address, 'node'> {
 }
 
 async function checkRemote(context: Context, { node, server, port }: Address): Promise<readonly Row[]> {
-  const { parts, missing } = await context.client.checkRemote(node, server, port);
+  const { parts, missing } = await context.client.queryMembers({ what: 'remote', node, server, port });
   return [
     ...parts.map((part) => ({
       node,
@@ -134,7 +134,7 @@ export async function addRemote(context: Context, [node = '', given = '']: reado
   const rows = await checkRemote(context, address);
   for (const { member, text: detail, isReached } of rows) if (!isReached) context.remark(`from ${member}: ${detail}`);
   if (!rows.some(({ isReached }) => isReached) && !context.options.isForced) {
-    const { cluster } = await context.client.remoteKey(node);
+    const { cluster } = await context.client.getRemoteKey({ node });
     throw new SystoleError(
       'refused',
       `no member can reach ${node}. On ${node}: install systole, create /etc/systole/remote.yaml with "cluster: ${cluster}" and "node: ${node}", ` +

@@ -6,7 +6,7 @@ import { table } from '../render/table.ts';
 import type { Context } from '../shell/context.ts';
 
 export async function resilience(context: Context): Promise<void> {
-  const result = await context.client.resilience({ wait: true });
+  const result = await context.client.getResilience({ wait: true });
   context.answer(result, () => {
     const shown = printableValues(result);
     const { fencing, suggestion } = shown;

@@ -40,8 +40,8 @@ export function namesOf(context: Context): CompletionNames {
     },
     parameters: parametersOf,
     configurations: async () => {
-      const rows = await context.client.configurations().catch(() => []);
-      return rows.map(({ version }) => String(version.epoch));
+      const listed = await context.client.listConfigurations().catch(() => undefined);
+      return listed?.configurations.map(({ version }) => String(version.epoch)) ?? [];
     },
   };
 }

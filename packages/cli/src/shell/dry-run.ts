@@ -8,13 +8,15 @@ export class DryRunStop extends Error {
 }
 
 function isReadOnly({ method, path, body = '{}' }: TransportRequest): boolean {
-  if (method === 'GET' || path === routes.resiliencePreview || path === routes.device) return true;
+  if (method === 'GET' || path === routes.previewResilience.path || path === routes.queryDevice.path) return true;
   const { isDryRun, orders } = JSON.parse(body) as {
     readonly isDryRun?: boolean;
     readonly orders?: readonly unknown[];
   };
-  if (path === routes.serviceSurvey) return orders === undefined;
-  return (path === routes.network && isDryRun === true) || (path === routes.takeover && orders?.length === 0);
+  if (path === routes.surveyService.path) return orders === undefined;
+  return (
+    (path === routes.changeNetwork.path && isDryRun === true) || (path === routes.takeOver.path && orders?.length === 0)
+  );
 }
 
 /** While `isDryRun` returns true, a request that would change something is not sent, and throws `DryRunStop`. */

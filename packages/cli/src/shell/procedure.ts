@@ -17,7 +17,7 @@ export type Host<Of = ProcedureHost> = {
 };
 
 export async function clusterSettings(context: Context): Promise<ClusterSettings> {
-  const { members, quorum, ...network } = await context.client.network();
+  const { members, quorum, ...network } = await context.client.getNetwork();
   if (members === undefined || quorum === undefined)
     throw new SystoleError('refused', 'the running daemon is too old for this command; upgrade and restart it');
   return { ...network, members, quorum };
@@ -52,7 +52,7 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
       return { cib, status, settings, isIdle, now: performance.now(), wall: Date.now() };
     },
     assess: async (node) => {
-      const { losses, summary } = await client.resilience({ wait: true });
+      const { losses, summary } = await client.getResilience({ wait: true });
       return losses.find(({ kind, name }) => kind === 'node' && name === node) ?? summary;
     },
     change: async (change, command) => {
@@ -60,7 +60,8 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
       written = versionOf(text);
       return text;
     },
-    changeSettings: async (change, isDryRun) => void (await client.changeNetwork(change, isDryRun)),
+    changeSettings: async (change, isDryRun) =>
+      void (await client.changeNetwork({ change, ...(isDryRun ? { isDryRun } : {}) })),
     // A node that shuts down sets this attribute itself. The DC then tells it to leave.
     shutDown: async (node) =>
       void (await client.setAttributes({ node, values: { shutdown: String(Math.floor(Date.now() / 1000)) } })),

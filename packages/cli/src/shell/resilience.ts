@@ -15,7 +15,7 @@ const ifOffered = <T>(answer: Promise<T>): Promise<T | undefined> => answer.catc
 
 /** Does not wait for the analysis of a large cluster. */
 export const knownResilience = (context: Context): Promise<Resilience | undefined> =>
-  ifOffered(context.client.resilience({ wait: false }));
+  ifOffered(context.client.getResilience({ wait: false }));
 
 /** Whether a change touches quorum policy, fencing, or where and whether resources are recovered. */
 function affectsResilience(before: Configuration, after: Configuration): boolean {

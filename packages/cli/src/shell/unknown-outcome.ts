@@ -59,7 +59,7 @@ async function queryOutcome(
   if (!quorate || dc === undefined) return undefined;
   const { version } = await context.client.cib();
   await context.client.change({ base: version, edits: [] });
-  const rows = await context.client.configurations();
+  const { configurations: rows } = await context.client.listConfigurations();
   const row = rows.findLast((each) => each.version.epoch > since && each.command === command);
   return row === undefined ? absent : formatVersion(row.version);
 }

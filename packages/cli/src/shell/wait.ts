@@ -195,7 +195,7 @@ function describeActions([first, ...others]: readonly WaitingAction[]): string |
 
 /** Waits for one slice. A daemon that is too busy to respond counts as not idle. */
 async function turn(context: Context, timeoutMs: number): Promise<boolean> {
-  return (await context.client.waitUntilIdle(timeoutMs).catch(ignoreCodes('timedOut'))) ?? false;
+  return (await context.client.waitUntilIdle({ timeout: timeoutMs }).catch(ignoreCodes('timedOut')))?.isIdle ?? false;
 }
 
 const timedOut = (timeoutMs: number, subject = 'the cluster to become idle'): SystoleError =>

@@ -68,7 +68,7 @@ export async function requestOfCopy(
   live: Transport,
   request: TransportRequest,
 ): ReturnType<Transport['request']> {
-  const isStatus = request.method === 'GET' && request.path === routes.status;
+  const isStatus = request.method === 'GET' && request.path === routes.getStatus.path;
   const answer = isStatus ? statusOf(readCopy(copy), await peerIdentity(live)) : answerFrom(copy, request);
   if (answer !== undefined) return { status: 200, body: JSON.stringify(answer) };
   if (request.method === 'POST') throw refusal(copy);
@@ -76,10 +76,11 @@ export async function requestOfCopy(
 }
 
 function answerFrom(copy: CopyInUse, { method, path, body = '' }: TransportRequest): unknown {
-  if (method === 'POST') return path === routes.change ? change(copy, JSON.parse(body) as ChangeRequest) : undefined;
-  if (path === routes.cib) return { cib: readCopy(copy) };
+  if (method === 'POST')
+    return path === routes.changeConfiguration.path ? change(copy, JSON.parse(body) as ChangeRequest) : undefined;
+  if (path === routes.getCib.path) return { cib: readCopy(copy) };
   // Changing a copy triggers no actions, so there is nothing to wait for.
-  return path.startsWith(routes.wait) ? { isIdle: true } : undefined;
+  return path.startsWith(routes.waitUntilIdle.path) ? { isIdle: true } : undefined;
 }
 
 function change(copy: CopyInUse, request: ChangeRequest): unknown {

@@ -32,7 +32,7 @@ let posted: string[] = [];
 const daemon = createServer(({ method, url = '' }, response) => {
   if (method === 'POST') posted.push(url);
   const network = { quorum: {}, members: names.map((name) => ({ name, isOnline: true, isNeededForQuorum })) };
-  const bodies: Record<string, object> = { [routes.cib]: { cib: emptyCib }, [routes.network]: network };
+  const bodies: Record<string, object> = { [routes.getCib.path]: { cib: emptyCib }, [routes.getNetwork.path]: network };
   response.end(JSON.stringify(bodies[url] ?? status));
 });
 
@@ -44,7 +44,7 @@ afterAll(() => {
 });
 
 test.for([
-  ['asks once if nothing changes during the prompt', false, 1, [routes.fence]],
+  ['asks once if nothing changes during the prompt', false, 1, [routes.fence.path]],
   ['asks again if another node has begun to leave during the prompt', true, 2, []],
 ] as const)('node fence %s', async ([, becomesNeeded, expectedPrompts, expectedPosts]) => {
   [isNeededForQuorum, posted] = [false, []];

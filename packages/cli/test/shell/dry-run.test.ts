@@ -25,8 +25,8 @@ const status = { cluster: 'web', node: 'n1', nodes, lockspaces, resources: [], m
 const cib = { ...emptyCib, status: { nodes: [{ id: 'n1', transientAttributes: [], history: [] }], tickets: [] } };
 const posted: string[] = [];
 const daemon = createServer(({ method, url = '' }, response) => {
-  if (method === 'POST' && url !== routes.resiliencePreview) posted.push(url);
-  response.end(JSON.stringify(url === routes.cib ? { cib } : status));
+  if (method === 'POST' && url !== routes.previewResilience.path) posted.push(url);
+  response.end(JSON.stringify(url === routes.getCib.path ? { cib } : status));
 });
 
 beforeAll(() => once(daemon.listen(socket), 'listening'));
@@ -61,10 +61,10 @@ test.each([
 
 test('without --dry-run, the request is sent', async () => {
   await run('node clearstate n2 --force');
-  expect(posted).toEqual([routes.confirmDown]);
+  expect(posted).toEqual([routes.confirmDown.path]);
 });
 
 test('a removed node can be confirmed down while a lockspace waits for it', async () => {
   await run('node clearstate n3 --force');
-  expect(posted).toEqual([routes.confirmDown]);
+  expect(posted).toEqual([routes.confirmDown.path]);
 });

@@ -1,22 +1,22 @@
 /**
- * The daemon's HTTP API: size limits, error handling and caller identification. The routes are in `routes/`. They make
- * no decisions: they validate the request, pass it to the node and return the result. All access to the CIB goes
+ * The daemon's HTTP API: size limits, error handling and caller identification. The handlers are in `routes/`. They make
+ * no decisions: they pass the request to the node and return the result. All access to the CIB goes
  * through `request/caller-access.ts`, which enforces permissions.
  */
 import { bodyLimit } from 'hono/body-limit';
 import { printable } from '@systole/kernel';
 import type { Backend } from './request/backend.ts';
 import { CallerAccess } from './request/caller-access.ts';
+import { addRoutes, type Handlers } from './request/dispatch.ts';
 import { type App, type Environment, invalid, newApp, refuse } from './request/respond.ts';
-import { agentRoutes } from './routes/agents.ts';
-import { cibRoutes } from './routes/cib.ts';
-import { clusterRoutes } from './routes/cluster.ts';
-import { fencingRoutes } from './routes/fencing.ts';
-import { historyRoutes } from './routes/history.ts';
-import { networkRoutes } from './routes/network.ts';
-import { resiliencePreviewRoutes, resilienceRoutes } from './routes/resilience.ts';
-import { serviceRoutes } from './routes/services.ts';
-import { takeoverRoutes } from './routes/takeover.ts';
+import { agentHandlers } from './routes/agents.ts';
+import { cibHandlers } from './routes/cib.ts';
+import { clusterHandlers } from './routes/cluster.ts';
+import { fencingHandlers } from './routes/fencing.ts';
+import { historyHandlers } from './routes/history.ts';
+import { networkHandlers } from './routes/network.ts';
+import { resilienceHandlers } from './routes/resilience.ts';
+import { serviceHandlers } from './routes/services.ts';
 
 /** Maximum request size. A configuration with several thousand resources has a few megabytes. */
 const bodyBytesMax = 32 * 1024 * 1024;
@@ -35,18 +35,15 @@ export function createApp(backend: Backend): App {
     context.set('access', new CallerAccess(backend, await backend.identify(incoming, claimed)));
     await next();
   });
-  for (const addRoutes of [
-    clusterRoutes,
-    cibRoutes,
-    fencingRoutes,
-    historyRoutes,
-    agentRoutes,
-    takeoverRoutes,
-    serviceRoutes,
-    networkRoutes,
-    resilienceRoutes,
-    resiliencePreviewRoutes,
-  ])
-    addRoutes(app, backend);
+  addRoutes(app, {
+    ...clusterHandlers(backend),
+    ...cibHandlers(backend),
+    ...fencingHandlers(backend),
+    ...historyHandlers(backend),
+    ...agentHandlers(backend),
+    ...networkHandlers(backend),
+    ...resilienceHandlers(backend),
+    ...serviceHandlers,
+  } satisfies Omit<Handlers, 'getHealth' | 'isResourceHere'>);
   return app;
 }

@@ -19,7 +19,7 @@ async function call(...words: readonly string[]): Promise<string> {
     .toSpliced(1, 0, '')
     .map((word) => `${word.length}:${word},`)
     .join('');
-  return await (await one.app.request(routes.agentCommand, { method: 'POST', body })).text();
+  return await (await one.app.request(routes.runTool.path, { method: 'POST', body })).text();
 }
 
 test('a change, a replacement and an undo are refused alike, and admitted as an import', async () => {
@@ -35,7 +35,7 @@ test('a change, a replacement and an undo are refused alike, and admitted as an 
   expect((await client.status()).troubles).toContainEqual(expect.objectContaining({ code: 'configuration.invalid' }));
   await client.replace(configuration);
   expect(JSON.stringify((await client.status()).troubles)).not.toContain('configuration.invalid');
-  await expect(client.undo(imported.version.epoch)).rejects.toMatchObject(refused);
+  await expect(client.restoreConfiguration({ epoch: imported.version.epoch })).rejects.toMatchObject(refused);
 });
 
 test('a malformed replacement and an unknown override are refused as invalid', async () => {

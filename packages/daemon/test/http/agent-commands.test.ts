@@ -18,7 +18,7 @@ const bodyOf = (line: string, instance = ''): string => {
 
 async function call(line: string, { user = 'root', instance = '' } = {}): Promise<string> {
   const headers = { 'x-systole-user': user };
-  const response = await one.app.request(routes.agentCommand, {
+  const response = await one.app.request(routes.runTool.path, {
     method: 'POST',
     headers,
     body: bodyOf(line, instance),
@@ -32,7 +32,7 @@ const texts = (event: string): readonly string[] =>
 describe('the audit trail', () => {
   test('records the caller of a change, but not its secret', async () => {
     expect(await call('crm_attribute -N n1 -n db_password -v Zebra', { user: 'bob' })).toBe('x 0');
-    const [last] = (await one.client('root').configurations()).slice(-1);
+    const [last] = (await one.client('root').listConfigurations()).configurations.slice(-1);
     expect(last).toMatchObject({ user: 'bob', command: 'crm_attribute db_password=****** on n1' });
     expect(JSON.stringify(one.events.from(0))).not.toContain('Zebra');
   });

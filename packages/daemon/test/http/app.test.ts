@@ -34,14 +34,14 @@ describe('the API', () => {
 
   test('runs takeover steps only for root, and only known steps', async () => {
     const act = { type: 'unit', unit: 'pacemaker', to: 'stopped' } as const;
-    expect(await client.takeover({ orders: [{ node: 'n1', act }] })).toMatchObject({
+    expect(await client.takeOver({ orders: [{ node: 'n1', act }] })).toMatchObject({
       parts: [{ takeover: { isOpen: false, problem: expect.stringContaining('takeover begin') as string } }],
       missing: [],
     });
     const other = { ...act, unit: 'sshd' } as unknown as typeof act;
-    await expect(client.takeover({ orders: [{ node: 'n1', act: other }] })).rejects.toMatchObject({ code: 'invalid' });
+    await expect(client.takeOver({ orders: [{ node: 'n1', act: other }] })).rejects.toMatchObject({ code: 'invalid' });
     one.bound.add('tester');
-    await expect(client.takeover({ orders: [] })).rejects.toMatchObject({ code: 'permission' });
+    await expect(client.takeOver({ orders: [] })).rejects.toMatchObject({ code: 'permission' });
   });
 
   test('reports why the metrics port could not be enabled', async () => {
@@ -82,7 +82,7 @@ describe('the API', () => {
     await client.change({ base: version, edits });
     const words = ['crm_simulate', '', '-Ls'];
     const body = words.map((word) => `${word.length}:${word},`).join('');
-    const said = await (await one.app.request(routes.agentCommand, { method: 'POST', body })).text();
+    const said = await (await one.app.request(routes.runTool.path, { method: 'POST', body })).text();
     // Without quorum the resource would have to stop.
     expect(said).toMatch(/\no Transition Summary:\nx 0\n$/u);
   });
@@ -135,7 +135,7 @@ describe('the API', () => {
     });
 
     expect((await client.cib()).configuration.options).toHaveLength(1);
-    expect((await client.configurations()).at(-1)).toMatchObject({
+    expect((await client.listConfigurations()).configurations.at(-1)).toMatchObject({
       user: 'tester',
       command: 'property cluster-name=x',
     });
@@ -166,7 +166,7 @@ describe('the API', () => {
   test('undoes a change', async () => {
     const { version } = await client.cib();
     await client.change({ base: version, edits: [option('cluster-name', 'x')] });
-    await client.undo(version.epoch);
+    await client.restoreConfiguration({ epoch: version.epoch });
     expect((await client.cib()).configuration.options).toEqual([]);
   });
 
@@ -180,14 +180,14 @@ describe('the API', () => {
   });
 
   test('completes a wait when the cluster is idle, and not before', async () => {
-    expect(await client.waitUntilIdle(1000)).toBe(true);
+    expect((await client.waitUntilIdle({ timeout: 1000 })).isIdle).toBe(true);
   });
 
   test('returns past events', async () => {
-    const events = await client.events();
+    const { events } = await client.listEvents();
     expect(events.map(({ event }) => event)).toContain('dc.elected');
     const last = events.at(-1)?.number ?? 0;
-    expect(await client.events(last + 1)).toEqual([]);
+    expect((await client.listEvents({ since: last + 1 })).events).toEqual([]);
   });
 
   test('passes on a shutdown request', async () => {
@@ -198,10 +198,10 @@ describe('the API', () => {
 
 describe('an invalid request', () => {
   test.for([
-    ['is not JSON', routes.change, '{ half', 400],
-    ['lacks a field', routes.change, {}, 400],
-    ['has an unknown field', routes.fence, { target: 'n1', hard: true }, 400],
-    ['asks for an unknown action', routes.fence, { target: 'n1', action: 'explode' }, 400],
+    ['is not JSON', routes.changeConfiguration.path, '{ half', 400],
+    ['lacks a field', routes.changeConfiguration.path, {}, 400],
+    ['has an unknown field', routes.fence.path, { target: 'n1', hard: true }, 400],
+    ['asks for an unknown action', routes.fence.path, { target: 'n1', action: 'explode' }, 400],
     ['has an unknown path', '/v1/nowhere', {}, 404],
   ] as const)('that %s is rejected with an explanation', async ([, path, body, status]) => {
     const answer = await one.post(path, body);

@@ -30,7 +30,7 @@ async function ask(path: string, visitor: Partial<Visitor> = {}, body?: object) 
 }
 
 async function signedIn(user = 'bob', more: object = {}): Promise<Visitor> {
-  const { url } = await one.client(user).consoleLink(more);
+  const { url } = await one.client(user).createConsoleLink(more);
   const { pass, body } = await ask(consoleRoutes.signIn, {}, { code: /#in=(.*)$/.exec(url)?.[1] });
   return { pass: pass ?? '', page: (body as unknown as SignedIn).page };
 }
@@ -181,7 +181,7 @@ describe('a session token', () => {
 
   test('is revoked with all unused links when its user signs out everywhere, and the user can sign in again immediately', async () => {
     const [phone, laptop, ann] = [await signedIn(), await signedIn(), await signedIn('ann')];
-    const { url } = await one.client('bob').consoleLink({});
+    const { url } = await one.client('bob').createConsoleLink({});
     await ask(consoleRoutes.signOut, laptop, { everywhere: true });
     expect(await known(phone)).toBeUndefined();
     expect((await ask(consoleRoutes.signIn, {}, { code: url.split('#in=')[1] })).status).toBe(401);
@@ -194,10 +194,10 @@ describe('a session token', () => {
     const [bob, carol] = [await signedIn(), await signedIn('carol')];
     const stream = await send(consoleRoutes.now, bob);
     for (const request of [{ user: 'bob' }, { all: true } as const])
-      await expect(one.client('carol').revokeSessions(request)).rejects.toThrow('carol may not sign');
-    expect(await one.client('carol').revokeSessions({})).toEqual({ user: 'carol', unreached: ['n2'] });
+      await expect(one.client('carol').endConsoleSessions(request)).rejects.toThrow('carol may not sign');
+    expect(await one.client('carol').endConsoleSessions({})).toEqual({ user: 'carol', unreached: ['n2'] });
     expect([await known(carol), await known(bob)]).toMatchObject([undefined, { user: 'bob' }]);
-    await one.client('root').revokeSessions({ all: true });
+    await one.client('root').endConsoleSessions({ all: true });
     expect(await stream.text()).not.toContain('root: sign everybody out');
   });
 });

@@ -140,7 +140,7 @@ class Admission {
 
   async #diagnose(): Promise<Exchanges['diagnose']['response']> {
     const { settings } = await readNode(nodeFilePath(this.#context));
-    const { isHeard } = contactWith(await this.#context.client.messaging(), this.#node);
+    const { isHeard } = contactWith(await this.#context.client.getMessaging(), this.#node);
     return { isHeard, firewallRules: localFirewallRules(settings.links?.[0]?.port ?? PORT) };
   }
 

@@ -15,14 +15,14 @@ export async function changeOnAllNodes(context: Context, change: NetworkChange, 
   if (change.type === 'removeLink') await warnOfLowerResilience(context, { removedLink: change.link });
   if (change.type === 'setQuorum' && (change.settings.device ?? null) === null)
     await warnOfLowerResilience(context, { quorum: change.settings });
-  await context.client.changeNetwork(change, isDryRun);
+  await context.client.changeNetwork({ change, ...(isDryRun ? { isDryRun } : {}) });
   if (isDryRun) context.answer({ change, isDryRun }, `would ${action}; all members have checked the change`);
   else await noteOfflineNodes(context, change);
   return !isDryRun;
 }
 
 async function noteOfflineNodes(context: Context, change: NetworkChange): Promise<void> {
-  const { members = [] } = await context.client.network();
+  const { members = [] } = await context.client.getNetwork();
   const added = change.type === 'addNode' ? change.name : undefined;
   const offline = members.filter(({ name, isOnline }) => !isOnline && name !== added).map(({ name }) => name);
   if (offline.length > 0)

@@ -80,7 +80,7 @@ export async function waitForStartup(context: Context, args: readonly string[]):
 }
 
 export async function status(context: Context): Promise<void> {
-  const [report, messaging] = await Promise.all([context.client.status(), context.client.messaging()]);
+  const [report, messaging] = await Promise.all([context.client.status(), context.client.getMessaging()]);
   const members = report.nodes.filter((node) => node.state === 'online').map((node) => node.name);
   context.answer(
     { ...report, messaging },

@@ -33,7 +33,7 @@ export async function crashTest(context: Context, args: readonly string[]): Prom
   const { node, question, inject } = await failureOf(context, test, word);
   const report = await context.client.status();
   if (!report.quorate) throw new SystoleError('noQuorum', 'cannot run a crash test: the cluster has no quorum');
-  if ((await context.client.devices(node)).devices.length === 0)
+  if ((await context.client.listDevices({ target: node })).devices.length === 0)
     throw new SystoleError(
       'refused',
       `no device can fence ${node}, so the test would leave it unclean (see systole stonith verify)`,

@@ -176,7 +176,7 @@ async function whyNotJoined(
   { inviter, online }: Exchanges['add']['response'],
   port: number,
 ): Promise<string> {
-  const [report, remote] = await Promise.all([context.client.messaging(), conversation.ask('diagnose', {})]);
+  const [report, remote] = await Promise.all([context.client.getMessaging(), conversation.ask('diagnose', {})]);
   const silent = online.filter((name) => !contactWith(report, name).isHeard);
   // Nothing is known about a silent node, except for the inviter.
   const unreached = online.filter((name) =>

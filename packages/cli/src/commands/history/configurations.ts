@@ -18,7 +18,7 @@ import { waitIfAsked } from '../../shell/wait.ts';
 import { mayWriteAgentState, rolledBack } from '@systole/language/draft/agent-state';
 
 export async function configurations(context: Context): Promise<void> {
-  const rows = await context.client.configurations();
+  const { configurations: rows } = await context.client.listConfigurations();
   context.answer(
     rows,
     table(
@@ -34,7 +34,7 @@ async function configurationOf(context: Context, text: string | undefined): Prom
     const { decidedFrom } = await import('./policy-inputs.ts');
     return withoutFacts((await decidedFrom(context, text)).cib.configuration);
   }
-  return await context.client.configurationAt(epochOf(text));
+  return (await context.client.getConfiguration({ epoch: epochOf(text) })).configuration;
 }
 
 function epochOf(text: string): number {
@@ -61,8 +61,11 @@ export async function compare(context: Context, args: readonly string[]): Promis
  * An old configuration may violate a rule that was introduced later. `--force` restores it with the relaxed checks of
  * an import.
  */
-async function goBack(context: Context, epoch: number): ReturnType<Context['client']['undo']> {
-  const answer = await context.client.undo(epoch, context.options.isForced ? 'import' : undefined);
+async function goBack(context: Context, epoch: number): ReturnType<Context['client']['restoreConfiguration']> {
+  const answer = await context.client.restoreConfiguration({
+    epoch,
+    override: context.options.isForced ? 'import' : undefined,
+  });
   printWarnings(context, answer.warnings);
   return answer;
 }
@@ -80,11 +83,13 @@ const isAutomatic = ({ user, command }: ConfigurationRow): boolean =>
 
 /** Reverts the last change by an operator, and never an older one. Repeating the command reverts the change before that. */
 export async function undo(context: Context): Promise<void> {
-  const rows = await context.client.configurations();
+  const { configurations: rows } = await context.client.listConfigurations();
   const live = await context.client.cib();
   let last = inForce(rows, rows.length - 1);
   for (; last > 0; last = inForce(rows, last - 1)) {
-    const earlier = await context.client.configurationAt(rows[last - 1]?.version.epoch ?? 0);
+    const { configuration: earlier } = await context.client.getConfiguration({
+      epoch: rows[last - 1]?.version.epoch ?? 0,
+    });
     const commands = rows.slice(last).map(({ command }) => command);
     if (diff(live, { ...live, configuration: rolledBack(live.configuration, earlier, commands) }).edits.length > 0)
       break;

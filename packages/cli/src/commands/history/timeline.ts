@@ -72,9 +72,9 @@ const transitionCells = (row: TransitionRecord): readonly string[] => [
 
 /** Summarizes the stored history: time range, nodes and event counts. */
 export async function info(context: Context): Promise<void> {
-  const [events, configurations, status] = await Promise.all([
+  const [events, { configurations }, status] = await Promise.all([
     timeline(context, 0, context.filter),
-    context.client.configurations(),
+    context.client.listConfigurations(),
     context.client.status(),
   ]);
   const counts = new Map<string, number>();

@@ -163,7 +163,7 @@ export async function clearState(context: Context, args: readonly string[]): Pro
     throw new SystoleError('refused', `cannot confirm that ${target} is down: it is online`);
   const question = `If ${target} is still running resources, they will run twice and may corrupt data. Are you sure that it is powered off?`;
   if (!(await context.confirm(question))) return;
-  await context.client.confirmDown(target);
+  await context.client.confirmDown({ target });
   await waitIfAsked(context);
   context.answer({ node: target, confirmed: true }, `${target} is confirmed down`);
 }
@@ -171,6 +171,6 @@ export async function clearState(context: Context, args: readonly string[]): Pro
 export async function readmit(context: Context, args: readonly string[]): Promise<void> {
   const [target] = await nodesOf(context, args);
   if (target === undefined) return;
-  await context.client.readmit(target);
+  await context.client.readmitNode({ target });
   context.answer({ node: target, readmitted: true }, `${target} can now rejoin`);
 }

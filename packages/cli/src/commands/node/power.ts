@@ -1,4 +1,5 @@
 /** `systole node power`: switches a node's power through its fence devices, or shows its state. */
+import type { FencingMeans } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { needNode } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
@@ -16,7 +17,11 @@ export async function power(context: Context, args: readonly string[]): Promise<
 /** @returns 1 if no device reports the state. */
 async function showPower(context: Context, target: string): Promise<number> {
   await needNode(context, target);
-  const { devices: own, otherDevices = [], problem } = await context.client.devices(target);
+  // A daemon of an earlier release reports only its own devices.
+  const found: Partial<FencingMeans> & { readonly devices: readonly string[] } = await context.client.listDevices({
+    target,
+  });
+  const { devices: own, otherDevices = [], problem } = found;
   if (own.length + otherDevices.length === 0)
     throw new SystoleError(
       'notFound',
@@ -24,7 +29,7 @@ async function showPower(context: Context, target: string): Promise<number> {
     );
   const devices = await Promise.all(
     [...own, ...otherDevices].map(async (device) => {
-      const { isOn, reason } = await context.client.device({ device, action: 'status', target });
+      const { isOn, reason } = await context.client.queryDevice({ device, action: 'status', target });
       return isOn === undefined ? { device, power: 'unknown', reason } : { device, power: isOn ? 'on' : 'off' };
     }),
   );

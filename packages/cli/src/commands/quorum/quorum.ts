@@ -5,7 +5,7 @@ import { describeDeviceProblems } from '@systole/diagnostics/findings/quorum-dev
 import type { Context } from '../../shell/context.ts';
 
 export async function status(context: Context): Promise<void> {
-  const [report, facts] = await Promise.all([context.client.status(), context.client.quorum()]);
+  const [report, facts] = await Promise.all([context.client.status(), context.client.getQuorum()]);
   const missing = await missingNodes(context, report);
   const { device } = report.quorum;
   const lines = [
@@ -18,7 +18,7 @@ export async function status(context: Context): Promise<void> {
 
 /** Includes the nodes that are only in the configuration file, because a new cluster's CIB lists none until it has quorum. */
 async function missingNodes(context: Context, { nodes }: StatusReport): Promise<readonly string[]> {
-  const { members = [] } = await context.client.network();
+  const { members = [] } = await context.client.getNetwork();
   const offline = nodes.filter(({ state }) => state !== 'online');
   return [...new Set([...offline, ...members.filter(({ isOnline }) => !isOnline)].map(({ name }) => name))];
 }
@@ -42,7 +42,7 @@ export async function proceed(context: Context): Promise<void> {
     if (!context.terminal.isInteractive || context.options.isForced) context.remark(`warning: ${risk}`);
     else if (!(await context.confirm(`${risk}\nContinue without them?`))) return;
   }
-  await context.client.quorumProceed();
+  await context.client.proceedWithoutNodes();
   context.answer(
     { done: true },
     'no longer waiting for all nodes: nodes that do not join within dc-deadtime (20 s) will be considered lost and fenced',
@@ -58,6 +58,6 @@ export async function force(context: Context): Promise<void> {
     `The latest configuration in this partition is ${cibVersion}; any later changes made by other nodes will be lost.`;
   const question = `${quorum.reason === quorum.loss ? '' : `${quorum.reason}. `}${stake}\nMissing nodes: ${absent.length === 0 ? 'none known' : absent.join(', ')}. If any of them is still running resources, those will run twice (split brain). Are they powered off, and will they stay off?`;
   if (!(await context.confirm(question))) return;
-  await context.client.quorumForce();
+  await context.client.forceQuorum();
   context.answer({ absent }, 'quorum forced: this partition now manages resources without the missing nodes');
 }

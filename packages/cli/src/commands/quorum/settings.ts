@@ -174,6 +174,6 @@ async function change(context: Context, settings: QuorumSettingsChange, wording:
   if (unknown !== undefined) throw new SystoleError('notFound', `there is no node "${unknown}"`);
   if (!(await changeOnAllNodes(context, { type: 'setQuorum', settings }, action))) return;
   await untilVotesSettle(context);
-  const { reason } = await context.client.quorum();
+  const { reason } = await context.client.getQuorum();
   context.answer({ settings, nextSteps: steps }, `${result}\nQuorum: ${String(reason)}${remainingSteps(steps)}`);
 }

@@ -75,7 +75,10 @@ async function collect(
     ['status.json', async () => JSON.stringify(await context.client.status(), null, 1)],
     ['cib.xml', async () => exportCib(maskSecrets(await liveCib(context)))],
     ['configuration.crm', async () => printConfiguration(maskSecrets((await context.client.cib()).configuration))],
-    ['configurations.json', async () => JSON.stringify(await context.client.configurations(), null, 1)],
+    [
+      'configurations.json',
+      async () => JSON.stringify((await context.client.listConfigurations()).configurations, null, 1),
+    ],
     [
       'verify.txt',
       async () =>
@@ -92,8 +95,8 @@ async function collect(
           )
           .join('\n'),
     ],
-    ['fencing.json', async () => JSON.stringify(await context.client.fencingHistory(), null, 1)],
-    ['quorum.json', async () => JSON.stringify(await context.client.quorum(), null, 1)],
+    ['fencing.json', async () => JSON.stringify((await context.client.getFencingHistory()).history, null, 1)],
+    ['quorum.json', async () => JSON.stringify(await context.client.getQuorum(), null, 1)],
   ];
   const missing: string[] = [];
   for (const [index, [file, read]] of parts.entries()) {

@@ -16,7 +16,7 @@ export async function showLogs(context: Context, args: readonly string[]): Promi
     throw new UsageError(`--lines: expected a number from 1 to ${logLinesMax}`);
   if (node !== undefined && !(await context.client.status()).nodes.some(({ name }) => name === node))
     throw new SystoleError('notFound', `there is no node "${node}"`);
-  const all = await context.client.resourceLogs(resource, lines);
+  const all = await context.client.getResourceLogs({ resource, lines });
   const isWanted = (one: { readonly node: string }): boolean => (node ?? one.node) === one.node;
   const [logs, missing] = [all.logs.filter(isWanted), all.missing.filter(isWanted)];
   const sections = logs.map((log) =>

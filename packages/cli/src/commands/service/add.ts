@@ -161,7 +161,7 @@ async function fencingProblems(
   nodes: readonly SurveyedNode[],
 ): Promise<readonly string[]> {
   for (const { node } of nodes) {
-    const { problem } = await client.devices(node);
+    const { problem } = await client.listDevices({ target: node });
     if (problem === undefined) continue;
     const stateless = ip === undefined ? '' : 'If the service stores no data, add --stateless. Otherwise, ';
     return [

@@ -14,7 +14,7 @@ export const indented = (lines: readonly string[]): string => lines.map((line) =
 /** The end of a service's log on the node that an error names, as a paragraph to append to its message. */
 export async function logAfter(context: Context, name: string, { details: { node } }: SystoleError): Promise<string> {
   if (typeof node !== 'string') return '';
-  const found = await context.client.resourceLogs(name, logLines).catch(ignoreRequestError);
+  const found = await context.client.getResourceLogs({ resource: name, lines: logLines }).catch(ignoreRequestError);
   return (found?.logs ?? [])
     .filter((log) => log.node === node && log.lines.length > 0)
     .map(({ source, lines }) => `\nThe log on ${node} (${printable(source)}):${indented(lines)}`)

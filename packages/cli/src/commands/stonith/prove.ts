@@ -21,7 +21,7 @@ export async function proveFencing(context: Context, [target = '']: readonly str
     'If its fence device controls another machine, that machine is reset instead.';
   if (!(await context.confirm(question))) return exitStatus.failed;
   const latestProof = async (): Promise<FencingProof | undefined> =>
-    (await client.resilience({ wait: false })).fencing?.nodes.find(({ node }) => node === target);
+    (await client.getResilience({ wait: false })).fencing?.nodes.find(({ node }) => node === target);
   const before = await latestProof();
   await execute(context, prove(run, target), async () => {
     await client.fence({ target, action: 'reboot' });

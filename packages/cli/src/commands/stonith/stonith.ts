@@ -1,5 +1,5 @@
 /** `systole stonith`: lists and tests fence devices, and shows fencing levels and history. */
-import type { WeakPoint } from '@systole/api';
+import type { FencingMeans, WeakPoint } from '@systole/api';
 import { fenceDevicesIn } from '@systole/cib';
 import { confirmedManually, sh, SystoleError } from '@systole/kernel';
 import { fromConfiguration } from '@systole/language/model/items';
@@ -10,7 +10,7 @@ import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 
 export async function showFencing(context: Context): Promise<void> {
-  const rows = await context.client.fencingHistory();
+  const { history: rows } = await context.client.getFencingHistory();
   context.answer(
     rows,
     rows.length === 0
@@ -32,7 +32,7 @@ export async function showFencing(context: Context): Promise<void> {
 }
 
 export async function cleanFencing(context: Context, args: readonly string[]): Promise<void> {
-  await context.client.cleanFencingHistory(args[0]);
+  await context.client.clearFencingHistory({ target: args[0] });
 }
 
 export async function fencingDevices(context: Context, args: readonly string[]): Promise<void> {
@@ -50,7 +50,7 @@ export async function testDevice(context: Context, args: readonly string[]): Pro
   const [device = '', action = 'monitor', target] = args;
   if (action !== 'monitor' && action !== 'list' && action !== 'status')
     throw new UsageError(`expected monitor, list or status, found "${action}"`);
-  const answer = await context.client.device({ device, action, ...(target === undefined ? {} : { target }) });
+  const answer = await context.client.queryDevice({ device, action, ...(target === undefined ? {} : { target }) });
   const targets = answer.targets === undefined ? '' : `\ncan fence: ${answer.targets.join(', ')}`;
   const why = answer.reason === '' ? '' : `: ${answer.reason}`;
   context.answer(answer, `${device} ${answer.isOk ? 'works' : 'FAILED'}${why}${targets}`);
@@ -76,7 +76,11 @@ interface NodeFencing {
 
 /** The local daemon asks the devices that it may use, and knows the others from the configuration. */
 async function fencingOf(context: Context, node: string): Promise<NodeFencing> {
-  const { devices, otherDevices = [], hasWatchdog = false, problem } = await context.client.devices(node);
+  // A daemon of an earlier release reports only its own devices.
+  const found: Partial<FencingMeans> & { readonly devices: readonly string[] } = await context.client.listDevices({
+    target: node,
+  });
+  const { devices, otherDevices = [], hasWatchdog = false, problem } = found;
   return { node, devices: [...devices, ...otherDevices], hasWatchdog, problem };
 }
 
@@ -129,15 +133,15 @@ export async function showLevels(context: Context): Promise<void> {
   );
 }
 
-type DeviceAnswer = Awaited<ReturnType<Context['client']['device']>>;
+type DeviceAnswer = Awaited<ReturnType<Context['client']['queryDevice']>>;
 
 /** A device that reports an online node as off controls another machine, and would confirm a fencing that did not happen. */
 async function warnOfWrongMachines(context: Context, device: string, targets: readonly string[]): Promise<void> {
   for (const target of targets) {
-    const { isOk, isOn } = await context.client.device({ device, action: 'status', target });
+    const { isOk, isOn } = await context.client.queryDevice({ device, action: 'status', target });
     if (!isOk) {
       // Not every agent has a status action. A monitor marks the device as working again.
-      await context.client.device({ device, action: 'monitor' });
+      await context.client.queryDevice({ device, action: 'monitor' });
       return;
     }
     if (isOn === false)
@@ -158,11 +162,11 @@ export async function verifyDevices(context: Context): Promise<number> {
   ]);
   const online = byNode.filter(({ node }) => nodes.some(({ name, state }) => name === node && state === 'online'));
   const devices = fenceDevicesIn(configuration.resources).map(({ id }) => id);
-  const answers: (DeviceAnswer & { readonly device: string })[] = [];
+  const answers: DeviceAnswer[] = [];
   for (const device of devices) {
     context.terminal.progress(`checking ${device}`);
-    const answer = await context.client.device({ device, action: 'monitor' });
-    answers.push({ device, ...answer });
+    const answer = await context.client.queryDevice({ device, action: 'monitor' });
+    answers.push(answer);
     const targets = online.filter((row) => row.devices.includes(device)).map(({ node }) => node);
     if (answer.isOk) await warnOfWrongMachines(context, device, targets);
   }

@@ -25,7 +25,7 @@ const ELECTION_MS = 60_000;
 
 /** Whether a takeover from keepalived has begun, and has been neither rolled back nor forgotten. */
 export async function hasReplacedKeepalived({ client }: Context): Promise<boolean> {
-  const [{ parts }, { configuration }] = [await client.takeover({ orders: [] }), await client.cib()];
+  const [{ parts }, { configuration }] = [await client.takeOver({ orders: [] }), await client.cib()];
   return hasHolds(configuration) || parts.some(({ takeover }) => takeover?.keepalived?.saved !== undefined);
 }
 

@@ -19,7 +19,7 @@ export async function perform(
   resources: readonly string[] | ((node: string) => readonly string[]) = [],
 ): Promise<KeepalivedNodes> {
   const names = (await client.status()).nodes.filter(({ kind }) => kind === 'member').map(({ name }) => name);
-  const { parts } = await client.takeover({
+  const { parts } = await client.takeOver({
     orders: names.map((node) => ({
       node,
       act: {

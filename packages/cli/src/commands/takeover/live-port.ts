@@ -62,7 +62,7 @@ export class LivePort implements Port {
       throw new SystoleError('timedOut', 'interrupted');
     }
     const { client } = this.#context;
-    const [gathered, status, cib] = [await client.takeover({ orders }), await client.status(), await client.cib()];
+    const [gathered, status, cib] = [await client.takeOver({ orders }), await client.status(), await client.cib()];
     const machines = new Map<string, TakeoverFacts | undefined>(status.nodes.map(({ name }) => [name, undefined]));
     for (const { node, takeover } of gathered.parts) machines.set(node, takeover);
     const running = [...machines].filter(([, facts]) => facts?.units.pacemaker === 'running').map(([name]) => name);
@@ -146,7 +146,7 @@ export class LivePort implements Port {
   /** Returns this node's saved copy of the Pacemaker cluster. @throws SystoleError `notFound` */
   async saved(): Promise<SavedCluster> {
     const { client } = this.#context;
-    const [{ parts }, { node }] = [await client.takeover({ orders: [] }), await client.status()];
+    const [{ parts }, { node }] = [await client.takeOver({ orders: [] }), await client.status()];
     const saved = parts.find((part) => part.node === node)?.takeover?.saved;
     if (saved === undefined)
       throw new SystoleError('notFound', `${node} has no saved Pacemaker state; run this command on another node`);
@@ -158,7 +158,7 @@ export class LivePort implements Port {
    * promote a database that has lost its data.
    */
   async #savedCib(): Promise<Cib> {
-    const [{ file }, { parts }] = [await this.saved(), await this.#context.client.takeover({ orders: [] })];
+    const [{ file }, { parts }] = [await this.saved(), await this.#context.client.takeOver({ orders: [] })];
     const rebooted = parts.filter(({ takeover }) => takeover?.hasRebooted === true).map(({ node }) => node);
     return withoutAttributes(readXml(this.#context, file, readFileSync(file, 'utf8')), rebooted);
   }

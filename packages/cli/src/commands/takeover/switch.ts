@@ -167,7 +167,7 @@ async function refuseBrokenDevices(context: Context, configuration: Configuratio
     .filter(({ code }) => code === 'node.watchdog')
     .map(({ text, advice }) => `${text}; ${advice}`);
   for (const device of devicesIn(configuration)) {
-    const { isOk, reason } = await context.client.device({ device, action: 'monitor' });
+    const { isOk, reason } = await context.client.queryDevice({ device, action: 'monitor' });
     if (!isOk) broken.push(`${device}: ${reason}`);
   }
   if (broken.length > 0)

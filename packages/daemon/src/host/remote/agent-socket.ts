@@ -16,7 +16,7 @@ const tooLarge =
 /** `ask` maps the body of a call to the text of its reply, or to undefined if no member is connected. */
 export async function serveAgents(path: string, ask: (body: string) => Promise<string | undefined>): Promise<Server> {
   const server = createServer((request, response) => {
-    if (request.method !== 'POST' || request.url !== routes.agentCommand) {
+    if (request.method !== 'POST' || request.url !== routes.runTool.path) {
       response
         .writeHead(404, { 'content-type': 'text/plain' })
         .end('this is a remote node: run the command on a member of the cluster\n');

@@ -287,7 +287,7 @@ function describeChange(change: NetworkChange): string {
   return change.type === 'removeNode' ? `remove ${change.name} from the cluster` : 'change the links of the cluster';
 }
 
-function describeRequest(request: NodeRequest): string {
+export function describeRequest(request: NodeRequest): string {
   switch (request.type) {
     case 'change':
       return 'change the configuration';

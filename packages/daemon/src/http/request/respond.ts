@@ -24,22 +24,22 @@ export type Environment = {
 
 export type App = Hono<Environment>;
 export type AppContext = Context<Environment>;
-type Refusal = Extract<Answer, { ok: false }>;
+export type Refusal = Extract<Answer, { ok: false }>;
 
 /** Restricts a route to callers with full read access, for data that cannot be filtered. */
-export const readers =
+const readers =
   (what: string, answer: (context: AppContext) => Response | Promise<Response>) =>
   (context: AppContext): Response | Promise<Response> => {
     const refused = context.var.access.refusalToReadAll(what);
     return refused === undefined ? answer(context) : refuse(context, refused);
   };
 
-/** Adds a GET route that is restricted by `readers`. */
+/** Adds a GET route of the console that is restricted by `readers`. */
 export function readerRoute(app: App, path: string, ...handler: Parameters<typeof readers>): void {
   app.get(path, readers(...handler));
 }
 
-/** Adds a POST route that validates a request body of the given kind, and responds with the result of `act`. */
+/** Adds a POST route of the console that validates a request body of the given kind, and responds with the result of `act`. */
 export function postRoute<T>(
   app: App,
   path: string,

@@ -1,7 +1,7 @@
 /**
  * Serves the Pacemaker-compatible programs (`@systole/compat`), for this node and for the remote nodes that it holds.
  */
-import { routes, type StatusReport } from '@systole/api';
+import type { StatusReport } from '@systole/api';
 import { type Cib, type Configuration, nodesOutside, policyInput, type Replica } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
@@ -15,7 +15,8 @@ import type { NodeRequest } from '@systole/node';
 import { membershipOf } from '@systole/status/membership';
 import type { Backend } from '../request/backend.ts';
 import { CallerAccess } from '../request/caller-access.ts';
-import { type App, invalid, refuse } from '../request/respond.ts';
+import type { SomeHandlers } from '../request/dispatch.ts';
+import { invalid, refuse } from '../request/respond.ts';
 import { untilIdle } from '../request/until-idle.ts';
 
 interface Asking {
@@ -31,20 +32,19 @@ interface Asking {
   readonly signal: AbortSignal;
 }
 
-export function agentRoutes(app: App, backend: Backend): void {
-  app.post(routes.agentCommand, async (context) => {
-    const body = new Uint8Array(await context.req.arrayBuffer());
-    const { access } = context.var;
-    const refusesFiles = !access.caller.isPrivileged;
-    const answer = await answered(backend, body, {
-      access,
-      self: backend.node.self,
-      refusesFiles,
-      signal: context.req.raw.signal,
-    });
-    return answer.ok ? context.text(answer.value) : refuse(context, invalid(answer.error));
-  });
-}
+export const agentHandlers = (backend: Backend) =>
+  ({
+    runTool: async ({ access, context }) => {
+      const body = new Uint8Array(await context.req.arrayBuffer());
+      const answer = await answered(backend, body, {
+        access,
+        self: backend.node.self,
+        refusesFiles: !access.caller.isPrivileged,
+        signal: context.req.raw.signal,
+      });
+      return answer.ok ? context.text(answer.value) : refuse(context, invalid(answer.error));
+    },
+  }) satisfies SomeHandlers;
 
 async function answered(
   backend: Backend,

@@ -4,22 +4,23 @@
  */
 import { consoleRoutes } from '@systole/api';
 import type { Backend } from '../request/backend.ts';
+import { addRoute } from '../request/dispatch.ts';
 import type { DraftPermissions } from '../request/draft-actions.ts';
 import type { App, AppContext } from '../request/respond.ts';
 import { draftRoutes } from './drafts.ts';
 import { liveStatusRoutes } from './live-status.ts';
 import { questionRoutes } from './questions.ts';
-import { resilienceRoutes } from './resilience.ts';
-import { resourceLogRoute } from './resource-logs.ts';
+import { resilienceHandlers } from './resilience.ts';
+import { resourceLogsHandler } from './resource-logs.ts';
 import { timelineRoutes } from './timeline.ts';
 import { topologyRoutes } from './topology.ts';
 
 export function pageRoutes(app: App, backend: Backend, permissionsOf: (context: AppContext) => DraftPermissions): void {
   liveStatusRoutes(app, backend);
-  resilienceRoutes(app, backend, consoleRoutes.resilience);
+  addRoute(app, 'getResilience', resilienceHandlers(backend).getResilience, consoleRoutes.resilience);
   questionRoutes(app, backend);
   timelineRoutes(app, backend);
   topologyRoutes(app, backend);
-  resourceLogRoute(app, backend, consoleRoutes.resourceLogs);
+  addRoute(app, 'getResourceLogs', resourceLogsHandler(backend), consoleRoutes.resourceLogs);
   draftRoutes(app, backend, permissionsOf);
 }

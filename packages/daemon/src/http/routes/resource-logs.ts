@@ -1,15 +1,16 @@
 /** The route that collects a resource's recent output from all members, for the shell and the console. */
 import { type Gathered, logLinesDefault, logLinesMax, type ResourceLogs, type StatusReport } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { ok, SystoleError } from '@systole/kernel';
 import { readClusterQuery } from '@systole/node';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 import type { Backend } from '../request/backend.ts';
-import { type App, readerRoute } from '../request/respond.ts';
+import type { Handler } from '../request/dispatch.ts';
 
-export function resourceLogRoute(app: App, backend: Backend, path: string): void {
-  readerRoute(app, path, 'read the logs of resources', async (context) => {
-    const { resource: name = '', lines = logLinesDefault } = context.req.query();
+export const resourceLogsHandler =
+  (backend: Backend): Handler<'getResourceLogs'> =>
+  async ({ query }) => {
+    const { resource: name = '', lines = logLinesDefault } = query;
     const resource = resourceIdOf(name);
     const report = backend.status.report();
     const rows = report.resources.filter(({ rsc, within, group }) => [rsc, within, group].includes(resource));
@@ -19,7 +20,7 @@ export function resourceLogRoute(app: App, backend: Backend, path: string): void
     const answer = await unpackAnswers(await backend.request({ type: 'gather', question }));
     if (!answer.ok) throw new SystoleError(answer.code, answer.message);
     const { parts, missing } = answer.value as Gathered;
-    return context.json({
+    return ok({
       logs: parts
         .toSorted((a, b) => (a.node < b.node ? -1 : 1))
         .flatMap(({ node, logs = [] }) => logs.map((log) => ({ node, ...log })))
@@ -29,9 +30,8 @@ export function resourceLogRoute(app: App, backend: Backend, path: string): void
         missing,
         rows.flatMap(({ nodes }) => nodes),
       ),
-    } satisfies ResourceLogs);
-  });
-}
+    });
+  };
 
 const unqueried = (
   { nodes }: StatusReport,

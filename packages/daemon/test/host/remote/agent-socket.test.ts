@@ -16,7 +16,7 @@ test("an agent's call is answered by the node's holder, and an oversized call is
   });
   const post = (body: string): Promise<string> =>
     new Promise((resolve, reject) => {
-      const outgoing = request({ socketPath, path: routes.agentCommand, method: 'POST' }, (answer) => {
+      const outgoing = request({ socketPath, path: routes.runTool.path, method: 'POST' }, (answer) => {
         let text = '';
         answer.setEncoding('utf8').on('data', (part: string) => (text += part));
         answer.on('end', () => resolve(text));

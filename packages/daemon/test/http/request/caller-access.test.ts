@@ -1,4 +1,4 @@
-import { type Client, routes } from '@systole/api';
+import { type Client, type Route, routes } from '@systole/api';
 import type { AclPermission, Change } from '@systole/cib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { OneNode } from '../one-node.ts';
@@ -43,7 +43,7 @@ describe('ACLs', () => {
   test('have no effect until they are enabled', async () => {
     const bob = clientOf('bob');
     await bob.change(await changeOf(bob, [option('cluster-name', 'x')]));
-    expect((await bob.configurations()).at(-1)).toMatchObject({ user: 'bob' });
+    expect((await bob.listConfigurations()).configurations.at(-1)).toMatchObject({ user: 'bob' });
   });
 
   test('reject a forbidden change, name a role that would allow it, and log the user', async () => {
@@ -56,7 +56,7 @@ describe('ACLs', () => {
         'bob may not add cluster-name of cluster_property_set; the role admin would allow it: configure acl_target bob admin',
       details: { user: 'bob', roles: ['admin'] },
     });
-    const events = await clientOf('root').events();
+    const { events } = await clientOf('root').listEvents();
     expect(events.find(({ event }) => event === 'access.refused')).toMatchObject({ fields: { user: 'bob' } });
   });
 
@@ -73,11 +73,11 @@ describe('ACLs', () => {
     const { configuration } = await clientOf('root').cib();
     const permission = { code: 'permission' };
     await expect(bob.replace({ ...configuration, options: [] })).rejects.toMatchObject(permission);
-    await expect(bob.undo(0)).rejects.toMatchObject(permission);
+    await expect(bob.restoreConfiguration({ epoch: 0 })).rejects.toMatchObject(permission);
     const words = ['attrd_updater', '', '-n', 'pingd', '-U', '1'];
     const call = words.map((word) => `${word.length}:${word},`).join('');
     const headers = { 'x-systole-user': 'bob' };
-    const said = await (await one.app.request(routes.agentCommand, { method: 'POST', headers, body: call })).text();
+    const said = await (await one.app.request(routes.runTool.path, { method: 'POST', headers, body: call })).text();
     expect(said).toMatch(/e attrd_updater: bob may not add pingd .*\nx [1-9]/s);
   });
 
@@ -88,19 +88,44 @@ describe('ACLs', () => {
     await expect(bob.setAttributes({ node: 'n1', values: { pingd: '1' } })).rejects.toMatchObject(permission);
     await expect(bob.cleanUp({})).rejects.toMatchObject(permission);
     await expect(bob.fence({ target: 'n1' })).rejects.toMatchObject(permission);
-    await expect(bob.confirmDown('n1')).rejects.toMatchObject(permission);
-    await expect(bob.quorumForce()).rejects.toMatchObject(permission);
-    await expect(bob.quorumProceed()).rejects.toMatchObject(permission);
-    await expect(bob.cleanFencingHistory()).rejects.toMatchObject(permission);
-    await expect(bob.device({ device: 'd', action: 'list' })).rejects.toMatchObject(permission);
+    await expect(bob.confirmDown({ target: 'n1' })).rejects.toMatchObject(permission);
+    await expect(bob.forceQuorum()).rejects.toMatchObject(permission);
+    await expect(bob.proceedWithoutNodes()).rejects.toMatchObject(permission);
+    await expect(bob.clearFencingHistory()).rejects.toMatchObject(permission);
+    await expect(bob.queryDevice({ device: 'd', action: 'list' })).rejects.toMatchObject(permission);
     await expect(bob.shutDown()).rejects.toMatchObject(permission);
     expect(one.isShutDown).toBe(false);
   });
 
   test("do not let a reader write a recording to the node's disk", async () => {
     await enforce({ kind: 'read', xpath: '/cib' });
-    await expect(clientOf('bob').events()).resolves.toBeDefined();
+    await expect(clientOf('bob').listEvents()).resolves.toBeDefined();
     await expect(clientOf('bob').recordMessaging()).rejects.toMatchObject({ code: 'permission' });
+  });
+
+  test('enforce the permission that each route declares', async () => {
+    const bodies: Readonly<Record<string, object>> = {
+      fence: { target: 'n1' },
+      confirm: { target: 'n1' },
+      device: { device: 'd', action: 'list' },
+      trustDevice: { device: 'd', target: 'n1' },
+      network: { change: { type: 'removeLink', link: 1 } },
+      takeover: { orders: [] },
+    };
+    const notDenied = async (...permissions: readonly Route['permission'][]): Promise<readonly string[]> => {
+      const found: string[] = [];
+      for (const { method, path, permission, request } of Object.values<Route>(routes)) {
+        if (!permissions.includes(permission)) continue;
+        const body = request === undefined ? {} : { body: JSON.stringify(bodies[request.schema] ?? {}) };
+        const { status } = await one.app.request(path, { method, headers: { 'x-systole-user': 'bob' }, ...body });
+        if (status !== 403) found.push(`${method} ${path}: ${status}`);
+      }
+      return found;
+    };
+    await enforce();
+    expect(await notDenied('read', 'write', 'root')).toEqual([]);
+    await enforce({ kind: 'read', xpath: '/cib' });
+    expect(await notDenied('write', 'root')).toEqual([]);
   });
 
   test('restrict reading', async () => {
@@ -111,10 +136,10 @@ describe('ACLs', () => {
     expect(seen.configuration.acls).toEqual({ roles: [], targets: [], groups: [] });
     expect((await bob.status()).nodes).toEqual([]);
     const permission = { code: 'permission' };
-    await expect(bob.events()).rejects.toMatchObject(permission);
-    await expect(bob.transitions()).rejects.toMatchObject(permission);
-    await expect(bob.fencingHistory()).rejects.toMatchObject(permission);
-    await expect(bob.configurations()).rejects.toMatchObject(permission);
+    await expect(bob.listEvents()).rejects.toMatchObject(permission);
+    await expect(bob.listTransitions()).rejects.toMatchObject(permission);
+    await expect(bob.getFencingHistory()).rejects.toMatchObject(permission);
+    await expect(bob.listConfigurations()).rejects.toMatchObject(permission);
   });
 
   test('prevent a conflict from revealing hidden values', async () => {
@@ -150,7 +175,7 @@ describe('ACLs', () => {
     await enforce();
     const root = clientOf('root');
     await root.change(await changeOf(root, [option('cluster-name', 'x')]));
-    expect(await root.events()).not.toEqual([]);
+    expect((await root.listEvents()).events).not.toEqual([]);
   });
 
   test('cannot be bypassed by querying all nodes, granting oneself a role, disabling them, or restoring an old configuration', async () => {
@@ -164,8 +189,8 @@ describe('ACLs', () => {
     const acls = { ...configuration.acls, targets: [{ ...target, id: 'bob', roles: ['admin'] }] };
     await expect(bob.replace({ ...configuration, acls })).rejects.toMatchObject({ code: 'permission' });
     await expect(bob.replace({ ...configuration, options: [] })).rejects.toMatchObject({ code: 'permission' });
-    const before = (await clientOf('root').configurations())[0]?.version.epoch ?? 0;
-    await expect(bob.undo(before)).rejects.toMatchObject({ code: 'permission' });
+    const before = (await clientOf('root').listConfigurations()).configurations[0]?.version.epoch ?? 0;
+    await expect(bob.restoreConfiguration({ epoch: before })).rejects.toMatchObject({ code: 'permission' });
     expect((await clientOf('root').cib()).configuration).toEqual(configuration);
   });
 });

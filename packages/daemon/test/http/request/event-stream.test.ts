@@ -32,7 +32,7 @@ test('the stream resumes after the last event that a client received', async () 
   const one = new OneNode();
   const numbers = one.events.from(0).map(({ number }) => number);
   const last = numbers.at(-2) ?? 0;
-  const response = await one.app.request(routes.eventStream, { headers: { 'last-event-id': String(last) } });
+  const response = await one.app.request(routes.streamEvents.path, { headers: { 'last-event-id': String(last) } });
   expect(response.headers.get('content-type')).toBe('text/event-stream');
   expect(await firstText(response)).toContain(`id: ${last + 1}\n`);
 });

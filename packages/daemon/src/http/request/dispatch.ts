@@ -1,0 +1,84 @@
+/** Serves the routes of `@systole/api`: validates the body, checks the declared permission, and calls the handler. */
+import {
+  type JsonRouteId,
+  type ParametersOf,
+  type RequestOf,
+  type ResponseOf,
+  type Route,
+  type RouteId,
+  routes,
+} from '@systole/api';
+import { clusterUser } from '@systole/linux/system/cluster-user';
+import type { NodeRequest } from '@systole/node';
+import { type CallerAccess, describeRequest } from './caller-access.ts';
+import { answerWith, type App, type AppContext, type Refusal, refuse, withJson } from './respond.ts';
+
+export interface Call<Id extends RouteId> {
+  readonly body: RequestOf<Id>;
+  /** Not validated. */
+  readonly query: { readonly [Name in keyof ParametersOf<Id>]?: string };
+  readonly access: CallerAccess;
+  readonly context: AppContext;
+}
+
+export type Outcome<T> = { readonly ok: true; readonly value: T } | Refusal;
+
+export type Handler<Id extends RouteId> = Id extends JsonRouteId
+  ? | ((call: Call<Id>) => Outcome<ResponseOf<Id>> | Promise<Outcome<ResponseOf<Id>>>)
+    /** Sends a request to the node, whose answer is the response. */
+    | { readonly forward: (call: Call<Id>) => NodeRequest }
+  : (call: Call<Id>) => Response | Promise<Response>;
+
+export type Handlers = { readonly [Id in RouteId]: Handler<Id> };
+
+/** The type of a file's handlers, for use with `satisfies`. `app.ts` checks that together they are complete. */
+export type SomeHandlers = Partial<Handlers>;
+
+type AnyHandler =
+  | ((call: Call<RouteId>) => Outcome<unknown> | Response | Promise<Outcome<unknown> | Response>)
+  | { readonly forward: (call: Call<RouteId>) => NodeRequest };
+
+export function addRoutes(app: App, handlers: SomeHandlers): void {
+  for (const [id, handler] of Object.entries(handlers)) addRoute<RouteId>(app, id as RouteId, handler);
+}
+
+/** The console serves some routes under a `path` of its own. */
+export function addRoute<Id extends RouteId>(
+  app: App,
+  id: Id,
+  handler: Handler<Id>,
+  path: string = routes[id].path,
+): void {
+  const route: Route = routes[id];
+  app.on(route.method, path.replaceAll(/\{(\w+)\}/gu, ':$1'), (context) => {
+    const respond = (body: unknown): Promise<Response> => {
+      const query = { ...context.req.query(), ...context.req.param() };
+      return dispatch(route, handler, { body, query, access: context.var.access, context });
+    };
+    return route.request === undefined ? respond(undefined) : withJson(context, route.request.schema, respond);
+  });
+}
+
+async function dispatch(route: Route, handler: AnyHandler, call: Call<RouteId>): Promise<Response> {
+  const { access, context } = call;
+  if ('forward' in handler) {
+    const request = handler.forward(call);
+    const refused = refusalOf(route, access, describeRequest(request));
+    return refused === undefined ? await answerWith(context, access.request(request)) : refuse(context, refused);
+  }
+  const { summary, action = summary.charAt(0).toLowerCase() + summary.slice(1) } = route;
+  const outcome = refusalOf(route, access, action) ?? (await handler(call));
+  // Hono's server replaces the global `Response`, so `instanceof` is unreliable.
+  if ('headers' in outcome) return outcome;
+  return outcome.ok ? context.json(outcome.value as object) : refuse(context, outcome);
+}
+
+function refusalOf({ permission }: Route, access: CallerAccess, what: string): Refusal | undefined {
+  if (permission === 'read' || permission === 'write') return access.refusal({ type: 'all', right: permission, what });
+  if (permission !== 'root') return undefined;
+  const { user, isPrivileged } = access.caller;
+  // Exclude the cluster user: it bypasses ACLs, and Pacemaker's programs run as that user.
+  return isPrivileged && user !== clusterUser
+    ? undefined
+    : { ok: false, code: 'permission', message: `only root may ${what}, not ${user}` };
+}
