@@ -89,7 +89,8 @@ describe(
     });
 
     test('gives a pair whose survivor is not reset, and whose fencing an arbiter completes', async () => {
-      await using machines = await openInstalledMachines(debianPackage, nodes);
+      // The arbiter's user cannot read a package that is only linked.
+      await using machines = await openInstalledMachines(debianPackage, nodes, { usesApt: true });
       const { lab } = machines;
       const { sh, init, addArbiter } = operate(machines);
       expect(await sh('n2', await init('--watchdog --fencing-grace 5s'))).toContain('add a third vote');
@@ -106,8 +107,42 @@ describe(
       await addArbiter();
       expect(await sh('n1', 'systole verify')).toBe('no problems found\n');
       await lab.powerOff('n1');
-      await eventually(async () => expect(await sh('n2', 'systole resource locate data')).toContain('n2'));
+      await eventually(async () => expect(await sh('n2', 'systole resource locate data')).toMatch(/\bn2$/mu));
     });
+
+    test.for(['--start', '--watchdog --fencing-grace 5s'])(
+      'runs a stateless service on a pair that loses either node: %s',
+      async (options) => {
+        await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2']);
+        const { lab } = machines;
+        const { sh, init } = operate(machines);
+        for (const node of lab.nodes) await sh(node, 'hostname >/var/www/html/index.html');
+        await sh('n2', await init(options));
+        await sh('n1', 'systole service add web --unit nginx --ip 10.77.0.100 --check http://localhost/ --stateless');
+        expect(await sh('n1', 'systole verify')).toBe('no problems found\n');
+        for (const [lost, survivor] of [
+          ['n1', 'n2'],
+          ['n2', 'n1'],
+        ] as const) {
+          await eventually(async () =>
+            expect(await sh(survivor, 'systole status')).toContain('Survives the loss of any one node.'),
+          );
+          const { pid } = lab.machine(survivor);
+          await lab.powerOff(lost);
+          await eventually(async () =>
+            expect(await sh('client', 'curl -sm 2 http://10.77.0.100/')).toBe(`${survivor}\n`),
+          );
+          // By then, a watchdog of 5 s would have fired.
+          await eventually(async () =>
+            expect(await sh(survivor, 'systole status')).toMatch(/is offline \(for (?:1[5-9]s|[2-5]\ds|\d+min)/u),
+          );
+          expect(await sh(survivor, 'systole status')).not.toContain('ERROR');
+          expect(lab.machine(survivor).pid).toBe(pid);
+          await lab.switchOn(lost);
+          await lab.settled(lab.nodes);
+        }
+      },
+    );
 
     test(
       'loads a real softdog, which resets a hung node',

@@ -142,7 +142,7 @@ export { leftRunning, mayLeaveServices, mayStillRun } from './configuration/may-
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
 export { allAllowDuplicates, allowsDuplicates } from './configuration/duplicates.ts';
-export { isStateless, statelessResources } from './configuration/stateless.ts';
+export { allStateless, isStateless, statelessResources } from './configuration/stateless.ts';
 export * from './configuration/floating-addresses.ts';
 export * from './model/replication.ts';
 export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';

@@ -8,6 +8,7 @@ import { configurationViolations } from '@systole/diagnostics/lint/rules';
 import { type AuthorOf, authorsIn } from '@systole/diagnostics/findings/author';
 import type { Leftover, FindingFacts } from '@systole/diagnostics/findings/facts';
 import {
+  allStateless,
   type Cib,
   clusterOption,
   type Configuration,
@@ -16,6 +17,7 @@ import {
   resourceIdOf,
   temporaryConstraint,
 } from '@systole/cib';
+import { isPlainPair, pairFencingAdvice } from '@systole/diagnostics/lint/pair';
 import { epoch } from '@systole/kernel';
 import type { EngineStatus } from '@systole/messaging';
 import { fenceDevices } from '@systole/node';
@@ -23,7 +25,16 @@ import type { StatusSources } from './status-sources.ts';
 
 type ConfigurationFacts = Pick<
   FindingFacts,
-  'authorOf' | 'needs' | 'antiColocations' | 'devicesFor' | 'keepsFencedOff' | 'leftovers' | 'violations' | 'cibSize'
+  | 'authorOf'
+  | 'needs'
+  | 'antiColocations'
+  | 'devicesFor'
+  | 'hasOnlyStateless'
+  | 'pairAdvice'
+  | 'keepsFencedOff'
+  | 'leftovers'
+  | 'violations'
+  | 'cibSize'
 >;
 
 /** Caches the facts from the configuration until it changes or a date rule changes its meaning. */
@@ -47,6 +58,10 @@ export class ConfigurationReader {
         needs: needsIn(state.cib.configuration),
         antiColocations: antiColocationsIn(state.cib.configuration),
         devicesFor: (target) => devices.filter(({ parameters }) => isFenceHost(parameters, target)).map(({ id }) => id),
+        hasOnlyStateless: allStateless(state.cib.configuration),
+        ...(isPlainPair(state.cib.configuration, false)
+          ? { pairAdvice: pairFencingAdvice(state.cib.configuration) }
+          : {}),
         keepsFencedOff: clusterOption(state.cib.configuration, 'fencing-action') !== 'reboot',
         leftovers: leftoversIn(state.cib.configuration),
       };

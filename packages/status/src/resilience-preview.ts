@@ -62,7 +62,7 @@ export async function previewResilience(
   );
 
   // Admission control already warns of a change that disables fencing.
-  const known = [...risksOf(before).map(({ fix }) => fix), ...(change === undefined ? [] : [enableFencing])];
+  const known = [...risksOf(before).map(({ fix }) => fix), ...(change === undefined ? [] : [enableFencing(after)])];
   // A command that stops a node has a warning of its own.
   const soleCopies = change === undefined ? [] : soleCopiesLost(current.report.resources, after.report.resources);
   const weakPoints = [

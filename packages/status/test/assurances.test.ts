@@ -92,7 +92,7 @@ test.for([
 ] as const)('two-node mode is advised only with fence devices: %j', async ([statements, isAdvised]) => {
   const { losses } = await analyze(cluster([...statements, ...web], ['n1', 'n2']));
   const fix = losses[0]?.problems.find(({ kind }) => kind === 'quorum')?.fix;
-  expect(fix).toContain('add a third node or an arbiter');
+  expect(fix).toContain(isAdvised ? 'add a third node or an arbiter' : 'add a third vote');
   expect(fix?.includes('two_node')).toBe(isAdvised);
 });
 
@@ -110,5 +110,30 @@ describe('the links to a member', () => {
   test('are not reported while it is joining or being lost', () => {
     expect(down([false, 20], [false, 20])).toEqual([]);
     expect(down([false, 400], [false, 400])).toEqual([]);
+  });
+});
+
+describe('two nodes without fence devices', () => {
+  const watchdog = 'property fencing-watchdog-timeout=32s';
+  const stateless = 'primitive proxy ocf:heartbeat:Dummy meta allow-duplicates=true';
+  const lossesOf = (statements: readonly string[], isTwoNode: boolean) => {
+    const facts = factsOf(cluster(statements, ['n1', 'n2']), isTwoNode ? { isQuorum: () => true } : {}, { isTwoNode });
+    return analyzeLosses(facts, (given, node) => Promise.resolve(strandedServices(given, node, present)));
+  };
+  const setUps = [
+    [[], true],
+    [[], false],
+    [[watchdog], true],
+    [[watchdog], false],
+  ] as const;
+
+  test.for(setUps)('survive any loss with only stateless services: %j, two-node mode %s', async ([more, isTwoNode]) => {
+    expect((await lossesOf([stateless, ...more], isTwoNode)).filter(({ isSurvived }) => !isSurvived)).toEqual([]);
+  });
+
+  test.for(setUps)('get one next step for other services: %j, two-node mode %s', async ([more, isTwoNode]) => {
+    const [loss] = await lossesOf([stateless, ...web, ...more], isTwoNode);
+    const fixes = new Set(loss?.problems.filter(({ kind }) => kind !== 'placement').map(({ fix }) => fix));
+    expect([...fixes]).toEqual([expect.stringMatching(/^add a third vote/u)]);
   });
 });

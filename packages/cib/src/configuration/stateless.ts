@@ -77,3 +77,9 @@ export function statelessResources(configuration: Configuration): ReadonlySet<st
 /** `id` may have an instance number. */
 export const isStateless = (configuration: Configuration, id: string): boolean =>
   statelessResources(configuration).has(resourceIdOf(id));
+
+/** Whether the cluster has resources, and all of them are stateless. Such a cluster needs neither fencing nor quorum. */
+export function allStateless(configuration: Configuration): boolean {
+  const ids = statelessResources(configuration);
+  return ids.size > 0 && configuration.resources.every(({ kind, id }) => kind === 'template' || ids.has(id));
+}

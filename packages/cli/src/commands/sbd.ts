@@ -110,7 +110,7 @@ function writeNodeFile(context: Context, { path, document, isJson: staysJson }: 
   renameSync(`${path}.new`, path);
   context.answer(
     settingsOf(document),
-    `wrote ${path}; restart the daemon to apply the change: systole cluster restart`,
+    `wrote ${path}; the change applies when the daemon starts. If it is running, restart it: systole cluster restart`,
   );
 }
 

@@ -87,10 +87,10 @@ function blockedChange(change: Change | undefined): readonly string[] {
 
 function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): readonly string[] {
   const found: string[] = [];
-  if (!clusterState.hasQuorum && clusterState.options.noQuorumPolicy !== 'ignore')
+  if (!clusterState.hasQuorum && clusterState.options.noQuorumPolicy !== 'ignore' && !instance.isStateless)
     found.push(`this partition has no quorum (no-quorum-policy is ${clusterState.options.noQuorumPolicy})`);
-  if (clusterState.options.isFencingEnabled && !clusterState.options.hasFencing)
-    found.push('fencing is enabled but no fence device is configured, so no resource will be started');
+  if (clusterState.options.isFencingEnabled && !clusterState.options.hasFencing && !instance.isStateless)
+    found.push('fencing is enabled but no fence device is configured, so only stateless resources will be started');
   if (clusterState.options.isMaintenance)
     found.push('the cluster is in maintenance mode; to end it: systole maintenance off');
   else if (instance.isMaintenance)

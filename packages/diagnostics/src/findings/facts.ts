@@ -35,6 +35,10 @@ export interface FindingFacts {
   readonly authorOf: AuthorOf;
   /** Returns the devices that can fence a node. */
   readonly devicesFor: (node: string) => readonly string[];
+  /** All resources are stateless, so no recovery waits for fencing. */
+  readonly hasOnlyStateless?: boolean;
+  /** The next step for two nodes without fence devices, unless an arbiter or a witness votes. */
+  readonly pairAdvice?: string;
   /** `fencing-action` keeps fenced nodes off, so a remedy must not reboot them. */
   readonly keepsFencedOff?: boolean;
   readonly fencing?: Pick<FencingAssessment, 'unusable' | 'powerOns'>;

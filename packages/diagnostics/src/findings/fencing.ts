@@ -148,7 +148,7 @@ function otherRelease(name: string, release: 'earlier' | 'later'): StatusFinding
  * Findings about each node's most recent fencing operation. A failure is shown until it is cleared, the node rejoins or
  * a later attempt succeeds.
  */
-export function fencingFindings(report: StatusReport, now: number): readonly StatusFinding[] {
+export function fencingFindings(report: StatusReport, now: number, facts: FindingFacts): readonly StatusFinding[] {
   const isBack = (name: string): boolean =>
     report.nodes.some((node) => node.name === name && node.state === 'online' && node.unclean !== true);
   return newestOf(report)
@@ -159,14 +159,16 @@ export function fencingFindings(report: StatusReport, now: number): readonly Sta
       const because = cause === undefined ? {} : { cause: afterwards(cause) };
       const tests = devices.slice(0, 1).map(testDevice);
       if (state !== 'ok') {
-        if (isBack(target)) return [];
+        const pairAdvice = report.quorum.device === undefined ? facts.pairAdvice : undefined;
+        // Such a pair is not expected to fence, and does not need to.
+        if (isBack(target) || (pairAdvice !== undefined && facts.hasOnlyStateless === true)) return [];
         return [
           {
             ...rest,
             code: 'fencing.failed',
             level: 'error',
             text: `fencing of ${target} failed (${action}): ${reason}`,
-            advice: 'check the fence device and the network path to it: systole stonith verify',
+            advice: pairAdvice ?? 'check the fence device and the network path to it: systole stonith verify',
             cures: tests,
           },
         ];

@@ -66,7 +66,7 @@ export function collectFindings(
     ...outdatedFindings(report),
     ...lockWaits(report),
     ...report.messages.map(({ level, text }) => ({ code: 'configuration.message', level, text, about: {}, cures: [] })),
-    ...fencingFindings(report, now),
+    ...fencingFindings(report, now, facts),
     ...uncleanRebootFindings(report, now),
     ...fenceDeviceFindings(report, facts),
   ];

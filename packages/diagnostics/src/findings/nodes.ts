@@ -1,9 +1,9 @@
 /** Findings about nodes: failures, and temporary states such as standby that should not be forgotten. */
 import type { NodeRow, StatusReport, StatusFinding } from '@systole/api';
-import { sh } from '@systole/kernel';
+import { defined, sh } from '@systole/kernel';
 import { cleanUp, endNodeMaintenance, endStandby, switchOn } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
-import { absenceFindings } from './fencing.ts';
+import { absenceFindings, isKnownAlive } from './fencing.ts';
 import { listed } from './names.ts';
 import { requestedBy } from './requested-by.ts';
 
@@ -14,6 +14,9 @@ export function nodeFindings(node: NodeRow, report: StatusReport, facts: Finding
   if (node.keepsOut === true) return [];
   // The reporting node is running, whatever the CIB says about it before it has joined.
   if (state === 'offline' && name === report.node) return [joining(name)];
+  const isLost =
+    state === 'offline' && !isKnownAlive(node) && (node.unclean === true || node.graceLeftMs !== undefined);
+  if (isLost && facts.hasOnlyStateless === true) return [lostWithoutState(node, facts)];
   const absence = absenceFindings(node, report, facts);
   if (absence.length > 0) return absence;
   // A bundle replica is reported as a resource instead.
@@ -93,6 +96,18 @@ function offline({ name }: NodeRow, { departures, devicesFor }: FindingFacts): S
     cures: devicesFor(name).length === 0 ? [] : [switchOn(name)],
   };
 }
+
+/** Nothing waits for the fencing of this node, so the operator only has to bring it back. */
+const lostWithoutState = ({ name }: NodeRow, { departures }: FindingFacts): StatusFinding => ({
+  code: 'node.offline',
+  level: 'warning',
+  text: `node ${name} is offline`,
+  cause: 'it stopped responding; stateless services fail over without fencing',
+  ...defined({ since: departures.get(name)?.at }),
+  advice: `power it on, or check its network and its daemon. If ${name} is still running, it may have the floating IP addresses too`,
+  about: { node: name },
+  cures: [],
+});
 
 /** This kind of standby ends when the failure is cleaned up; `node online` has no effect on it. */
 function standbyByFailure({ name }: NodeRow, { failures }: StatusReport): StatusFinding {

@@ -5,6 +5,7 @@
 import {
   allAllowDuplicates,
   allPrimitives,
+  allStateless,
   checkXPath,
   clusterOption,
   type Configuration,
@@ -20,6 +21,7 @@ import { constraints } from './constraints.ts';
 import { outletViolations } from './fence-outlets.ts';
 import { conflictingPlugs, unconfirmedCycles } from './fence-parameters.ts';
 import { addedFindings, type Finding } from './finding.ts';
+import { isPlainPair, pairFencingAdvice, watchdogInPair } from './pair.ts';
 import { grace } from './grace.ts';
 import { scriptChecks } from './ipvs.ts';
 import { probes } from './probes.ts';
@@ -58,6 +60,7 @@ export function lint(configuration: Configuration, now: number, facts: LintFacts
 function traps(configuration: Configuration, now: number, facts: LintFacts): readonly Finding[] {
   const items = fromConfiguration(configuration);
   const checks = configuredChecks(configuration);
+  const pairAdvice = isPlainPair(configuration, facts.hasDevice) ? pairFencingAdvice(configuration) : undefined;
   const primitives = allPrimitives(configuration.resources);
   return [
     ...problemsOf(items).map((problem): Finding => ({
@@ -65,9 +68,11 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
       text: problem.message,
       advice: 'correct the name, or define the missing element',
     })),
-    ...(allAllowDuplicates(configuration) && !clusterOption(configuration, 'fencing-enabled')
+    ...(allStateless(configuration) ||
+    (allAllowDuplicates(configuration) && !clusterOption(configuration, 'fencing-enabled'))
       ? []
-      : fencing(items, fenceDevicesIn(configuration.resources))),
+      : fencing(items, fenceDevicesIn(configuration.resources), pairAdvice)),
+    ...watchdogInPair(configuration, facts.hasDevice),
     ...unfencedWait(configuration, facts),
     ...grace(configuration),
     ...unconfirmedCycles(configuration),

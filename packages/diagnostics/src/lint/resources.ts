@@ -5,14 +5,21 @@ import type { Item } from '@systole/language/model/items';
 import { type Finding, isYes, values } from './finding.ts';
 import { error, warning } from './violation.ts';
 
-export function fencing(items: readonly Item[], devices: readonly Primitive[]): readonly Finding[] {
+/** @param pairAdvice The next step, if the cluster is a pair that a watchdog alone cannot protect. */
+export function fencing(
+  items: readonly Item[],
+  devices: readonly Primitive[],
+  pairAdvice?: string,
+): readonly Finding[] {
   if (!clusterOptionsOf(items).get('fencing-enabled')) {
     return [
       {
         level: 'error',
         text: 'fencing is disabled: a node that is lost, or whose daemon was killed, may still be running its resources, so they are either not recovered or run twice (split brain)',
         advice:
-          'configure a fence device for every node, then set property fencing-enabled=true. If you have no fence device, use a watchdog such as softdog: docs/how-to/fencing.md',
+          pairAdvice === undefined
+            ? 'configure a fence device for every node, then set property fencing-enabled=true. If you have no fence device, use a watchdog such as softdog: docs/how-to/fencing.md'
+            : `${pairAdvice}. Then set property fencing-enabled=true`,
       },
     ];
   }
@@ -28,8 +35,10 @@ export function fencing(items: readonly Item[], devices: readonly Primitive[]): 
   return [
     {
       level: 'error',
-      text: 'fencing is enabled but no fence device is configured, so no resource will be started',
-      advice: 'configure one, for example: primitive power stonith:fence_ipmilan params …',
+      text: 'fencing is enabled but no fence device is configured, so only stateless resources will be started',
+      advice:
+        pairAdvice ??
+        'configure one, for example: primitive power stonith:fence_ipmilan params …; or a watchdog: docs/how-to/fencing.md#watchdog',
     },
   ];
 }

@@ -83,7 +83,9 @@ export function readClusterState(
   for (const at of takeoverTimes(index)) if (at < Infinity) recheckAt(at, 'a hot standby instance may take over');
   reportUnsupported(context);
   if (lacksFencing(options) && (index.primitives.length === 0 || !index.primitives.every((one) => one.isStateless)))
-    reportError('fencing is enabled, but no fence device is configured: no resource will be started or stopped');
+    reportError(
+      'fencing is enabled, but no fence device is configured: only stateless resources will be started or stopped',
+    );
   return {
     cib,
     now,

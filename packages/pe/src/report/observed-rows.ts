@@ -6,6 +6,7 @@
 import {
   isCrashLooping,
   isLapsed,
+  isStateless,
   isTicketHeld,
   parseReplication,
   type Replication,
@@ -37,7 +38,8 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
   const hasTickets = state.cib.configuration.constraints.some(({ kind }) => kind === 'ticket');
   const tickets = hasTickets ? ticketDependents(readConstraints(state)) : undefined;
   let timeRules: ReadonlyMap<string, string> | undefined;
-  return resourceRows(state, { isComplete: true }).map((row): ObservedRow => {
+  return resourceRows(state, { isComplete: true }).map((planned): ObservedRow => {
+    const row = withoutLostCopies(state, planned);
     const name = row.inside ?? resourceIdOf(row.id);
     if (row.flags.includes('failure-ignored') && historiesOf(state, row).some(isFailing))
       return { ...row, failed: true };
@@ -68,6 +70,13 @@ function replicationOf({ nodeByName }: ClusterState, row: ResourceStatusRow, nam
     return (node?.isOnline === true ? node.attributes.get(replicationAttribute(name)) : undefined) ?? [];
   });
   return parseReplication(value);
+}
+
+/** A stateless resource is started elsewhere before its lost node has been fenced. That is a failover, not a second copy. */
+function withoutLostCopies(state: ClusterState, row: ResourceStatusRow): ResourceStatusRow {
+  if (row.nodes.length < 2 || !isStateless(state.cib.configuration, row.id)) return row;
+  const nodes = row.nodes.filter((node) => state.nodes.some(({ name, isOnline }) => name === node && isOnline));
+  return nodes.length === 0 ? row : { ...row, nodes };
 }
 
 /** Whether a stopped resource has not failed, and the operator has told the cluster to leave it alone. */

@@ -7,7 +7,7 @@ import { fenceDevices, fencerNodes } from '@systole/node';
 import { type FenceDevice, levelsFor, watchdogDevice, whyWatchdogFails } from '@systole/stonith';
 import { isSingleMachine } from '@systole/stonith/devices';
 import { fenceCheckResults } from './fence-checks.ts';
-import { listed, type LossFacts, membersIn } from './loss-facts.ts';
+import { listed, type LossFacts, membersIn, pairFix } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';
 
 /** Why a device cannot fence a node. */
@@ -83,7 +83,12 @@ export class FencingCoverage {
     return {
       kind: 'fencing',
       text: `${target} cannot be fenced, which blocks recovery${defect === undefined ? '' : ` (${defect.reason})`}`,
-      fix: defect?.fix ?? missingFix,
+      fix:
+        (this.#nodes.some(({ name, isRemote }) => name === target && isRemote === true)
+          ? undefined
+          : pairFix(this.#facts)) ??
+        defect?.fix ??
+        missingFix,
     };
   }
 

@@ -1,6 +1,7 @@
 /** The input of the resilience analysis. */
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
+import { isPlainPair, pairFencingAdvice } from '@systole/diagnostics/lint/pair';
 import type { Epoch } from '@systole/kernel';
 import type { UnusableDevice } from '@systole/stonith';
 import type { Readiness } from './readiness.ts';
@@ -27,6 +28,10 @@ export const membersIn = ({ report }: LossFacts, state: 'online' | 'absent'): re
   report.nodes
     .filter((node) => node.kind === 'member' && (node.state === 'online') === (state === 'online'))
     .map(({ name }) => name);
+
+/** The fix for any fencing or quorum problem of two nodes without fence devices or a third vote. */
+export const pairFix = ({ cib: { configuration }, report }: LossFacts): string | undefined =>
+  isPlainPair(configuration, report.quorum.device !== undefined) ? pairFencingAdvice(configuration) : undefined;
 
 export const namesListedMax = 3;
 

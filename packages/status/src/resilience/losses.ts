@@ -1,6 +1,6 @@
 /** Works out the consequences of losing each node, link, fence device and arbiter. */
 import type { Loss, NodeRow } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import { allStateless, type Cib } from '@systole/cib';
 import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
@@ -36,9 +36,12 @@ export class NodeLosses {
 
   lossOf(name: string, stranded: StrandedServices = noneStranded): Loss {
     const [facts, others, { coverage }] = [this.#facts, this.#others(name), this];
-    const problems = [...(membersIn(facts, 'online').includes(name) ? quorumProblems(facts, others) : [])];
+    // Stateless services are recovered without quorum or fencing.
+    const needsOnlyANode = others.length > 0 && allStateless(facts.cib.configuration);
+    const isVoter = membersIn(facts, 'online').includes(name);
+    const problems = [...(isVoter && !needsOnlyANode ? quorumProblems(facts, others) : [])];
     if (others.length > 0) {
-      if (coverage.isEnabled && !coverage.canFence(name)) problems.push(coverage.problemOf(name));
+      if (coverage.isEnabled && !needsOnlyANode && !coverage.canFence(name)) problems.push(coverage.problemOf(name));
       problems.push(...placementProblems(facts, name, stranded, this.#missing));
     }
     return {

@@ -1,10 +1,10 @@
 /** Predicts whether quorum holds after the loss of a node, a link or the quorum device. */
 import type { Loss, LossProblem, WeakPoint } from '@systole/api';
-import { clusterOption, watchdogTimeoutMs } from '@systole/cib';
+import { allStateless, clusterOption, fenceDevicesIn } from '@systole/cib';
 import { runsWithoutQuorum } from '@systole/crm';
 import { splitBrainFindings } from '@systole/diagnostics/lint/split';
 import { sh } from '@systole/kernel';
-import { listed, type LossFacts, membersIn } from './loss-facts.ts';
+import { listed, type LossFacts, membersIn, pairFix } from './loss-facts.ts';
 
 /** The members that cannot use the arbiter or witness. */
 const cutOffFromDevice = ({ readiness }: LossFacts): readonly string[] =>
@@ -52,9 +52,10 @@ export function quorumProblems(facts: LossFacts, remaining: readonly string[]): 
   }
   // In two-node mode both sides of a split keep quorum, which only a fence device can resolve.
   const { configuration } = facts.cib;
-  const isTwoNodeSafe = clusterOption(configuration, 'fencing-enabled') && watchdogTimeoutMs(configuration, 1) === 0;
+  const isTwoNodeSafe =
+    clusterOption(configuration, 'fencing-enabled') && fenceDevicesIn(configuration.resources).length > 0;
   const twoNode = isTwoNodeSafe ? ', or enable two-node mode: systole quorum set two_node auto' : '';
-  return problem('', `add a third node or an arbiter${twoNode}`);
+  return problem('', pairFix(facts) ?? `add a third node or an arbiter${twoNode}`);
 }
 
 /** A node that fails cannot release a witness's lease, and the others get the vote only once it has expired. */
@@ -132,8 +133,15 @@ export function linkLoss(facts: LossFacts, link: number): Loss {
   });
   if (cut !== undefined && cut.length < (members.length * (members.length - 1)) / 2)
     return result(true, `${listed(cut)} would lose contact, and one node of each pair would be excluded`);
+  if (allStateless(facts.cib.configuration))
+    return result(true, 'the nodes would be isolated, and each would have the floating IP addresses');
   const [split] = splitBrainWeakPoints(facts);
   if (split !== undefined) return { ...row, isSurvived: false, problems: [{ kind: 'fencing', ...split }] };
+  if (pairFix(facts) !== undefined && members.every((member) => keepsRunning(facts, [member])))
+    return result(
+      true,
+      'the nodes would be isolated, and each would keep its resources, because neither can be fenced',
+    );
   return members.some((member) => keepsRunning(facts, [member]))
     ? result(true, 'the nodes would be isolated, and only one could continue')
     : result(false, 'the nodes would be isolated, and none would have quorum');
@@ -145,10 +153,15 @@ export function splitBrainWeakPoints(facts: LossFacts): readonly WeakPoint[] {
   const alone = membersIn(facts, 'online').filter((member) => keepsRunning(facts, [member], false));
   if (alone.length < 2) return [];
   if (!clusterOption(configuration, 'fencing-enabled'))
-    return [{ text: `in a split brain, ${listed(alone)} would each run all resources`, fix: enableFencing }];
+    return [{ text: `in a split brain, ${listed(alone)} would each run all resources`, fix: enableFencing(facts) }];
   const nodes = configuration.nodes.filter(({ name }) => alone.includes(name));
   return splitBrainFindings({ ...configuration, nodes }).map(({ text, advice }) => ({ text, fix: advice }));
 }
 
-export const enableFencing =
-  'set up a fence device or a watchdog, then run: systole configure property fencing-enabled=true';
+export function enableFencing(facts: LossFacts): string {
+  const enable = 'systole configure property fencing-enabled=true';
+  const forPair = pairFix(facts);
+  return forPair === undefined
+    ? `set up a fence device or a watchdog, then run: ${enable}`
+    : `${forPair}. Then run: ${enable}`;
+}

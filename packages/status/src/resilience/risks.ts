@@ -1,6 +1,6 @@
 /** Weak points that do not make the loss of a node fatal, but cause an outage or a second copy in another way. */
 import type { WeakPoint } from '@systole/api';
-import { type Cib, clusterOption, hasSelfHealingDefault, watchdogTimeoutMs } from '@systole/cib';
+import { allStateless, type Cib, clusterOption, hasSelfHealingDefault, watchdogTimeoutMs } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { describeHazards } from '@systole/diagnostics/findings/unit-hazards';
@@ -50,7 +50,7 @@ function fencingDisabled(facts: LossFacts): readonly WeakPoint[] {
   const text =
     'fencing is disabled, so a node that hangs or is cut off may run a second copy of its resources (split brain)';
   const waits = unfencedWait(facts.cib.configuration, quorumFacts(facts.report));
-  return [{ text, fix: enableFencing }, ...waits.map((wait) => ({ text: wait.text, fix: wait.advice }))];
+  return [{ text, fix: enableFencing(facts) }, ...waits.map((wait) => ({ text: wait.text, fix: wait.advice }))];
 }
 
 function riskyFenceDevices({ cib: { configuration } }: LossFacts): readonly WeakPoint[] {
@@ -67,6 +67,7 @@ function unfenceableOfflineNodes(facts: LossFacts): readonly WeakPoint[] {
   // Nothing is known about the watchdog of an offline node.
   if (
     absent.length === 0 ||
+    allStateless(configuration) ||
     !clusterOption(configuration, 'startup-fencing') ||
     watchdogTimeoutMs(configuration, 1) > 0
   )

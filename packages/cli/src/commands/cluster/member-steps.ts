@@ -127,10 +127,7 @@ export function stepsAfterRemoval(change: MemberChange): string[] {
 function pairSteps({ pair, configuration }: MemberChange): readonly string[] {
   if (pair === undefined) return [];
   if (pair === 'bothNeeded') return [bothNeededStep];
-  if (configuredDevices(configuration).length === 0)
-    return [
-      `Two nodes are enough for stateless services. For a service that stores data, ${pairFencingAdvice(configuration)}.`,
-    ];
+  if (configuredDevices(configuration).length === 0) return [`With two nodes, ${pairFencingAdvice(configuration)}.`];
   return splitBrainFindings(configuration).map(
     ({ text, advice }) => `Set a fencing delay, because ${text}. Run: ${advice}`,
   );

@@ -149,7 +149,9 @@ export async function removeDevice(context: Context): Promise<void> {
   const isPair = members.filter(({ votes }) => votes > 0).length === 2;
   const steps =
     isPair && quorum.tieRule === undefined
-      ? ['Both nodes are now needed for quorum. With fencing, enable two-node mode: systole quorum set two_node auto']
+      ? [
+          'Both nodes are now needed for quorum. With fence devices, enable two-node mode: systole quorum set two_node auto',
+        ]
       : [];
   // Sent even if this node has no device, because an interrupted removal may have left one on another node.
   const result = 'no node has a quorum device now';

@@ -108,7 +108,7 @@ export async function listDevices(context: Context): Promise<void> {
     return context.answer(devices, `no fence devices are configured; fenced by watchdog: ${guarded.join(', ')}`);
   context.answer(devices, () =>
     devices.length === 0
-      ? 'no fence devices are configured, so the cluster cannot recover from a node failure\nList the agents with: systole ra list stonith\nThen add a device with: systole configure primitive ID stonith:AGENT params …'
+      ? 'no fence devices are configured, so only stateless services are recovered after a node failure\nList the agents with: systole ra list stonith\nThen add a device with: systole configure primitive ID stonith:AGENT params …'
       : table(
           devices.map(({ device, agent, nodes, fences }) => [
             device,
