@@ -42,10 +42,6 @@ describeExamples(() => {
     await expectNoLoss();
     expect(await cluster.holderOf('address')).toBe(second);
 
-    await cluster.eventually(async () =>
-      expect((await cluster.trySh(second, 'systole status')).stdout).toContain('PGSQL.lock'),
-    );
-    await cluster.follow('Rejoin a failed primary', { 'the failed primary': [first] });
     await synchronized(first);
     await cluster.expectHealthy();
 
@@ -53,9 +49,26 @@ describeExamples(() => {
     await expectNoLoss();
 
     await cluster.remove('address', 'database', 'pgsql');
-    await cluster.follow('Use the recipe');
+    await cluster.sh('n1', 'systole --force script run postgresql nodes="n1 n2" ip=10.77.0.100 cidr_netmask=24');
     await expectNoLoss();
     await cluster.expectNoWarnings();
+    await cluster.expectHealthy();
+  });
+
+  test('postgresql setup keeps the data of both nodes, and can be repeated', async () => {
+    await using cluster = await ExampleCluster.open('postgresql', { nodes: ['n1', 'n2'], section: 'Set up' });
+    const local = (node: string, statement: string): Promise<string> =>
+      cluster.sh(node, `runuser -l postgres -c 'psql -qtAc "${statement}"'`);
+    const setUp = 'systole postgresql setup --ip 10.77.0.100/24';
+    for (const node of ['n1', 'n2']) await local(node, `CREATE TABLE from_${node} AS SELECT 1`);
+    expect((await cluster.trySh('n1', setUp)).stdout).toContain('would not start PostgreSQL on n1');
+    await cluster.sh('n1', `systole configure load update fencing.crm\n${setUp}\n${setUp}`);
+
+    expect((await cluster.trySh('n2', setUp)).stdout).toContain('contains from_n2 in the database postgres');
+    await local('n2', 'DROP TABLE from_n2');
+    await cluster.sh('n2', `${setUp}\n${setUp}`);
+    expect(await local('n2', 'TABLE from_n1')).toBe('1');
+    expect(await cluster.sh('n1', 'systole configure show')).not.toContain('setup-password');
     await cluster.expectHealthy();
   });
 

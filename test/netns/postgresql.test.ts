@@ -1,68 +1,140 @@
-import { chmod, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+/** `ocf:systole:pgsql` on real daemons and servers: no acknowledged row is lost, and redundancy returns without an operator. */
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
-import { example } from '../lab/example.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { notHere, openCluster } from './cluster.ts';
-import { inDataDirectory, makeDisks, pgsqlDisks, prepare, programs, startWriter } from './postgresql.ts';
+import { tooSlow } from '../support/tier.ts';
+import { data, noPair, PostgresqlPair } from './postgresql-pair.ts';
+import { programs, wrapperConfiguration } from './postgresql.ts';
 
-const reason = notHere ?? needs(`${programs}/postgres`, '/usr/lib/ocf/resource.d/heartbeat/pgsql').unmet;
-const nodes = ['n1', 'n2'] as const;
+const timeout = 600_000;
+const postmaster = `$(head -n 1 ${data}/postmaster.pid)`;
 
-const minutes = 60_000;
+describe('the PostgreSQL pair', { ...skipIf(noPair), timeout }, () => {
+  test('regains its standby after a switchover and after a power cut', async () => {
+    await using pair = await PostgresqlPair.open();
+    const { primary: first, standby: second } = await pair.expectRedundancy();
 
-describe('PostgreSQL with synchronous replication, as in examples/postgresql', skipIf(reason), () => {
-  test(
-    'has every acknowledged row on the promoted node, after a switchover and after a power cut',
-    async () => {
-      const work = await mkdtemp(join(tmpdir(), 'systole-pgsql-'));
-      await chmod(work, 0o755); // the database user must be able to traverse it
-      try {
-        await makeDisks(pgsqlDisks(work));
-        await using cluster = await openCluster(await example('postgresql/postgresql.crm', inDataDirectory), {
-          nodes,
-          quorum: { two_node: true },
-          prepare: prepare(work),
-        });
-        const { lab } = cluster;
-        /**
-         * Whether the agent considers the node synchronized, and so eligible for promotion. It checks every few
-         * seconds.
-         */
-        const isReplicated = async (node: string): Promise<boolean> => {
-          const words = ['node', 'attribute', node, 'show', 'pgsql-data-status'];
-          return (await lab.trySystole(node, words)).stdout.includes('STREAMING|SYNC');
-        };
-        const other = (node: string): string => nodes.find((name) => name !== node) ?? node;
+    await pair.lab.systole(first, 'resource', 'move', 'database', second);
+    await pair.expectRedundancy(second);
+    expect(pair.lab.log.filter(({ event }) => event === 'resource.failed')).toEqual([]);
 
-        const first = await cluster.runsOn('address');
-        await until('the other node follows synchronously', () => isReplicated(other(first)), 60_000, 1000);
-        const { more, lost } = await startWriter(cluster);
-        await more(20);
+    await pair.lab.powerOff(second);
+    await pair.expectRedundancy(first);
+    expect(pair.lab.power.log.some(({ node }) => node === second)).toBe(true);
+  });
+});
 
-        // Switchover: the other node is promoted, and the old primary becomes its standby when it returns.
-        await lab.systole(first, 'node', 'standby', first);
-        const second = await cluster.runsOn('address', other(first), first);
-        expect(second).toBe(other(first));
-        await more(20);
-        expect(await lost()).toEqual([]);
-        await lab.systole(second, 'node', 'online', first);
-        await until('the previous primary follows', () => isReplicated(first), 60_000, 1000);
-        await more(20);
+describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
+  test('restarts a killed server in place, tolerates a full one, and replaces a hung one', async () => {
+    await using pair = await PostgresqlPair.open();
+    const { primary, standby } = await pair.expectRedundancy();
+    const startTime = (): Promise<string> => pair.sql(primary, 'SELECT pg_postmaster_start_time()');
 
-        // Cut the power during writes.
-        await lab.powerOff(second);
-        expect(await cluster.runsOn('address', first, second)).toBe(first);
-        await more(20);
-        expect(await lost()).toEqual([]);
-        expect(lab.power.log.some(({ node }) => node === second)).toBe(true);
-        expect(cluster.watch.overlaps()).toEqual([]);
-      } finally {
-        await rm(work, { recursive: true, force: true });
-      }
-    },
-    8 * minutes,
-  );
+    const before = await startTime();
+    await pair.sh(primary, `kill -KILL ${postmaster}`);
+    await until('the server has restarted', async () => ![before, ''].includes(await startTime()), timeout, 500);
+    await pair.expectRedundancy(primary);
+
+    // While every connection is taken, the primary must still notice that its standby is gone.
+    const restarted = await startTime();
+    const sleeper = `${programs}/psql -h /run/postgresql -U postgres -c 'SELECT pg_sleep(600)'`;
+    await pair.sh(primary, `for i in $(seq 110); do ${sleeper} >/dev/null 2>&1 & done`);
+    await until('all connections are taken', async () => (await startTime()) === '', timeout, 500);
+    await pair.breakReplication(standby);
+    await pair.sh(primary, `pkill -P ${postmaster} -f SELECT`);
+    await pair.repairReplication(standby);
+    await pair.expectRedundancy(primary);
+    expect(await startTime()).toBe(restarted);
+
+    await pair.sh(primary, `kill -STOP ${postmaster} $(pgrep -P ${postmaster})`);
+    await pair.expectRedundancy(standby);
+  });
+
+  test('acknowledges nothing alone in a split brain that the standby wins, and rewinds the loser', async () => {
+    await using pair = await PostgresqlPair.open();
+    const { primary, standby } = await pair.expectRedundancy();
+    await pair.lab.systole(primary, 'configure', 'property', 'priority-fencing-delay=0');
+    // The standby needs long enough for the primary to miss it, and the primary needs longer still.
+    const delays = `${primary}:15s;${standby}:120s`;
+    await pair.lab.systole(primary, '--wait', 'resource', 'param', 'power', 'set', 'pcmk_delay_base', delays);
+    await pair.lab.network.block(primary, standby);
+    await pair.lab.network.block(standby, primary);
+    await pair.cluster.runsOn('address', standby, primary);
+    await pair.lab.network.unblock();
+    await pair.expectRedundancy(standby);
+    expect(await pair.serverLog(primary)).toContain('rewinding to the timeline');
+    expect(await pair.serverLog(primary)).not.toContain('copying the data');
+  });
+
+  test('copies the data again if the WAL is gone, or if a rewind was interrupted', async () => {
+    await using pair = await PostgresqlPair.open();
+    const { primary, standby } = await pair.expectRedundancy();
+    for (const setting of ['max_slot_wal_keep_size', 'wal_keep_size'])
+      await pair.sql(primary, `ALTER SYSTEM SET ${setting} = '16MB'`);
+    await pair.breakReplication(standby);
+    await pair.untilReplication(standby, /broken.*cannot connect to the primary/);
+    for (let segment = 0; segment < 6; segment++)
+      await pair.sql(primary, "SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal(); CHECKPOINT");
+    await pair.repairReplication(standby);
+    await pair.expectRedundancy(primary);
+    expect(await pair.serverLog(standby)).toContain('because it cannot continue from its position');
+
+    await pair.lab.systole(primary, '--wait', 'node', 'standby', standby);
+    await pair.sh(standby, `touch /var/lib/pgsql/systole-pgsql/rewinding; rm -r ${data}/base/*`);
+    await pair.lab.systole(primary, 'node', 'online', standby);
+    await pair.expectRedundancy(primary);
+    await pair.lab.systole(primary, 'resource', 'move', 'database', standby);
+    await pair.expectRedundancy(standby);
+  });
+
+  test('does not promote a primary whose data was restored from a backup', async () => {
+    await using pair = await PostgresqlPair.open();
+    const { primary, standby } = await pair.expectRedundancy();
+    const backup = `${programs}/pg_basebackup -h 10.77.0.100 -U postgres -c fast -D /var/lib/pgsql/backup`;
+    await pair.sh(primary, `cd /; runuser -u postgres -- ${backup}`);
+    await pair.expectNoLoss();
+    await pair.lab.systole(primary, '--wait', 'resource', 'stop', 'database');
+    await pair.sh(primary, `find ${data} -mindepth 1 -delete; cp -a /var/lib/pgsql/backup/. ${data}`);
+    await pair.lab.systole(primary, 'resource', 'start', 'database');
+    await pair.expectRedundancy(standby);
+  });
+
+  test('promotes a stale standby only on request, and then keeps the data of the former primary', async () => {
+    await using pair = await PostgresqlPair.open();
+    const { primary, standby } = await pair.expectRedundancy();
+    await pair.breakReplication(standby);
+    await pair.sql(primary, 'CREATE TABLE only_here AS SELECT 1');
+    await pair.lab.systole(standby, 'configure', 'property', 'fencing-action=off');
+    await pair.lab.powerOff(primary);
+    await pair.repairReplication(standby);
+    await pair.untilReplication(standby, /there is no primary.*postgresql promote/);
+    expect(await pair.sql(standby, 'SELECT pg_is_in_recovery()')).toBe('t');
+
+    expect(await pair.lab.trySystole(standby, ['postgresql', 'rejoin'])).toMatchObject({ code: 1 });
+    const unconfirmed = await pair.lab.trySystole(standby, ['postgresql', 'promote']);
+    expect(unconfirmed.stderr).toMatch(/ends at \d{4}-.* will be lost/);
+    await pair.lab.systole(standby, '--force', 'postgresql', 'promote');
+    expect(await pair.sql(standby, 'SELECT pg_is_in_recovery()')).toBe('f');
+
+    await pair.cluster.boot(primary);
+    await pair.untilReplication(primary, /may have acknowledged transactions.*postgresql rejoin/);
+    expect(await pair.sql(primary, 'SELECT pg_is_in_recovery(), * FROM only_here')).toBe('t|1');
+    expect(await pair.lab.systole(primary, '--force', 'postgresql', 'rejoin')).toContain('is the synchronous standby');
+  });
+});
+
+const noWrapper = needs('/usr/lib/ocf/resource.d/heartbeat/pgsql').unmet;
+
+describe('a pair with rep_mode', { ...skipIf(tooSlow, noPair, noWrapper), timeout }, () => {
+  test('keeps its data when automatic rejoin is enabled', async () => {
+    await using pair = await PostgresqlPair.open(wrapperConfiguration);
+    const { primary: first } = await pair.expectRedundancy();
+    expect((await pair.lab.trySystole(first, ['verify'])).stdout).toContain('systole postgresql setup');
+
+    await pair.lab.systole(first, '--force', 'postgresql', 'setup');
+    const { primary, standby } = await pair.expectRedundancy();
+    expect((await pair.lab.trySystole(first, ['verify'])).stdout).not.toContain('rep_mode');
+    await pair.lab.powerOff(primary);
+    await pair.expectRedundancy(standby);
+  });
 });

@@ -21,9 +21,27 @@ export interface Disks {
 
 /** The lab's servers keep their settings in the data directory, and replicate as `postgres`. */
 export const inDataDirectory = {
-  'config=/etc/postgresql/15/main/postgresql.conf socketdir=/run/postgresql repuser=replicator':
-    'socketdir=/run/postgresql',
+  'config=/etc/postgresql/15/main/postgresql.conf': '',
+  'repuser=replicator': '',
+  'logfile=/var/log/postgresql/postgresql-15-main.log': 'logfile=/var/lib/pgsql/server.log',
+  'standby-files=/etc/postgresql/15/main': '',
 };
+
+/** The resources that the recipe of release 0.5.0 created. With `rep_mode`, the agent runs `ocf:heartbeat:pgsql`. */
+export const wrapperConfiguration = `
+primitive power stonith:fence_netns params socket=POWER pcmk_host_list="n1 n2" op monitor interval=60s
+primitive pgsql ocf:systole:pgsql \\
+    params pgctl=${programs}/pg_ctl psql=${programs}/psql pgdata=/var/lib/postgresql/15/main socketdir=/run/postgresql \\
+    rep_mode=sync node_list="n1 n2" master_ip=${address} \\
+    op start timeout=120s op stop timeout=120s op promote timeout=120s op demote timeout=120s op notify timeout=90s \\
+    op monitor interval=10s timeout=60s op monitor interval=9s role=Promoted timeout=60s
+clone database pgsql meta promotable=true notify=true promoted-max=1 clone-max=2 migration-threshold=1
+primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 op monitor interval=10s timeout=20s
+colocation address-with-primary inf: address database:Promoted
+order demote-then-address-stop Optional: database:demote address:stop symmetrical=false
+rsc_defaults resource-stickiness=100
+property fencing-enabled=true
+`;
 
 /** The same for PAF. */
 export const pafInDataDirectory = {
@@ -31,7 +49,7 @@ export const pafInDataDirectory = {
   'standby-files=/etc/postgresql/15/main/conf.d/cluster.conf': '',
 };
 
-/** The server settings that `ocf:heartbeat:pgsql` requires. */
+/** The server settings of a pair, including those that only `ocf:heartbeat:pgsql` requires. */
 export const pgsqlDisks = (work: string): Disks => ({
   work,
   nodes: ['n1', 'n2'],

@@ -3,12 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
-import { example } from '../lab/example.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
-import { inDataDirectory, makeDisks, pgsqlDisks, prepare, programs, startWriter } from './postgresql.ts';
+import { makeDisks, pgsqlDisks, prepare, programs, startWriter, wrapperConfiguration } from './postgresql.ts';
 
 const pair = {
   nodes: ['n1', 'n2'],
@@ -59,13 +58,12 @@ describe('a self-healing application', skipIf(notHere, needs('python3').unmet), 
 
 const noPostgresql = needs(`${programs}/postgres`, '/usr/lib/ocf/resource.d/heartbeat/pgsql').unmet;
 
-describe('the PostgreSQL recipe with self-healing', skipIf(tooSlow, notHere, noPostgresql), () => {
+describe('PostgreSQL with rep_mode and self-healing', skipIf(tooSlow, notHere, noPostgresql), () => {
   test('never serves the data of a crashed former primary, even if no other node is left', async () => {
     await using work = await mkdtempDisposable(join(tmpdir(), 'systole-pgsql-'));
     await chmod(work.path, 0o755);
     await makeDisks(pgsqlDisks(work.path));
-    const configuration = await example('postgresql/postgresql.crm', inDataDirectory);
-    await using cluster = await openCluster(configuration, { ...pair, prepare: prepare(work.path) });
+    await using cluster = await openCluster(wrapperConfiguration, { ...pair, prepare: prepare(work.path) });
     const { lab } = cluster;
     const first = await cluster.runsOn('address');
     const second = first === 'n1' ? 'n2' : 'n1';

@@ -52,7 +52,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
   cli: [
     '.',
     'prompt tree',
-    'commands commands/backup commands/report commands/service commands/takeover',
+    'commands commands/backup commands/postgresql commands/report commands/service commands/takeover',
     'commands/cib commands/configure commands/node commands/quorum commands/ra commands/stonith',
     'commands/cluster commands/history commands/resource interpreter recipes',
     'interpreter/pcs',

@@ -1,4 +1,4 @@
-/** When `ocf:systole:pgsql` lets a former primary start. The data is real; the cluster and the standard agent are scripts. */
+/** When `ocf:systole:pgsql` with `rep_mode` lets a former primary start. The data is real; the cluster and the standard agent are scripts. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -45,6 +45,7 @@ describe('a former primary', skipIf(needs(`${programs}/initdb`).unmet), () => {
         OCF_RESKEY_pgctl: `${programs}/pg_ctl`,
         OCF_RESKEY_pgdata: data,
         OCF_RESKEY_tmpdir: work,
+        OCF_RESKEY_rep_mode: 'sync',
         OCF_RESKEY_node_list: 'n1 n2',
       },
     }).status;

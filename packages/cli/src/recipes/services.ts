@@ -21,30 +21,41 @@ const addressLines = `primitive {address_id} ocf:systole:vip \\
 
 const fileSystemOperations = 'op monitor interval=20s timeout=40s op start timeout=60s op stop timeout=60s';
 
-const postgresql: Recipe = {
+export const postgresqlRecipe: Recipe = {
   name: 'postgresql',
   summary: "Debian's PostgreSQL with synchronous replication between two nodes",
   details:
-    'Prepare both servers first, as examples/postgresql/README.md describes. Test fencing before you store any data.',
+    'This creates only the resources. "systole postgresql setup" also prepares the servers. Test fencing before you store any data.',
   parameters: [
     named('id', 'clone', 'database'),
     named('server_id', 'server', 'pgsql'),
     { name: 'nodes', meaning: 'the two nodes, separated by a space', kind: 'words' },
     { name: 'version', meaning: 'the major version of PostgreSQL', kind: 'number', fallback: '15' },
+    { name: 'cluster', meaning: "the name of Debian's database cluster", fallback: 'main' },
+    {
+      name: 'pgdata',
+      meaning: 'the data directory (default: /var/lib/postgresql/VERSION/CLUSTER)',
+      kind: 'path',
+      isOptional: true,
+      derived: (values) => `/var/lib/postgresql/${values.get('version')}/${values.get('cluster')}`,
+    },
+    { name: 'port', meaning: 'the TCP port (default: 5432)', kind: 'number', isOptional: true },
     { name: 'user', meaning: 'the replication user', fallback: 'replicator' },
     ...addressParameters,
   ],
+  // A promotion replays the remaining WAL, which can take long. The agent itself notices if that hangs.
   text: `primitive {server_id} ocf:systole:pgsql \\
-    params pgctl=/usr/lib/postgresql/{version}/bin/pg_ctl psql=/usr/lib/postgresql/{version}/bin/psql pgdata=/var/lib/postgresql/{version}/main \\
-    config=/etc/postgresql/{version}/main/postgresql.conf socketdir=/run/postgresql repuser={user} \\
-    rep_mode=sync node_list={nodes} master_ip={ip} primary_conninfo_opt="keepalives_idle=60 keepalives_interval=5 keepalives_count=5" \\
-    op start timeout=120s op stop timeout=120s op promote timeout=120s op demote timeout=120s op notify timeout=90s \\
-    op monitor interval=10s timeout=60s op monitor interval=9s role=Promoted timeout=60s
-clone {id} {server_id} meta promotable=true notify=true promoted-max=1 clone-max=2 migration-threshold=1 \\
-    standby-files="/etc/postgresql/{version}/main/pg_hba.conf /etc/postgresql/{version}/main/conf.d"
+    params pgctl=/usr/lib/postgresql/{version}/bin/pg_ctl pgdata={pgdata} config=/etc/postgresql/{version}/{cluster}/postgresql.conf \\
+    socketdir=/run/postgresql logfile=/var/log/postgresql/postgresql-{version}-{cluster}.log \\
+    repuser={user} node_list={nodes} master_ip={ip}{port? pgport={port}} \\
+    op start timeout=60s op stop timeout=60s op promote timeout=1h op demote timeout=60s op notify timeout=60s \\
+    op monitor interval=3s timeout=60s op monitor interval=2s role=Promoted timeout=60s
+clone {id} {server_id} meta promotable=true notify=true promoted-max=1 clone-max=2 priority=10 self-healing=true \\
+    standby-files=/etc/postgresql/{version}/{cluster}
 ${addressLines}
 colocation {address_id}-with-primary inf: {address_id} {id}:Promoted
-order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false`,
+order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false
+property priority-fencing-delay=5s`,
 };
 
 const haproxy: Recipe = {
@@ -145,4 +156,4 @@ colocation {id}-with-writer inf: {id} {clone_id}:Promoted
 order promote-then-{id} Mandatory: {clone_id}:promote {id}:start`,
 };
 
-export const serviceRecipes: readonly Recipe[] = [postgresql, haproxy, redis, nfs, drbd];
+export const serviceRecipes: readonly Recipe[] = [postgresqlRecipe, haproxy, redis, nfs, drbd];

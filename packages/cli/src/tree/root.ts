@@ -14,6 +14,7 @@ import { history } from './history.ts';
 import { importLevel } from './import.ts';
 import { metrics, webConsole } from './network.ts';
 import { node } from './node.ts';
+import { postgresql } from './postgresql.ts';
 import { remote } from './remote.ts';
 import { resource } from './resource.ts';
 import { sbd } from './sbd.ts';
@@ -81,6 +82,7 @@ export const root: Level = {
     remote,
     service,
     resource,
+    postgresql,
     configure,
     cib,
     ra,

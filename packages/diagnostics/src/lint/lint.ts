@@ -28,6 +28,7 @@ import { probes } from './probes.ts';
 import { configuredChecks, unusedChecks } from './health-checks.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { configurationViolations } from './rules.ts';
+import { manualRejoins } from './postgresql.ts';
 import { unsafeRetries } from './self-healing.ts';
 import { type QuorumFacts, split } from './split.ts';
 import { sharedLocks } from './storage.ts';
@@ -86,6 +87,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...sharedLocks(items, primitives),
     ...promotable(configuration.resources, checks),
     ...unsafeRetries(configuration),
+    ...manualRejoins(configuration),
     ...constraints(configuration, now, facts.timeZone ?? 'UTC'),
     ...connections(configuration),
     ...probes(configuration),

@@ -1,0 +1,78 @@
+/** A PostgreSQL pair as the cluster sees it. The node attributes are those of `ra/agents/pgsql/eligibility.sh`. */
+import type { StatusReport } from '@systole/api';
+import type { Cib } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import type { Draft } from '@systole/language/draft/draft';
+import type { Item, ItemOf } from '@systole/language/model/items';
+import { readValue, readValues, withValue } from '@systole/language/model/values';
+import { configOf } from './debian.ts';
+import { type LocalServer, serverOf } from './local-server.ts';
+
+export type DataStatus = 'LATEST' | 'STREAMING|SYNC' | 'FORCED' | 'DISCONNECT' | 'HOLD' | 'REJOIN';
+
+export interface Pair {
+  readonly primitive: ItemOf<'primitive'>;
+  readonly clone: string;
+  readonly self: string;
+  readonly peer: string;
+  readonly server: LocalServer;
+  readonly user: string;
+  /** The resource has `rep_mode`, so `ocf:heartbeat:pgsql` manages it. */
+  readonly isWrapper: boolean;
+}
+
+/** The pair that has a server on this node. `cluster` selects one of several. */
+export function findPair(draft: Draft, self: string, cluster: string | undefined): Pair | undefined {
+  const pairs = draft.items.flatMap((primitive): readonly Pair[] => {
+    if (primitive.kind !== 'primitive') return [];
+    const { agent } = primitive.value;
+    const parameters = readValues(primitive, 'parameters');
+    const nodes = parameters.get('node_list')?.trim().split(/\s+/) ?? [];
+    const server = serverOf(parameters);
+    if (agent?.provider !== 'systole' || agent.type !== 'pgsql' || !nodes.includes(self)) return [];
+    if (cluster !== undefined && server.config !== configOf(cluster)) return [];
+    const peers = nodes.filter((node) => node !== self);
+    const [peer] = peers;
+    if (peer === undefined || peers.length > 1)
+      throw new SystoleError('refused', `this command supports two nodes, but ${primitive.id} has ${nodes.length}`);
+    const clone = draft.containerOf(primitive.id)?.id ?? primitive.id;
+    const user = parameters.get('repuser') ?? 'postgres';
+    return [{ primitive, clone, self, peer, server, user, isWrapper: parameters.has('rep_mode') }];
+  });
+  if (pairs.length > 1)
+    throw new SystoleError('invalid', `${self} has several PostgreSQL resources; specify --cluster`);
+  return pairs[0];
+}
+
+function nodeItem(draft: Draft, node: string): Item {
+  const item = draft.items.find(({ kind, id }) => kind === 'node' && id === node);
+  if (item === undefined) throw new SystoleError('notFound', `the cluster has no node ${node}`);
+  return item;
+}
+
+/** The permanent attributes that belong to a pair are named after its primitive. */
+type AttributeName = 'data-status' | 'setup-password';
+
+export const attributeOf = (draft: Draft, pair: Pair, node: string, name: AttributeName): string | undefined =>
+  readValue(nodeItem(draft, node), 'attributes', `${pair.primitive.id}-${name}`);
+
+export function setAttribute(draft: Draft, pair: Pair, node: string, name: AttributeName, value?: string): void {
+  draft.update(withValue(nodeItem(draft, node), 'attributes', `${pair.primitive.id}-${name}`, value));
+}
+
+export const setDataStatus = (draft: Draft, pair: Pair, node: string, status: DataStatus): void =>
+  setAttribute(draft, pair, node, 'data-status', status);
+
+/** Whether the cluster has recorded that the node has every acknowledged transaction. */
+export const isCurrent = (draft: Draft, pair: Pair, node: string): boolean =>
+  ['LATEST', 'STREAMING|SYNC', 'FORCED'].includes(attributeOf(draft, pair, node, 'data-status') ?? '');
+
+export const primaryOf = ({ resources }: StatusReport, { primitive }: Pair): string | undefined =>
+  resources.find(({ id, role, failed }) => id === primitive.id && role === 'Promoted' && !failed)?.nodes[0];
+
+/** What the agent reports about this node's replica, such as `catching-up: copying the data from n1`. */
+export const replicationOf = ({ status }: Cib, { primitive, self }: Pair): string | undefined =>
+  status.nodes
+    .find(({ id, name = id }) => name === self)
+    ?.transientAttributes.flatMap(({ pairs }) => pairs)
+    .find(({ name }) => name === `replication-${primitive.id}`)?.value;

@@ -1,0 +1,52 @@
+/** The `postgresql` level. */
+import { any, type Level } from '../interpreter/command-tree.ts';
+import { postgresqlOptions, postgresqlSetupOptions } from '../options/postgresql.ts';
+
+const recovery = () => import('../commands/postgresql/recovery.ts');
+
+const onThisNode = { arguments: [any('OPTION', 'text')], isRaw: true, needsCluster: true } as const;
+
+export const postgresql: Level = {
+  word: 'postgresql',
+  summary: 'set up and recover a PostgreSQL primary with a synchronous standby',
+  children: [
+    {
+      word: 'setup',
+      summary: "put this node's PostgreSQL server under the cluster's control",
+      safety: 'bypasses-daemon',
+      usage: ['[--ip IP[/PREFIX]] [OPTION …]'],
+      details:
+        'Run it as root, first on the node whose data you want to keep, and then on the standby. The first run restarts ' +
+        'the server, creates the replication user and the resources, and allows password logins from directly connected ' +
+        "networks. The second copies the data, unless the standby's database is in use. Both can be repeated.\n\n" +
+        'On the primary of a resource that has the parameter rep_mode, it enables automatic rejoin, which restarts both servers.',
+      options: postgresqlSetupOptions,
+      examples: ['systole postgresql setup --ip 10.0.0.100/24', 'systole postgresql setup'],
+      changesMachine: true,
+      ...onThisNode,
+      run: async (context, args) => (await import('../commands/postgresql/setup.ts')).setup(context, args),
+    },
+    {
+      word: 'promote',
+      summary: 'promote the server on this node although it may lack acknowledged transactions',
+      safety: 'override',
+      details:
+        'Use it only if the primary is lost permanently. It shows what will be lost, and asks for confirmation. If the ' +
+        'former primary returns, it keeps its data and waits for "systole postgresql rejoin".',
+      options: postgresqlOptions,
+      ...onThisNode,
+      run: async (context, args) => (await recovery()).promote(context, args),
+    },
+    {
+      word: 'rejoin',
+      summary: "replace this node's data with a copy of the primary's",
+      safety: 'override',
+      details:
+        'Transactions that only this node has are lost, so it asks for confirmation. The old data is deleted when the ' +
+        'copy is complete. After an ordinary failover, a node rejoins without this command.',
+      options: postgresqlOptions,
+      ...onThisNode,
+      run: async (context, args) => (await recovery()).rejoin(context, args),
+    },
+  ],
+};

@@ -1,0 +1,22 @@
+/** Points the PostgreSQL pairs of earlier releases to automatic rejoin, and to a fencing delay that follows the primary. */
+import { allPrimitives, type Configuration, fenceDevicesIn } from '@systole/cib';
+import { sh } from '@systole/kernel';
+import { type Finding, values } from './finding.ts';
+import { warning } from './violation.ts';
+
+export function manualRejoins({ resources }: Configuration): readonly Finding[] {
+  const delayed = fenceDevicesIn(resources).filter(
+    ({ parameters }) => values(parameters, 'pcmk_delay_base') !== undefined,
+  );
+  const delayAdvice = delayed.map(({ id }) => sh`systole resource param ${id} delete pcmk_delay_base; `).join('');
+  return allPrimitives(resources).flatMap(({ id, agent, parameters }) => {
+    const isPair = values(parameters, 'node_list')?.trim().split(/\s+/).length === 2;
+    if (agent?.provider !== 'systole' || agent.type !== 'pgsql' || values(parameters, 'rep_mode') !== 'sync' || !isPair)
+      return [];
+    return warning(
+      id,
+      `${id} has the parameter rep_mode, so a failed primary does not rejoin until an operator copies its data again`,
+      `when all nodes are upgraded, run on the primary: ${delayAdvice}systole postgresql setup (this restarts the database)`,
+    );
+  });
+}

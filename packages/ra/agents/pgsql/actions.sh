@@ -1,0 +1,226 @@
+# shellcheck shell=sh
+# The OCF actions. None of them waits for a rewind or a copy, which run in the background.
+
+agent_validate() {
+	# shellcheck disable=SC2086 # one argument for each node
+	set -- ${OCF_RESKEY_node_list:-}
+	if [ $# != 2 ] || [ "$1" = "$2" ]; then
+		reason "node_list must name two nodes"
+	elif [ -z "${OCF_RESKEY_master_ip:-}" ]; then
+		reason "master_ip must be the floating IP address of the primary"
+	elif ! is_number "$port"; then
+		reason "pgport must be a number"
+	else
+		case $data:$pgctl in /?*:/?*) return "$OCF_SUCCESS" ;; esac
+		reason "pgdata and pgctl must be absolute paths"
+	fi
+	return "$OCF_ERR_CONFIGURED"
+}
+
+fail() {
+	reason "$*"
+	return "$OCF_ERR_GENERIC"
+}
+
+agent_start() {
+	agent_validate || return
+	case " $OCF_RESKEY_node_list " in
+	*" $self "*) ;;
+	*) reason "$self is not in node_list" && return "$OCF_ERR_INSTALLED" ;;
+	esac
+	read_statuses || fail "cannot read the replication status from the cluster" || return
+	remember_cgroup
+	if ! has_flag offline && ! is_running; then
+		if ! has_usable_data || [ "$own_status" = REJOIN ]; then
+			set_flag offline
+		elif ! { check_record && start_server; }; then
+			set_score "$self"
+			abandon_rewind || fail "the server did not start: $(exit_cause FATAL)" || return
+			set_flag offline
+		fi
+	fi
+	[ "$own_status" != 'STREAMING|SYNC' ] || has_flag replaced || publish_checkpoint
+	tend_standby
+	return "$OCF_SUCCESS"
+}
+
+# The promotion score stays, so that a primary that is restarted in place is promoted again.
+agent_stop() {
+	stop_jobs follow barrier checkpoint && stop_server || fail "cannot kill the processes of the server" || return
+	! has_usable_data || update_record
+	clear_flag offline promoted copy-after accepting rejecting
+	report_replication ''
+	withdraw_attribute candidate
+	withdraw_attribute checkpoint
+	return "$OCF_SUCCESS"
+}
+
+# Updates the score and the report of an unpromoted instance, and starts the job unless it is a synchronous standby.
+tend_standby() {
+	if is_current "$own_status" && ! has_flag offline; then
+		# It has all the WAL that it needs to become consistent.
+		unmark rewound
+		update_record
+	fi
+	if is_eligible; then
+		offer_promotion
+		report_replication in-sync
+		has_flag offline || { [ "$own_status" = 'STREAMING|SYNC' ] && ! is_marked following; } || return 0
+	else
+		set_score "$self"
+	fi
+	[ "$action" = monitor ] && is_probe && return
+	start_job follow
+}
+
+monitor_standby() {
+	check_server "SELECT count(*) FROM pg_replication_slots WHERE slot_name = '$slot'"
+	health=$?
+	if [ $health = 2 ] && ! has_flag offline; then
+		fail "$(disk_problem || echo "$problem")"
+		return
+	fi
+	if [ $health = 0 ] && ! has_flag offline; then
+		unmark rewound
+		check_tcp_login
+	fi
+	if read_statuses; then
+		# The slot from this server's time as the primary would retain WAL.
+		[ "$health $row $own_status" != '0 1 STREAMING|SYNC' ] || drop_slot
+		tend_standby
+	fi
+	cause=$(impairment) || return "$OCF_SUCCESS"
+	reason "$cause"
+	return "$OCF_DEGRADED"
+}
+
+monitor_primary() {
+	check_server "$primary_query"
+	health=$?
+	if [ $health = 0 ]; then
+		read_primary_row
+		! is_wal_stuck || health=2 problem="the server has not been able to write its WAL for $wal_stall_s s"
+	fi
+	if [ $health = 2 ]; then
+		is_stopping || set_flag hung
+		reason "$(disk_problem || echo "$problem")"
+		return "$OCF_FAILED_PROMOTED"
+	fi
+	clear_flag hung
+	update_record
+	if has_flag replaced && has_flag promoted; then
+		reason "$data was replaced outside the cluster"
+		return "$OCF_FAILED_PROMOTED"
+	elif ! has_flag promoted || { [ $health = 0 ] && [ "$has_own_settings" != t ]; }; then
+		# Its commits may not have waited for the standby.
+		! has_flag promoted || exclude_peer
+		reason "the server was started or promoted outside the cluster"
+		return "$OCF_FAILED_PROMOTED"
+	fi
+	[ $health != 0 ] || check_tcp_login
+	if read_statuses; then
+		# The running primary has every acknowledged transaction, whatever has been written to its status.
+		[ "$own_status" = LATEST ] || { exclude_peer && set_status "$self" LATEST; }
+		offer_promotion
+		is_status_reliable
+		[ $health != 0 ] || is_probe || supervise_standby ||
+			health=1 problem="commits are waiting until $peer responds or has been fenced"
+	fi
+	cause=$(impairment) || { [ $health != 0 ] && cause=$problem; } || return "$OCF_RUNNING_PROMOTED"
+	reason "$cause"
+	return "$OCF_DEGRADED_PROMOTED"
+}
+
+agent_monitor() {
+	if ! has_flag offline && is_running; then
+		if is_standby; then monitor_standby; else monitor_primary; fi
+	elif has_flag offline || { ! is_probe && abandon_rewind && set_flag offline; }; then
+		! read_statuses || tend_standby
+		return "$OCF_SUCCESS"
+	elif is_probe; then
+		return "$OCF_NOT_RUNNING"
+	else
+		reason "the server has exited: $(exit_cause PANIC)"
+		return "$OCF_NOT_RUNNING"
+	fi
+}
+
+agent_promote() {
+	! { has_flag promoted && is_running && ! is_standby; } || return "$OCF_SUCCESS"
+	stop_jobs follow && read_statuses || fail "cannot read the replication status from the cluster" || return
+	if has_usable_data && ! is_running; then
+		check_record && start_server || fail "the server did not start: $(exit_cause FATAL)" || return
+	fi
+	! is_behind_standby || set_status "$self" DISCONNECT || fail "cannot record that $peer has newer data" || return
+	if ! is_eligible; then
+		set_score "$self"
+		fail "$self cannot be promoted, because $obstacle"
+		return
+	fi
+	clear_flag offline hung
+	wait_until 30 exclude_peer || fail "cannot confirm that $peer will not be promoted too" || return
+	reset_record && unmark following && mark sole && set_status "$self" LATEST && clear_flag sync && reload_settings ||
+		fail "cannot record the promotion: $(full_disk "$disk_dir" || echo "see the cluster's log")" || return
+	discard_incoming
+	# The slot keeps the WAL that the other node needs for a rewind. If the server refuses connections, the monitor creates it.
+	create_slot 2>/dev/null
+	set_flag promoted
+	promote_server || fail "the promotion failed: $(exit_cause FATAL)" || return
+	start_job checkpoint
+	offer_promotion
+	report_replication ''
+	return "$OCF_SUCCESS"
+}
+
+# is_listed NODE LIST
+is_listed() {
+	case " $2 " in *" $1 "*) ;; *) return 1 ;; esac
+}
+
+# The server restarts as a standby in the background, so that the promotion of the other node does not wait for it.
+agent_demote() {
+	is_running && was_running=true || was_running=false
+	! { $was_running && is_standby && ! has_flag promoted; } || return "$OCF_SUCCESS"
+	stop_jobs follow barrier checkpoint && stop_server || fail "cannot kill the processes of the server" || return
+	update_record
+	clear_flag promoted
+	if has_flag hung; then
+		! read_statuses || update_score
+	elif $was_running; then
+		set_flag offline
+		is_listed "$self" "${OCF_RESKEY_CRM_meta_notify_stop_uname:-}" || start_job follow
+	fi
+	return "$OCF_SUCCESS"
+}
+
+# Notifications only save time. Without them, the next monitor has the same effect.
+agent_notify() {
+	event=${OCF_RESKEY_CRM_meta_notify_type:-}-${OCF_RESKEY_CRM_meta_notify_operation:-}
+	if ! has_flag promoted; then
+		[ "$event" != post-promote ] || ! { has_flag offline || is_running; } || ! read_statuses || tend_standby
+	elif has_flag hung || ! is_running; then
+		:
+	elif is_listed "$self" "${OCF_RESKEY_CRM_meta_notify_demote_uname:-}"; then
+		# Clients are still served during this checkpoint, and it shortens the one at shutdown.
+		[ "$event" != pre-demote ] || sql 20 CHECKPOINT
+	elif is_listed "$peer" "${OCF_RESKEY_CRM_meta_notify_stop_uname:-}"; then
+		case $event in *-stop) ! has_flag sync || run_alone ;; esac
+	fi
+	return "$OCF_SUCCESS"
+}
+
+action=$1
+case $action in
+start | stop | status | monitor | restart | promote | demote | notify | follow | barrier | checkpoint)
+	if [ ! -x "$pgctl" ] || ! read_owner; then
+		# The programs may be missing during an update, while the server keeps running.
+		if [ "$action" = start ] || [ ! -d "$run_dir" ] || ! read_owner; then
+			[ "$action" != stop ] || exit "$OCF_SUCCESS"
+			reason "PostgreSQL is not installed: $pgctl or the user $owner does not exist"
+			exit "$OCF_ERR_INSTALLED"
+		fi
+	fi
+	[ -d "$run_dir" ] || install -d -m 755 "$run_dir" || exit "$OCF_ERR_GENERIC"
+	;;
+esac
+run "$action" 'promote demote notify follow barrier checkpoint'

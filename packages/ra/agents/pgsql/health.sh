@@ -1,0 +1,105 @@
+# shellcheck shell=sh
+# Distinguishes a hung server from one that is overloaded or recovering, which a restart would only harm.
+
+# Recovery that uses no CPU time for this long is hung.
+recovery_stall_s=60
+
+process_state() {
+	sed 's/.*) \(.\).*/\1/' "/proc/$1/stat" 2>/dev/null
+}
+
+# Changes whenever the process has been scheduled.
+context_switches() {
+	grep -s ctxt_switches "/proc/$1/status" | tr -dc '0-9\n' | xargs
+}
+
+# cpu_ticks PID...: includes their children that have exited.
+cpu_ticks() {
+	for process; do cat "/proc/$process/stat"; done 2>/dev/null | sed 's/.*) //' | awk '{ sum += $12 + $13 + $14 + $15 } END { print sum + 0 }'
+}
+
+# Prints the ID of the process that replays the WAL, if there is one.
+startup_process() {
+	for process in $(server_processes); do
+		! grep -qsE '^postgres: (.*: )?startup' "/proc/$process/cmdline" || echo "$process"
+	done
+}
+
+is_recovery_hung() {
+	startup=$(startup_process)
+	is_unchanged recovery "$postmaster $startup $(context_switches "$startup")" $recovery_stall_s
+}
+
+# check_server QUERY: sets `row`, or else `problem`. Returns 0 for an answer, 1 if the server is alive, and 2 if it has failed.
+check_server() {
+	problem=''
+	if [ "$server_status" = stopping ]; then
+		problem='the server was told to shut down outside the cluster'
+		return 2
+	fi
+	row=$(sql 3 "$1" 2>"$run_dir/error")
+	case $? in
+	0) ;;
+	124 | 137) check_slow_server "$1" || return ;;
+	*) check_refusing_server "$1" || return ;;
+	esac
+	clear_flag recovery
+}
+
+# shellcheck disable=SC2046 # one argument for each process
+check_slow_server() {
+	problem='the server does not respond to queries'
+	case $(process_state "$postmaster") in T | t) return 2 ;; esac
+	switches=$(context_switches "$postmaster")
+	row=$(sql 7 "$1") && return
+	# A postmaster that is merely slow has at least woken up for the connection, or is waiting for a CPU.
+	[ "$(context_switches "$postmaster")" != "$switches" ] || [ "$(process_state "$postmaster")" = R ] || return 2
+	ticks=$(cpu_ticks $(server_processes))
+	row=$(sql 20 "$1") && return
+	# One percent of a CPU is more than an idle server uses.
+	[ $(($(cpu_ticks $(server_processes)) - ticks)) -ge 20 ] || return 2
+	problem='the server is overloaded: it is working, but has not answered a query for 30 s'
+	return 1
+}
+
+check_refusing_server() {
+	problem=$(client_error "$run_dir/error")
+	# A replication connection does not count towards max_connections.
+	row=$(sql 3 "$1" replication=database 2>/dev/null) && return
+	as_owner "$bin/pg_isready" -q -t 10 -h "${OCF_RESKEY_socketdir:-$socket_dir}" -p "$port" -d postgres
+	case $? in
+	0) problem="the monitor cannot log in: $problem" ;;
+	1)
+		problem='the server is in recovery and does not accept connections yet'
+		! is_recovery_hung || { problem="recovery has made no progress for $recovery_stall_s s" && return 2; }
+		;;
+	*)
+		# A postmaster that has only just been launched has no socket yet.
+		is_running || return 2
+		! is_unchanged recovery "$postmaster unreachable" 10 || return 2
+		;;
+	esac
+	return 1
+}
+
+# Notices a pg_hba.conf that has begun to reject clients. Rules that have always excluded this login are not a fault.
+check_tcp_login() {
+	login="host=127.0.0.1 port=$port user=$replication_user dbname=postgres sslmode=disable passfile=/nonexistent application_name=systole"
+	case $(run_sql 3 "$login" SELECT 2>&1) in
+	*pg_hba.conf*) ! has_flag accepting || set_flag rejecting ;;
+	'' | *'no password supplied'*)
+		clear_flag rejecting
+		has_flag accepting || set_flag accepting
+		;;
+	esac
+}
+
+# Prints why a running server is of little use to clients, so that the other one is preferred.
+impairment() {
+	disk_problem || { has_flag rejecting && echo "pg_hba.conf has begun to reject TCP logins, such as $replication_user from 127.0.0.1"; }
+}
+
+# client_error FILE: prints the cause in the error output of a PostgreSQL client.
+client_error() {
+	{ grep -m 1 -E 'error: |ERROR: |fatal: ' "$1" || echo 'timed out'; } | sed -E 's/.*(FATAL|ERROR): +//; s/^[a-z_]+: (error|fatal): //' | cut -c 1-200
+}

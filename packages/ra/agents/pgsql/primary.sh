@@ -1,0 +1,146 @@
+# shellcheck shell=sh
+# Switches the primary between synchronous replication and running alone. The standby leaves the set of current nodes before commits
+# stop waiting for it, and enters the set after they wait again.
+
+# A standby reports its position every second. One that has been silent for this long no longer holds up commits.
+standby_silence_s=5
+# WAL that cannot be flushed for this long means that the disk is hung.
+wal_stall_s=30
+
+primary_query="SELECT current_setting('config_file') = '$settings', nullif(replace(current_setting('synchronous_standby_names'), ' ', ''), ''),
+	pg_current_wal_flush_lsn(), EXISTS (SELECT FROM pg_stat_activity WHERE wait_event IN ('WALWrite', 'WALSync')),
+	s.slot_name IS NOT NULL AND s.wal_status IS DISTINCT FROM 'lost', s.active_pid, r.state, r.sync_state, r.flush_lsn, extract(epoch FROM r.reply_time)
+	FROM (SELECT) AS one LEFT JOIN pg_replication_slots s ON s.slot_name = '$slot' LEFT JOIN pg_stat_replication r ON r.pid = s.active_pid"
+
+read_primary_row() {
+	read -r has_own_settings standby_names wal_end is_flushing has_slot sender sender_state sync_state standby_end replied_at <<END
+$row
+END
+}
+
+query_primary() {
+	row=$(sql 3 "$primary_query" 2>/dev/null) && read_primary_row
+}
+
+is_wal_stuck() {
+	[ "$is_flushing" = t ] || { clear_flag wal && return 1; }
+	is_unchanged wal "$wal_end" $wal_stall_s
+}
+
+drop_slot() {
+	sql 3 "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '$slot' AND NOT active" >/dev/null
+}
+
+create_slot() {
+	sql 3 "SELECT pg_create_physical_replication_slot('$slot', true)
+		WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '$slot')" >/dev/null
+}
+
+# Whether the other node is bound by this partition's changes. In a split brain of two nodes, both sides have quorum and accept them.
+is_peer_bound() {
+	# It is a member, and so receives every change before it is acknowledged; or it has been fenced or has shut down.
+	crm_mon --output-as=xml | tr '\n' ' ' | grep -o "<node name=\"$peer\"[^>]*>" | grep 'pending="false"' | grep -q 'unclean="false"' && return
+	! is_two_node_mode && policy=$(crm_attribute -t crm_config -n no-quorum-policy -G -q -d stop) && [ "$policy" != ignore ]
+}
+
+# Succeeds only if the other node can no longer be promoted.
+exclude_peer() {
+	read_statuses || return
+	! is_marked sole || is_current "$peer_status" || return 0
+	is_peer_bound || return
+	if is_current "$peer_status" || [ "$peer_status" = none ]; then
+		set_score "$peer"
+		set_status "$peer" DISCONNECT || return
+		report_replication catching-up '' "waiting for it to connect to $self" "$peer"
+	else
+		# An earlier attempt may not have reached the other node. Changes arrive in order, so a new one confirms it.
+		crm_attribute -N "$self" -l forever -n "$name-alone-since" -v "$(date -u +%FT%T.%NZ)" || return
+	fi
+	is_peer_bound && read_statuses && ! is_current "$peer_status"
+}
+
+run_alone() {
+	exclude_peer && mark sole && stop_jobs barrier || return
+	! has_flag sync || note "commits no longer wait for $peer"
+	clear_flag sync
+	reload_settings
+}
+
+# The checkpointer is the process that makes commits wait, and it has read the new setting once it has completed a checkpoint.
+# Every commit that did not wait lies before the position that this job prints.
+agent_barrier() {
+	sql 0 CHECKPOINT && sql 0 'SELECT pg_current_wal_flush_lsn()'
+}
+
+has_passed_barrier() {
+	query_primary && [ "$standby_names $sync_state" = "\"$peer\" sync" ] && [ "$standby_end" != - ] || return
+	barrier=$(grep -sxE '[0-9A-F]+/[0-9A-F]+' "$run_dir/barrier.out") || { start_job barrier && return 1; }
+	[ "$(position "$standby_end")" -ge "$(position "$barrier")" ]
+}
+
+# If it takes longer, the next monitor continues.
+admit_peer() {
+	has_flag sync || { stop_jobs barrier && set_flag sync && reload_settings; } || return
+	wait_until 1 has_passed_barrier && unmark sole && set_status "$peer" 'STREAMING|SYNC' || return
+	stop_jobs barrier
+	set_score "$peer" $standby_score
+	report_replication in-sync '' '' "$peer"
+	note "$peer is a synchronous standby, and may be promoted"
+}
+
+is_streaming() {
+	[ "$sender_state" = streaming ]
+}
+
+has_reconnected() {
+	query_primary && is_streaming
+}
+
+# Acts on the row of `primary_query`.
+supervise_standby() {
+	[ "$has_slot" = t ] || { drop_slot && create_slot; }
+	if [ "$sender" != - ] && is_unchanged reply "$sender $replied_at" $standby_silence_s; then
+		# The standby cannot reconnect while the old connection holds the slot.
+		kill -TERM "$sender" && kill -CONT "$sender"
+		sender_state=-
+	elif has_flag sync && ! is_streaming; then
+		wait_until 1 has_reconnected
+	fi
+	expected_names=-
+	! has_flag sync || expected_names="\"$peer\""
+	if [ "$standby_names" != "$expected_names" ]; then
+		run_alone
+	elif ! has_flag sync && is_current "$peer_status"; then
+		run_alone
+	elif ! is_streaming; then
+		! has_flag sync || run_alone
+	elif [ "$peer_status" = DISCONNECT ]; then
+		admit_peer || return 0
+	fi
+}
+
+# pg_rewind on the other node cannot see the new timeline before its first checkpoint.
+agent_checkpoint() {
+	sql 0 CHECKPOINT
+}
+
+has_left_recovery() {
+	! is_standby && [ "$(sql 3 'SELECT pg_is_in_recovery()' replication=database 2>/dev/null)" = f ]
+}
+
+request_promotion() {
+	! is_standby || as_owner "$pgctl" promote -s -W -D "$data" 2>/dev/null
+}
+
+# Waits for as long as the server is replaying WAL.
+promote_server() {
+	# The request is refused until crash recovery has finished.
+	until wait_until 1 request_promotion; do
+		is_running && ! is_recovery_hung || return
+	done
+	until wait_until 1 has_left_recovery; do
+		is_running && ! is_recovery_hung || return
+		# The monitor reports why it cannot log in.
+		is_standby || [ -n "$(startup_process)" ] || break
+	done
+}

@@ -1,0 +1,188 @@
+# shellcheck shell=sh
+# The background job that makes this node a streaming standby. Each run makes one attempt and reports the outcome. Monitors repeat it
+# until the primary has admitted the node, so nothing new begins in maintenance mode.
+
+# A standby that is behind a reachable primary and receives nothing for this long needs WAL that is gone. Until it accepts
+# connections, its progress is visible only in whole segments.
+stream_stall_s=15 segment_stall_s=30
+
+report_broken() {
+	report_replication broken '' "$(disk_problem || echo "$*")"
+}
+
+report_held() {
+	report_replication broken '' "$1; save what you need from it, then run \"systole postgresql rejoin\" on $self"
+}
+
+ask_primary() {
+	run_sql 10 "$primary replication=true" "$1" 2>"$run_dir/primary-error"
+}
+
+# Sets `primary_id`, `primary_timeline` and `primary_end`.
+identify_primary() {
+	read_statuses && [ "$peer_status" = LATEST ] && identity=$(ask_primary IDENTIFY_SYSTEM) || return
+	read -r primary_id primary_timeline primary_end _ <<END
+$identity
+END
+}
+
+has_found_primary() {
+	identify_primary || { sleep 0.3 && return 1; }
+}
+
+report_no_primary() {
+	if is_eligible; then
+		return 0
+	elif [ "$peer_status" = LATEST ] && [ "$(attribute "$peer" reboot "master-$name")" != none ]; then
+		report_broken "cannot connect to the primary: $(client_error "$run_dir/primary-error")"
+	elif has_usable_data && ! is_marked rewound; then
+		report_broken "there is no primary, and $self is not promoted because $obstacle; if $peer is lost permanently, run \"systole postgresql promote\" on $self"
+	else
+		report_broken "there is no primary, and $obstacle"
+	fi
+}
+
+# Sets `own_end` once the server has replayed all of its WAL.
+has_replayed() {
+	own_end=$(sql 3 "SELECT pg_last_wal_replay_lsn() FROM pg_stat_activity
+		WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval'" 2>/dev/null) && [ -n "$own_end" ]
+}
+
+# Sets `received`, which is empty until the server accepts connections, and `progress`.
+read_progress() {
+	# A replay that is paused, or waits for a query, is not short of WAL.
+	progress=$(sql 3 "SELECT greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()), pg_last_wal_replay_lsn(),
+		(SELECT now() FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event_type IN ('IPC', 'Lock', 'BufferPin'))" 2>/dev/null)
+	received=${progress%% *}
+	progress=${progress:-$(grep -saoE '[0-9A-F]{24}' "/proc/$(startup_process)/cmdline")}
+}
+
+# Converts a timeline history to words of the form TIMELINE:END.
+forks() {
+	sed 's/^[0-9A-F]*\.history //' | awk '/^[0-9]/ { printf " %s:%s", $1, $2 }'
+}
+
+# is_ancestor POSITION: returns 0 if the primary's history contains this server's, 1 if it does not, and 2 if that is unknown.
+is_ancestor() {
+	newest=$(find "$data/pg_wal/" -maxdepth 1 -name '????????????????????????' | sort | tail -n 1)
+	newest=${newest##*/}
+	[ -n "$newest" ] || return 1
+	own_timeline=${newest%????????????????} own_history='' primary_history=''
+	[ ! -e "$data/pg_wal/$own_timeline.history" ] || own_history=$(forks <"$data/pg_wal/$own_timeline.history")
+	[ "$primary_timeline" = 1 ] || primary_history=$(ask_primary "TIMELINE_HISTORY $primary_timeline") || return 2
+	primary_history="$(echo "$primary_history" | forks) $primary_timeline:$primary_end"
+	fork=${primary_history#"$own_history $((0x$own_timeline)):"}
+	[ "$fork" != "$primary_history" ] && [ "$(position "$1")" -le "$(position "${fork%% *}")" ]
+}
+
+# Lets the server stream if its data has not diverged, and rewinds it otherwise.
+attach() {
+	if ! wait_until 3 has_replayed; then
+		report_replication catching-up '' 'replaying its own WAL'
+		read_progress
+		# Some states become consistent only with WAL from the primary.
+		! is_unchanged replay "$postmaster $progress" "$segment_stall_s" || copy_primary 'its recovery does not finish'
+		return 1
+	fi
+	is_ancestor "$own_end"
+	case $? in
+	0) mark following && reload_settings ;;
+	1) rewind ;;
+	*) return 1 ;;
+	esac
+}
+
+report_streaming() {
+	clear_flag hung copy-after
+	discard_incoming
+	if [ -n "$received" ]; then
+		read_record || reset_record
+		lag=$(($(position "$primary_end") - $(position "$received")))
+	fi
+	read_statuses && ! is_current "$own_status" || return 0
+	[ "${lag:-0}" -gt 0 ] || lag=''
+	report_replication catching-up "${lag:+${lag}B}" "streaming from $peer"
+}
+
+watch_stream() {
+	read_progress
+	before=$progress
+	clear_flag stream
+	while sleep 0.5 && is_running && identify_primary; do
+		read_progress
+		if [ "$progress" != "$before" ] || [ "$received" = "$primary_end" ] || is_current "$own_status"; then
+			report_streaming
+			return
+		fi
+		patience_s=$stream_stall_s
+		[ -n "$received" ] || patience_s=$segment_stall_s
+		is_unchanged stream "$primary_timeline" "$patience_s" || continue
+		[ -z "$received" ] || is_marked rewound || is_ancestor "$received"
+		case $? in
+		0) copy_primary "it cannot continue from its position in the WAL" ;;
+		# A standby only has what a primary sent, so that primary has lost data.
+		1) report_held "$self has transactions that the primary has lost" ;;
+		esac
+		return
+	done
+}
+
+# In a new cluster, the server with the most WAL becomes the first primary. A node without data takes part too.
+elect_first_primary() {
+	system_id=empty own_end=0/0
+	! has_usable_data || { read_control_file && wait_until 3 has_replayed; } || return
+	own_end=$(position "$own_end")
+	crm_attribute -N "$self" -l reboot -n "$name-candidate" -v "$system_id:$own_end" &&
+		rival=$(attribute "$peer" reboot "$name-candidate") || return
+	if [ "$rival" = none ]; then
+		report_replication catching-up '' "waiting for $peer, to choose the first primary"
+	elif [ "$system_id" = empty ]; then
+		report_broken "$data has no database"
+	elif [ "${rival%:*}" != "$system_id" ] && [ "${rival%:*}" != empty ]; then
+		report_broken "$self and $peer have different databases; run \"systole postgresql promote\" on the node whose data you want to keep"
+	elif [ "$own_end" -gt "${rival#*:}" ] || [ "$own_end $self" = "${rival#*:} $first_node" ]; then
+		reset_record && set_status "$self" LATEST && update_score
+	fi
+}
+
+# Starts the server of an offline instance. If that fails, the next monitor reports it.
+go_online() {
+	check_record
+	start_server || abandon_rewind || note "the server did not start"
+	! has_usable_data || clear_flag offline
+}
+
+agent_follow() {
+	enter_cgroup
+	! is_marked replacing || swap_in_copy || return
+	read_statuses || return
+	! has_flag offline || ! has_usable_data || [ "$own_status" = REJOIN ] || go_online
+	if [ "$own_status $peer_status" = 'none none' ]; then
+		elect_first_primary
+	elif is_held; then
+		! is_marked following || { unmark following && reload_settings; }
+		report_held "$self may have acknowledged transactions that $peer lacks"
+	elif ! wait_until 3 has_found_primary; then
+		report_no_primary
+	else
+		follow_primary
+	fi
+}
+
+follow_primary() {
+	if is_current "$own_status" && { has_flag replaced || ! has_usable_data; }; then
+		set_score "$self" && set_status "$self" DISCONNECT || return
+	fi
+	if [ "$own_status" = REJOIN ]; then
+		copy_primary 'an operator has added or rejoined it'
+	elif ! has_usable_data || ! read_control_file; then
+		copy_primary 'it has no usable data'
+	elif [ "$system_id" != "$primary_id" ]; then
+		report_held "$data holds another database than the primary's"
+	elif is_running; then
+		# The primary checks the data again before it admits the node.
+		! has_flag replaced || ! read_record || reset_record || return
+		is_marked following || attach || return
+		watch_stream
+	fi
+}
