@@ -197,7 +197,6 @@ export class ClusterNode {
       status: () => this.#engine.status(this.#lastStep),
       contestedTerm: () => this.#crm.rankOfChange.term,
       fencing: () => this.fencingHistory,
-      lockspacesOf: (node) => this.#locks.lockspacesOf(node),
       cib: () => this.#crm.cib,
     });
     this.#alerts = new Alerts({

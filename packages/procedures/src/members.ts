@@ -103,7 +103,26 @@ function* steps(run: Run, request: MemberRequest): Steps<MemberPlan> {
     yield* drain(run, request.node);
     plan = yield* planMemberChange(run, { ...request, mayDrain: false });
   }
+  const warning = heldLocksWarning(yield* run.observe(), request.node);
+  if (warning !== undefined) yield* call('remark', warning);
   return yield* request.kind === 'remove' ? remove(run, request, plan) : prepareJoin(run, request, plan);
+}
+
+/** The lockspaces in which a node may hold locks. */
+export const lockspacesOf = ({ status }: Observation, node: string): readonly string[] =>
+  (status.lockspaces ?? [])
+    .filter(
+      ({ members, waitsFor }) =>
+        members.includes(node) || (waitsFor?.what === 'proof' && waitsFor.nodes.includes(node)),
+    )
+    .map(({ name }) => name);
+
+/** Without fencing, a lost node is not unclean, but its lockspaces wait for it. Removing the node does not release them. */
+function heldLocksWarning(seen: Observation, node: string): string | undefined {
+  const lockspaces = lockspacesOf(seen, node);
+  if (lockspaces.length === 0) return undefined;
+  const advice = sh`To unblock the other nodes, power it off and run: systole node clearstate ${node}`;
+  return `warning: ${node} still holds DLM locks (${lockspaces.join(', ')}), and may be writing to shared storage. ${advice}`;
 }
 
 /** Lists the node with its addresses, in standby, so that a machine can join under its name. */

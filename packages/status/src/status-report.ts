@@ -27,6 +27,7 @@ import { machineWarningsOf } from './machine-warnings.ts';
 import { nameProblemOf } from './name-problems.ts';
 import { pendingRestartOf } from './pending-restart.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
+import { lockspaceRows } from './lockspace-rows.ts';
 import { asObserved, ticketMessages } from './observed.ts';
 import { outdatedCopies } from './outdated-copies.ts';
 import { deviceProblems, peerFacts, quorumReport } from './messaging-facts.ts';
@@ -184,10 +185,7 @@ export function statusReport(
   const refused = changesRefused({ node, isQuorum });
   const alerts = alertFailures(node.alertResults);
   const outdated = outdatedCopies(cib.configuration);
-  const lockspaces = node.lockspaces(now()).map(({ waitsFor, waitsMs = 0, ...space }) => ({
-    ...space,
-    ...(waitsFor === undefined ? {} : { waitsFor: { ...waitsFor, forMs: waitsMs } }),
-  }));
+  const lockspaces = lockspaceRows(node, now());
   return {
     format: 'systole-status/1',
     cluster,

@@ -5,7 +5,7 @@
  */
 import type { NetworkChange, SharedSettings } from '@systole/api';
 import { type Cib, mayStillRun } from '@systole/cib';
-import { type Instant, later, nodeIdOf, type Report, sh, unreachable } from '@systole/kernel';
+import { type Instant, later, nodeIdOf, type Report, unreachable } from '@systole/kernel';
 import { checksWitness, type Configuration, type EngineStatus } from '@systole/messaging';
 import { plannedVotesProblem, settingsChangeProblem } from '@systole/quorum';
 import type { FencingEvent } from '@systole/stonith';
@@ -71,8 +71,6 @@ interface NetworkStart {
   readonly contestedTerm: () => number | undefined;
   readonly cib: () => Cib;
   readonly fencing: () => readonly FencingEvent[];
-  /** The DLM lockspaces in which a node may hold locks. */
-  readonly lockspacesOf: (node: string) => readonly string[];
 }
 
 const retryMs = 1000;
@@ -193,20 +191,13 @@ export class Network {
   }
 
   #changeProblem(change: NetworkChange): string | undefined {
-    if (change.type === 'addNode' || change.type === 'removeNode') return this.#retirementProblem(change.name);
+    if (change.type === 'addNode' || change.type === 'removeNode') {
+      const running = mayStillRun(this.#start.cib(), change.name);
+      return running && `${running.text}; ${running.advice}`;
+    }
     const cutOff = 'link' in change ? this.#cutOffProblem([change.link]) : undefined;
     const advice = change.type === 'setLink' ? ' (to change an address, run: systole cluster address)' : '';
     return cutOff && `${cutOff}${advice}`;
-  }
-
-  /** A removed node can neither return nor be fenced, so a lockspace that waits for it would be blocked permanently. */
-  #retirementProblem(node: string): string | undefined {
-    const running = mayStillRun(this.#start.cib(), node);
-    if (running !== undefined) return `${running.text}; ${running.advice}`;
-    const [lockspace] = this.#members.includes(node) ? [] : this.#start.lockspacesOf(node);
-    if (lockspace === undefined) return undefined;
-    const advice = sh`power it off and run: systole node clearstate ${node}`;
-    return `${node} still holds locks in lockspace ${lockspace}, and may be writing to shared storage; ${advice}`;
   }
 
   #fromReplica(effects: readonly ReplicaEffect[], now: Instant): readonly NetworkEffect[] {

@@ -41,15 +41,6 @@ export class LocksRouter {
     });
   }
 
-  lockspacesOf(node: string): readonly string[] {
-    return this.#parts.manager.status
-      .filter(
-        ({ members, waitsFor }) =>
-          members.includes(node) || (waitsFor?.what === 'proof' && waitsFor.nodes.includes(node)),
-      )
-      .map(({ name }) => name);
-  }
-
   /** Whether a lockspace is active in this machine's kernel, which means that something is mounted. */
   get isSharing(): boolean {
     return this.#parts.manager.isSharing;

@@ -21,7 +21,6 @@ function inView(initial: NetworkSettings, status: () => EngineStatus): Network {
     contestedTerm: () => undefined,
     cib: () => emptyCib,
     fencing: () => [],
-    lockspacesOf: (node) => (node === 'n4' ? [] : ['data']),
     nameOf: (node) => `n${node}`,
     status,
   });
@@ -63,15 +62,4 @@ test('an updated link is not judged before it would have timed out', () => {
 
   const delays = effects.flatMap((effect) => (effect.type === 'startTimer' ? [effect.delayMs] : []));
   expect(delays[0]).toBeGreaterThan(2 * settings.timing.suspectMs);
-});
-
-test.for(['removeNode', 'addNode'] as const)('%s is refused for an offline node that holds DLM locks', (type) => {
-  const check = (name: string) => {
-    const message = { type: 'propose', id: 'n2/1', change: { type, name, addresses: {} } } as const;
-    return JSON.stringify(inView(settings, statusWith).step({ type: 'delivered', from: 'n2', message }, instant(0)));
-  };
-
-  expect(check('n3')).toMatch(/n3 still holds locks in lockspace data.*systole node clearstate n3/);
-  expect(check('n2')).toContain('changeFile');
-  expect(check('n4')).toContain('changeFile');
 });

@@ -53,7 +53,6 @@ class Cluster {
       contestedTerm: () => undefined,
       cib: () => emptyCib,
       fencing: () => [],
-      lockspacesOf: () => [],
       nameOf: String,
       status: () => status,
     });

@@ -306,14 +306,14 @@ export class CarelessOperator {
     const listed = sharedOf(machines.get(terminal.machine)).nodes;
     for (const { id, name } of machines.all) {
       const isConfigured = seen.status.nodes.some((row) => row.name === name);
-      if (!isConfigured && !listed.includes(name)) {
-        members.delete(id);
-        machines.unplug(id);
-      } else if (!isOnline(seen, name) && terminal.awaitsConfirmation(name) && !members.has(id)) {
+      const isRemoved = !isConfigured && !listed.includes(name);
+      if (isRemoved) members.delete(id);
+      if (!isOnline(seen, name) && terminal.awaitsConfirmation(name) && !members.has(id)) {
         machines.unplug(id);
         const request = { type: 'confirmDown', target: name, user: 'root' } as const;
         return { text: `node clearstate ${name}`, steps: terminal.request(`node clearstate ${name}`, request) };
-      } else if (!listed.includes(name) && members.has(id)) return run('remove', id);
+      } else if (isRemoved) machines.unplug(id);
+      else if (!listed.includes(name) && members.has(id)) return run('remove', id);
       else if (!members.has(id)) return run('add', id);
     }
     if (permanentLinks(seen.settings).length < seen.settings.links.length)

@@ -3,6 +3,7 @@
  * links of such a cluster. One procedure runs at a time, and each step is repeated until it succeeds.
  */
 import type { NetworkChange, SharedSettings } from '@systole/api';
+import { lockspacesOf } from '@systole/procedures/members';
 import { isOnline } from '@systole/procedures/run';
 import type { KeyRing } from '@systole/messaging';
 import { between, share } from '../determinism/random-choices.ts';
@@ -169,6 +170,18 @@ export class MemberChanges {
     for (; exit === 'stop' && isWaiting(); yield* sleep(events, 200)) daemons.leave(machines.get(node), Infinity);
     machines.unplug(node);
     if (!isDone) yield* this.#repeatWithout(kind, node);
+    if (kind === 'remove' && this.#parts.plan.settings.locks === true) yield* this.#releaseLocks(machineName(node));
+  }
+
+  /** Follows the advice of `cluster remove` and of the status, for a removed node that still holds DLM locks. */
+  *#releaseLocks(target: string): Procedure {
+    yield* this.#repeat(function* (terminal) {
+      const { seen } = terminal;
+      if (seen?.status.quorate !== true) return false;
+      if (terminal.awaitsConfirmation(target))
+        yield* terminal.request(`node clearstate ${target}`, { type: 'confirmDown', target, user: 'root' });
+      return lockspacesOf(seen, target).length === 0;
+    });
   }
 
   #startRemoved(node: number, forMs: number): void {

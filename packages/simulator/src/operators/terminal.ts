@@ -8,6 +8,7 @@ import { Run } from '@systole/procedures/run';
 import type { ClusterNode, NodeRequest } from '@systole/node';
 import { quorumOn } from '@systole/status/disk-problems';
 import { quorumReport } from '@systole/status/messaging-facts';
+import { lockspaceRows } from '@systole/status/lockspace-rows';
 import { networkReport } from '@systole/status/network-report';
 import type { LossFacts } from '@systole/status/resilience/loss-facts';
 import { drainProblems, placementProblems } from '@systole/status/resilience/placement';
@@ -240,7 +241,15 @@ export class Terminal {
     const { quorum } = node.controller.state;
     const now = instant(machine.monotonic());
     const settings = networkReport({ node, now: () => now, ownAddress: (link) => addressOn(machine, link).host });
-    const status = { node: node.self, quorate: quorum === 'held', quorum: { state: quorum }, nodes, resources };
+    const lockspaces = lockspaceRows(node, now);
+    const status = {
+      node: node.self,
+      quorate: quorum === 'held',
+      quorum: { state: quorum },
+      nodes,
+      resources,
+      lockspaces,
+    };
     return {
       cib: node.cib,
       status,
