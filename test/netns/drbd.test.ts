@@ -38,7 +38,7 @@ const resource = `resource db {
 `;
 
 test(
-  'a replicated device keeps all writes when its machine is lost, as in examples/drbd',
+  'a replicated device keeps all writes when its machine is lost, and reports a broken link, as in examples/drbd',
   { ...skipIf(reason), timeout: 10 * minutes },
   async () => {
     const disks = await mkdtemp(join(tmpdir(), 'systole-disks-'));
@@ -114,6 +114,22 @@ test(
         4 * minutes,
         1000,
       );
+
+      const isReported = (state: string): Promise<unknown> =>
+        lab.until(
+          `the replication of ${first} is ${state}`,
+          async () =>
+            (
+              await lab.trySystole('vote', ['node', 'status-attr', first, 'show', 'replication-db-copy'])
+            ).stdout.includes(state),
+          4 * minutes,
+          1000,
+        );
+      await isReported('in-sync');
+      await on(first, 'drbdadm disconnect db');
+      await isReported('broken');
+      await on(first, 'drbdadm connect db');
+      await isReported('in-sync');
     } finally {
       await lab.close();
       await rm(disks, { recursive: true, force: true });

@@ -35,7 +35,7 @@ describeExamples(() => {
     await using cluster = await ExampleCluster.open('container', { nodes: ['n1', 'n2'], install });
     const { machines, lab } = cluster;
     const [image, diskFile] = [join(lab.folder, 'redis'), join(machines.shared, 'disk.img')];
-    await packImage(image, { programs: ['/usr/bin/redis-server'] });
+    await packImage(image, { programs: ['/usr/bin/redis-server', '/usr/bin/redis-cli'] });
     const stopRegistry = await mirrorImage(machines, 'library/redis:7', `${image}.tar`);
     await run(['truncate', '-s', '256M', diskFile]);
     await using _disk = await attachSharedDisk(machines, diskFile, '/dev/disk/by-id/shared');

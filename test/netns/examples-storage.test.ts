@@ -69,6 +69,12 @@ describeExamples(() => {
     await failOverAndBack(cluster, writes, read);
     if (section === kernelServer) {
       await cluster.sh('n1', 'systole node online n1 n2');
+      // With an empty export cache, the kernel's threads wait for rpc.mountd.
+      await cluster.sh(await cluster.holderOf('address'), 'systemctl kill -s STOP nfs-mountd; exportfs -f');
+      await cluster.eventually(async () =>
+        expect((await cluster.trySh('n1', 'systole status')).stdout).toContain('health check failed'),
+      );
+      await writes.continue();
       await cluster.remove('nfs', 'nfs-disk', 'nfs-server', 'nfs-export', 'address');
       await cluster.follow('Use the recipe');
       await writes.continue();

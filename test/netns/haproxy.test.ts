@@ -23,6 +23,7 @@ defaults
   retries 2
 frontend pages
   bind :8080
+  monitor-uri /health
   default_backend servers
 backend servers
   balance roundrobin
@@ -35,7 +36,10 @@ describe('HAProxy on every node and the address on one, as in examples/haproxy',
     const apps = [new Machine('app1'), new Machine('app2')];
     let configuration = '';
     await using cluster = await openCluster(
-      await example('haproxy/haproxy.crm', { 'systemd:haproxy': 'lsb:haproxy' }),
+      await example('haproxy/haproxy.crm', {
+        'systemd:haproxy': 'lsb:haproxy',
+        'health-check="http://localhost/': 'health-check="http://localhost:8080/',
+      }),
       {
         prepare: 'mkdir -p /run/haproxy &&',
         beforeDaemons: async (lab) => {

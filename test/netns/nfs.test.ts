@@ -11,7 +11,7 @@ import { address, notHere, openCluster } from './cluster.ts';
 
 const reason =
   notHere ??
-  needs('/usr/bin/ganesha.nfsd', '/usr/bin/nfs-cp', '/usr/lib/ocf/resource.d/heartbeat/anything', '/sbin/mkfs.ext4')
+  needs('/usr/bin/ganesha.nfsd', '/usr/bin/nfs-cp', '/usr/lib/ocf/resource.d/heartbeat/Filesystem', '/sbin/mkfs.ext4')
     .unmet;
 
 describe('an NFS server on a shared disk, as in examples/nfs', skipIf(tooSlow, reason), () => {

@@ -29,7 +29,10 @@ describe('the same files on all nodes, as in examples/web-content', skipIf(tooSl
       // Each machine has its own disk, which survives a power cut.
       const ownDisk = `mkdir -p ${disks}/$(hostname)/www && mount --bind ${disks}/$(hostname) /srv &&`;
       try {
-        const configuration = await example('web-content/web-content.crm', { 'systemd:nginx': 'ocf:systole:dummy' });
+        const configuration = await example('web-content/web-content.crm', {
+          'systemd:nginx': 'ocf:systole:dummy',
+          'health-check="http://localhost/ status=200-499"': '',
+        });
         await using cluster = await openCluster(configuration, {
           prepare: ownDisk,
           agents: [join(root, 'examples', 'web-content')],

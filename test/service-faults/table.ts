@@ -4,11 +4,13 @@ import type { Setup } from './setup.ts';
 import { application } from './setups/application.ts';
 import { compose } from './setups/compose.ts';
 import { database } from './setups/database.ts';
+import { mariadb } from './setups/mariadb.ts';
+import { nfs } from './setups/nfs.ts';
 import { postgresql } from './setups/postgresql.ts';
 import { redis } from './setups/redis.ts';
 import { webServer } from './setups/web-server.ts';
 
-export const setups: readonly Setup[] = [application, compose, webServer, database, postgresql, redis];
+export const setups: readonly Setup[] = [application, compose, webServer, database, postgresql, mariadb, nfs, redis];
 
 const ownTest = (file: string): string => `it has no set-up yet; test/netns/${file}.test.ts covers its failover`;
 const ownKernel = 'it needs machines with their own kernel, which the table does not provide';
@@ -23,7 +25,6 @@ export const leftOut: Readonly<Record<string, string>> = {
   'remote-node': 'it needs a remote node',
   lvs: ownKernel,
   'lvs-pair': ownKernel,
-  nfs: ownKernel,
   drbd: ownKernel,
   'guest-node': ownKernel,
   'virtual-machine': ownKernel,
@@ -34,7 +35,6 @@ export const leftOut: Readonly<Record<string, string>> = {
   haproxy: ownTest('examples-web'),
   web: ownTest('examples-web'),
   'web-content': ownTest('examples-web'),
-  mariadb: ownTest('examples-replication'),
 };
 
 interface KnownFailure {
@@ -46,18 +46,10 @@ interface KnownFailure {
 
 const brokenTarget = 'broken configuration on the target, then a move';
 const noStandbyCheck = 'the recipe has no standby check';
-const noLogin = "the recipe's default check, pg_isready, does not log in";
 
 /** The test fails if such a cell breaks another rule, or if it passes. */
 export const knownFailures: readonly KnownFailure[] = [
   { setup: 'application', fault: brokenTarget, rules: ['the truth'], reason: noStandbyCheck },
   { setup: 'compose', fault: brokenTarget, rules: ['the truth'], reason: noStandbyCheck },
-  {
-    setup: 'database',
-    fault: brokenTarget,
-    rules: ['the truth'],
-    reason: 'the recipe only compares files, and a new difference is tolerated while a change is rolled out',
-  },
-  { setup: 'database', fault: 'errors on one node', rules: ['no operator', 'the truth'], reason: noLogin },
-  { setup: 'database', fault: 'errors on all nodes for 2 min', rules: ['the truth'], reason: noLogin },
+  { setup: 'nfs', fault: brokenTarget, rules: ['the truth'], reason: 'nfs-ganesha has no configuration test' },
 ];

@@ -78,6 +78,7 @@ export function checkedResult(
   // A fault of the checker itself says nothing about the service.
   if (outcome.type !== 'timedOut' && !Object.values(checkExitCode).some((one) => one === code))
     return warn(`the health check could not run: ${reason}`);
+  if (code === checkExitCode.degraded) return warn(reason);
   const text = `health check failed: ${reason}`;
   if (startedWith?.isUnhealthy === true) return warn(text);
   if (!isEnforced(run, startedWith))

@@ -55,6 +55,10 @@ test('a check that is added to a running resource only degrades it until it has 
   ]);
 });
 
+test('a check can degrade the resource, with its own reason and without a recovery', () => {
+  expect(monitor(started(), checkExitCode.degraded)).toMatchObject({ exitCode: 190, exitReason: '****** was refused' });
+});
+
 test('a broken checker does not fail the resource', () => {
   expect(monitor(started(), 127)?.exitCode).toBe(190);
 });

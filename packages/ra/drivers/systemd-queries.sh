@@ -120,9 +120,12 @@ is_idle_by_design() {
 	[ "$condition_checked" != 0 ] && { [ "$condition" = no ] || [ "$type:$remains" = oneshot:no ]; }
 }
 
+list_processes() {
+	[ -z "$cgroup" ] || find "/sys/fs/cgroup$cgroup" "/sys/fs/cgroup/systemd$cgroup" -name cgroup.procs -exec cat {} + 2>/dev/null
+}
+
 has_processes() {
-	[ -n "$cgroup" ] || return 1
-	find "/sys/fs/cgroup$cgroup" "/sys/fs/cgroup/systemd$cgroup" -name cgroup.procs -exec cat {} + 2>/dev/null | grep -q .
+	list_processes | grep -q .
 }
 
 # Polls until the unit has reached a stable state. During `systemctl restart`, a unit is briefly inactive with a queued job.

@@ -17,12 +17,13 @@ export interface AgentCommand {
 export const strayMeta = 'probe:stray';
 
 const unitEnvironment = (
-  { timeoutMs, intervalMs, meta }: OperationContext,
+  { resource, timeoutMs, intervalMs, meta }: OperationContext,
   places: AgentPlaces,
 ): AgentCommand['environment'] => ({
   ...baseEnvironment(places),
   SYSTOLE_TIMEOUT_MS: String(timeoutMs),
   SYSTOLE_INTERVAL_MS: String(intervalMs),
+  SYSTOLE_HUNG_FILE: `${places.agentState ?? '/run/resource-agents'}/hung-${resource}`,
   ...defined({
     SYSTOLE_ON_FAIL: (meta['on_fail'] ?? meta['on-fail'])?.toLowerCase(),
     SYSTOLE_STRAY: meta[strayMeta],

@@ -24,6 +24,8 @@ export const checkExitCode = {
   exited: 101,
   /** Two concurrent attempts have failed, which needs no further confirmation. */
   confirmed: 102,
+  /** The command reports a problem that needs no recovery. */
+  degraded: 103,
 } as const;
 
 /** What the checker reads from standard input. Arguments would be visible to all users, and to `pgrep -f`. */

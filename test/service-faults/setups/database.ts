@@ -1,28 +1,17 @@
 /** The `database` recipe with its default service, Debian's PostgreSQL. A loop device is the shared disk. */
-import { readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { run } from '../../lab/command.ts';
 import { serviceAddress, type Setup } from '../setup.ts';
+import { attachSharedDisk } from './shared-disk.ts';
 
 const settings = '/etc/postgresql/15/main';
 const psql = `PGCONNECT_TIMEOUT=2 timeout 5 /usr/lib/postgresql/15/bin/psql -XAt -h ${serviceAddress} -U postgres`;
 const reload = 'pg_ctlcluster --skip-systemctl-redirect 15 main reload || :';
 
-/** The machines have no udev, so the device file is created at each boot. */
-const attach = (deviceNumber: string): string => `
-echo 'b /dev/sdb 0660 root disk - ${deviceNumber}' >/etc/tmpfiles.d/sdb.conf
-echo 'ExecStart=systemd-tmpfiles --create sdb.conf' >>/etc/systemd/system/systemd-tmpfiles-setup.service.d/lab.conf
-systemd-tmpfiles --create sdb.conf`;
-
 export const database: Setup = {
   name: 'database',
   needs: ['/usr/lib/postgresql/15/bin/postgres', '/usr/lib/ocf/resource.d/heartbeat/Filesystem', 'losetup'],
   install: async (cluster, cleanUp) => {
-    const image = join(cluster.machines.shared, 'disk');
-    await run(['truncate', '-s', '200M', image]);
-    const loop = (await run(['losetup', '--find', '--show', image])).trim();
-    cleanUp.defer(async () => void (await run(['losetup', '--detach', loop])));
-    await cluster.onAll(`${attach(readFileSync(`/sys/block/${basename(loop)}/dev`, 'utf8').trim())}
+    await attachSharedDisk(cluster, cleanUp, 'database');
+    await cluster.onAll(`
 systemctl disable --now postgresql
 echo "listen_addresses = '*'" >${settings}/conf.d/cluster.conf
 echo 'host all all 10.77.0.0/24 trust' >>${settings}/pg_hba.conf

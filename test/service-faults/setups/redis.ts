@@ -1,4 +1,5 @@
 /** The `redis` example on two nodes, so that a fault of the replica leaves no other. */
+import { addDataDisks, dataDiskNeeds } from '../../lab/data-disks.ts';
 import { serviceAddress, type Setup } from '../setup.ts';
 import { followExample } from './example.ts';
 
@@ -8,8 +9,11 @@ const config = '/etc/redis/redis.conf';
 
 export const redis: Setup = {
   name: 'redis',
-  needs: ['redis-server', 'redis-cli', 'redis-benchmark'],
-  install: (cluster) => cluster.onAll('rm -f /etc/init.d/redis-server'),
+  needs: ['redis-server', 'redis-cli', 'redis-benchmark', ...dataDiskNeeds],
+  install: async (cluster, cleanUp) => {
+    await addDataDisks(cluster, '/var/lib/redis', '100M', cleanUp);
+    await cluster.onAll('rm -f /etc/init.d/redis-server');
+  },
   configure: (cluster) => followExample(cluster, 'redis', 'Set up'),
   resource: 'store',
   request: `${client} SADD orders $n`,
@@ -22,6 +26,7 @@ export const redis: Setup = {
   },
   brokenConfiguration: { begin: `echo typo >>${config}`, end: `sed -i '$d' ${config}` },
   restart: 'systemctl try-restart redis-server || :',
+  dataDirectory: '/var/lib/redis',
   standby: {
     isReady: `[ "$(${client} SISMEMBER orders $n)" = 1 ]`,
     replication: {
@@ -30,8 +35,8 @@ export const redis: Setup = {
         end: `${local} CONFIG SET masterauth secret`,
       },
       bulkWrite: 'redis-benchmark -a secret -h $host -q -t set -n 300 -c 1 -d 10000',
-      // Only what is in flight when the primary fails.
-      lostWritesMax: 2,
+      // Without a replica, a power cut loses up to two seconds of the append-only file.
+      lostWritesMax: 10,
     },
   },
 };

@@ -38,6 +38,9 @@ export const healthCheck: Parameter = {
   isOptional: true,
 };
 
+/** The meta attributes that report a full file system. The long timeout keeps a busy node from failing the check. */
+export const diskSpaceCheck = 'health-check=check-disk-space health-check-timeout=30s';
+
 const kinds = {
   id: [/^[\p{L}_][\p{L}\p{N}_.-]*$/u, 'an ID (letters, digits, dots and hyphens)'],
   address: [/^(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f:]*:[\da-f:.]+)$/i, 'an IP address'],

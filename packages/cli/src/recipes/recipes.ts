@@ -2,7 +2,7 @@
 import { address, addressOptions } from './address.ts';
 import { application, compose } from './application.ts';
 import { hotStandby } from './hot-standby.ts';
-import { healthCheck, type Recipe } from './recipe.ts';
+import { diskSpaceCheck, healthCheck, type Parameter, type Recipe } from './recipe.ts';
 import { serviceRecipes } from './services.ts';
 
 const vipLine = (id: string): string =>
@@ -61,6 +61,47 @@ primitive {id}-server systemd:{service} op start timeout=100s interval=0 op stop
 group {id} {id}-ip {id}-server`,
 };
 
+interface DatabaseDefaults {
+  readonly files: string;
+  readonly check: string;
+  readonly url: string;
+  readonly start_timeout?: string;
+  readonly stop_timeout?: string;
+}
+
+const databases: ReadonlyMap<string | undefined, DatabaseDefaults> = new Map([
+  [
+    'postgresql',
+    {
+      files: '/etc/postgresql',
+      // Debian has a directory for each server. Its unit's start does not wait for crash recovery.
+      check:
+        'for d in /etc/postgresql/*/*; do test ! -d $d || runuser -u postgres -- /usr/lib/postgresql/$(echo $d | cut -d/ -f4)/bin/postgres -C port -D $d || exit; done',
+      url: 'check-postgresql',
+    },
+  ],
+  [
+    'mariadb',
+    {
+      files: '/etc/mysql/conf.d /etc/mysql/mariadb.conf.d',
+      check: 'runuser -u mysql -- mariadbd --help --verbose >/dev/null',
+      url: 'check-mariadb',
+      // The start includes crash recovery, and the unit allows 900 s for a stop.
+      start_timeout: '1h',
+      stop_timeout: '920s',
+    },
+  ],
+]);
+
+/** A parameter whose default depends on the database. */
+const perDatabase = (name: keyof DatabaseDefaults, meaning: string, otherwise?: string): Parameter => ({
+  name,
+  meaning: `${meaning} (the default depends on the service)`,
+  kind: name.endsWith('_timeout') ? 'duration' : 'words',
+  isOptional: true,
+  derived: (values) => databases.get(values.get('service'))?.[name] ?? otherwise,
+});
+
 const database: Recipe = {
   name: 'database',
   summary: 'a database on shared storage with a floating IP address',
@@ -73,24 +114,16 @@ const database: Recipe = {
     { name: 'directory', meaning: 'the mount point', kind: 'path' },
     { name: 'fstype', meaning: 'the file system type', fallback: 'xfs' },
     { name: 'service', meaning: 'the systemd service', fallback: 'postgresql' },
-    {
-      name: 'files',
-      meaning: 'the files that must be the same on all nodes (default for postgresql: /etc/postgresql)',
-      kind: 'words',
-      isOptional: true,
-      derived: (values) => (values.get('service') === 'postgresql' ? '/etc/postgresql' : undefined),
-    },
-    {
-      ...healthCheck,
-      meaning: `${healthCheck.meaning} (default for postgresql: pg_isready)`,
-      // Exit status 1 means that the server is starting, which takes long after a crash.
-      derived: (values) => (values.get('service') === 'postgresql' ? 'pg_isready || test $? = 1' : undefined),
-    },
+    perDatabase('files', 'the files that must be the same on all nodes'),
+    perDatabase('check', 'a command that checks a standby'),
+    perDatabase('url', healthCheck.meaning),
+    perDatabase('start_timeout', 'the timeout of a start, including crash recovery', '120s'),
+    perDatabase('stop_timeout', 'the timeout of a stop', '120s'),
     address,
     ...addressOptions,
   ],
-  text: `primitive {id}-fs ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} meta standby-files={directory} standby-check="test -b '{device}'" op start timeout=60s interval=0 op stop timeout=60s interval=0 op monitor interval=20s timeout=40s
-primitive {id}-server systemd:{service} op start timeout=120s interval=0 op stop timeout=120s interval=0 op monitor interval=10s timeout=60s meta prevent-external-start=true{files? meta standby-files={files}}{url? meta health-check={url}}
+  text: `primitive {id}-fs ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} meta standby-files={directory} standby-check="test -b '{device}'" ${diskSpaceCheck} op start timeout=60s interval=0 op stop timeout=60s interval=0 op monitor interval=20s timeout=40s
+primitive {id}-server systemd:{service} op start timeout={start_timeout} interval=0 op stop timeout={stop_timeout} interval=0 op monitor interval=10s timeout=60s meta prevent-external-start=true{files? meta standby-files={files}}{check? meta standby-check={check}}{url? meta health-check={url}}
 ${vipLine('{id}-ip')}
 group {id} {id}-fs {id}-server {id}-ip`,
 };

@@ -1,6 +1,6 @@
 /** Recipes for specific services. `npm run docs` generates the examples of the same names from them. */
 import { address, addressOptions } from './address.ts';
-import { healthCheck, type Parameter, type Recipe } from './recipe.ts';
+import { diskSpaceCheck, healthCheck, type Parameter, type Recipe } from './recipe.ts';
 
 const named = (name: string, what: string, fallback: string): Parameter => ({
   name,
@@ -114,10 +114,11 @@ const nfs: Recipe = {
   text: `primitive {id}-disk ocf:heartbeat:Filesystem \\
     params device={device} directory={directory} fstype={fstype} \\
     meta standby-files={directory} standby-check="test -b '{device}'" \\
+    ${diskSpaceCheck} \\
     ${fileSystemOperations}
 primitive {id}-server ocf:heartbeat:nfsserver \\
     params nfs_shared_infodir="{directory}/.nfs" nfsv4_only=true nfs_server_scope={ip} \\
-    meta standby-files=/etc/nfs.conf.d \\
+    meta standby-files=/etc/nfs.conf.d health-check=check-nfs health-check-timeout=10s \\
     op monitor interval=20s timeout=30s op start timeout=60s op stop timeout=60s
 primitive {id}-export ocf:heartbeat:exportfs \\
     params clientspec={clients} options=rw,no_root_squash directory="{directory}/data" fsid=0 \\
@@ -142,13 +143,13 @@ const drbd: Recipe = {
     ...addressParameters,
   ],
   text: `primitive {resource}-copy ocf:linbit:drbd params drbd_resource={resource} \\
-    meta standby-files=/etc/drbd.d standby-check="modprobe --dry-run drbd" \\
+    meta standby-files=/etc/drbd.d standby-check="modprobe --dry-run drbd" health-check=check-drbd health-check-timeout=30s \\
     op start timeout=240s op stop timeout=100s op promote timeout=90s op demote timeout=90s \\
-    op monitor interval=20s role=Promoted timeout=20s \\
-    op monitor interval=21s role=Unpromoted timeout=20s
+    op monitor interval=20s role=Promoted timeout=40s \\
+    op monitor interval=10s role=Unpromoted timeout=40s
 clone {clone_id} {resource}-copy meta promotable=true notify=true interleave=true clone-max=2
 primitive {filesystem_id} ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} \\
-    meta standby-files={directory} \\
+    meta standby-files={directory} ${diskSpaceCheck} \\
     ${fileSystemOperations}
 ${addressLines}
 group {id} {filesystem_id} {address_id}

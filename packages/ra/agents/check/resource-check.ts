@@ -3,7 +3,8 @@
  * agent, with an exit code and an exit reason.
  */
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { checkExitCode, HealthCheckJob } from '../../src/health-check.ts';
 import { parseHealthCheck } from '../../checks/attribute.ts';
@@ -11,9 +12,10 @@ import { perform } from '../../checks/perform.ts';
 import { killPrograms, runProgram } from '../../checks/program.ts';
 import { bad, type CheckResult, good } from '../../checks/result.ts';
 
-const codes: typeof checkExitCode = { failed: 100, exited: 101, confirmed: 102 };
+const codes: typeof checkExitCode = { failed: 100, exited: 101, confirmed: 102, degraded: 103 };
 /** The OCF exit codes of a running resource: plain or promoted, and their degraded forms. */
 const runningCodes: ReadonlySet<number> = new Set([0, 8, 190, 191]);
+const ocfDegraded = 190;
 /** The pause between attempts grows with the time waited, so a quick start is noticed quickly and a slow one is cheap. */
 const pauseMinMs = 50;
 const pauseMaxMs = 1000;
@@ -28,7 +30,22 @@ const leftMs = (end = deadline): number => Math.max(1, Math.floor(end - performa
 
 const attemptMs = (): number => Math.min(job.timeoutMs || Infinity, leftMs());
 
+/** Tells the driver of a systemd unit whether the service is hung, so that a stop need not wait for it. */
+function markHung(isHung: boolean): void {
+  const path = process.env['SYSTOLE_HUNG_FILE'];
+  if (path === undefined) return;
+  try {
+    if (!isHung) return rmSync(path, { force: true });
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, '');
+  } catch (error) {
+    // The check's result matters more.
+    writeFileSync(2, `${String(error)}\n`);
+  }
+}
+
 function exit(code: number, reason: string): never {
+  killPrograms();
   writeFileSync(2, `ocf-exit-reason:${reason}\n`);
   process.exit(code);
 }
@@ -38,6 +55,7 @@ async function checkCommand(timeoutMs: number): Promise<CheckResult> {
   const limit = ['timeout', '-s', 'KILL', String(Math.ceil(timeoutMs / 1000) + 1)];
   const environment = { _0: job.target, SYSTOLE_PROMOTED: String(job.isPromoted) };
   const { code, why } = await runProgram([...limit, '/bin/sh', '-c', 'eval "$_0"'], timeoutMs, environment);
+  if (code === ocfDegraded) exit(codes.degraded, why.replace(/^exit code \d+: /u, ''));
   return code === 0 ? good : bad(why);
 }
 
@@ -75,6 +93,7 @@ async function checkOnce(): Promise<void> {
   const isSlow = job.confirmsHang === true && (await Promise.race([first, sleep(halfMs)])) === undefined;
   const attempts = isSlow ? [first, attempt(halfMs)] : [first];
   if ((await Promise.race(attempts)).ok || (await Promise.all(attempts)).some(({ ok }) => ok)) return;
+  markHung(hasTimedOut(await first));
   exit(isSlow ? codes.confirmed : codes.failed, explained(await first, timeoutMs));
 }
 
@@ -97,6 +116,7 @@ async function waitUntilReady(): Promise<void> {
 
 async function run(): Promise<never> {
   await (job.waits ? waitUntilReady() : checkOnce());
+  markHung(false);
   killPrograms();
   process.exit(0);
 }

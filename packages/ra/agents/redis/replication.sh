@@ -156,7 +156,11 @@ vote() {
 	else
 		set_score -INFINITY
 		case $objection in
-		'it was not in sync'* | 'it has restarted'* | waiting*) report_replication broken '' "cannot be promoted: $objection" ;;
+		*'to load its data'*) report_replication catching-up '' "$objection" ;;
+		'it was not in sync'* | 'it has restarted'* | waiting*)
+			override="systole node attribute $self set $name-data-status FORCED"
+			report_replication broken '' "$objection; if the newer data is permanently lost, run: $override"
+			;;
 		*) report_replication catching-up '' "$objection" ;;
 		esac
 	fi

@@ -1,0 +1,105 @@
+/** The commands in `checks/bin`, and how the checker treats a command's outcome. The service fault table runs them on real servers. */
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import process from 'node:process';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { type Finished, tryRun } from '../../../test/lab/command.ts';
+import { checkNfs } from '../checks/nfs.ts';
+import { checkExitCode } from '../src/index.ts';
+
+let work = '';
+let daemon: Server;
+beforeEach(() => {
+  work = mkdtempSync(join(tmpdir(), 'systole-checks-'));
+  daemon = createServer().listen(join(work, 'socket'));
+});
+afterEach(() => {
+  daemon.close();
+  rmSync(work, { recursive: true, force: true });
+});
+
+/** Runs a check as the executor does. `programs` are scripts that replace the real ones. */
+function check(target: string, programs: Readonly<Record<string, string>> = {}, timeoutMs = 30_000): Promise<Finished> {
+  for (const [name, text] of Object.entries(programs))
+    writeFileSync(join(work, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  return tryRun([join(import.meta.dirname, '../drivers/health-check')], {
+    input: JSON.stringify({ target, timeoutMs, waits: false, isPromoted: false, remainingMs: 60_000, monitor: [] }),
+    environment: {
+      PATH: `${work}:/usr/bin:/bin`,
+      HA_RSCTMP: work,
+      SYSTOLE_NODE: process.execPath,
+      SYSTOLE_SOCKET: join(work, 'socket'),
+      SYSTOLE_HUNG_FILE: join(work, 'hung'),
+    },
+  });
+}
+
+const slow = { timeout: 60_000 };
+
+test('a service counts as hung only while its check gets no response', slow, async () => {
+  const isHungAfter = (target: string, timeoutMs?: number): Promise<boolean> =>
+    check(target, {}, timeoutMs).then(() => existsSync(join(work, 'hung')));
+  expect([await isHungAfter('sleep 30', 100), await isHungAfter('false')]).toEqual([true, false]);
+  expect([await isHungAfter('sleep 30', 100), await isHungAfter('true')]).toEqual([true, false]);
+});
+
+test('a full disk is named, and causes no recovery', slow, async () => {
+  const df = (free: number): string => `echo header; echo disk 900000 ${900_000 - free} ${free} 50% /`;
+  expect((await check('check-disk-space /tmp', { df: df(500_000) })).code).toBe(0);
+  expect(await check('check-disk-space /tmp', { df: df(0) })).toMatchObject({
+    code: checkExitCode.degraded,
+    stderr: 'ocf-exit-reason:unavailable: the disk of /tmp is full\n',
+  });
+});
+
+test.for([
+  ['UpToDate/UpToDate', 'Connected', 'in-sync'],
+  ['UpToDate/Inconsistent', 'SyncSource', 'in-sync'],
+  ['UpToDate/UpToDate Inconsistent/UpToDate', 'Connected SyncTarget', 'catching-up: resynchronizing'],
+  ['UpToDate/DUnknown', 'WFConnection', 'catching-up: DRBD is connecting'],
+  ['UpToDate/DUnknown', 'StandAlone', 'broken: DRBD has stopped connecting'],
+  ['Diskless/UpToDate', 'Connected', 'broken: DRBD has lost its local disk'],
+])('DRBD with the disks %s and the connections %s is %s', slow, async ([disks, connections, state]) => {
+  const drbdadm = `if [ $1 = dstate ]; then printf '%s\\n' ${disks}; else printf '%s\\n' ${connections}; fi`;
+  expect((await check('check-drbd', { drbdadm, attrd_updater: `echo "$4" >${work}/report` })).code).toBe(0);
+  expect(readFileSync(join(work, 'report'), 'utf8')).toMatch(new RegExp(`^${state}`, 'u'));
+});
+
+test.for([
+  ['a password request over TCP', 'echo 1', 'echo fe_sendauth: no password supplied; exit 2', 0, 0],
+  ['a rejection over TCP', 'echo 1', 'echo FATAL: pg_hba.conf rejects connection; exit 2', 0, checkExitCode.failed],
+  ['a failing query', 'echo FATAL: could not open file; exit 2', '', 0, checkExitCode.failed],
+  ['crash recovery', 'echo FATAL: starting up; exit 2', '', 1, checkExitCode.degraded],
+] as const)('PostgreSQL with %s', slow, async ([, local, tcp, readiness, code]) => {
+  const runuser = `case $* in *--host=*) ${tcp};; *) ${local};; esac`;
+  expect((await check('check-postgresql', { runuser, pg_isready: `exit ${readiness}` })).code).toBe(code);
+});
+
+test.for([
+  ['free connections', 'echo 3306 10 1; echo Threads_connected 10', 0],
+  ['no free connection', 'echo 3306 10 1; echo Threads_connected 11', checkExitCode.failed],
+  ['a failing query', 'echo ERROR 1932; exit 1', checkExitCode.failed],
+  ['a password for root', 'echo ERROR 1045; exit 1', 0],
+] as const)('MariaDB with %s', slow, async ([, mariadb, code]) => {
+  expect((await check('check-mariadb', { mariadb })).code).toBe(code);
+});
+
+test.each([
+  [0, '/data', 'answers'],
+  [2, '/data', 'NFS cannot read /data: no such directory'],
+  [2, undefined, 'answers'],
+  [5, undefined, 'NFS cannot read /: I/O error'],
+])('the NFS status %d for the path %s means "%s"', async (status, path, reason) => {
+  const reply = Buffer.from(
+    `8000001c 00000001 00000001 ${'00000000'.repeat(4)} 0000000${status}`.replaceAll(' ', ''),
+    'hex',
+  );
+  const server = createServer((socket) => socket.once('data', () => socket.end(reply))).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  expect((await checkNfs({ host: '127.0.0.1', port }, path)).reason).toBe(reason);
+});
