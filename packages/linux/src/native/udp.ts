@@ -1,11 +1,6 @@
 /**
- * Sends and receives many datagrams per system call. Requires the optional package koffi. Node handles them one at a
- * time, at 6 to 7 µs each; batching reduces that to 1 or 2 µs. IPv6 links, and systems without koffi, use Node's
- * sockets.
- *
- * Datagrams of equal size to one address are sent as one buffer that the kernel or the network card splits
- * (UDP_SEGMENT), with the same result on the wire. The option is set only for that call, so that other sends on the
- * socket are not split.
+ * The socket calls that Node lacks for an idle node's heartbeats. Requires the optional package koffi. IPv6 links, and
+ * systems without koffi, use Node's sockets.
  *
  * Each socket can have a companion socket for non-urgent datagrams (`datagram-sorting.ts`), whose arrival times the
  * kernel records.
@@ -21,8 +16,6 @@ const inet = 2;
 const datagramSocket = 2 | 0o4000 | 0o2000000; // SOCK_NONBLOCK, SOCK_CLOEXEC
 const socketLevel = 1;
 const reuseAddress = 2;
-const udpLevel = 17;
-const segment = 103;
 const receiveBuffer = 8;
 const noteArrival = 35;
 const doNotWait = 0x40;
@@ -30,9 +23,6 @@ const doNotWait = 0x40;
 /** Maximum number of datagrams per `recvmmsg` call. */
 export const batchDatagrams = 32;
 const datagramBytesMax = 65_536;
-/** The kernel's limits on the number of segments and on the total size of one send. */
-const segmentsMax = 64;
-const segmentedBytesMax = 65_507;
 /**
  * Receive buffer for non-urgent datagrams: enough for one second of traffic from 32 nodes while the thread is stalled.
  */
@@ -61,15 +51,15 @@ export interface NativeUdp {
   readonly openAside: (first: number, address: string, port: number, isGroup: boolean) => number | undefined;
   /** Closes a socket returned by `openAside`. */
   readonly closeAside: (socket: number) => void;
-  /** Sends datagrams until one fails, and returns how many were sent. Returns 0 if the address is not IPv4. */
-  readonly send: (socket: number, datagrams: readonly Uint8Array[], to: Address) => number;
+  /** Returns false if the datagram was not sent, or if the address is not IPv4. */
+  readonly send: (socket: number, bytes: Uint8Array, to: Address) => boolean;
   /** Returns up to `batchDatagrams` pending datagrams. */
   readonly receive: (socket: number) => readonly ReceivedDatagram[];
 }
 
 let loading: Promise<Native<NativeUdp>> | undefined;
 
-/** Returns the batched calls, which all links share, or the reason why they are unavailable. */
+/** Returns the calls, which all links share, or the reason why they are unavailable. */
 export const nativeUdp = (): Promise<Native<NativeUdp>> => (loading ??= callC(declareUdp));
 
 function socketAddress(host: string, port: number): Uint8Array {
@@ -154,39 +144,6 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
     return receiver.bytes;
   };
 
-  const sendOne = (fd: number, bytes: Uint8Array, to: Uint8Array): boolean =>
-    sendTo(fd, bytes, bytes.length, 0, to, to.length) === bytes.length;
-
-  const together = new Uint8Array(segmentedBytesMax);
-  /**
-   * Sends the longest run from `start` that can be segmented, falling back to single sends. Returns how many were sent.
-   */
-  const sendRun = (fd: number, datagrams: readonly Uint8Array[], start: number, to: Uint8Array): number => {
-    const size = (datagrams[start] as Uint8Array).length;
-    let end = start;
-    let length = 0;
-    while (end < datagrams.length && end - start < segmentsMax) {
-      const next = datagrams[end] as Uint8Array;
-      // An empty datagram would vanish in a segmented send.
-      if (next.length > size || next.length === 0 || length + next.length > segmentedBytesMax) break;
-      together.set(next, length);
-      length += next.length;
-      end += 1;
-      if (next.length < size) break;
-    }
-    if (end - start > 1) {
-      const isSent = set(fd, udpLevel, segment, size) && sendTo(fd, together, length, 0, to, to.length) === length;
-      set(fd, udpLevel, segment, 0);
-      if (isSent) return end - start;
-    }
-    let sent = start;
-    do {
-      if (!sendOne(fd, datagrams[sent] as Uint8Array, to)) break;
-      sent += 1;
-    } while (sent < end);
-    return sent - start;
-  };
-
   return {
     open: (address, port, isShared, takeOver) => {
       const failure = (call: string): Error => {
@@ -223,17 +180,9 @@ function declareUdp(c: Library, koffi: Koffi): NativeUdp {
       return undefined;
     },
     closeAside: (fd) => void close(fd),
-    send: (fd, datagrams, address) => {
+    send: (fd, bytes, address) => {
       const to = receiverAt(address);
-      if (to === undefined) return 0;
-      if (datagrams.length === 1) return sendOne(fd, datagrams[0] as Uint8Array, to) ? 1 : 0;
-      let sent = 0;
-      while (sent < datagrams.length) {
-        const more = sendRun(fd, datagrams, sent, to);
-        if (more === 0) break;
-        sent += more;
-      }
-      return sent;
+      return to !== undefined && sendTo(fd, bytes, bytes.length, 0, to, to.length) === bytes.length;
     },
     receive: (fd) => {
       // Errors can be ignored here: on an unconnected socket, the only one is that no datagram is pending.

@@ -100,7 +100,7 @@ class MessagingLoop {
   /** The last value of the main thread's liveness counter. */
   #alive = -1;
   #outgoing: EngineEffect[] = [];
-  /** Datagrams to send at the end of this turn, by link. Batching them is cheaper. */
+  /** Datagrams to send at the end of this turn, by link. The Corosync transport combines them into one message. */
   readonly #datagrams = new Map<number, Outgoing[]>();
   readonly counters: MessagingCounters = {
     datagramsIn: 0,

@@ -42,9 +42,6 @@ export interface Outgoing {
 
 type To = { readonly host: string; readonly port: number } | 'multicast';
 
-const isSame = (one: To, other: To): boolean =>
-  one === other || (one !== 'multicast' && other !== 'multicast' && one.host === other.host && one.port === other.port);
-
 export interface UdpEvents {
   /** Called with the datagrams from one socket read. */
   readonly received: (datagrams: readonly Datagram[]) => void;
@@ -63,7 +60,7 @@ interface Bound {
   readonly via: Datagram['via'];
   /** The companion socket for non-urgent datagrams. */
   aside: number | undefined;
-  /** The batched system calls for this socket, if available. */
+  /** The native calls for this socket, if available. */
   native: { readonly calls: NativeUdp; readonly descriptor: number } | undefined;
 }
 
@@ -112,40 +109,25 @@ export class Link {
     return this.#own.socket.address().port;
   }
 
-  /** Sends datagrams in order, batching those with the same destination. */
+  /** Sends datagrams in order. */
   send(datagrams: readonly Outgoing[]): void {
-    let start = 0;
-    while (start < datagrams.length) {
-      const { to } = datagrams[start] as Outgoing;
-      let end = start + 1;
-      while (end < datagrams.length && isSame((datagrams[end] as Outgoing).to, to)) end += 1;
-      const run = datagrams.slice(start, end).map(({ bytes }) => bytes);
-      this.#sendTo(to, run);
-      start = end;
-    }
-  }
-
-  #sendTo(to: To, datagrams: readonly Uint8Array[]): void {
     const { group, link } = this.options;
-    const host = to === 'multicast' ? group : knownAddress(to.host, this.#family);
-    const port = to === 'multicast' ? this.options.port : to.port;
-    if (host === undefined) {
-      // A name that has never resolved is reported by the resolver, and is not a failure of the link.
-      if (to === 'multicast') this.#events.failed(link, 'ENOGROUP');
-      return;
-    }
-    const { socket, native } = this.#own;
-    const sent = native?.calls.send(native.descriptor, datagrams, { host, port }) ?? 0;
-    // Hand the rest to Node, which waits for buffer space and reports errors.
-    for (const bytes of datagrams.slice(sent)) {
-      socket.send(bytes, port, host, (error) => {
-        if (error !== null)
-          this.#events.failed(
-            link,
-            (error as NodeJS.ErrnoException).code ?? 'UNKNOWN',
-            to === 'multicast' ? undefined : to.host,
-          );
-      });
+    const { socket } = this.#own;
+    let { native } = this.#own;
+    for (const { to, bytes } of datagrams) {
+      const host = to === 'multicast' ? group : knownAddress(to.host, this.#family);
+      const port = to === 'multicast' ? this.options.port : to.port;
+      if (host === undefined) {
+        // A name that has never resolved is reported by the resolver, and is not a failure of the link.
+        if (to === 'multicast') this.#events.failed(link, 'ENOGROUP');
+      } else if (native?.calls.send(native.descriptor, bytes, { host, port }) !== true) {
+        // Hand this datagram and the rest to Node, which waits for buffer space and reports errors.
+        native = undefined;
+        socket.send(bytes, port, host, (error: NodeJS.ErrnoException | null) => {
+          if (error !== null)
+            this.#events.failed(link, error.code ?? 'UNKNOWN', to === 'multicast' ? undefined : to.host);
+        });
+      }
     }
   }
 

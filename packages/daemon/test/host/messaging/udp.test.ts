@@ -58,7 +58,6 @@ describe('the sockets of a link', () => {
     const own = { link: 0, address, port, ttl: 1, isLoopback: true };
     const [a, b] = [await Link.open(own, one.events), await Link.open(own, two.events)];
     try {
-      // Runs of equal size, followed by a shorter or a longer datagram, and more segments than one packet can hold.
       const sizes = [...Array.from({ length: 150 }, () => 1400), 20, 1400, 1400, 1401, 0, 9000, 9000, 1, 2, 1, 1];
       const datagrams = sizes.map((size, index) => Buffer.alloc(size, index + 1));
       const to = { host: address, port: b.port };
