@@ -8,10 +8,11 @@ import {
   type RouteId,
   routes,
 } from '@systole/api';
+import { ok } from '@systole/kernel';
 import { clusterUser } from '@systole/linux/system/cluster-user';
 import type { NodeRequest } from '@systole/node';
 import { type CallerAccess, describeRequest } from './caller-access.ts';
-import { answerWith, type App, type AppContext, type Refusal, refuse, withJson } from './respond.ts';
+import { type App, type AppContext, invalid, readJson, type Refusal, refuse } from './respond.ts';
 
 export interface Call<Id extends RouteId> {
   readonly body: RequestOf<Id>;
@@ -50,27 +51,23 @@ export function addRoute<Id extends RouteId>(
   path: string = routes[id].path,
 ): void {
   const route: Route = routes[id];
-  app.on(route.method, path.replaceAll(/\{(\w+)\}/gu, ':$1'), (context) => {
-    const respond = (body: unknown): Promise<Response> => {
-      const query = { ...context.req.query(), ...context.req.param() };
-      return dispatch(route, handler, { body, query, access: context.var.access, context });
-    };
-    return route.request === undefined ? respond(undefined) : withJson(context, route.request.schema, respond);
+  app.on(route.method, path.replaceAll(/\{(\w+)\}/gu, ':$1'), async (context) => {
+    const outcome = await dispatch(route, handler, context);
+    // Hono's server replaces the global `Response`, so `instanceof` is unreliable.
+    if ('headers' in outcome) return outcome;
+    return outcome.ok ? context.json(outcome.value as object) : refuse(context, outcome);
   });
 }
 
-async function dispatch(route: Route, handler: AnyHandler, call: Call<RouteId>): Promise<Response> {
-  const { access, context } = call;
-  if ('forward' in handler) {
-    const request = handler.forward(call);
-    const refused = refusalOf(route, access, describeRequest(request));
-    return refused === undefined ? await answerWith(context, access.request(request)) : refuse(context, refused);
-  }
+async function dispatch(route: Route, handler: AnyHandler, context: AppContext): Promise<Outcome<unknown> | Response> {
+  const { access } = context.var;
   const { summary, action = summary.charAt(0).toLowerCase() + summary.slice(1) } = route;
-  const outcome = refusalOf(route, access, action) ?? (await handler(call));
-  // Hono's server replaces the global `Response`, so `instanceof` is unreliable.
-  if ('headers' in outcome) return outcome;
-  return outcome.ok ? context.json(outcome.value as object) : refuse(context, outcome);
+  const body = route.request === undefined ? ok(undefined) : await readJson(context, route.request.schema);
+  if (!body.ok) return refusalOf(route, access, action) ?? invalid(body.error);
+  const call = { body: body.value, query: { ...context.req.query(), ...context.req.param() }, access, context };
+  if (!('forward' in handler)) return refusalOf(route, access, action) ?? (await handler(call));
+  const request = handler.forward(call);
+  return refusalOf(route, access, describeRequest(request)) ?? (await access.request(request));
 }
 
 function refusalOf({ permission }: Route, access: CallerAccess, what: string): Refusal | undefined {

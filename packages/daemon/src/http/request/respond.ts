@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import { checkRequest, type ErrorBody, type RequestKind, statusOfCode } from '@systole/api';
 import type { Answer } from '@systole/crm';
-import { SystoleError } from '@systole/kernel';
+import { fail, type Result, SystoleError } from '@systole/kernel';
 import { type Context, Hono } from 'hono';
 import type { SessionToken } from '../sessions/session-token.ts';
 import type { CallerAccess } from './caller-access.ts';
@@ -57,18 +57,21 @@ export async function withJson<T>(
   kind: RequestKind,
   respond: (request: T) => Response | Promise<Response>,
 ): Promise<Response> {
+  const checked = await readJson<T>(context, kind);
+  return checked.ok ? await respond(checked.value) : refuse(context, invalid(checked.error));
+}
+
+export async function readJson<T>(context: AppContext, kind: RequestKind): Promise<Result<T, string>> {
   let body: unknown;
   try {
     body = await context.req.json();
   } catch (error) {
-    return refuse(context, invalid(`the request is not valid JSON: ${(error as Error).message}`));
+    return fail(`the request is not valid JSON: ${(error as Error).message}`);
   }
-  const checked = checkRequest<T>(kind, body);
-  if (!checked.ok) return refuse(context, invalid(checked.error));
-  return await respond(checked.value);
+  return checkRequest<T>(kind, body);
 }
 
-export async function answerWith(context: AppContext, answered: Promise<Answer>): Promise<Response> {
+async function answerWith(context: AppContext, answered: Promise<Answer>): Promise<Response> {
   const answer = await answered;
   return answer.ok ? context.json(answer.value as object) : refuse(context, answer);
 }

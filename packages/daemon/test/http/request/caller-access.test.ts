@@ -104,19 +104,11 @@ describe('ACLs', () => {
   });
 
   test('enforce the permission that each route declares', async () => {
-    const bodies: Readonly<Record<string, object>> = {
-      fence: { target: 'n1' },
-      confirm: { target: 'n1' },
-      device: { device: 'd', action: 'list' },
-      trustDevice: { device: 'd', target: 'n1' },
-      network: { change: { type: 'removeLink', link: 1 } },
-      takeover: { orders: [] },
-    };
     const notDenied = async (...permissions: readonly Route['permission'][]): Promise<readonly string[]> => {
       const found: string[] = [];
       for (const { method, path, permission, request } of Object.values<Route>(routes)) {
         if (!permissions.includes(permission)) continue;
-        const body = request === undefined ? {} : { body: JSON.stringify(bodies[request.schema] ?? {}) };
+        const body = request === undefined ? {} : { body: '{}' };
         const { status } = await one.app.request(path, { method, headers: { 'x-systole-user': 'bob' }, ...body });
         if (status !== 403) found.push(`${method} ${path}: ${status}`);
       }
