@@ -30,6 +30,8 @@ export interface ProcedureHost {
   /** Returns the new version of the CIB. */
   readonly change: (change: Change, command: string) => string;
   readonly changeSettings: (change: NetworkChange, isDryRun: boolean) => void;
+  /** Clears a resource's failures on one node, or on all. */
+  readonly cleanUp: (resource: string, node: string | undefined) => void;
   /** Makes the DC stop another node's daemon. */
   readonly shutDown: (node: string) => void;
   /** Takes the node down in the way that the command is named after, such as by restarting its daemon. */

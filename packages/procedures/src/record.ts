@@ -8,7 +8,8 @@ import { withAttributeUpdate } from '@systole/language/edits/operation';
  * Whether the procedure leaves no trace in the configuration. Its standby is a transient attribute, which ends when the
  * node leaves, and there is nothing to resume if it fails.
  */
-export const isTemporary = ({ kind }: Procedure): boolean => ['restart', 'prove', 'crash-test'].includes(kind);
+export const isTemporary = ({ kind }: Procedure): boolean =>
+  ['restart', 'prove', 'crash-test', 'deploy'].includes(kind);
 
 /** Sets entries of `data` or, with `undefined`, deletes them. */
 export function withData(procedure: Procedure, values: Readonly<Record<string, string | undefined>>): Procedure {

@@ -171,6 +171,12 @@ export class Run {
     });
   }
 
+  /** Extends the deadline of the current step, which shows that the command is still running. */
+  *renew(): Steps {
+    const step = this.procedure?.step ?? '';
+    yield* this.#commit(step, (cib, own, wall) => withProcedure(cib, { ...own, deadline: deadlineOf(wall, 0) }));
+  }
+
   /** Records the step that takes the node down. @throws SystoleError `refused` if the daemon finds that unsafe. */
   *leave(step: string, acceptsQuorumLoss = false, data: StepOptions['data'] = {}): Steps {
     yield* call('progress', step);

@@ -21,6 +21,8 @@ export interface ServiceParts {
   readonly ids: readonly string[];
   /** The primitives that are not addresses. */
   readonly servers: readonly string[];
+  /** For a clone: the resources that are colocated with it, whether or not they belong to it. */
+  readonly followers: readonly string[];
   readonly addresses: readonly { readonly id: string; readonly ip: string }[];
 }
 
@@ -29,10 +31,12 @@ const isAddress = (resource: Resource): boolean =>
 
 export function servicesOfConfiguration({ resources, constraints }: Configuration): readonly ServiceParts[] {
   const clones = new Set(resources.filter(({ kind }) => kind === 'clone').map(({ id }) => id));
-  const leaderOf = (resource: Resource): string => {
-    const primaries = constraints.flatMap((one) =>
-      one.kind === 'colocation' && one.dependent === resource.id && Number(one.score) > 0 ? (one.primary ?? []) : [],
+  const primariesOf = ({ id }: Resource): readonly string[] =>
+    constraints.flatMap((one) =>
+      one.kind === 'colocation' && one.dependent === id && Number(one.score) > 0 ? (one.primary ?? []) : [],
     );
+  const leaderOf = (resource: Resource): string => {
+    const primaries = primariesOf(resource);
     const [only = ''] = primaries;
     return isAddress(resource) && primaries.length === 1 && clones.has(only) ? only : resource.id;
   };
@@ -48,6 +52,9 @@ export function servicesOfConfiguration({ resources, constraints }: Configuratio
       tops: tops.map(({ id }) => id),
       ids: tops.flatMap(resourcesWithin).map(({ id }) => id),
       servers: primitives.filter((one) => !isAddress(one)).map(({ id }) => id),
+      followers: services
+        .filter((one) => clones.has(name) && !clones.has(one.id) && primariesOf(one).includes(name))
+        .map(({ id }) => id),
       addresses: primitives
         .filter(isAddress)
         .map(({ id, parameters }) => ({ id, ip: unconditionalValues(parameters).get('ip') ?? id })),

@@ -9,16 +9,25 @@ export interface Supervisor {
   readonly startedAt: number;
 }
 
+/** A deploy that has stopped renewing its turn loses it before it would be reported as stalled. */
+const deployMarginMs = 30_000;
+
 /** A reboot has a state machine of its own. */
 export const needsSupervision = (procedure: Procedure, self: string): boolean =>
-  procedure.kind !== 'reboot' &&
-  ((procedure.node === self && mayEndStandby(procedure)) || (procedure.holder === self && isTemporary(procedure)));
+  procedure.kind === 'deploy' ||
+  (procedure.kind !== 'reboot' &&
+    ((procedure.node === self && mayEndStandby(procedure)) || (procedure.holder === self && isTemporary(procedure))));
 
 /** The next change, if any. */
 export function supervise(snapshot: Snapshot, procedure: Procedure, self: Supervisor): Cib | undefined {
   const { cib, present } = snapshot;
   const { node, holder, deadline = Infinity, data } = procedure;
   const state = stateOf(cib, present);
+  // A deploy takes no node out, so any member may release its turn if the holder is gone.
+  if (procedure.kind === 'deploy') {
+    const isInCharge = holder === self.node || state.nodeByName.get(holder)?.isOnline !== true;
+    return isInCharge && present.now > deadline * 1000 - deployMarginMs ? released(cib, procedure) : undefined;
+  }
   // Both times are from the holder's clock.
   const isAbandoned = self.startedAt > Number(data?.['leaving'] ?? Infinity) || present.now > deadline * 1000;
   if (isTemporary(procedure) && holder === self.node && isAbandoned && state.nodeByName.get(node)?.isOnline === true)

@@ -62,6 +62,8 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
     },
     changeSettings: async (change, isDryRun) =>
       void (await client.changeNetwork({ change, ...(isDryRun ? { isDryRun } : {}) })),
+    cleanUp: async (resource, node) =>
+      void (await client.cleanUp({ resource, ...(node === undefined ? {} : { node }) })),
     // A node that shuts down sets this attribute itself. The DC then tells it to leave.
     shutDown: async (node) =>
       void (await client.setAttributes({ node, values: { shutdown: String(Math.floor(Date.now() / 1000)) } })),

@@ -1,7 +1,7 @@
 /** The `service` level: makes a unit, a command or a Compose project highly available, without the configuration language. */
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
 import { logOptions } from '../options/resource-logs.ts';
-import { addOptions } from '../options/service.ts';
+import { addOptions, deployOptions } from '../options/service.ts';
 
 export const service: Level = {
   word: 'service',
@@ -30,6 +30,24 @@ export const service: Level = {
       arguments: [one('NAME', 'text'), any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/service/add.ts')).add(context, args),
+    },
+    {
+      word: 'deploy',
+      summary: 'restart a service with the release that you have installed; without an outage if it is stateless',
+      safety: { simulatedAs: 'begin' },
+      needsCluster: true,
+      usage: ['NAME [--node NODE] [--min-uptime DURATION]'],
+      details:
+        'Install the release on the nodes first, without restarting it. A stateless service is restarted on one node at a ' +
+        'time: first on the standbys, and then, after the address has moved, on the active node. The command stops at the ' +
+        'first node whose health check fails, and the others keep running the previous release. Established connections ' +
+        'break when the address moves.\n\n' +
+        'Any other service is restarted in place, and is unavailable until its health check passes.',
+      options: deployOptions,
+      examples: ['systole service deploy web'],
+      arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
+      isRaw: true,
+      run: async (context, args) => (await import('../commands/service/deploy.ts')).deploy(context, args),
     },
     {
       word: 'list',

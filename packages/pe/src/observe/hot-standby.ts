@@ -36,6 +36,9 @@ const hasProvedItself = ({ observation: { current, warnings } }: History): boole
   current.some((record) => hasSucceeded(record) && !isProbe(record)) &&
   !warnings.some((record) => current.includes(record));
 
+/** Whether a copy is running, and has passed its last check. */
+export const passesCheck = (history: History): boolean => hasProvedItself(history) && passingSince(history) < Infinity;
+
 /** Since when the instance on the node has been passing its check; infinite if it is not. */
 const servingSince = (clone: CloneInstance, node: Node): number =>
   Math.max(...historiesOn(clone, node).map((one) => (one && hasProvedItself(one) ? passingSince(one) : Infinity)));

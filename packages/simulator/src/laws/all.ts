@@ -46,6 +46,7 @@ import { dampensAttributes, recoversDespiteAttributes } from './s60-attributes.t
 import { fencedMeansOff, fencingNeedsQuorum } from './s7-fencing.ts';
 import { followsNoQuorumPolicy } from './s9-policy.ts';
 import { selfHealingLaws } from './l7-self-healing.ts';
+import { deploysKeepServing } from './s74-deploys.ts';
 import { addressFollowsService } from './s73-hot-standby.ts';
 import { joinKeepsQuorum } from './s80-joins.ts';
 import { oldMachinesStayOut } from './s81-restore.ts';
@@ -69,6 +70,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   withoutDuplicates(settings, oneQuorum(settings)),
   ...oncePerPartition(settings),
   ...addressFollowsService(settings),
+  ...deploysKeepServing(settings),
   quorumSurvivesChanges(),
   joinKeepsQuorum(),
   oldMachinesStayOut(),

@@ -110,6 +110,7 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'mistake':
     case 'begin':
     case 'clash':
+    case 'deploy':
       return undefined;
   }
 }

@@ -7,6 +7,8 @@ import type { Cib } from '@systole/cib';
 import { clusterStopAttribute, diff, fencingFailures, whyNotFenced } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
+import { deploy } from '@systole/procedures/deploy';
+import type { Run } from '@systole/procedures/run';
 import { firstMachines } from '../plan/machine-numbers.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';
 import { configurationFor } from '../configuration/cluster-configuration.ts';
@@ -25,7 +27,8 @@ import { MemberChanges } from './member-changes.ts';
 import { Reboots } from './reboots.ts';
 import { Roster } from './roster.ts';
 import { clashingEdits, withOperation } from './temporary-operations.ts';
-import { mayHaveActed, type TerminalParts } from './terminal.ts';
+import { runProcedure } from './procedure.ts';
+import { mayHaveActed, Terminal, type TerminalParts } from './terminal.ts';
 
 /** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
@@ -36,6 +39,7 @@ const SETUP_MAX_MS = 60_000;
 const CLEANUP_AFTER_MS = [5000, 20_000, 40_000, 80_000] as const;
 /** Time allowed for a link change to finish or fail. A new link is tried for five seconds. */
 const LINK_CHANGE_MS = 7000;
+const DEPLOY_UPTIME_MS = 1000;
 /** Number of the client's marker changes that stay in the configuration. */
 const MARKERS_KEPT = 40;
 
@@ -119,6 +123,11 @@ export class Operator {
   command(command: OperatorCommand): void {
     const { daemons, events, plan } = this.#parts;
     if (command.type === 'reboot') return this.reboots.command(command);
+    if (command.type === 'deploy') {
+      const { resource: name, node, killedAfter } = command;
+      const steps = (run: Run) => deploy(run, { name, minUptimeMs: DEPLOY_UPTIME_MS });
+      return runProcedure(new Terminal(this.#parts, node).command(`service deploy ${name}`, steps, { killedAfter }));
+    }
     if (isCarelessCommand(command)) return this.careless?.command(command);
     if (isMemberCommand(command) || (isLinkCommand(command) && plan.settings.spares !== undefined))
       return this.members.command(command);

@@ -181,6 +181,11 @@ export class Terminal {
         const text = `${isDryRun ? 'check ' : ''}${describe(change)}`;
         return yield* this.#send(text, { type: 'changeNetwork', change, isDryRun });
       }
+      case 'cleanUp': {
+        const [resource, node] = args as Arguments<'cleanUp'>;
+        const request = { type: 'cleanUp', resource, isWhole: false, ...(node === undefined ? {} : { node }) } as const;
+        return yield* this.#send(`cleanup ${resource}`, request);
+      }
       case 'shutDown': {
         const [node] = args as Arguments<'shutDown'>;
         const values = { shutdown: String(Math.floor(this.#machine.wall() / 1000)) };

@@ -15,6 +15,14 @@ export type OperatorCommand =
     }
   /** Sends two changes through two nodes at the same moment. Each is valid, but they use the same id. */
   | { readonly type: 'clash' }
+  /** `service deploy`, run on `node`. `mustSucceed` tells the laws that the release is good and nothing is in the way. */
+  | {
+      readonly type: 'deploy';
+      readonly resource: string;
+      readonly node: number;
+      readonly killedAfter?: number;
+      readonly mustSucceed?: boolean;
+    }
   | ResourceCommand
   | MemberCommand
   | CarelessCommand

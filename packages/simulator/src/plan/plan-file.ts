@@ -75,6 +75,7 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   renameCluster: Type.Object({}),
   heartbeat: Type.Object({ heartbeatMs: ms }),
   restore: Type.Object({ old: nodes, oldAfterMs: ms, isDamaged: flag }),
+  deploy: Type.Object({ resource: id, node, killedAfter: Type.Optional(whole), mustSucceed: flag }),
   reboot: Type.Object({
     node,
     updateMs: ms,

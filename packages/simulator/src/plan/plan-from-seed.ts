@@ -37,6 +37,7 @@ import type { PlanLimits } from './variations.ts';
 import { withUnconditionalWitness } from './witness-faults.ts';
 import { failoverPlan } from './failovers.ts';
 import { failingApplicationsPlan, failingChecksPlan } from './failing-applications.ts';
+import { deployPlan } from './deploys.ts';
 import { hotStandbyPlan } from './hot-standby.ts';
 
 const WITNESS_SHARE = 0.06;
@@ -55,6 +56,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   if (limits.hasReboots === true) return rebootPlan(seed);
   if (limits.isSelfHealing === true) return failingApplicationsPlan(seed);
   if (limits.hasHealthChecks === true) return failingChecksPlan(seed);
+  if (limits.hasDeploys === true) return deployPlan(seed);
   if (limits.hasHotStandby === true) return hotStandbyPlan(seed);
   if (limits.changesQuorum === true) return quorumChangePlan(seed);
   if (limits.isFailover === true) return failoverPlan(seed);
