@@ -92,6 +92,8 @@ describe('the resilience analysis', skipIf(notHere), () => {
     );
     expect(await cluster.runsOn('web')).toBe('n1');
     await lab.systole('n1', '--wait', 'resource', 'meta', 'web', 'delete', 'standby-check');
-    expect(await lab.systole('n1', 'resilience')).toContain('Survives the loss of any one node.');
+    expect(await lab.systole('n1', 'resilience')).toContain(
+      'Probably survives the loss of any one node, but /run/web.conf on n3 differs from n1.',
+    );
   });
 });

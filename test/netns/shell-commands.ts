@@ -356,6 +356,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   { words: ['service', 'add', 'worker', '--command', 'sleep 600', '--force'], says: /worker is running on n\d/ },
   asks('service list', /worker/),
   asks('service logs worker', /worker/),
+  of('service deploy worker --min-uptime 0', { says: /worker was restarted on n\d/ }),
   of('service remove worker', { says: /stopped and removed/ }),
   asks('script list'),
   asks('script show vip', /ip/),

@@ -1,7 +1,7 @@
 /** The columns of the service fault table, what is not in it yet, and the cells that are known to fail. */
 import type { Rule } from './judge.ts';
 import type { Setup } from './setup.ts';
-import { application } from './setups/application.ts';
+import { application, hotStandby } from './setups/application.ts';
 import { compose } from './setups/compose.ts';
 import { database } from './setups/database.ts';
 import { mariadb } from './setups/mariadb.ts';
@@ -10,7 +10,17 @@ import { postgresql } from './setups/postgresql.ts';
 import { redis } from './setups/redis.ts';
 import { webServer } from './setups/web-server.ts';
 
-export const setups: readonly Setup[] = [application, compose, webServer, database, postgresql, mariadb, nfs, redis];
+export const setups: readonly Setup[] = [
+  application,
+  hotStandby,
+  compose,
+  webServer,
+  database,
+  postgresql,
+  mariadb,
+  nfs,
+  redis,
+];
 
 const ownTest = (file: string): string => `it has no set-up yet; test/netns/${file}.test.ts covers its failover`;
 const ownKernel = 'it needs machines with their own kernel, which the table does not provide';
@@ -45,11 +55,8 @@ interface KnownFailure {
 }
 
 const brokenTarget = 'broken configuration on the target, then a move';
-const noStandbyCheck = 'the recipe has no standby check';
 
 /** The test fails if such a cell breaks another rule, or if it passes. */
 export const knownFailures: readonly KnownFailure[] = [
-  { setup: 'application', fault: brokenTarget, rules: ['the truth'], reason: noStandbyCheck },
-  { setup: 'compose', fault: brokenTarget, rules: ['the truth'], reason: noStandbyCheck },
   { setup: 'nfs', fault: brokenTarget, rules: ['the truth'], reason: 'nfs-ganesha has no configuration test' },
 ];

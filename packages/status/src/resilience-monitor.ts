@@ -24,7 +24,7 @@ import { missingSoftware } from './resilience/missing-software.ts';
 import { withQuorumSettings } from './resilience/planned-settings.ts';
 import { readinessIn } from './resilience/readiness.ts';
 import { risksOf, suggestionFor } from './resilience/risks.ts';
-import { summarizeLosses, unknownResilience } from './resilience/summary.ts';
+import { summarizeLosses, unknownResilience, withDifferingFiles } from './resilience/summary.ts';
 import { publishedProblems, standbyProblems } from './standby/published-problems.ts';
 import type { StatusSources } from './status-sources.ts';
 
@@ -87,7 +87,9 @@ export class ResilienceMonitor {
     const problems = standbyProblems(cib, report.nodes);
     const recent = publishedProblems(cib).filter(({ toleratedUntil }) => toleratedUntil !== undefined);
     const fencing = fencingEvidence(this.#factsOf(cib, report), this.#parts.sources.node.fencingAssessment.proofs);
-    const result = withCurrentOutages(await this.#analyze(report, mode), report);
+    const analysis = withCurrentOutages(await this.#analyze(report, mode), report);
+    // The status stays quiet during a deployment, but whoever asks for the analysis is told.
+    const result = withDifferingFiles(analysis, mode === 'wait' ? [...problems, ...recent] : problems);
     const unchecked = pending && `fence device ${pending.device.id} is still being queried about ${pending.target}`;
     return {
       ...(result.state === 'resilient' && unchecked !== undefined

@@ -1,4 +1,4 @@
-/** The `application` recipe, with a unit that has `Restart=always`. */
+/** `service add` with and without `--stateless`, for a unit that has `Restart=always` and is running on every node. */
 import { serviceAddress, type Setup } from '../setup.ts';
 
 const server = `
@@ -16,6 +16,8 @@ http.server.ThreadingHTTPServer(('', port), Shop).serve_forever()
 const unit =
   '[Service]\nExecStart=/usr/bin/python3 /opt/shop.py\nRestart=always\n[Install]\nWantedBy=multi-user.target';
 
+const add = `systole service add shop --unit shop --ip ${serviceAddress} --check http://localhost:8080/`;
+
 export const application: Setup = {
   name: 'application',
   needs: ['/usr/bin/python3', 'curl'],
@@ -23,12 +25,19 @@ export const application: Setup = {
     cluster.onAll(`cat >/opt/shop.py <<'END'${server}END
 printf '${unit}\n' >/lib/systemd/system/shop.service
 echo 8080 >/etc/shop.conf
-systemctl daemon-reload; systemctl disable --now shop`),
-  configure: `systole --wait --force script run application id=shop ip=${serviceAddress} url=http://localhost:8080/ unit=shop`,
+systemctl daemon-reload; systemctl enable --now shop`),
+  configure: add,
   resource: 'shop',
   request: `curl -fsm 2 http://${serviceAddress}:8080/`,
   mainProcess: /^\/usr\/bin\/python3 \/opt\/shop\.py/u,
   errors: { begin: 'touch /run/shop-errors', end: 'rm /run/shop-errors' },
   brokenConfiguration: { begin: 'echo typo >/etc/shop.conf', end: 'echo 8080 >/etc/shop.conf' },
   restart: 'systemctl restart shop',
+};
+
+export const hotStandby: Setup = {
+  ...application,
+  name: 'hot-standby',
+  configure: `${add} --stateless`,
+  standby: { isReady: 'curl -fsm 2 http://$host:8080/' },
 };

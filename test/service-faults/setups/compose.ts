@@ -1,4 +1,4 @@
-/** The `compose` recipe with Debian's Docker, and a project whose services have `restart: always`. */
+/** `service add --compose` with Debian's Docker, and a project whose services have `restart: always` and are running everywhere. */
 import { join } from 'node:path';
 import { packImage } from '../../lab/podman.ts';
 import { serviceAddress, type Setup } from '../setup.ts';
@@ -37,9 +37,10 @@ export const compose: Setup = {
     await cluster.onAll(`rm -rf /usr/local/bin/docker /etc/init.d/docker /var/lib/docker
 mkdir -p /etc/docker /srv/shop/www; echo '${JSON.stringify(dockerSettings)}' >/etc/docker/daemon.json
 echo shop >/srv/shop/www/index.html; cat >${file} <<'END'${project}END
-systemctl daemon-reload; systemctl enable --now docker; docker import ${image}.tar shop`);
+systemctl daemon-reload; systemctl enable --now docker; docker import ${image}.tar shop
+cd /srv/shop; docker-compose up --detach`);
   },
-  configure: `systole --wait --force script run compose directory=/srv/shop ip=${serviceAddress} url=http://localhost:8080/`,
+  configure: `systole service add stack --compose /srv/shop --ip ${serviceAddress} --check http://localhost:8080/`,
   resource: 'stack',
   request: `curl -fsm 2 http://${serviceAddress}:8080/`,
   mainProcess: /^httpd -f/u,

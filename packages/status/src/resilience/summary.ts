@@ -1,5 +1,5 @@
 /** Condenses the predicted losses into the lines that `status` shows. */
-import type { Loss, Resilience, WeakPoint } from '@systole/api';
+import type { Loss, Resilience, StandbyProblem, WeakPoint } from '@systole/api';
 import { counted } from '@systole/kernel';
 
 const format = 'systole-resilience/1';
@@ -43,6 +43,14 @@ export function summarizeLosses(losses: readonly Loss[], risks: readonly WeakPoi
   return fatal.length === 0
     ? { format, state: 'resilient', summary: `${survives}, but ${weakest.text}`, risk: weakest, ...rest }
     : { format, state: 'degraded', summary: weakest.text.replace(/^w/, 'W'), ...rest };
+}
+
+/** Nothing shows whether a service could start with files that differ, so its survival is not promised. */
+export function withDifferingFiles(result: Resilience, problems: readonly StandbyProblem[]): Resilience {
+  const difference = problems.find(({ kind }) => kind === 'files');
+  if (result.state !== 'resilient' || difference === undefined) return result;
+  const { text, fix } = result.risk ?? difference;
+  return { ...result, summary: `Probably survives the loss of any one node, but ${text}`, risk: { text, fix }, fix };
 }
 
 /** The losses of `after` that have become worse, each with only its new problems. */

@@ -77,7 +77,7 @@ function* announced<Result>(context: Context, steps: Steps<Result>): Steps<Resul
 
 /** A standby that fails its check has the same release, so the restart would probably fail too. */
 async function checkStandbys(context: Context, { name, servers }: ServiceParts): Promise<void> {
-  const { standbyProblems = [], recentDifferences = [] } = await context.client.resilience({ wait: true });
+  const { standbyProblems = [], recentDifferences = [] } = await context.client.getResilience({ wait: true });
   const own = [...standbyProblems, ...recentDifferences].filter(({ primitives }) =>
     primitives.some((id) => servers.includes(id)),
   );
