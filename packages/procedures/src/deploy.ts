@@ -137,19 +137,23 @@ class Rollout {
     const isHealthy = mine(before).some(({ isServing }) => isServing);
     // The failures of a broken copy belong to an earlier release, and would delay its start.
     const known = new Set(mine(isHealthy ? before : stopped).flatMap(({ failures }) => failures));
-    if (!isHealthy && mine(stopped).every(({ isActive }) => !isActive))
-      for (const resource of servers) yield* retrying(() => call('cleanUp', resource, node));
+    const isDown = !isHealthy && known.size > 0 && mine(stopped).every(({ isActive }) => !isActive);
+    if (isDown) for (const resource of servers) yield* retrying(() => call('cleanUp', resource, node));
 
     const starts = new Set(mine(before).map(({ start }) => start));
     let [idleSince, upSince] = [Infinity, Infinity];
     yield* this.#until(`${name} to start${where}`, (seen) => {
       const copies = mine(seen);
       const failed = copies.find(({ failures }) => failures.some((one) => !known.has(one)));
-      const started = copies.find(({ start }) => start !== undefined && !starts.has(start));
+      // The cleanup may have erased the record of a retry that began at the same time.
+      const started = copies.find(({ start, isServing }) =>
+        start === undefined ? isDown && isServing : !starts.has(start),
+      );
       if (failed !== undefined || started?.isServing === false) throw this.#failure(failed?.node ?? started?.node);
       if (node !== undefined && copies[0]?.isAvailable !== true)
         throw new SystoleError('failed', `${node} went offline or into standby during the deploy`);
-      idleSince = seen.isIdle && started === undefined ? Math.min(idleSince, seen.now) : Infinity;
+      const isWarmingUp = copies.some(({ isActive, isServing }) => isActive && !isServing);
+      idleSince = seen.isIdle && started === undefined && !isWarmingUp ? Math.min(idleSince, seen.now) : Infinity;
       if (seen.now - idleSince > idleMs)
         throw new SystoleError(
           'failed',

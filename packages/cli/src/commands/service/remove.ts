@@ -1,6 +1,7 @@
 /** `systole service remove`: stops a service with its own timeouts, and only then deletes it. */
-import { resourceIdOf } from '@systole/cib';
+import { namedResources, resourceIdOf } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
+import type { Draft } from '@systole/language/draft/draft';
 import { setRole } from '@systole/language/edits/resource-meta';
 import { operationTimeouts, serviceNamed } from '@systole/procedures/service-parts';
 import { changeConfiguration } from '../../shell/change.ts';
@@ -10,11 +11,22 @@ import { until } from '../../shell/until.ts';
 
 const clusterMarginMs = 60_000;
 
+/** The service's own constraints go first, so that only changes to other constraints are remarked on. */
+function removeAll(draft: Draft, ids: readonly string[]): void {
+  const own = draft.items.filter(
+    (item) =>
+      item.kind === 'constraint' &&
+      namedResources(item.value).some((id) => ids.includes(id)) &&
+      namedResources(item.value).every((id) => ids.includes(id)),
+  );
+  draft.remove([...own.map(({ id }) => id), ...ids]);
+}
+
 export async function remove(given: Context, name: string): Promise<void> {
   const context = withoutWaiting(given);
   const { ids, tops } = serviceNamed((await context.client.cib()).configuration, name);
   if (context.options.isDryRun)
-    return void (await changeConfiguration(given, `service remove ${name}`, (draft) => draft.remove(ids), tops));
+    return void (await changeConfiguration(given, `service remove ${name}`, (draft) => removeAll(draft, ids), tops));
   if (context.terminal.isInteractive && !(await context.confirm(`Stop and delete ${ids.join(', ')}?`))) return;
   await stopAndDelete(context, name, `service remove ${name}`);
   given.answer({ service: name, removed: ids }, `${name} was stopped and removed.`);
@@ -59,5 +71,5 @@ export async function stopAndDelete(context: Context, name: string, command: str
       'timedOut',
       `${name} has not stopped; see systole status, and then run: ${sh`systole service remove ${name}`}`,
     );
-  await changeConfiguration(context, command, (draft) => draft.remove(ids), tops);
+  await changeConfiguration(context, command, (draft) => removeAll(draft, ids), tops);
 }
