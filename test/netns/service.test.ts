@@ -1,0 +1,55 @@
+/** `service add` and `service deploy` on real daemons. The service fault table covers units and Compose projects. */
+import process from 'node:process';
+import { describe, expect, test } from 'vitest';
+import { skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
+import { address, notHere, openCluster } from './cluster.ts';
+
+const server = `const release = require('fs').readFileSync('/run/release', 'utf8').trim();
+if (release === 'bad') throw new Error('cannot load the release');
+require('http').createServer((request, response) => response.end(release)).listen(8080);`;
+
+describe('a stateless service', skipIf(tooSlow, notHere), () => {
+  test('is rolled back if it cannot start, and keeps serving when a bad release is deployed', async () => {
+    const nodes = ['n1', 'n2'];
+    await using cluster = await openCluster('property fencing-enabled=false', {
+      nodes,
+      quorum: { two_node: true },
+      settings: { initial_self_healing: true, timing: { profile: 'wan' } },
+    });
+    const { lab } = cluster;
+    const install = (release: string) =>
+      Promise.all(
+        nodes.map((node) =>
+          lab.machine(node).run('sh', '-c', 'echo "$0" >/run/release; echo "$1" >/run/shop.cjs', release, server),
+        ),
+      );
+    const request = `fetch('http://${address}:8080/').then((one) => one.text()).then(console.log)`;
+    const served = async (): Promise<string> => (await lab.client.run(process.execPath, '-e', request)).trim();
+    const options = ['--ip', address, '--check', 'http://127.0.0.1:8080/', '--stateless'];
+    const add = () =>
+      lab.trySystole('n1', ['service', 'add', 'shop', '--command', `${process.execPath} /run/shop.cjs`, ...options]);
+    const deploy = () => lab.trySystole('n2', ['service', 'deploy', 'shop', '--min-uptime', '1s']);
+
+    await install('bad');
+    expect(await add()).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/cannot load the release.*shop was not added/s),
+    });
+    expect(await lab.systole('n1', 'configure', 'show')).not.toContain('shop');
+
+    await install('one');
+    expect(await add()).toMatchObject({ code: 0 });
+    expect((await add()).stdout).toContain('nothing to change');
+    expect(await served()).toBe('one');
+
+    await install('bad');
+    expect(await deploy()).toMatchObject({ code: 1, stderr: expect.stringContaining('failed with the new release') });
+    expect(await served()).toBe('one');
+
+    await install('two');
+    expect(await deploy()).toMatchObject({ code: 0, stdout: 'shop was restarted on n1, n2.\n' });
+    expect(await served()).toBe('two');
+    expect(await lab.systole('n1', 'configure', 'show')).not.toMatch(/^location/m);
+  }, 300_000);
+});
