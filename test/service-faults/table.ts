@@ -54,9 +54,5 @@ interface KnownFailure {
   readonly reason: string;
 }
 
-const brokenTarget = 'broken configuration on the target, then a move';
-
 /** The test fails if such a cell breaks another rule, or if it passes. */
-export const knownFailures: readonly KnownFailure[] = [
-  { setup: 'nfs', fault: brokenTarget, rules: ['the truth'], reason: 'nfs-ganesha has no configuration test' },
-];
+export const knownFailures: readonly KnownFailure[] = [];
