@@ -33,11 +33,11 @@ function fakeCluster(reports: KeyReport[] = []) {
   };
   const context = new Context(readOptions(['net']).options, terminal, '/nowhere');
   const client = {
-    network: () => Promise.resolve(network),
+    getNetwork: () => Promise.resolve(network),
     previewResilience: () => Promise.resolve({ lowered: [] }),
-    changeNetwork: (change: NetworkRequest['change']) => Promise.resolve(void asked.push(change)),
-    keys: () => Promise.resolve(reports.length > 1 ? reports.shift() : reports[0]),
-    rotateKey: (without: readonly string[]) => {
+    changeNetwork: ({ change }: NetworkRequest) => Promise.resolve(void asked.push(change)),
+    getKeys: () => Promise.resolve(reports.length > 1 ? reports.shift() : reports[0]),
+    rotateKey: ({ without }: { readonly without: readonly string[] }) => {
       asked.push(without);
       return Promise.resolve({ to: 1 });
     },

@@ -21,7 +21,7 @@ function fakeCluster(isStillToCome: boolean) {
       if (isStillToCome) rows.push({ version: { ...version, epoch: 5 }, command });
       return Promise.resolve({ text: '0.5.0' });
     },
-    configurations: () => Promise.resolve(rows),
+    listConfigurations: () => Promise.resolve({ configurations: rows }),
   };
   Object.defineProperty(context, 'client', { value: client });
   return findOut(context, { command, since: 4, cause: new SystoleError('timedOut', 'the daemon went; unknown') });

@@ -90,7 +90,7 @@ function clusterOf(...worlds: readonly World[]) {
     },
     setAttributes: () => next({}),
     cleanUp: () => next({}),
-    waitUntilIdle: () => Promise.resolve(world().isBusy !== true),
+    waitUntilIdle: () => Promise.resolve({ isIdle: world().isBusy !== true }),
   };
 }
 
