@@ -1,9 +1,10 @@
-/** Runs the README and the tutorial as a reader would, on machines with systemd and the Debian package. */
+/** Runs the README, the tutorial and the IPMI pair as a reader would, on machines with systemd and the Debian package. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { ManagementBoards } from '../lab/management-boards.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 import { eventually, follow } from './manual-steps.ts';
 
@@ -19,6 +20,15 @@ describe(
     test('the tutorial produces the output that it shows', { timeout: 240_000 }, async () => {
       await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2', 'n3']);
       await follow('docs/getting-started/tutorial.md', machines);
+    });
+
+    test("the README's four commands give a healthy cluster", { ...skipIf(tooSlow), timeout: 240_000 }, async () => {
+      await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2', 'n3']);
+      await follow('README.md', machines);
+      expect((await machines.sh('n2', 'systole verify')).stdout).toBe('no problems found\n');
+      expect((await machines.sh('client', 'curl -so /dev/null -w %{http_code} http://10.77.0.100/')).stdout).toBe(
+        '200',
+      );
     });
 
     test(
