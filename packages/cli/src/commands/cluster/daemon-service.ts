@@ -31,7 +31,11 @@ export function controlDaemon(action: ServiceAction | 'stop', file = DEFAULT_CON
     spawnSync('systemctl', ['stop', 'systole-console.service'], { stdio: 'ignore' });
   if (status === 0) return;
   const errors = isStart ? startErrors(since) : [];
-  if (errors.length === 0) throw new SystoleError('failed', `systemctl ${action} systoled: ${stderr.trim()}`);
+  if (errors.length === 0)
+    throw new SystoleError(
+      'failed',
+      `systemctl ${action} systoled: ${status === null ? 'interrupted' : stderr.trim()}`,
+    );
   const advice = existsSync(DEFAULT_CONFIG)
     ? remedy
     : 'This node is not set up yet: run systole cluster init or systole cluster join first.';

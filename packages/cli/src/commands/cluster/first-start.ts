@@ -5,7 +5,7 @@ import process from 'node:process';
 import { SystoleError } from '@systole/kernel';
 import { type Context, DEFAULT_CONFIG } from '../../shell/context.ts';
 import { expectedFailure, UsageError } from '../../shell/failure.ts';
-import { onInterrupt } from '../../shell/interrupt.ts';
+import { interrupt, onInterrupt } from '../../shell/interrupt.ts';
 import { controlDaemon } from './daemon-service.ts';
 import type { Token } from './join-token.ts';
 import {
@@ -21,6 +21,9 @@ import { checkArmed, checkDisarmable, resetWarning } from './watchdog-setup.ts';
 
 const stateDirectory = '/var/lib/systole';
 const directories = [DIRECTORY, stateDirectory, '/run/systole'];
+
+/** Like Ctrl-C, a lost SSH session and `timeout` roll the set-up back. */
+const otherInterrupts = ['SIGHUP', 'SIGTERM'] as const;
 
 const entriesOf = (directory: string): readonly string[] =>
   existsSync(directory) ? readdirSync(directory).map((name) => join(directory, name)) : [];
@@ -56,16 +59,17 @@ export async function startNewNode<Result>(
   const before = new Set(
     directories.flatMap((directory) => [...(existsSync(directory) ? [directory] : []), ...entriesOf(directory)]),
   );
-  let isEnabled = false;
+  let mayBeEnabled = false;
   // Ctrl-C ends a wait with an error. Between the waits, it must not end the program before the rollback.
   const interruption = new AbortController();
   const stopListening = onInterrupt(() => interruption.abort(new SystoleError('failed', 'interrupted')));
+  for (const signal of otherInterrupts) process.on(signal, interrupt);
   try {
     await writeNodeFiles(context, token, values);
     const notes = [...preflight(true), ...(await networkNotes(token, values, false))];
     for (const note of notes) context.remark(`note: ${note}`);
+    mayBeEnabled = true;
     controlDaemon('enable');
-    isEnabled = true;
     if (watchdogS !== undefined) context.remark(resetWarning(watchdogS));
     controlDaemon('start', DEFAULT_CONFIG, 'Full log: journalctl -u systoled');
     const report = await context.client.status();
@@ -73,13 +77,14 @@ export async function startNewNode<Result>(
     interruption.signal.throwIfAborted();
     return await finish();
   } catch (error) {
-    if (isEnabled) for (const action of ['stop', 'disable'] as const) controlDaemon(action);
+    if (mayBeEnabled) for (const action of ['stop', 'disable'] as const) controlDaemon(action);
     for (const path of directories.flatMap((directory) => entriesOf(directory).concat(directory)))
       if (!before.has(path)) rmSync(path, { recursive: true, force: true });
-    if (!isEnabled) throw error;
+    if (!mayBeEnabled) throw error;
     const message = `${expectedFailure(error).message}\nThe set-up of this machine was rolled back. Fix the cause, and repeat the command.`;
     throw new SystoleError('failed', message, { cause: error });
   } finally {
     stopListening();
+    for (const signal of otherInterrupts) process.off(signal, interrupt);
   }
 }
