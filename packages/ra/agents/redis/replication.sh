@@ -215,7 +215,7 @@ save_failure() {
 
 link_failure() {
 	full_disk "$data" && return
-	cause=$(logged 'AUTH|Error|Unable|Timeout|Failed|failed|Unexpected') || cause="no response; see $logfile"
+	cause=$(logged .) || cause="no response; see $logfile"
 	case $cause in *AUTH* | *WRONGPASS*) cause="authentication failed; check masterauth in $config" ;; esac
 	echo "cannot replicate from $primary: $cause"
 }

@@ -125,9 +125,9 @@ launch() {
 	(umask 007 && ulimit -n "$(ulimit -Hn)" && cd / && unset OCF_RESKEY_password && start_background "$pidfile" "$runtime/output" "$@")
 }
 
-# logged PATTERN: prints the most recent log message that matches, without its timestamp.
+# logged PATTERN: prints the most recent warning in the log that matches, without its timestamp.
 logged() {
-	tail -n 40 "$logfile" 2>/dev/null | sed -n 's/^[0-9]*:[A-Z] .\{24\} [#*] //p' | grep -E "$1" | tail -n 1 | cut -c 1-160 | grep .
+	tail -n 40 "$logfile" 2>/dev/null | sed -n 's/^[0-9]*:[A-Z] .\{24\} # //p' | grep -E "$1" | tail -n 1 | cut -c 1-160 | grep .
 }
 
 # Prints why the server has exited. Redis quotes an invalid line of its configuration, which may contain a password.
