@@ -4,7 +4,7 @@ import { run } from '../lab/command.ts';
 
 const folder = '/run/mariadb-data';
 
-/** `examples/mariadb/mariadb.crm`, adapted to the lab, where the disk is a file system image. */
+/** Like `examples/mariadb/mariadb.crm`, for machines without systemd. The disk is a file system image. */
 export const mariadb = (image: string): string => `
 primitive power stonith:fence_netns params socket=POWER op monitor interval=60s
 primitive disk ocf:heartbeat:Filesystem \\
