@@ -34,6 +34,7 @@ function refusal(context: Context, path: string, content: string): string | unde
       context.remark(`note: the settings were not checked, because systoled could not be run: ${error.message}`);
       return undefined;
     }
+    if (status === null) throw new SystoleError('failed', `${path} was not written, because its check was interrupted`);
     return status === 0
       ? undefined
       : stderr
