@@ -37,6 +37,8 @@ function writeAll(descriptor: number, text: string): void {
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === 'EAGAIN') pause();
+      // A lost connection must not end a command in the middle of a change or its rollback.
+      else if (descriptor === 2 && (code === 'EIO' || code === 'EPIPE')) return;
       // The reader has closed the pipe, as `| head` does.
       else if (code === 'EPIPE') process.exit(0);
       else throw error;

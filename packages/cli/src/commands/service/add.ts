@@ -33,6 +33,12 @@ import { awaitStartup, isReachable } from './startup.ts';
 /** For probes and the address, in addition to the service's own timeouts. */
 const clusterMarginMs = 120_000;
 
+/** The options that fix common causes of a failed start. */
+const hints: readonly (readonly [RegExp, string])[] = [
+  [/must stay in the foreground/, 'If the program starts a daemon, add --forking.'],
+  [/not ready within/, 'If the service needs longer to warm up, raise --start-timeout. Otherwise, correct --check.'],
+];
+
 interface Plan {
   readonly service: NewService;
   readonly text: string;
@@ -175,12 +181,15 @@ async function create(context: Context, plan: Plan, args: readonly string[]): Pr
   const { name } = plan.service.target;
   let isInterrupted = false;
   // A closed terminal or a timeout of the caller is handled like Ctrl-C.
-  const signals = ['SIGTERM', 'SIGHUP'] as const;
+  const onHangUp = (): void => {
+    // The signal comes from both the kernel and the shell.
+    if (!isInterrupted) interrupt();
+  };
   const stopListening = onInterrupt(() => (isInterrupted = true));
   const throwIfInterrupted = (): void => {
     if (isInterrupted) throw new SystoleError('timedOut', 'interrupted');
   };
-  for (const signal of signals) process.on(signal, interrupt);
+  process.on('SIGTERM', interrupt).on('SIGHUP', onHangUp);
   const progress = { mayExist: false };
   try {
     await start(context, plan, args, throwIfInterrupted, progress);
@@ -188,12 +197,17 @@ async function create(context: Context, plan: Plan, args: readonly string[]): Pr
     if (!(error instanceof SystoleError)) throw error;
     const log = await logAfter(context, name, error);
     announce(context, 'Rolling back …');
-    const advice = /must stay in the foreground/.test(error.message)
-      ? '\nIf the program starts a daemon, add --forking.'
-      : '';
+    const advice = hints
+      .flatMap(([pattern, text]) =>
+        pattern.test(error.message)
+          ? `
+${text}`
+          : [],
+      )
+      .join('');
     throw withMessage(error, `${error.message}${log}${advice}\n${await rollBack(context, plan, progress.mayExist)}`);
   } finally {
-    for (const signal of signals) process.off(signal, interrupt);
+    process.off('SIGTERM', interrupt).off('SIGHUP', onHangUp);
     stopListening();
   }
 }

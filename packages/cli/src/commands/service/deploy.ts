@@ -114,20 +114,21 @@ async function explained(context: Context, service: ServiceParts, error: Systole
   const { name } = service;
   const { node: failedNode, restarted } = error.details as unknown as DeployFailure;
   const { nodes, activeNode, addresses } = serviceRow(service, report);
-  const states = report.nodes.flatMap(({ name: node, state }) => {
+  const states = report.nodes.flatMap(({ name: node, state, standby }) => {
     const address = node === activeNode && addresses.length > 0 ? `, and has ${addresses.join(', ')}` : '';
     if (node === failedNode) return { node, state: 'failed', text: `failed with the new release${address}` };
     if (restarted.includes(node)) return { node, state: 'restarted', text: `runs the new release${address}` };
     if (!service.isCloned && !nodes.includes(node)) return [];
     if (nodes.includes(node))
       return { node, state: 'running', text: `is running${service.isCloned ? ', not restarted' : ''}${address}` };
-    return { node, state: 'stopped', text: state === 'online' ? 'is not running' : 'is offline' };
+    if (state !== 'online') return { node, state: 'stopped', text: 'is offline' };
+    return { node, state: 'stopped', text: standby === true ? 'is in standby' : 'is stopped, or still starting' };
   });
   const cause = failedNode && causeOn(failedNode, service, report);
   const again = sh`systole service deploy ${name}`;
   const advice =
     failedNode === undefined
-      ? `To continue, run: ${again}`
+      ? `To ${error.code === 'refused' ? 'try again' : 'continue'}, run: ${again}`
       : `Install a fixed release, or the previous one, on all nodes, and run: ${again}\n` +
         (service.isCloned
           ? 'Do that soon: an instance that restarts for another reason would also load the failed release.'
