@@ -5,7 +5,6 @@
  */
 import type { Loss, NetworkChange, NetworkReport, StandbyProblem, StatusReport } from '@systole/api';
 import type { Change, Cib } from '@systole/cib';
-import type { Restart } from './reboot/phases.ts';
 
 export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'members' | 'quorum'>>;
 
@@ -42,6 +41,8 @@ export interface ProcedureHost {
   /** `outageWithout` is set if the text warns that this node's departure costs quorum or stops services. */
   readonly remark: (text: string, outageWithout?: string) => void;
 }
+
+export type Restart = 'machine' | 'daemon' | 'nothing';
 
 /** What `node reboot` needs in addition. A call that can fail on this machine returns the reason. */
 export interface RebootHost {

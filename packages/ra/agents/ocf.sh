@@ -88,7 +88,8 @@ report_replication() {
 	# A node's attributes are lost when it leaves the cluster. It is then probed, but other nodes cannot tell, so they always send.
 	if [ -z "${4:-}" ]; then
 		read_clock
-		! is_replication_sent || return 0
+		# A problem is always sent, because the primary may have replaced it with a more hopeful report.
+		case $1 in '' | in-sync) ! is_replication_sent || return 0 ;; esac
 		need_state_dir
 	fi
 	[ ! -s "$_sent" ] || [ -n "${4:-}" ] || : >"$_sent"

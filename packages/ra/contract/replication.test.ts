@@ -48,10 +48,11 @@ for (const shell of shells)
     }
     const inSync = '-n|replication-db|-U|in-sync';
 
-    test('a monitor sends only changes, and no lag while in sync', async () => {
+    test('a monitor sends nothing while the replica stays in sync', async () => {
       expect(await sent(['in-sync', '3B'])).toBe(inSync);
       expect(await sent(['in-sync', '7B'])).toBeUndefined();
       expect(await sent(['broken', '4s', 'no route'])).toBe('-n|replication-db|-U|broken lag=4s: no route');
+      expect(await sent(['broken', '4s', 'no route'])).toBeDefined();
       expect(await sent([''])).toBe('-n|replication-db|-D');
       expect(await sent(['in-sync'])).toBe(inSync);
     });

@@ -10,7 +10,7 @@ import { activeRoles, predictsSurvival } from './laws/l4-predicted-survival.ts';
 import { type Fault, type FaultKind, operatorFault } from './plan/fault.ts';
 import type { FaultPlan } from './plan/fault-plan.ts';
 import type { OperatorCommand } from './plan/operator-command.ts';
-import { hasArbiter } from './plan/settings.ts';
+import { hasArbiter, primitivesOf } from './plan/settings.ts';
 import type { Machine } from './world/machines/machine.ts';
 import type { World } from './world/world.ts';
 
@@ -97,7 +97,8 @@ function isIdle(parts: DrillParts): boolean {
 const staleReplicas = ({ plan: { seed, settings }, world }: DrillParts): readonly Fault[] =>
   settings.resources
     .filter(({ id, kind }) => kind === 'promotable' && share(seed, 'drillStale', id) < STALE_SHARE)
-    .map(({ id: resource }) => ({
+    .flatMap((clone) => primitivesOf([clone]))
+    .map((resource) => ({
       kind: 'replication',
       resource,
       nodes: [...world.machines, ...world.remotes]

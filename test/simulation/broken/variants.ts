@@ -265,6 +265,15 @@ export const variants: readonly Variant[] = [
     with: ['--loss-drill'],
   },
   {
+    name: 'replication: a broken replica counts as in sync',
+    file: 'diagnostics/src/findings/replicas.ts',
+    find: "replication !== undefined && replication.state !== 'in-sync'",
+    replace: "replication?.state === 'invalid'",
+    seeds: 1,
+    took: 1,
+    scenario: 'S43-stale-replica-with-a-score.json',
+  },
+  {
     name: 'power: fencing waits for the machine to power on',
     file: 'stonith/src/devices/provider.ts',
     find: 'if (!sharesRecords) return false;',

@@ -6,7 +6,6 @@ import { isOutOfSync } from '@systole/diagnostics/findings/replicas';
 import { isSteady } from '@systole/diagnostics/findings/running';
 import type { ClusterNode } from '@systole/node';
 import { serviceNameOf } from '@systole/pe/services';
-import { checkIntervalMs } from './resilience-reporter.ts';
 
 interface ReplicaReporterParts {
   readonly node: ClusterNode;
@@ -17,7 +16,6 @@ interface ReplicaReporterParts {
 /** A replica is reported when two checks in a row find it broken, so a planned move or a restart sends no alert. */
 export class ReplicaReporter {
   readonly #parts: ReplicaReporterParts;
-  #timer: NodeJS.Timeout | undefined;
   #suspects: ReadonlySet<string> = new Set();
   /** The replicas with an open alert. Their attribute is lost when their node leaves the cluster. */
   readonly #alerted = new Set<string>();
@@ -26,17 +24,8 @@ export class ReplicaReporter {
     this.#parts = parts;
   }
 
-  start(): void {
-    this.#timer = setInterval(() => void this.check(), checkIntervalMs);
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
-  }
-
   async check(): Promise<void> {
     const { node: self, report, setAttributes } = this.#parts;
-    if (self.controller.state.dc !== self.self || self.cib.configuration.alerts.length === 0) return;
     const status = await report();
     const suspects = new Set<string>();
     for (const row of status.quorate ? status.resources : []) {

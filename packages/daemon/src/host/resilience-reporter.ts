@@ -5,9 +5,10 @@
 import { nodeState, resilienceAttribute, transientAttributes } from '@systole/crm';
 import type { ClusterNode } from '@systole/node';
 import type { ResilienceMonitor } from '@systole/status/resilience-monitor';
+import type { PeriodicCheck } from './periodic-check.ts';
 
 /** A weak point is reported when two checks in a row find it, so a rolling restart sends no alert. */
-export const checkIntervalMs = 15_000;
+const checkIntervalMs = 15_000;
 /** How many failed standby checks an alert lists. */
 const problemsMax = 3;
 
@@ -17,26 +18,23 @@ interface ResilienceReporterParts {
   readonly setAttributes: (values: Readonly<Record<string, string | null>>) => Promise<unknown>;
 }
 
+/** Runs a reporter on the DC of a cluster that has alerts. */
+export const alertCheck = (node: ClusterNode, reporter: { check(): Promise<void> }): PeriodicCheck => ({
+  intervalMs: checkIntervalMs,
+  isNeeded: () => node.controller.state.dc === node.self && node.cib.configuration.alerts.length > 0,
+  run: () => void reporter.check(),
+});
+
 export class ResilienceReporter {
   readonly #parts: ResilienceReporterParts;
-  #timer: NodeJS.Timeout | undefined;
   #previous: string | null = null;
 
   constructor(parts: ResilienceReporterParts) {
     this.#parts = parts;
   }
 
-  start(): void {
-    this.#timer = setInterval(() => void this.check(), checkIntervalMs);
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
-  }
-
   async check(): Promise<void> {
     const { node, resilience, setAttributes } = this.#parts;
-    if (node.controller.state.dc !== node.self || node.cib.configuration.alerts.length === 0) return;
     // A rolling reboot lowers resilience on purpose, and sends an alert of its own if it fails.
     const { procedure } = node.cib.status;
     if (procedure?.kind === 'reboot' && procedure.failure === undefined) return;

@@ -18,7 +18,7 @@ import { procedureReporter } from '../host/procedure-reporter.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
 import { UnitSupervisor } from '../host/readiness/unit-supervisor.ts';
 import { ReplicaReporter } from '../host/replica-reporter.ts';
-import { ResilienceReporter } from '../host/resilience-reporter.ts';
+import { alertCheck, ResilienceReporter } from '../host/resilience-reporter.ts';
 import { periodicStandbyCheck } from '../http/request/standby-checks.ts';
 import { Identity } from '../http/request/caller-identity.ts';
 import { readKeys } from '../configuration/key-file.ts';
@@ -199,13 +199,11 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     resilience: status.resilience,
     setAttributes: (values) => daemon.request({ type: 'setAttributes', node: self, values, isPrivate: true }),
   });
-  resilience.start();
   const replicas = new ReplicaReporter({
     node,
     report: () => status.current(),
     setAttributes: (target, values) => daemon.request({ type: 'setAttributes', node: target, values, isPrivate: true }),
   });
-  replicas.start();
   const units = new UnitSupervisor({
     sources: backend,
     places: started.places,
@@ -229,6 +227,8 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     units.periodicCheck,
     periodicStandbyCheck(backend, log),
     procedureReporter(backend),
+    alertCheck(node, resilience),
+    alertCheck(node, replicas),
     rebootDriver({ backend, ownChecks: () => started.standbyChecks.fresh(), log }),
   ]);
   const addresses = new AddressTracker({
@@ -245,8 +245,6 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   void notify(log, 'READY=1', `STATUS=node ${self} of cluster ${cluster}`);
   const { exitCode, reason, needsWatchdog } = await done;
   health.stop();
-  resilience.stop();
-  replicas.stop();
   readiness.stop();
   stopChecks();
   addresses.stop();

@@ -3,16 +3,14 @@ import type { Cib } from '@systole/cib';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import type { ClusterNode } from '@systole/node';
 import { expect, test } from 'vitest';
-import { edited, factsOf, replicated } from '../../../status/test/resilience-support.ts';
+import { factsOf, replicated } from '../../../status/test/resilience-support.ts';
 import { ReplicaReporter } from '../../src/host/replica-reporter.ts';
 
 /** What is published if successive checks find the replica on n2 in these states. With `left`, n2 rejoins without its attributes. */
 async function published(...states: readonly string[]): Promise<readonly string[]> {
   const values: string[] = [];
-  let cib: Cib = edited(replicated({ n3: 'in-sync' }), ['configure alert mail /bin/true']);
+  let cib: Cib = replicated({ n3: 'in-sync' });
   const node = {
-    self: 'n1',
-    controller: { state: { dc: 'n1' } },
     get cib() {
       return cib;
     },

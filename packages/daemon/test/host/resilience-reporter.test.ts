@@ -2,7 +2,7 @@ import type { Resilience } from '@systole/api';
 import { emptyCib } from '@systole/cib';
 import type { ClusterNode } from '@systole/node';
 import { expect, test } from 'vitest';
-import { ResilienceReporter } from '../../src/host/resilience-reporter.ts';
+import { alertCheck, ResilienceReporter } from '../../src/host/resilience-reporter.ts';
 
 const weak = {
   state: 'degraded',
@@ -34,7 +34,7 @@ function reporterOn(dc: string, alerts: readonly object[] = [{ id: 'mail' }], pr
     setAttributes: (values) => Promise.resolve(published.push(values['#resilience'])),
   });
   const check = async (...results: readonly Partial<Resilience>[]) => {
-    for (result of results) await reporter.check();
+    for (result of results) if (alertCheck(node, reporter).isNeeded()) await reporter.check();
     return published;
   };
   return check;

@@ -1,12 +1,12 @@
 /** The command's part of `systole node reboot`: it takes the turn, runs the update, and takes its machine or daemon down. */
 import { type Cib, diff, type Procedure } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { call, type Observation, type Steps } from '../host.ts';
+import { call, type Observation, type Restart, type Steps } from '../host.ts';
 import { type ClusterFacts, firstOf, obstaclesTo } from '../obstacles.ts';
 import { failProcedure } from '../record.ts';
 import type { Run } from '../run.ts';
 import { factsOf, testWitness } from '../take-out.ts';
-import { finishPhase, phaseOf, postponement, type Restart } from './phases.ts';
+import { finishPhase, phaseOf, postponement } from './phases.ts';
 import { obstacleTo, type RebootRequest } from './start.ts';
 import { TurnWaiter } from './turn-waiter.ts';
 

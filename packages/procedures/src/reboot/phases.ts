@@ -6,6 +6,7 @@
  *                 └──────────── nothing needs a restart ────────┘
  */
 import { type Cib, type Procedure, withProcedure } from '@systole/cib';
+import type { Restart } from '../host.ts';
 import { leaving, withData } from '../record.ts';
 
 const steps = {
@@ -19,7 +20,6 @@ const steps = {
 } as const;
 
 export type RebootPhase = keyof typeof steps;
-export type Restart = 'machine' | 'daemon' | 'nothing';
 
 /** `Procedure.data`. Times are in milliseconds, and lists are separated by spaces. */
 type RebootData = {

@@ -127,7 +127,7 @@ export type Fault =
       readonly dampenMs?: number;
       readonly forMs: number;
     }
-  /** The replicas on these nodes receive no changes. With `keepsScore`, their agent reports that but still allows a promotion. */
+  /** The replicas of a primitive on these nodes receive no changes. With `keepsScore`, their agent reports that but still allows a promotion. */
   | {
       readonly kind: 'replication';
       readonly resource: string;

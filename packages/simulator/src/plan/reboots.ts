@@ -68,7 +68,7 @@ function staleReplicas(seed: number, nodes: number, at: number): PlanEntry {
   const spared = between(1, 2 * nodes, seed, 'rebootStaleSpared');
   const fault: Fault = {
     kind: 'replication',
-    resource: 'db1',
+    resource: 'db1-p',
     nodes: firstMachines(nodes).filter((node) => node !== spared),
     keepsScore: share(seed, 'rebootStaleScore') < 0.5,
     forMs: between(10_000, nodes * NODE_MS, seed, 'rebootStaleMs'),

@@ -7,7 +7,7 @@ import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { type DescribedHazard, describeHazards } from '@systole/diagnostics/findings/unit-hazards';
-import type { Restart } from '@systole/procedures/reboot/phases';
+import type { Restart } from '@systole/procedures/host';
 import {
   isDaemonRestartRequired,
   isRebootRequired,
