@@ -2,6 +2,7 @@
  * Explains why an instance of a promotable clone is or is not promoted. The policy engine makes that choice in
  * `placement/promotion.ts`.
  */
+import { replicationLabel } from '@systole/api/resource-rows';
 import { formatScore, parseReplication, replicationAttribute } from '@systole/cib';
 import {
   type Decision,
@@ -12,7 +13,6 @@ import {
   topOf,
   whyNotRunning,
 } from '@systole/pe';
-import { describeReplicas, isOutOfSync } from '../findings/replicas.ts';
 
 /** Returns undefined if the instance is not promotable or will not run. */
 export function explainPromotion(decision: Decision, instance: PrimitiveInstance): string | undefined {
@@ -64,9 +64,11 @@ function negativeLocations({ constraints }: Decision, instance: PrimitiveInstanc
   return [...new Set(found)];
 }
 
-function outOfSync({ configId: resource }: PrimitiveInstance, { name: node, attributes }: Node): readonly string[] {
-  const replication = parseReplication(attributes.get(replicationAttribute(resource)));
-  return replication && isOutOfSync({ replication }) ? [describeReplicas([{ resource, node, replication }])] : [];
+function outOfSync({ configId }: PrimitiveInstance, { attributes }: Node): readonly string[] {
+  const replication = parseReplication(attributes.get(replicationAttribute(configId)));
+  if (replication === undefined || replication.state === 'in-sync') return [];
+  const { cause } = replication;
+  return [`its agent reports: ${replicationLabel(replication)}${cause === undefined ? '' : ` (${cause})`}`];
 }
 
 /** Reports a missing or negative promotion score. In a group, one member with a score is sufficient. */
