@@ -11,7 +11,7 @@ import { maskValue, parseReplication } from '@systole/cib';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** Defined if the event reports that a replica is broken, or in sync again. */
-export function replicaNews(
+export function replicaChange(
   event: NotifiableEvent,
 ): { readonly resource: string; readonly text: string; readonly isOver: boolean } | undefined {
   if (event.kind !== 'attribute') return undefined;
@@ -56,7 +56,7 @@ export function describeEvent(event: NotifiableEvent): string {
         return health === undefined ? `the state disk of ${node} has recovered` : `${node}: ${health.description}`;
       }
       return (
-        replicaNews(event)?.text ??
+        replicaChange(event)?.text ??
         (event.value === null
           ? `attribute ${event.name} of ${node} was removed`
           : `attribute ${event.name} of ${node} is ${maskValue(event.name, event.value)}`)

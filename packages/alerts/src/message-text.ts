@@ -6,7 +6,7 @@ import { diskHealthAttribute, leadsToFencing, notedCause, procedureAttribute, re
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
 import { confirmedManually, defined, describeOutcome, printable, sh, withAdvice } from '@systole/kernel';
 import type { AlertsOptions } from './context.ts';
-import { describeEvent, replicaNews } from './describe-event.ts';
+import { describeEvent, replicaChange } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** A notification. JSON webhooks receive this object unchanged, so fields may be added but never removed. */
@@ -134,14 +134,14 @@ const listed = (names: readonly string[]): string =>
 function describe(event: NotifiableEvent, context: MessageContext): AlertMessageEvent {
   const { id, at, kind, node } = event;
   const { text, ...more } = lineOf(event, context);
-  const resource = defined({ resource: 'resource' in event ? event.resource : replicaNews(event)?.resource });
+  const resource = defined({ resource: 'resource' in event ? event.resource : replicaChange(event)?.resource });
   return { id, at, kind, node, ...resource, text: printable(text), ...more, ...problemsOf(event) };
 }
 
 function problemsOf(event: NotifiableEvent): Pick<AlertMessageEvent, 'problem' | 'resolves'> {
   const [lost, unfenced] = [`node/${event.node}`, `fencing/${event.node}`];
   const lasting = (key: string, isOver: boolean) => (isOver ? { resolves: [key] } : { problem: key });
-  const replica = replicaNews(event);
+  const replica = replicaChange(event);
   if (replica !== undefined) return lasting(`replica/${replica.resource}/${event.node}`, replica.isOver);
   switch (event.kind) {
     case 'node':
@@ -232,7 +232,7 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf }: MessageC
         return { level: 'error', text: describeEvent(event) };
       if (event.name === resilienceAttribute && event.value !== null)
         return { level: 'warning', text: describeEvent(event), advice: 'for details: systole resilience' };
-      if ((event.name === diskHealthAttribute && event.value !== null) || replicaNews(event)?.isOver === false)
+      if ((event.name === diskHealthAttribute && event.value !== null) || replicaChange(event)?.isOver === false)
         return { level: 'warning', text: describeEvent(event), advice: 'for details: systole status' };
       return { level: 'info', text: describeEvent(event) };
   }
