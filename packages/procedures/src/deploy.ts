@@ -16,7 +16,7 @@ import { stateOf } from './services.ts';
 import { refused, retrying, type Run } from './run.ts';
 import { stateIn, waitForTurn } from './take-out.ts';
 
-export interface DeployRequest {
+interface DeployRequest {
   readonly name: string;
   /** Restarts only this node's instance of a clone. */
   readonly node?: string | undefined;

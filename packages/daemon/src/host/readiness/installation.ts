@@ -30,7 +30,7 @@ interface Needs {
 type Software = Omit<Installation, 'networks' | 'addressOwner'>;
 
 /** Runs an action of the Compose agent, and returns its output. @throws Error with the agent's reason. */
-export type ComposeAgent = (action: string) => Promise<string>;
+type ComposeAgent = (action: string) => Promise<string>;
 
 export async function installation(request: ServiceSurveyRequest, compose: ComposeAgent): Promise<Installation> {
   const { unit, command, address } = request;
