@@ -71,6 +71,9 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
     const { primary, standby } = await pair.expectRedundancy();
     for (const setting of ['max_slot_wal_keep_size', 'wal_keep_size'])
       await pair.sql(primary, `ALTER SYSTEM SET ${setting} = '16MB'`);
+    for (const node of [primary, standby]) await pair.sh(node, 'install -d -o postgres /var/lib/pgsql/space');
+    await pair.sql(primary, "CREATE TABLESPACE space LOCATION '/var/lib/pgsql/space'");
+    await pair.sql(primary, 'CREATE TABLE elsewhere TABLESPACE space AS SELECT 1');
     await pair.breakReplication(standby);
     await pair.untilReplication(standby, /broken.*cannot connect to the primary/);
     for (let segment = 0; segment < 6; segment++)
@@ -81,22 +84,54 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
 
     await pair.lab.systole(primary, '--wait', 'node', 'standby', standby);
     await pair.sh(standby, `touch /var/lib/pgsql/systole-pgsql/rewinding; rm -r ${data}/base/*`);
+    await pair.sh(standby, `mv ${data}/pg_wal /var/lib/pgsql/wal; ln -s /var/lib/pgsql/wal ${data}/pg_wal`);
     await pair.lab.systole(primary, 'node', 'online', standby);
     await pair.expectRedundancy(primary);
     await pair.lab.systole(primary, 'resource', 'move', 'database', standby);
     await pair.expectRedundancy(standby);
+    expect(await pair.sql(standby, 'TABLE elsewhere')).toBe('1');
+    expect(await pair.sh(standby, `readlink ${data}/pg_wal`)).toMatch(/^\/var\/lib\/pgsql\/wal\s*$/);
   });
 
-  test('does not promote a primary whose data was restored from a backup', async () => {
+  test('loses nothing if the primary is restored or rolled back, or the standby is promoted by hand', async () => {
+    await using pair = await PostgresqlPair.open();
+    const { primary: first, standby: second } = await pair.expectRedundancy();
+    const restore = async (node: string, more = ''): Promise<void> => {
+      const backup = `${programs}/pg_basebackup -h 10.77.0.100 -U postgres -c fast -D /var/lib/pgsql/backup`;
+      await pair.sh(
+        node,
+        `cd /; cp -a /var/lib/pgsql/systole-pgsql /var/lib/pgsql/saved; runuser -u postgres -- ${backup}`,
+      );
+      await pair.expectNoLoss();
+      await pair.lab.systole(node, '--wait', 'resource', 'stop', 'database');
+      await pair.sh(node, `find ${data} -mindepth 1 -delete; cp -a /var/lib/pgsql/backup/. ${data}; ${more}`);
+      await pair.lab.systole(node, 'resource', 'start', 'database');
+    };
+    await restore(first);
+    await pair.expectRedundancy(second);
+    // A snapshot of the machine includes the agent's own record.
+    await restore(second, 'cp -aT /var/lib/pgsql/saved /var/lib/pgsql/systole-pgsql');
+    await pair.expectRedundancy(first);
+
+    await pair.sql(second, 'SELECT pg_promote(false)');
+    await pair.untilPrints(first, 'status full', /promoted outside the cluster/);
+    await pair.expectRedundancy(first);
+  });
+
+  test('does not promote a standby that starts alone with an outdated CIB', async () => {
     await using pair = await PostgresqlPair.open();
     const { primary, standby } = await pair.expectRedundancy();
-    const backup = `${programs}/pg_basebackup -h 10.77.0.100 -U postgres -c fast -D /var/lib/pgsql/backup`;
-    await pair.sh(primary, `cd /; runuser -u postgres -- ${backup}`);
+    await pair.lab.systole(primary, 'configure', 'property', 'fencing-action=off');
+    await pair.lab.powerOff(standby);
+    await pair.untilPrints(primary, `node attribute ${standby} show pgsql-data-status`, /DISCONNECT/);
     await pair.expectNoLoss();
-    await pair.lab.systole(primary, '--wait', 'resource', 'stop', 'database');
-    await pair.sh(primary, `find ${data} -mindepth 1 -delete; cp -a /var/lib/pgsql/backup/. ${data}`);
-    await pair.lab.systole(primary, 'resource', 'start', 'database');
-    await pair.expectRedundancy(standby);
+    await pair.lab.powerOff(primary);
+
+    await pair.cluster.boot(standby);
+    await pair.untilPrints(standby, 'status', /quorum proceed/);
+    await pair.lab.systole(standby, '--force', 'quorum', 'proceed');
+    await pair.untilReplication(standby, /has not been seen since this node started/);
+    expect(await pair.sql(standby, 'SELECT pg_is_in_recovery()')).toBe('t');
   });
 
   test('promotes a stale standby only on request, and then keeps the data of the former primary', async () => {

@@ -24,10 +24,6 @@ fail() {
 
 agent_start() {
 	agent_validate || return
-	case " $OCF_RESKEY_node_list " in
-	*" $self "*) ;;
-	*) reason "$self is not in node_list" && return "$OCF_ERR_INSTALLED" ;;
-	esac
 	read_statuses || fail "cannot read the replication status from the cluster" || return
 	remember_cgroup
 	if ! has_flag offline && ! is_running; then
@@ -62,6 +58,7 @@ tend_standby() {
 		unmark rewound
 		update_record
 	fi
+	[ "$own_status" != 'STREAMING|SYNC' ] || clear_flag hung copy-after
 	if is_eligible; then
 		offer_promotion
 		report_replication in-sync
@@ -209,16 +206,28 @@ agent_notify() {
 	return "$OCF_SUCCESS"
 }
 
+# Prints why this node cannot have an instance. A server that runs here anyway belongs to someone else.
+unsuitability() {
+	if [ -n "$peer" ] && ! is_listed "$self" "$OCF_RESKEY_node_list"; then
+		echo "$self is not in node_list"
+	elif [ -z "$owner_uid" ]; then
+		echo "the user $owner does not exist; install PostgreSQL, or set pgdba"
+	# The programs may be missing during an update, while the server keeps running.
+	elif [ ! -x "$pgctl" ] && { [ "$action" = start ] || [ ! -d "$run_dir" ]; }; then
+		echo "$pgctl does not exist; install PostgreSQL, or set pgctl"
+	else
+		return 1
+	fi
+}
+
 action=$1
 case $action in
 start | stop | status | monitor | restart | promote | demote | notify | follow | barrier | checkpoint)
-	if [ ! -x "$pgctl" ] || ! read_owner; then
-		# The programs may be missing during an update, while the server keeps running.
-		if [ "$action" = start ] || [ ! -d "$run_dir" ] || ! read_owner; then
-			[ "$action" != stop ] || exit "$OCF_SUCCESS"
-			reason "PostgreSQL is not installed: $pgctl or the user $owner does not exist"
-			exit "$OCF_ERR_INSTALLED"
-		fi
+	read_owner
+	if cause=$(unsuitability); then
+		[ "$action" != stop ] || exit "$OCF_SUCCESS"
+		reason "$cause"
+		exit "$OCF_ERR_INSTALLED"
 	fi
 	[ -d "$run_dir" ] || install -d -m 755 "$run_dir" || exit "$OCF_ERR_GENERIC"
 	;;

@@ -21,6 +21,11 @@ run_rewind() {
 }
 
 rewind() {
+	# pg_rewind assumes that timelines with the same number are the same.
+	if [ $((0x${own_timeline:-0})) = "$primary_timeline" ]; then
+		copy_primary 'its timeline has diverged under the same number'
+		return
+	fi
 	may_overwrite || refuse_overwrite || return
 	! disk_problem >/dev/null || { report_broken && return 1; }
 	report_replication catching-up '' "rewinding to the timeline of $peer"

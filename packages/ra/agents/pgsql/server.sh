@@ -19,7 +19,6 @@ read_owner() {
 	IFS=: read -r _ _ owner_uid owner_gid _ owner_home _ <<END
 $(getent passwd "$owner")
 END
-	[ -n "$owner_uid" ]
 }
 
 # Unlike su and runuser, setpriv does not log a session for every monitor.

@@ -9,6 +9,9 @@ const settingsRoot = '/etc/postgresql';
 /** Older servers do not tell a client whether they are the primary. */
 const oldestVersion = 14;
 
+/** A test of the failover often cuts the power within seconds of the set-up. */
+const durably = { flush: true };
+
 const installedClusters = (): readonly string[] =>
   globSync('*/*/postgresql.conf', { cwd: settingsRoot }).map(dirname).toSorted();
 
@@ -41,14 +44,19 @@ export function describeCluster(wanted: string | undefined): readonly string[] {
 function appendMissing(path: string, lines: readonly string[]): void {
   const present = readFileSync(path, 'utf8').split('\n');
   const missing = lines.filter((line) => !present.includes(line));
-  if (missing.length > 0) appendFileSync(path, `\n# Added by systole postgresql setup\n${missing.join('\n')}\n`);
+  if (missing.length > 0)
+    appendFileSync(path, `\n# Added by systole postgresql setup\n${missing.join('\n')}\n`, durably);
 }
 
 /** Lets the standby and the clients connect. Rules that the operator has written take precedence. */
 export function allowConnections(server: LocalServer, user: string): void {
   if (readSetting(server, 'listen_addresses') !== '*') {
     const path = join(dirname(server.config), 'conf.d', 'systole.conf');
-    writeFileSync(path, "# The floating IP address is added while the server is running.\nlisten_addresses = '*'\n");
+    writeFileSync(
+      path,
+      "# The floating IP address is added while the server is running.\nlisten_addresses = '*'\n",
+      durably,
+    );
     chmodSync(path, 0o644);
     const addresses = readSetting(server, 'listen_addresses');
     if (addresses !== '*')
@@ -77,7 +85,7 @@ export const stopUnit = (server: LocalServer): void => systemctl('stop', unitOf(
 
 /** Afterwards, neither a boot, a package update nor pg_ctlcluster starts the server. Its unit must be stopped. */
 export function disableUnit(server: LocalServer): void {
-  writeFileSync(join(dirname(server.config), 'start.conf'), '# The cluster starts this server.\ndisabled\n');
+  writeFileSync(join(dirname(server.config), 'start.conf'), '# The cluster starts this server.\ndisabled\n', durably);
   systemctl('disable', unitOf(server));
   // The disabled unit no longer depends on postgresql.service, which other database clusters still need.
   if (installedClusters().length === 1) systemctl('disable', '--now', 'postgresql');
