@@ -183,6 +183,49 @@ describe('a rolling upgrade', skipIf(reason), () => {
   }, 300_000);
 
   test(
+    'from 0.3.0, in maintenance mode, restarts no service and keeps every acknowledged change',
+    { ...skipIf(tooSlow), timeout: 600_000 },
+    async () => {
+      const { programs } = await buildReleased('fc944fb6');
+      await using cluster = await openCluster(web, { programs });
+      const { lab } = cluster;
+      const host = await cluster.runsOn('www');
+      const answers = await cluster.probe();
+      const acknowledged: string[] = [];
+
+      for (const node of nodes) {
+        lab.usePrograms(node, after());
+        await lab.systole(node, '--wait', 'node', 'maintenance', node);
+        const { ended } = lab.daemon(node);
+        await lab.signalDaemon(node, 'TERM');
+        expect((await ended).code).toBe(0);
+        lab.restartDaemon(node);
+        await lab.settled(nodes, 90_000);
+        await lab.systole(node, '--wait', 'node', 'ready', node);
+        for (const asked of nodes) {
+          const name = `x-on-${asked}-after-${node}`;
+          await lab.systole(asked, 'configure', 'property', `${name}=1`);
+          acknowledged.push(name);
+        }
+      }
+
+      expect(await cluster.runsOn('www')).toBe(host);
+      expect(answers.filter(({ isRefused }) => isRefused === true)).toEqual([]);
+      for (const node of nodes) {
+        const shown = await lab.systole(node, 'configure', 'show');
+        expect(acknowledged.filter((name) => !shown.includes(name))).toEqual([]);
+      }
+      expect(lab.log.filter(({ event }) => event === 'fencing.requested' || event === 'input.rejected')).toEqual([]);
+
+      // The state that 0.3.0 wrote, including its fence device, still supports a failover.
+      await lab.powerOff(host);
+      const survivor = nodes.find((node) => node !== host);
+      expect(await cluster.runsOn('www', survivor, host)).not.toBe(host);
+      expect(cluster.watch.overlaps()).toEqual([]);
+    },
+  );
+
+  test(
     'does not restart the services of a dead remote node that was deleted under 0.4.0',
     { ...skipIf(tooSlow), timeout: 300_000 },
     async () => {
