@@ -50,6 +50,22 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
     await pair.expectRedundancy(standby);
   });
 
+  test('fails over to a standby whose configuration file has an error, and reports it', async () => {
+    await using pair = await PostgresqlPair.open();
+    const { primary, standby } = await pair.expectRedundancy();
+    await pair.lab.systole(primary, 'configure', 'property', 'fencing-action=off');
+    await pair.sh(standby, `echo typo >>${data}/postgresql.conf`);
+    await pair.lab.powerOff(primary);
+    await pair.expectNoLoss();
+    await pair.untilPrints(standby, 'status full', /postgresql.conf or a file that it includes has an error/);
+    expect(await pair.sql(standby, "SELECT source FROM pg_settings WHERE name = 'max_wal_size'")).toBe(
+      'configuration file',
+    );
+
+    await pair.sh(standby, `sed -i 's/^typo$/work_mem = 5MB/' ${data}/postgresql.conf`);
+    await until('the file is used', async () => (await pair.sql(standby, 'SHOW work_mem')) === '5MB', timeout, 500);
+  });
+
   test('acknowledges nothing alone in a split brain that the standby wins, and rewinds the loser', async () => {
     await using pair = await PostgresqlPair.open();
     const { primary, standby } = await pair.expectRedundancy();

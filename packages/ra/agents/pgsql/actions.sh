@@ -86,7 +86,7 @@ monitor_standby() {
 		[ "$health $row $own_status" != '0 1 STREAMING|SYNC' ] || drop_slot
 		tend_standby
 	fi
-	cause=$(impairment) || return "$OCF_SUCCESS"
+	cause=$(degradation) || return "$OCF_SUCCESS"
 	reason "$cause"
 	return "$OCF_DEGRADED"
 }
@@ -123,7 +123,7 @@ monitor_primary() {
 		[ $health != 0 ] || is_probe || supervise_standby ||
 			health=1 problem="commits are waiting until $peer responds or has been fenced"
 	fi
-	cause=$(impairment) || { [ $health != 0 ] && cause=$problem; } || return "$OCF_RUNNING_PROMOTED"
+	cause=$(degradation) || { [ $health != 0 ] && cause=$problem; } || return "$OCF_RUNNING_PROMOTED"
 	reason "$cause"
 	return "$OCF_DEGRADED_PROMOTED"
 }

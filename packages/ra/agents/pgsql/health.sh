@@ -99,6 +99,15 @@ impairment() {
 	disk_problem || { has_flag rejecting && echo "pg_hba.conf has begun to reject TCP logins, such as $replication_user from 127.0.0.1"; }
 }
 
+# Prints why a running server is degraded.
+degradation() {
+	! has_flag bad-config || ! is_config_valid || reload_settings
+	impairment && return
+	# A standby is the server that must work next, so its files are always checked.
+	has_flag bad-config || { is_standby && ! is_config_valid; } || return
+	echo "$config or a file that it includes has an error, so the server could not be restarted"
+}
+
 # client_error FILE: prints the cause in the error output of a PostgreSQL client.
 client_error() {
 	{ grep -m 1 -E 'error: |ERROR: |fatal: ' "$1" || echo 'timed out'; } | sed -E 's/.*(FATAL|ERROR): +//; s/^[a-z_]+: (error|fatal): //' | cut -c 1-200

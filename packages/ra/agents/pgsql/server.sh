@@ -7,6 +7,7 @@ owner=${OCF_RESKEY_pgdba:-postgres}
 replication_user=${OCF_RESKEY_repuser:-postgres}
 port=${OCF_RESKEY_pgport:-5432}
 logfile=${OCF_RESKEY_logfile:-/var/log/postgresql/$name.log}
+config=${OCF_RESKEY_config:-$data/postgresql.conf}
 settings=$run_dir/postgresql.conf
 slot=systole_standby
 # The address moves with the primary. The timeouts end a connection that it leaves behind, and a standby is never accepted as a source.
@@ -76,7 +77,7 @@ quoted() {
 	printf "'%s'" "$(printf %s "$1" | sed "s/[\\']/&&/g")"
 }
 
-# The operator's postgresql.conf overrides the settings above its include line, but not those below.
+# write_settings [LINES]: the operator's postgresql.conf, or these lines, override the settings above them, but not those below.
 write_settings() {
 	free_mib=$(df -Pm "$data/pg_wal/" | awk 'NR == 2 { print $4 }')
 	source='' standby_names='' retry=10s
@@ -87,7 +88,7 @@ write_settings() {
 max_slot_wal_keep_size = $((${free_mib:-0} / 4 + 32))MB
 wal_keep_size = $((${free_mib:-0} > 2048 ? 128 : 32))MB
 wal_receiver_timeout = 10s
-include $(quoted "${OCF_RESKEY_config:-$data/postgresql.conf}")
+${1:-include $(quoted "$config")}
 port = $port
 hot_standby = on
 wal_log_hints = on
@@ -109,8 +110,21 @@ END
 		{ as_owner sed -i -E "/$managed/Id" "$data/postgresql.auto.conf" && sync "$data/postgresql.auto.conf"; }
 }
 
+is_config_valid() {
+	as_owner "$bin/postgres" -C port -D "$data" -c config_file="$config" >/dev/null 2>&1
+}
+
+# An error in the operator's files would make the server ignore the whole reload, so its present settings then stand in for them.
 reload_settings() {
-	write_settings && is_running && kill -HUP "$postmaster"
+	is_running || return
+	if is_config_valid; then
+		clear_flag bad-config
+		write_settings
+	else
+		set_flag bad-config
+		write_settings "$(sql 3 "SELECT name || ' = ' || ltrim(quote_literal(setting), 'E') FROM pg_settings
+			WHERE source = 'configuration file'" "options=''")"
+	fi && kill -HUP "$postmaster"
 }
 
 # Always starts a standby. It does not wait for a long recovery, which would delay the promotion of the other node.
@@ -119,7 +133,7 @@ start_server() {
 	is_standby || { unmark following && as_owner touch "$data/standby.signal"; } || return
 	[ -d "${logfile%/*}" ] || install -d -o "$owner" "${logfile%/*}"
 	[ -d "${OCF_RESKEY_socketdir:-/}" ] || install -d -o "$owner" "$OCF_RESKEY_socketdir"
-	clear_flag promoted
+	clear_flag promoted bad-config
 	# If an operator promotes this server, it must not acknowledge anything.
 	set_flag sync && write_settings && kill_server || return
 	as_owner rm -f "$data/postmaster.pid" "$data/promote"

@@ -13,6 +13,7 @@
 #   hung       The primary has stopped responding, so the standby is preferred.
 #   accepting  pg_hba.conf has allowed a TCP login since the start.
 #   rejecting  It no longer does.
+#   bad-config The server runs with its previous settings, because postgresql.conf has an error.
 #   replaced   The data is not what this agent last saw here.
 #   promoted   The cluster, not an operator, has promoted the running server.
 
