@@ -153,16 +153,24 @@ describe(
         const { sh, init, addArbiter } = operate(machines);
         // User-mode Linux has a /dev/watchdog of its own, which needs a helper program on the host.
         const device = '--watchdog-device /dev/watchdog1';
-        await sh('n2', `${await init(`--watchdog ${device} --fencing-grace 15s`)} ${device}`);
+        // The lab gives these machines a second address, and they stall for seconds on a busy host.
+        const join = await init(`--watchdog ${device} --fencing-grace 15s --address ${machines.lab.address('n1')}`);
+        await sh('n1', 'systole net set timing.suspect 6s');
+        await sh('n2', `${join} ${device}`);
         await addArbiter();
         await sh('n1', `${dataService}\nsystole resource move data n2`);
         const bootOf = (node: string): Promise<string> => sh(node, 'cat /proc/sys/kernel/random/boot_id');
         const [first, second] = [await bootOf('n1'), await bootOf('n2')];
 
         await sh('n2', 'systemctl kill --signal=STOP systoled');
-        await eventually(async () => expect(await sh('n1', 'systole resource locate data')).toContain('n1'));
+        // A guest kernel exits when it is reset.
+        await vi.waitUntil(() => !machines.lab.machine('n2').isOn, { timeout: 60_000 });
+        await eventually(async () =>
+          expect(await sh('n1', 'systole resource locate data')).toMatch(/^data is Started on n1$/mu),
+        );
+        await machines.lab.switchOn('n2');
         await eventually(async () => expect(await sh('n1', 'systole status')).toMatch(/n2 +online/u));
-        expect(await sh('n2', 'systole sbd status; lsmod')).toMatch(/armed, 15 s[^]*softdog/u);
+        expect(await sh('n2', 'systole sbd status; cat /proc/modules')).toMatch(/armed, 15 s[^]*softdog/u);
         expect(await bootOf('n1')).toBe(first);
         expect(await bootOf('n2')).not.toBe(second);
       },
