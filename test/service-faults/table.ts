@@ -58,12 +58,6 @@ interface KnownFailure {
 export const knownFailures: readonly KnownFailure[] = [
   {
     setup: 'postgresql',
-    fault: 'broken configuration on the target, then a move',
-    rules: ['the truth'],
-    reason: 'the recipe only compares files, and a new difference is tolerated while a change is rolled out',
-  },
-  {
-    setup: 'postgresql',
     fault: 'errors on all nodes for 2 min',
     rules: ['the truth'],
     reason: 'servers that reject all clients are only reported as degraded',
