@@ -45,7 +45,7 @@ export interface ProcedureHost {
 export type Restart = 'machine' | 'daemon' | 'nothing';
 
 /** What `node reboot` needs in addition. A call that can fail on this machine returns the reason. */
-export interface RebootHost {
+interface RebootHost {
   /** Runs the standby checks of the nodes that would take over from this one. */
   readonly checkStandbys: (node: string) => readonly StandbyProblem[];
   /** Whether the operator has gone, so that the turn must not be taken. */

@@ -76,7 +76,7 @@ const phrases: Readonly<Record<Replication['state'], string>> = {
   invalid: 'has an invalid replication report',
 };
 
-export const replicaTitle = ({ resource, node, replication }: Replica): string =>
+const replicaTitle = ({ resource, node, replication }: Replica): string =>
   `the replica of ${resource} on ${node} ${phrases[replication.state]}`;
 
 /** Without the lag, so that the text stays the same while the problem lasts. */

@@ -48,7 +48,7 @@ export function* rebootNode(run: Run, request: RebootRequest): Steps<'rebooting'
   }
 }
 
-export interface RebootPlan {
+interface RebootPlan {
   /** Why the reboot could not start now. */
   readonly obstacle: string | undefined;
   /** Only the checks of a failed reboot are left. */
