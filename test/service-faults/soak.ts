@@ -33,8 +33,12 @@ const onStandby =
   (scene, choices) =>
     inject({ ...scene, active: scene.standby, standby: scene.active }, choices);
 
-async function cutPower({ cluster: { lab }, active }: Scene): Promise<void> {
-  await lab.power.turn('off', active);
+async function cutPower(scene: Scene): Promise<void> {
+  await scene.cluster.lab.power.turn('off', scene.active);
+  await restorePower(scene);
+}
+
+async function restorePower({ cluster: { lab }, active }: Scene): Promise<void> {
   await holdsWithin(powerReturnsMs, () => lab.machine(active).isOn);
   await lab.power.turn('on', active);
 }
@@ -73,6 +77,17 @@ async function freezeMachine(scene: Scene): Promise<void> {
   await fencing(scene);
 }
 
+/** The primary dies with WAL that the standby has not received. Without that, it could rejoin without a rewind. */
+async function divergeAndCutPower(scene: Scene): Promise<void> {
+  const { cluster, active, standby } = scene;
+  const write = 'SET synchronous_commit = local; SELECT * INTO unreplicated FROM generate_series(1, 10000)';
+  await cluster.lab.network.block(active, standby);
+  await cluster.sh(active, `runuser -u postgres -- psql -c '${write}' -c 'DROP TABLE unreplicated' -c CHECKPOINT`);
+  await cluster.lab.power.turn('off', active);
+  await cluster.lab.network.unblock();
+  await restorePower(scene);
+}
+
 function receivedBytes({ cluster: { lab } }: Scene, node: string): number {
   const [, bytes] = /eth0: *(\d+)/u.exec(readFileSync(`/proc/${lab.machine(node).pid}/net/dev`, 'utf8')) ?? [];
   return Number(bytes);
@@ -82,7 +97,8 @@ function receivedBytes({ cluster: { lab } }: Scene, node: string): number {
 async function interrupt(scene: Scene, choices: Choices, node: string, program: string): Promise<void> {
   const { observer, cluster, note } = scene;
   const [bytes, cutsSource] = [choices.between(100_000, 12_000_000), choices.chance(0.35)];
-  const isRunning = (): boolean => observer.processes(node, new RegExp(`^\\S*${program} `, 'u')).length > 0;
+  const isRunning = (): boolean =>
+    observer.processes(node, new RegExp(`^\\S*${program} (?!.*--dry-run)`, 'u')).length > 0;
   const since = performance.now();
   const hasRejoined = (): boolean =>
     observer.probes.some((probe) => probe.node === node && probe.at > since + 10_000 && probe.state !== 'unready');
@@ -132,7 +148,8 @@ const kinds: readonly Kind[] = [
     name: 'power cut during a rewind',
     weight: 4,
     needsRedundancy: true,
-    inject: (scene, choices) => cutPower(scene).then(() => interrupt(scene, choices, scene.active, 'pg_rewind')),
+    inject: (scene, choices) =>
+      divergeAndCutPower(scene).then(() => interrupt(scene, choices, scene.active, 'pg_rewind')),
   },
   {
     name: 'power cut during a copy',
