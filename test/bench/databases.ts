@@ -3,7 +3,7 @@
  * pgsql,patroni,repmgr,paf,mariadb,galera,redis] [--rounds 3] [--steps]`, as root.
  *
  * Real servers run in namespaces, configured as in `examples/`. A client inserts rows and records which were
- * acknowledged. Each round cuts the primary's power, kills its server, freezes it and performs a switchover. After each
+ * acknowledged. Each round cuts the primary's power, kills its server, performs a switchover and freezes it. After each
  * fault, the acknowledged rows are compared with the stored ones. The outage is the longest gap between two
  * acknowledgements. For `pgsql` and `patroni`, redundancy is back when the primary has a synchronous standby again.
  * `--steps` prints Systole's log for each fault.
@@ -38,7 +38,7 @@ const contenders: Readonly<Record<string, (work: string) => Promise<Contender>>>
   redis: () => redis().then(underSystole),
   ...peers,
 };
-const faults: readonly Fault[] = ['power cut', 'server killed', 'hang', 'switchover'];
+const faults: readonly Fault[] = ['power cut', 'server killed', 'switchover', 'hang'];
 /** If redundancy is not back this long after the service, it is waiting for an operator. That is nine of Patroni's cycles. */
 const unattendedMs = 90_000;
 
@@ -127,7 +127,11 @@ async function failOver(
         `load ${os.loadavg()[0]?.toFixed(1)}`,
       ];
       console.log(`  ${name} ${round}: ${fault} on ${from}, ${figures.join(', ')}`);
-      if (redundancy.at(-1) === Infinity) await inject(contender, 'server killed', from);
+      if (redundancy.at(-1) === Infinity) {
+        // Killing the frozen server is not enough to make Patroni rejoin.
+        await lab.powerOff(from);
+        await contender.repair(from, 'power cut');
+      }
     }
   }
   for (const [fault, { outage }] of found) console.log(`${name}, ${fault}: ${spread(outage, 1)} s`);
