@@ -47,13 +47,11 @@ describe('the CI seeds', () => {
     expect(read('.ci/run')).toMatch(/^ +npm run sim -- --careless --seeds \d+$/mu);
   });
 
-  // Rolling reboots and self-healing exclude the other variations too, and have their own test files.
-  test.for(variations.filter(({ flag }) => !['careless', 'reboots', 'self-healing', 'health-checks'].includes(flag)))(
-    'draw --$flag',
-    ({ limit }) => {
-      expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(
-        count / 30,
-      );
-    },
-  );
+  // These exclude the other variations too, and have their own test files.
+  const apart = new Set(['careless', 'reboots', 'self-healing', 'health-checks', 'hot-standby', 'deploys']);
+  test.for(variations.filter(({ flag }) => !apart.has(flag)))('draw --$flag', ({ limit }) => {
+    expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(
+      count / 30,
+    );
+  });
 });

@@ -69,7 +69,7 @@ export const variations = [
 
 /**
  * Each variation is enabled by its `limit`. `careless` excludes all other variations. The plans of `power-faults`,
- * `quorum-changes`, `reboots`, `self-healing`, `health-checks` and `failovers` ignore all other limits. `copies` and `devices` need several
+ * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `deploys` and `failovers` ignore all other limits. `copies` and `devices` need several
  * nodes, and `situations` a cluster of a fixed size.
  */
 export interface PlanLimits extends Readonly<Partial<Record<(typeof variations)[number]['limit'], boolean>>> {
