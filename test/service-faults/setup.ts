@@ -10,7 +10,7 @@ export interface Condition {
 }
 
 /** For a service that runs on every node. A copy is then a node that has the service address, or accepts writes. */
-export interface Standby {
+interface Standby {
   /**
    * Succeeds, on the client, if the instance at `$host` could take over. `$n` is the number of the latest successful
    * request, which a replica must have.

@@ -228,7 +228,9 @@ export const resourceMetaEffects: Effects = {
   }),
   'hot-standby': effect('true', true, false, (setting) => {
     const address = `primitive address ${service}\ncolocation follows inf: address web-clone`;
-    const made = cluster(`${clone(setting)}\n${address}`);
+    const made = cluster(
+      `primitive web ${service} op monitor interval=1s\nclone web-clone web ${meta(setting)}\n${address}`,
+    );
     const [holder = ''] = made.where('address');
     return made.setRunning('web', holder, false).run(2500).where('address').includes(holder);
   }),
