@@ -112,6 +112,7 @@ async function measure(
     await one.prepare?.(site, manager);
     while (figures.length < trials) figures.push(await trial(site, manager, one));
     await one.conclude?.(site, manager);
+    console.error(`${managerOf.name}: ${one.title}: ${figures.join(', ')}`);
     results.push(figures);
   }
   return results;

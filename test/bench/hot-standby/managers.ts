@@ -90,7 +90,10 @@ export const systole = (site: Site): Manager => ({
   },
   tune: (isFast) => site.sh('n1', `systole net set timing.profile ${isFast ? 'fast' : 'lan'}`),
   // Repeated failures of one node would trigger flap damping.
-  booted: (node) => site.until(node === 'n1' ? 'n2' : 'n1', `systole node readmit ${node}`),
+  booted: async (node) => {
+    await site.succeeds(node === 'n1' ? 'n2' : 'n1', `systole node readmit ${node}`);
+    await site.until(node, 'systole cluster wait_for_startup');
+  },
   restart: () => Promise.resolve(),
   moveFrom: (holder) => site.sh('n1', `systole resource move web ${holder === 'n1' ? 'n2' : 'n1'}`),
   deploy: () => site.succeeds('n1', 'systole service deploy web'),
