@@ -388,8 +388,8 @@ export const commands = (folder: string): readonly LiveCommand[] => [
 
   // --- this node's watchdog and disks: only its configuration file changes, because the daemon is running
   asks('sbd status', /watchdog: none/),
-  of('sbd configure watchdog-timeout=5s', { says: /wrote .*restart the daemon/ }),
-  of(`--force sbd device add ${folder}/disk`, { says: /wrote .*restart the daemon/ }),
+  of('sbd configure watchdog-timeout=5s', { says: /wrote .*systole cluster restart/ }),
+  of(`--force sbd device add ${folder}/disk`, { says: /wrote .*systole cluster restart/ }),
   of('sbd message n2 test', { says: /./, status: 1 }),
   of(`sbd device remove ${folder}/disk`),
   of('--force sbd purge'),
