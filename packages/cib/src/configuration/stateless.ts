@@ -10,7 +10,7 @@ import type { Resource } from '../model/resources.ts';
 import { metaAttribute } from '../options/read.ts';
 import { references } from '../rules/references.ts';
 import { allowsDuplicates } from './duplicates.ts';
-import { membersOf, templatesIn } from './primitives.ts';
+import { allPrimitives, membersOf, templatesIn } from './primitives.ts';
 
 const cache = new WeakMap<Configuration, ReadonlySet<string>>();
 
@@ -50,7 +50,7 @@ function findStateless(configuration: Configuration): ReadonlySet<string> {
   const ids = new Set(trees.flat().map(({ id }) => id));
   if (ids.size === 0) return ids;
 
-  const primitives = resources.flatMap(treeOf).filter((one) => one.kind === 'primitive');
+  const primitives = allPrimitives(resources);
   const expand = (id: string): readonly string[] =>
     templates.has(id) ? primitives.filter(({ template }) => template === id).map((one) => one.id) : [id];
   const membersOfTag = new Map(tags.map(({ id, members }) => [id, members]));

@@ -1,4 +1,5 @@
 /** Determines which resources depend on each ticket, and whether losing the ticket would actually stop them. */
+import { lacksFencing } from '../configuration/options.ts';
 import type { ClusterState } from '../observe/cluster-state.ts';
 import { type HeldBack, heldBackBy, leaves } from './held-back.ts';
 import type { Constraints, TicketRelation } from './relations.ts';
@@ -29,7 +30,7 @@ function obstacleTo(
 ): string | undefined {
   if (options.isMaintenance) return 'the cluster is in maintenance';
   if (lossPolicy === 'freeze') return `constraint ${id} has loss-policy=freeze`;
-  if (options.isFencingEnabled && !options.hasFencing) return 'fencing is enabled, but there is no fence device';
+  if (lacksFencing(options)) return 'fencing is enabled, but there is no fence device';
   for (const { configId, activeNodes, isBlocked, isMaintenance, isManaged } of leaves(resource)) {
     const node = activeNodes.find((each) => each.isMaintenance);
     if (node !== undefined) return `${configId} runs on ${node.name}, which is in maintenance`;

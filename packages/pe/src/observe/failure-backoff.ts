@@ -15,7 +15,7 @@ import {
 } from './cluster-state.ts';
 import { failCountsOf, totalOf } from './fail-counts.ts';
 import { banAfter } from './failure-policy.ts';
-import { hasSucceeded, isFailureRecord, isProbe } from './records.ts';
+import { endOf, hasSucceeded, isFailureRecord, isProbe } from './records.ts';
 import type { ObservedResource } from './observed-resources.ts';
 
 /** The delays before the first retries on a node. After a short outage, the wait is shorter than the outage was. */
@@ -130,8 +130,7 @@ export function passingSince(history: History): number {
 /** When the copy reached its role; infinite if it is stopped or on its way. */
 export function activeSince({ observation: { role, current, pending } }: History): number {
   if (!isActiveRole(role) || pending.some((record) => record.intervalMs === 0 && !isProbe(record))) return Infinity;
-  const { lastChange = 0, execMs = 0 } = current.findLast((one) => one.intervalMs === 0 && one.callId >= 0) ?? {};
-  return lastChange + Math.floor(execMs / 1000);
+  return endOf(current.findLast((one) => one.intervalMs === 0 && one.callId >= 0) ?? {});
 }
 
 /** Clearing a fail count removes the record of the failure only if a successful operation has followed it. */

@@ -2,7 +2,7 @@
  * Which instances of a clone with `hot-standby` can serve clients. An instance must prove that before it gets them, but
  * keeps them until there is evidence against it.
  */
-import { healthOf, type OperationRecord } from '@systole/cib';
+import { healthOf } from '@systole/cib';
 import {
   type CloneInstance,
   type ClusterState,
@@ -14,7 +14,7 @@ import {
   primitivesOf,
 } from './cluster-state.ts';
 import { passingSince } from './failure-backoff.ts';
-import { hasSucceeded, isProbe } from './records.ts';
+import { endOf, hasSucceeded, isProbe } from './records.ts';
 
 /** Records have whole seconds, and a check runs a little later than its interval says. */
 const marginSeconds = 2;
@@ -49,8 +49,6 @@ const mayBeRunning = (history: History | undefined): boolean => {
   const { role, failure, pending } = history.observation;
   return isActiveRole(role) && failure === undefined && pending.every((one) => one.intervalMs > 0 || isProbe(one));
 };
-
-const endOf = ({ lastChange = 0, execMs = 0 }: OperationRecord): number => lastChange + Math.floor(execMs / 1000);
 
 /** The time within which every node runs its check again. */
 function roundSeconds(clone: CloneInstance): number {

@@ -78,3 +78,7 @@ export function chronological(records: readonly OperationRecord[]): readonly Ope
   }
   return sorted;
 }
+
+/** When the operation ended, in seconds since the Unix epoch. */
+export const endOf = ({ lastChange = 0, execMs = 0 }: Partial<OperationRecord>): number =>
+  lastChange + Math.floor(execMs / 1000);
