@@ -88,7 +88,7 @@ export class ResilienceMonitor {
     const recent = publishedProblems(cib).filter(({ toleratedUntil }) => toleratedUntil !== undefined);
     const fencing = fencingEvidence(this.#factsOf(cib, report), this.#parts.sources.node.fencingAssessment.proofs);
     const analysis = withCurrentOutages(await this.#analyze(report, mode), report);
-    // The status stays quiet during a deployment, but whoever asks for the analysis is told.
+    // The status omits this during a deployment, but an explicitly requested analysis includes it.
     const result = withDifferingFiles(analysis, mode === 'wait' ? [...problems, ...recent] : problems);
     const unchecked = pending && `fence device ${pending.device.id} is still being queried about ${pending.target}`;
     return {

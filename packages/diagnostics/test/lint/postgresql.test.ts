@@ -12,7 +12,7 @@ primitive power stonith:fence_ipmilan params pcmk_host_list=n1 ${device}`),
     .filter(({ text }) => text.includes('rep_mode'))
     .map(({ advice }) => advice);
 
-test('a synchronous pair with rep_mode is told how to enable automatic rejoin', () => {
+test('verify explains how to enable automatic rejoin for a synchronous pair with rep_mode', () => {
   expect(adviceFor('rep_mode=sync node_list="n1 n2"')).toEqual([expect.stringContaining(': systole postgresql setup')]);
 });
 

@@ -114,9 +114,9 @@ watch_stream() {
 			report_streaming
 			return
 		fi
-		patience_s=$stream_stall_s
-		[ -n "$received" ] || patience_s=$segment_stall_s
-		is_unchanged stream "$primary_timeline" "$patience_s" || continue
+		stall_limit_s=$stream_stall_s
+		[ -n "$received" ] || stall_limit_s=$segment_stall_s
+		is_unchanged stream "$primary_timeline" "$stall_limit_s" || continue
 		[ -z "$received" ] || is_marked rewound || is_ancestor "$received"
 		case $? in
 		0) copy_primary "it cannot continue from its position in the WAL" ;;
