@@ -1,6 +1,6 @@
 /** `ocf:systole:pgsql` on real daemons and servers: no acknowledged row is lost, and redundancy returns without an operator. */
 import { describe, expect, test } from 'vitest';
-import { until } from '../lab/command.ts';
+import { sleep, until } from '../lab/command.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
 import { data, noPair, PostgresqlPair } from './postgresql-pair.ts';
@@ -64,6 +64,29 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
 
     await pair.sh(standby, `sed -i 's/^typo$/work_mem = 5MB/' ${data}/postgresql.conf`);
     await until('the file is used', async () => (await pair.sql(standby, 'SHOW work_mem')) === '5MB', timeout, 500);
+  });
+
+  test('reports an outage, and keeps its roles, while both servers reject all clients', async () => {
+    await using pair = await PostgresqlPair.open();
+    await pair.expectRedundancy();
+    const editRules = (edit: string): Promise<unknown> =>
+      Promise.all(
+        pair.lab.nodes.map((node) => pair.sh(node, `sed -i '${edit}' ${data}/pg_hba.conf; kill -HUP ${postmaster}`)),
+      );
+    const promotions = (): number =>
+      pair.lab.log.filter((line) => line.event === 'operation.done' && line['operation'] === 'promote').length;
+
+    await editRules('1i host all all all reject');
+    await pair.untilPrints('n1', 'status', /is failing requests[^]*Already degraded: pgsql is failing requests/);
+    // The first server to notice may hand over to the other, which must then keep the role.
+    await sleep(15_000);
+    const before = promotions();
+    await sleep(15_000);
+    expect(before).toBeGreaterThan(0);
+    expect(promotions()).toBe(before);
+
+    await editRules('1d');
+    await pair.expectRedundancy();
   });
 
   test('acknowledges nothing alone in a split brain that the standby wins, and rewinds the loser', async () => {

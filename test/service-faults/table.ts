@@ -55,11 +55,4 @@ interface KnownFailure {
 }
 
 /** The test fails if such a cell breaks another rule, or if it passes. */
-export const knownFailures: readonly KnownFailure[] = [
-  {
-    setup: 'postgresql',
-    fault: 'errors on all nodes for 2 min',
-    rules: ['the truth'],
-    reason: 'servers that reject all clients are only reported as degraded',
-  },
-];
+export const knownFailures: readonly KnownFailure[] = [];

@@ -92,3 +92,7 @@ export function describeOutcome({ exitCode, status, exitReason }: AgentResult): 
   const outcome = status === 0 || status === 4 ? exitCodeWord(exitCode) : executionStatusWord(status);
   return exitReason === undefined || exitReason === '' ? outcome : `${outcome} (${printable(exitReason)})`;
 }
+
+/** The cause, if a degraded monitor reports that its service is failing requests although a recovery would not help. */
+export const unavailableCause = (exitReason: string): string | undefined =>
+  /^unavailable: (.*)/su.exec(exitReason)?.[1];

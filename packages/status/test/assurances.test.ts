@@ -40,6 +40,15 @@ describe('a service that is down', () => {
   });
 
   test.for([
+    ['unavailable: the disk is full', 'Already degraded: web is failing requests'],
+    ['the disk is almost full', survives],
+  ])('is reported only if a degraded monitor says so: %s', async ([reason = '', summary]) => {
+    const { report } = factsOf(cluster([fence, ...web]));
+    const degraded = [{ resource: 'web', node: 'n1', reason }];
+    expect((await analyze(cluster([fence, ...web]), { report: { ...report, degraded } })).summary).toBe(summary);
+  });
+
+  test.for([
     ['it was stopped on purpose', ['primitive web ocf:heartbeat:Dummy meta target-role=Stopped']],
     ['all resources were stopped on purpose', [...web, 'property stop-all-resources=true']],
     ['it is a spare instance of a clone', ['primitive web ocf:heartbeat:Dummy', 'clone webs web meta clone-max=5']],

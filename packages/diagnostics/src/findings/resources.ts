@@ -2,7 +2,7 @@
 import type { FailureRow, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { resourceIdOf } from '@systole/cib';
-import { sh } from '@systole/kernel';
+import { sh, unavailableCause } from '@systole/kernel';
 import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } from '@systole/language/edits/remedies';
 import { isKnownToRun, servicesOf } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
@@ -329,7 +329,7 @@ const degradedFindings = ({ degraded = [] }: StatusReport): readonly StatusFindi
   degraded.map(({ resource, node, reason, healthCheck }) => {
     if (healthCheck !== undefined) return healthCheckFinding({ resource, node, reason, healthCheck });
     const about = { resource, node };
-    const cause = /^unavailable: (.*)/su.exec(reason)?.[1];
+    const cause = unavailableCause(reason);
     return cause === undefined
       ? {
           code: 'resource.degraded',

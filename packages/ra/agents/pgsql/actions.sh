@@ -124,7 +124,7 @@ monitor_primary() {
 			health=1 problem="commits are waiting until $peer responds or has been fenced"
 	fi
 	cause=$(degradation) || { [ $health != 0 ] && cause=$problem; } || return "$OCF_RUNNING_PROMOTED"
-	reason "$cause"
+	if is_failing_clients; then unavailable "$cause"; else reason "$cause"; fi
 	return "$OCF_DEGRADED_PROMOTED"
 }
 

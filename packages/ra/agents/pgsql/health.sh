@@ -82,10 +82,14 @@ check_refusing_server() {
 	return 1
 }
 
+# try_login HOST: prints the error of a login without a password.
+try_login() {
+	run_sql 3 "host=$1 port=$port user=$replication_user dbname=postgres sslmode=disable passfile=/nonexistent application_name=systole" SELECT 2>&1
+}
+
 # Notices a pg_hba.conf that has begun to reject clients. Rules that have always excluded this login are not a fault.
 check_tcp_login() {
-	login="host=127.0.0.1 port=$port user=$replication_user dbname=postgres sslmode=disable passfile=/nonexistent application_name=systole"
-	case $(run_sql 3 "$login" SELECT 2>&1) in
+	case $(try_login 127.0.0.1) in
 	*pg_hba.conf*) ! has_flag accepting || set_flag rejecting ;;
 	'' | *'no password supplied'*)
 		clear_flag rejecting
@@ -106,6 +110,12 @@ degradation() {
 	# A standby is the server that must work next, so its files are always checked.
 	has_flag bad-config || { is_standby && ! is_config_valid; } || return
 	echo "$config or a file that it includes has an error, so the server could not be restarted"
+}
+
+# Whether a degraded primary is failing its clients. Rules that only exclude local logins, such as the monitor's, do not affect them.
+is_failing_clients() {
+	case $problem in '' | 'the monitor cannot log in'*) ;; *) return 0 ;; esac
+	disk_problem >/dev/null || { has_flag rejecting && try_login "$OCF_RESKEY_master_ip" | grep -q pg_hba.conf; }
 }
 
 # client_error FILE: prints the cause in the error output of a PostgreSQL client.

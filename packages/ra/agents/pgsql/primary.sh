@@ -83,7 +83,8 @@ admit_peer() {
 	has_flag sync || { stop_jobs barrier && set_flag sync && reload_settings; } || return
 	wait_until 1 has_passed_barrier && unmark sole && set_status "$peer" 'STREAMING|SYNC' || return
 	stop_jobs barrier
-	set_score "$peer" $standby_score
+	# Only its own monitor knows whether it deserves more. Two impaired servers would otherwise take turns without end.
+	set_score "$peer" $last_resort_score
 	report_replication in-sync '' '' "$peer"
 	note "$peer is a synchronous standby, and may be promoted"
 }

@@ -1,6 +1,6 @@
 /** The predictions cover only services that are running, so the summary gives no assurance while one is down. */
 import type { Resilience, StatusReport } from '@systole/api';
-import { sh } from '@systole/kernel';
+import { sh, unavailableCause } from '@systole/kernel';
 import { isDown, type ServiceState, servicesOf } from '@systole/pe/services';
 import { listed } from './loss-facts.ts';
 
@@ -20,8 +20,9 @@ function outages(report: StatusReport): ReadonlyMap<string, string> {
     else if (isDown(service) || (state === 'changing' && report.transition.isOnlyRecovering === true))
       found.set(name, descriptions[state] ?? 'not running');
   }
-  for (const { resource, healthCheck } of report.degraded ?? [])
+  for (const { resource, reason, healthCheck } of report.degraded ?? [])
     if (healthCheck === 'unhealthy') found.set(resource, 'unhealthy');
+    else if (unavailableCause(reason) !== undefined) found.set(resource, 'failing requests');
   return found;
 }
 
