@@ -3,28 +3,52 @@ import { appendFileSync } from 'node:fs';
 import process from 'node:process';
 import type { Lab } from './cluster.ts';
 import { type Finished, until } from './command.ts';
-import { type InstalledMachines, openInstalledMachines, runAsRoot } from './installed-machines.ts';
+import { type InstalledMachines, type InstallOptions, openInstalledMachines, runAsRoot } from './installed-machines.ts';
 import { ManagementBoards } from './management-boards.ts';
 
 const commandTimeoutMs = 240_000;
 /** Without this delay, a fenced node could be back before the fence agent has exited, which a real server never is. */
 const firmwareS = 10;
 
+interface Formation {
+  readonly name?: string;
+  /** The default is all machines. */
+  readonly members?: readonly string[];
+  /** Further options of `systole cluster init`. */
+  readonly options?: string;
+}
+
 export class SystemdCluster implements AsyncDisposable {
   readonly machines: InstalledMachines;
   readonly #boards: ManagementBoards;
+  #members: readonly string[] | undefined;
 
   private constructor(machines: InstalledMachines) {
     this.machines = machines;
     this.#boards = new ManagementBoards(machines.lab);
   }
 
-  static async open(debianPackage: string, nodes: readonly string[] = ['n1', 'n2']): Promise<SystemdCluster> {
-    return new SystemdCluster(await openInstalledMachines(debianPackage, nodes, { firmwareS }));
+  static async open(
+    debianPackage: string,
+    nodes: readonly string[] = ['n1', 'n2'],
+    install: InstallOptions = {},
+  ): Promise<SystemdCluster> {
+    return new SystemdCluster(await openInstalledMachines(debianPackage, nodes, { firmwareS, ...install }));
   }
 
   get nodes(): readonly string[] {
     return this.lab.nodes;
+  }
+
+  /** The members of the first cluster that was formed. Other machines are remote nodes, or belong to another site. */
+  get members(): readonly string[] {
+    return this.#members ?? this.nodes;
+  }
+
+  /** Where an operator types commands about a node: on the node itself if it is a member, and otherwise on one that is on. */
+  memberFor(node: string | undefined): string {
+    const { members, lab } = this;
+    return members.find((one) => one === node) ?? members.find((one) => lab.machine(one).isOn) ?? 'n1';
   }
 
   get lab(): Lab {
@@ -54,26 +78,27 @@ export class SystemdCluster implements AsyncDisposable {
     await Promise.all(this.nodes.map((node) => this.sh(node, script)));
   }
 
-  async form(profile = 'wan'): Promise<void> {
-    const quorum = this.nodes.length === 2 ? '--two-node' : '';
-    const init = `systole cluster init --name lab --address ${this.lab.address('n1')} --nodes ${this.nodes.join()} ${quorum}`;
-    const [token] = /systole1\.\S+/u.exec(await this.sh('n1', init)) ?? [];
-    for (const node of this.nodes.slice(1))
-      await this.sh(node, `systole cluster join ${token} --address ${this.lab.address(node)}`);
-    await this.onAll(
-      `echo 'timing: { profile: ${profile} }' >>/etc/systole/systole.yaml; systole cluster enable; systole cluster start`,
-    );
-    await this.sh('n1', 'systole cluster wait_for_startup');
+  async form(profile = 'wan', { name = 'lab', members = this.nodes, options = '' }: Formation = {}): Promise<void> {
+    this.#members ??= members;
+    const [first = '', ...others] = members;
+    const quorum = members.length === 2 ? '--two-node' : '';
+    const init = `systole cluster init --name ${name} --address ${this.lab.address(first)} --nodes ${members.join()} ${quorum} ${options}`;
+    const [token] = /systole1\.\S+/u.exec(await this.sh(first, init)) ?? [];
+    for (const node of others) await this.sh(node, `systole cluster join ${token} --address ${this.lab.address(node)}`);
+    const start = `echo 'timing: { profile: ${profile} }' >>/etc/systole/systole.yaml; systole cluster enable; systole cluster start`;
+    await Promise.all(members.map((node) => this.sh(node, start)));
+    await this.sh(first, 'systole cluster wait_for_startup');
   }
 
-  async configure(text: string): Promise<void> {
-    await this.sh('n1', `systole --wait configure <<'END'\n${text}\ncommit\nEND`);
+  async configure(text: string, node = 'n1'): Promise<void> {
+    await this.sh(node, `systole --wait configure <<'END'\n${text}\ncommit\nEND`);
   }
 
-  async enableFencing(): Promise<void> {
-    await this.#boards.open();
-    const devices = this.nodes.map((node) => this.#boards.device(node, node === 'n1' ? 'pcmk_delay_base=5s' : ''));
-    await this.configure(devices.join('\n'));
+  /** Adds the fence devices of these nodes to the cluster of the first. */
+  async enableFencing(nodes = this.nodes): Promise<void> {
+    if (!this.#boards.machine.isOn) await this.#boards.open();
+    const devices = nodes.map((node) => this.#boards.device(node, node === nodes[0] ? 'pcmk_delay_base=5s' : ''));
+    await this.configure(devices.join('\n'), nodes[0]);
   }
 
   /** Waits until the node has booted and is a member again. */

@@ -9,7 +9,7 @@ export interface Scene {
   readonly cluster: SystemdCluster;
   readonly setup: Setup;
   readonly observer: Observer;
-  /** The node that was serving when the fault began, and another one. */
+  /** The node that was serving when the fault began, and another member, preferably one without a replica. */
   readonly active: string;
   readonly standby: string;
   /** Begins a condition, and returns a function that ends it. Otherwise it ends after the verdict. */
@@ -51,13 +51,21 @@ async function errorsEverywhere({ cluster, setup, impose }: Scene, durationMs: n
   await end();
 }
 
-/** The surviving node powers the other one on again when it fences it. */
-const cutPower = ({ cluster, active }: Scene): Promise<void> => cluster.lab.powerOff(active);
+/** A fault of the standby affects all of them, so that a claim of redundancy is false in a larger cluster too. */
+const allStandbys = ({ cluster, active }: Scene): readonly string[] => cluster.nodes.filter((node) => node !== active);
+
+/** A surviving node usually powers the lost one on again when it fences it. */
+async function cutPower({ cluster, setup, active, serviceWorks }: Scene): Promise<void> {
+  await cluster.lab.powerOff(active);
+  if (setup.leavesNodeOff !== true) return;
+  await serviceWorks();
+  await cluster.lab.switchOn(active);
+}
 
 /** The command's exit status is not judged, because only the client and the processes count. */
 async function move({ cluster, setup, active, standby }: Scene): Promise<void> {
-  await cluster.trySh(active, `timeout 120 systole resource move ${setup.resource} ${standby}`);
-  await cluster.sh(active, `systole resource clear ${setup.resource}`);
+  await cluster.trySh(cluster.memberFor(active), `timeout 120 systole resource move ${setup.resource} ${standby}`);
+  await cluster.sh(cluster.memberFor(active), `systole resource clear ${setup.resource}`);
 }
 
 const fullDisk = (directory: string): Condition => ({
@@ -75,9 +83,9 @@ function replicationOf({ name, standby }: Setup): Replication {
 
 /** The stale replica misses more writes than asynchronous replication may lose, so it must not be promoted. */
 async function breakReplicationAndCutPower(scene: Scene): Promise<void> {
-  const { setup, observer, standby, impose, serviceWorks, reportsLostRedundancy } = scene;
+  const { setup, observer, impose, serviceWorks, reportsLostRedundancy } = scene;
   const { broken, lostWritesMax = 0 } = replicationOf(setup);
-  await impose([standby], broken);
+  await impose(allStandbys(scene), broken);
   await reportsLostRedundancy();
   const enough = observer.acknowledged().length + lostWritesMax;
   while ((await serviceWorks()) && observer.acknowledged().length <= enough);
@@ -89,7 +97,7 @@ async function longAbsence({ cluster, setup, standby, serviceWorks, reportsLostR
   await cluster.trySh(standby, 'systemctl poweroff');
   await until(`${standby} is off`, () => !cluster.lab.machine(standby).isOn, 240_000, 200);
   await serviceWorks();
-  await cluster.sh('client', `host=${serviceAddress}\n${replicationOf(setup).bulkWrite}`);
+  await cluster.sh('client', `host=${setup.address ?? serviceAddress}\n${replicationOf(setup).bulkWrite}`);
   await reportsLostRedundancy();
   await cluster.lab.switchOn(standby);
 }
@@ -111,7 +119,10 @@ export const faults: readonly Fault[] = [
   {
     name: 'standby',
     inject: ({ cluster, active }) =>
-      cluster.sh(active, `timeout 120 systole --wait node standby ${active} || :; systole node online ${active}`),
+      cluster.sh(
+        cluster.memberFor(active),
+        `timeout 120 systole --wait node standby ${active} || :; systole node online ${active}`,
+      ),
   },
   {
     name: 'restart on every node',
@@ -158,10 +169,10 @@ export const faults: readonly Fault[] = [
     name: 'broken configuration on the target, then a move',
     inject: async (scene) => {
       const { cluster, setup, active, standby, impose, falseClaim } = scene;
+      await impose(allStandbys(scene), setup.brokenConfiguration);
       // The failed start would keep the status critical, and so hide a false claim in a later cell.
-      const { begin, end } = setup.brokenConfiguration;
-      await impose([standby], { begin, end: `${end}\nsystole resource cleanup ${setup.resource}` });
-      const { stdout } = await cluster.trySh(active, 'systole resilience');
+      await impose([standby], { begin: ':', end: `systole resource cleanup ${setup.resource}` });
+      const { stdout } = await cluster.trySh(cluster.memberFor(active), 'systole resilience');
       if (/^Survives/mu.test(stdout)) falseClaim(`"Survives", although the service cannot start on ${standby}`);
       await move(scene);
     },

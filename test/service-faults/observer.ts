@@ -41,14 +41,16 @@ export class Observer implements Disposable {
   readonly probes: Probe[] = [];
   readonly #lab: Lab;
   readonly #setup: Setup;
+  readonly #address: string;
   readonly #clients: Background[] = [];
   readonly #timer: NodeJS.Timeout;
 
   constructor(lab: Lab, setup: Setup) {
     this.#lab = lab;
     this.#setup = setup;
+    this.#address = setup.address ?? serviceAddress;
     const request = `${quietly(setup.request)} && echo $n >>${successFile}`;
-    this.#repeat(serviceAddress, 0, 0.3, `${request}; echo $n $?`, (number, code) =>
+    this.#repeat(this.#address, 0, 0.3, `${request}; echo $n $?`, (number, code) =>
       this.requests.push({ at: performance.now(), number, isOk: code === '0' }),
     );
     if (setup.standby !== undefined) {
@@ -82,7 +84,8 @@ export class Observer implements Disposable {
   /** The oldest main process of each node. A process that has just forked also has its parent's command line. */
   copies(): readonly Copy[] {
     const copyOn = (node: string): Copy => ({ node, pid: this.processes(node, this.#setup.mainProcess)[0] });
-    if (this.#setup.standby === undefined) return this.#lab.nodes.map(copyOn).filter(({ pid }) => pid !== undefined);
+    if (this.#setup.standby === undefined && this.#setup.hasReplicas !== true)
+      return this.#lab.nodes.map(copyOn).filter(({ pid }) => pid !== undefined);
     // The second pass excludes a node that has released the address during the first.
     const hasAddress = (node: string): boolean => this.#hasAddress(node);
     return this.#lab.nodes.filter(hasAddress).filter(hasAddress).map(copyOn);
@@ -92,7 +95,7 @@ export class Observer implements Disposable {
     const machine = this.#lab.machine(node);
     if (!machine.isOn) return false;
     return unlessGone(() => readFileSync(`/proc/${machine.pid}/net/fib_trie`, 'utf8'), '').includes(
-      `-- ${serviceAddress}\n`,
+      `-- ${this.#address}\n`,
     );
   }
 

@@ -1,4 +1,5 @@
 /** What a published recipe or example supplies to the service fault table. Scripts run as root in a shell. */
+import type { InstallOptions } from '../lab/installed-machines.ts';
 import type { SystemdCluster } from '../lab/systemd-cluster.ts';
 
 export const serviceAddress = '10.77.0.100';
@@ -34,12 +35,22 @@ export interface Setup {
   readonly name: string;
   /** The default is n1 and n2. */
   readonly nodes?: readonly string[];
+  /** How the machines are installed, if they need other packages than the host's. */
+  readonly machines?: () => Promise<InstallOptions>;
   /** Programs and files that the host must have. */
   readonly needs: readonly string[];
   /** Installs the service on the nodes, before the cluster is formed. `cleanUp` is disposed after the machines are off. */
   readonly install: (cluster: SystemdCluster, cleanUp: AsyncDisposableStack) => Promise<void>;
+  /** Forms the cluster. By default, all machines are members, and have fence devices. */
+  readonly form?: (cluster: SystemdCluster, profile: string | undefined) => Promise<void>;
+  /** True if the cluster does not power a lost node on again. The lab then does that when the service is back. */
+  readonly leavesNodeOff?: true;
   /** The command that an operator types on n1, as published, or a function that runs several steps. */
   readonly configure: string | ((cluster: SystemdCluster) => Promise<void>);
+  /** The address that clients use, if it is not `serviceAddress`. */
+  readonly address?: string;
+  /** True if several replicas run, each with its own address. A copy is then a node that has the service address. */
+  readonly hasReplicas?: true;
   /** The resource that an operator moves. */
   readonly resource: string;
   /**

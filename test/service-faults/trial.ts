@@ -78,6 +78,7 @@ class Trial {
     const cluster = this.#cluster;
     const observer = this.#observer;
     const active = observer.copies()[0]?.node ?? '';
+    const standbys = cluster.members.filter((node) => node !== active);
     const falseClaims: string[] = [];
     const notes: string[] = [];
     const conditions = new Set<() => Promise<void>>();
@@ -86,7 +87,8 @@ class Trial {
       setup: this.#setup,
       observer,
       active,
-      standby: cluster.nodes.find((node) => node !== active) ?? '',
+      standby:
+        standbys.find((node) => observer.processes(node, this.#setup.mainProcess).length === 0) ?? standbys[0] ?? '',
       impose: async (nodes, condition) => {
         const onEach = (script: string): Promise<unknown> => Promise.all(nodes.map((node) => cluster.sh(node, script)));
         const end = async (): Promise<void> => void (conditions.delete(end) && (await onEach(condition.end)));
@@ -189,7 +191,10 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
     if (readBack === undefined) return [];
     const acknowledged = this.#observer.acknowledged();
     const read = async (): Promise<string | undefined> => {
-      const { code, stdout } = await this.#cluster.trySh('client', `host=${serviceAddress}\n${readBack}`);
+      const { code, stdout } = await this.#cluster.trySh(
+        'client',
+        `host=${this.#setup.address ?? serviceAddress}\n${readBack}`,
+      );
       return code === 0 ? stdout : undefined;
     };
     const stored = new Set((await until('the writes are read', read, recoveryMs, 2000)).split(/\s+/u).map(Number));
@@ -199,8 +204,7 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
   }
 
   get #queriedNode(): string {
-    const { nodes, lab } = this.#cluster;
-    return this.#observer.copies()[0]?.node ?? nodes.find((node) => lab.machine(node).isOn) ?? 'n1';
+    return this.#cluster.memberFor(this.#observer.copies()[0]?.node);
   }
 
   async #ask(command: string): Promise<string> {
