@@ -1,6 +1,7 @@
 /** Runs programs for the lab, either to completion or in the background. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 
 export interface Finished {
   readonly code: number;
@@ -12,6 +13,8 @@ export interface RunOptions {
   readonly input?: string;
   readonly timeoutMs?: number;
   readonly environment?: NodeJS.ProcessEnv;
+  /** Terminates the program. */
+  readonly signal?: AbortSignal;
 }
 
 /** Runs a program to completion, whatever its exit status. */
@@ -21,7 +24,12 @@ export function tryRun(argv: readonly string[], options: RunOptions = {}): Promi
     const child = execFile(
       program,
       rest,
-      { timeout: options.timeoutMs ?? 60_000, maxBuffer: 64 * 1024 * 1024, env: options.environment ?? process.env },
+      {
+        timeout: options.timeoutMs ?? 60_000,
+        maxBuffer: 64 * 1024 * 1024,
+        env: options.environment ?? process.env,
+        signal: options.signal,
+      },
       (error, stdout, stderr) => {
         const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 255;
         resolve({ code, stdout, stderr: error !== null && stderr === '' ? error.message : stderr });
@@ -50,13 +58,15 @@ export function start(
   argv: readonly string[],
   onLine: (line: string, stream: 'stdout' | 'stderr') => void,
   environment: NodeJS.ProcessEnv = process.env,
+  stdin: 'ignore' | 'pipe' = 'ignore',
 ): Background {
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', ...argv], {
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: [stdin, 'pipe', 'pipe'],
     env: environment,
   });
+  child.stdin?.on('error', () => undefined); // the program may exit before it has read its input
   for (const stream of ['stdout', 'stderr'] as const) {
-    createInterface({ input: child[stream] }).on('line', (line) => onLine(line, stream));
+    createInterface({ input: child[stream] as Readable }).on('line', (line) => onLine(line, stream));
   }
   const ended = new Promise<{ code: number | null; signal: NodeJS.Signals | null }>((resolve, reject) => {
     child.once('error', reject);

@@ -27,6 +27,9 @@ export interface KernelOptions {
 /** The packages that the lab needs in a machine's root. */
 export const labPackages: readonly string[] = ['socat'];
 
+/** A guest kernel has one slow CPU, and stalls for seconds on a busy host. */
+export const guestTiming = '{ profile: wan, suspect: 6s, suspect_max: 8s }';
+
 /** Starting a process takes many times longer than on the host. */
 const commandTimeoutMs = 300_000;
 
@@ -70,6 +73,8 @@ export async function openInstalledKernelMachines(
         image: imageOf(node),
         ...(disk === undefined ? {} : { disk: diskOf(node) }),
         shared,
+        forwardsApi: true,
+        rebooted: () => void lab.power.turn('on', node),
       });
     },
     wire: async (machine) => second?.connect(machine, `10.8.0.${nodes.indexOf(machine.name) + 1}/24`),
@@ -110,6 +115,7 @@ export async function openInstalledKernelMachines(
     lab,
     client,
     shared,
+    ...(second === undefined ? {} : { secondNetwork: second }),
     sh: (node, script) => runAsRoot(node === 'client' ? client : lab.machine(node), script, commandTimeoutMs),
     reinstall: async (node) => {
       await lab.powerOff(node);

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Lab } from './cluster.ts';
 import { type Finished, run } from './command.ts';
 import type { Machine } from './namespaces.ts';
+import type { Network } from './network.ts';
 import { type BootOptions, machineFolder, SystemdMachine } from './systemd-machine.ts';
 import { armWatchdog, makeWatchdog, watchdogDevice } from './watchdog.ts';
 
@@ -58,6 +59,8 @@ export interface InstalledMachines extends AsyncDisposable {
   readonly client: Machine;
   /** A directory that all machines can read and write. */
   readonly shared: string;
+  /** The network of `eth1`, if the nodes have that interface. */
+  readonly secondNetwork?: Network;
   /** Runs a script as root on a node or on `client`, and stops at its first failure. Standard error is merged into the output. */
   sh(node: string, script: string): Promise<Finished>;
   /** Cuts the machine's power, and boots it with a blank disk and a freshly installed package. */

@@ -31,6 +31,8 @@ export interface KernelMachineOptions {
   readonly image?: string;
   /** A directory of the host that is mounted at the same path. */
   readonly shared?: string;
+  /** Called when the machine has shut down in order to reboot. */
+  readonly rebooted?: () => void;
 }
 
 /**
@@ -55,6 +57,8 @@ export class KernelMachine extends Machine {
   #power: Background | undefined;
   #relays: readonly Background[] = [];
   readonly #started = new Set<Background>();
+  /** Aborted when the machine loses power, because its connections then stay open without a response. */
+  #connections = new AbortController();
 
   constructor(name: string, options: KernelMachineOptions) {
     super(name);
@@ -63,6 +67,10 @@ export class KernelMachine extends Machine {
 
   override get isOn(): boolean {
     return this.#power !== undefined;
+  }
+
+  override get off(): Promise<unknown> {
+    return this.#power?.ended ?? Promise.resolve();
   }
 
   override get pid(): number {
@@ -128,8 +136,12 @@ export class KernelMachine extends Machine {
       { ...process.env, TMPDIR: '/dev/shm' },
     );
     this.#power = power;
-    void power.ended.then(() => {
-      if (this.#power === power) this.#power = undefined;
+    this.#connections = new AbortController();
+    power.process.once('close', () => {
+      if (this.#power !== power) return;
+      this.#power = undefined;
+      this.#disconnect();
+      if (said.some((line) => line.includes('reboot: Restarting system'))) this.#options.rebooted?.();
     });
     await until(
       `${this.name} boots`,
@@ -177,8 +189,13 @@ export class KernelMachine extends Machine {
     // Kill the init process of the guest's PID namespace, which takes all of the guest's processes with it.
     await tryRun(['pkill', '-KILL', '-P', String(parent)]);
     await power.ended;
-    for (const { process: one } of [...this.#relays, ...this.#started]) one.kill('SIGKILL');
+    this.#disconnect();
     await rm(join(this.#options.folder, 'uml'), { recursive: true, force: true });
+  }
+
+  #disconnect(): void {
+    this.#connections.abort();
+    for (const { process: one } of [...this.#relays, ...this.#started]) one.kill('SIGKILL');
   }
 
   override async plugIn(): Promise<void> {
@@ -205,6 +222,7 @@ export class KernelMachine extends Machine {
     const { stdout } = await tryRun(this.#shell(), {
       input: `${Buffer.from(script).toString('base64')}\n`,
       timeoutMs: options.timeoutMs ?? 60_000,
+      signal: this.#connections.signal,
     });
     const end = /\n?\nended with (\d+)\n$/u.exec(stdout);
     return end === null
@@ -223,14 +241,28 @@ export class KernelMachine extends Machine {
     });
     const script = [...wanted, `exec ${command.map(quoted).join(' ')} </dev/null 2>&1`].join('\n');
     const line = Buffer.from(script).toString('base64');
-    const background = start(['sh', '-c', `exec ${this.#shell().map(quoted).join(' ')} <<END\n${line}\nEND\n`], onLine);
+    return this.#track(
+      start(['sh', '-c', `exec ${this.#shell().map(quoted).join(' ')} <<END\n${line}\nEND\n`], onLine),
+    );
+  }
+
+  /** Starts a command that reads the standard input of the returned process. `onLine` receives its standard output. */
+  startInteractive(command: readonly string[], onLine: (line: string) => void): Background {
+    const onOutput = (line: string, stream: string): void => void (stream === 'stdout' && onLine(line));
+    const background = start(this.#shell(0), onOutput, process.env, 'pipe');
+    background.process.stdin?.write(`${Buffer.from(`exec ${command.map(quoted).join(' ')}`).toString('base64')}\n`);
+    return this.#track(background);
+  }
+
+  #track(background: Background): Background {
     this.#started.add(background);
     void background.ended.finally(() => this.#started.delete(background));
     return background;
   }
 
-  #shell(): readonly string[] {
-    return this.#atSwitch('socat', '-t', '100000', '-', `TCP:${this.#ends[1]}:${shellPort},connect-timeout=2`);
+  /** `lingerS` is how long the connection stays open after one side has closed it. */
+  #shell(lingerS = 100_000): readonly string[] {
+    return this.#atSwitch('socat', '-t', String(lingerS), '-', `TCP:${this.#ends[1]}:${shellPort},connect-timeout=2`);
   }
 }
 

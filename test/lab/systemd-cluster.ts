@@ -3,7 +3,9 @@ import { appendFileSync } from 'node:fs';
 import process from 'node:process';
 import type { Lab } from './cluster.ts';
 import { type Finished, until } from './command.ts';
+import { guestTiming, type KernelOptions, openInstalledKernelMachines } from './installed-kernel-machines.ts';
 import { type InstalledMachines, type InstallOptions, openInstalledMachines, runAsRoot } from './installed-machines.ts';
+import { KernelMachine } from './kernel-machine.ts';
 import { ManagementBoards } from './management-boards.ts';
 
 const commandTimeoutMs = 240_000;
@@ -34,6 +36,20 @@ export class SystemdCluster implements AsyncDisposable {
     install: InstallOptions = {},
   ): Promise<SystemdCluster> {
     return new SystemdCluster(await openInstalledMachines(debianPackage, nodes, { firmwareS, ...install }));
+  }
+
+  /** Like `open`, but each machine has its own kernel. `base` is their root file system. */
+  static async openWithKernels(
+    debianPackage: string,
+    base: string,
+    options: KernelOptions,
+    nodes: readonly string[] = ['n1', 'n2'],
+  ): Promise<SystemdCluster> {
+    return new SystemdCluster(await openInstalledKernelMachines(debianPackage, nodes, base, options));
+  }
+
+  get hasOwnKernels(): boolean {
+    return this.nodes.some((node) => this.lab.machine(node) instanceof KernelMachine);
   }
 
   get nodes(): readonly string[] {
@@ -85,12 +101,13 @@ export class SystemdCluster implements AsyncDisposable {
     const init = `systole cluster init --name ${name} --address ${this.lab.address(first)} --nodes ${members.join()} ${quorum} ${options}`;
     const [token] = /systole1\.\S+/u.exec(await this.sh(first, init)) ?? [];
     for (const node of others) await this.sh(node, `systole cluster join ${token} --address ${this.lab.address(node)}`);
-    const start = `echo 'timing: { profile: ${profile} }' >>/etc/systole/systole.yaml; systole cluster enable; systole cluster start`;
+    const timing = this.hasOwnKernels ? guestTiming : `{ profile: ${profile} }`;
+    const start = `echo 'timing: ${timing}' >>/etc/systole/systole.yaml; systole cluster enable; systole cluster start`;
     await Promise.all(members.map((node) => this.sh(node, start)));
     await this.sh(first, 'systole cluster wait_for_startup');
   }
 
-  async configure(text: string, node = 'n1'): Promise<void> {
+  async configure(text: string, node = this.nodes[0] ?? ''): Promise<void> {
     await this.sh(node, `systole --wait configure <<'END'\n${text}\ncommit\nEND`);
   }
 
@@ -109,9 +126,10 @@ export class SystemdCluster implements AsyncDisposable {
   }
 
   async reboot(node: string): Promise<void> {
-    const { pid } = this.lab.machine(node);
+    let wasOff = false;
+    void this.lab.machine(node).off.then(() => (wasOff = true));
     await this.trySh(node, 'systemctl reboot');
-    const hasRebooted = (): boolean => this.lab.machine(node).isOn && this.lab.machine(node).pid !== pid;
+    const hasRebooted = (): boolean => wasOff && this.lab.machine(node).isOn;
     await until(`${node} has rebooted`, hasRebooted, commandTimeoutMs, 500);
     await this.hasJoined(node);
   }

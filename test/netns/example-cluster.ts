@@ -11,7 +11,12 @@ import { describe, expect, onTestFailed, vi } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import type { Finished } from '../lab/command.ts';
 import { debianRoot } from '../lab/debian-roots.ts';
-import { type KernelOptions, labPackages, openInstalledKernelMachines } from '../lab/installed-kernel-machines.ts';
+import {
+  guestTiming,
+  type KernelOptions,
+  labPackages,
+  openInstalledKernelMachines,
+} from '../lab/installed-kernel-machines.ts';
 import { type InstalledMachines, type InstallOptions, openInstalledMachines } from '../lab/installed-machines.ts';
 import { ManagementBoards } from '../lab/management-boards.ts';
 import { buildDebianPackage } from '../support/build.ts';
@@ -50,9 +55,6 @@ export interface ExampleOptions {
 
 /** Without this delay, a fenced node could be back before the fence agent has exited, which a real server never is. */
 const firmwareS = 10;
-
-/** A guest kernel has one slow CPU, and stalls for seconds on a busy host. */
-const guestTiming = 'timing: { profile: wan, suspect: 6s, suspect_max: 8s }';
 
 let debianPackage: Promise<string> | undefined;
 
@@ -161,7 +163,7 @@ export class ExampleCluster implements AsyncDisposable {
     await Promise.all(
       others.map((node) => this.sh(node, `systole cluster join ${token} --address ${this.lab.address(node)}`)),
     );
-    const { kernels, timing: line = kernels && guestTiming } = this.#options;
+    const { kernels, timing: line = kernels && `timing: ${guestTiming}` } = this.#options;
     const timing = line === undefined ? '' : `echo '${line}' >>/etc/systole/systole.yaml\n`;
     await Promise.all(members.map((node) => this.sh(node, `${timing}systole cluster enable; systole cluster start`)));
     await this.sh(first, 'systole cluster wait_for_startup');

@@ -45,6 +45,18 @@ const signal = ({ cluster, observer, active }: Scene, name: string, pids: readon
 const processesOf = ({ observer, active }: Scene, pattern: RegExp | undefined): readonly number[] =>
   pattern === undefined ? [] : observer.processes(active, pattern);
 
+function crash(scene: Scene): Promise<unknown> {
+  const { inKernel, mainProcess } = scene.setup;
+  if (inKernel !== undefined) return scene.cluster.sh(scene.active, inKernel.crash);
+  return signal(scene, 'KILL', processesOf(scene, mainProcess).slice(0, 1));
+}
+
+function freeze(scene: Scene): Promise<unknown> {
+  const { inKernel, mainProcess, worker } = scene.setup;
+  if (inKernel !== undefined) return scene.impose([scene.active], inKernel.hang);
+  return signal(scene, 'STOP', [...processesOf(scene, mainProcess), ...processesOf(scene, worker)]);
+}
+
 async function errorsEverywhere({ cluster, setup, impose }: Scene, durationMs: number): Promise<void> {
   const end = await impose(cluster.nodes, setup.errors);
   await sleep(durationMs);
@@ -105,7 +117,7 @@ async function longAbsence({ cluster, setup, standby, serviceWorks, reportsLostR
 export const faults: readonly Fault[] = [
   {
     name: 'process killed',
-    inject: (scene) => signal(scene, 'KILL', processesOf(scene, scene.setup.mainProcess).slice(0, 1)),
+    inject: crash,
   },
   {
     name: 'one worker killed',
@@ -158,11 +170,7 @@ export const faults: readonly Fault[] = [
   },
   {
     name: 'frozen',
-    inject: (scene) =>
-      signal(scene, 'STOP', [
-        ...processesOf(scene, scene.setup.mainProcess),
-        ...processesOf(scene, scene.setup.worker),
-      ]),
+    inject: freeze,
   },
   { name: 'errors on one node', inject: ({ setup, active, impose }) => impose([active], setup.errors) },
   {

@@ -1,7 +1,7 @@
 /** Watches a service from outside, through a client and each machine's process table. It never asks the cluster. */
-import { readdirSync, readFileSync } from 'node:fs';
 import type { Background } from '../lab/command.ts';
 import type { Lab } from '../lab/cluster.ts';
+import { type MachineView, viewOf } from './machine-view.ts';
 import { serviceAddress, type Setup } from './setup.ts';
 
 const sampleEveryMs = 250;
@@ -43,6 +43,7 @@ export class Observer implements Disposable {
   readonly #setup: Setup;
   readonly #address: string;
   readonly #clients: Background[] = [];
+  readonly #views = new Map<string, MachineView>();
   readonly #timer: NodeJS.Timeout;
 
   constructor(lab: Lab, setup: Setup) {
@@ -62,7 +63,7 @@ export class Observer implements Disposable {
           this.probes.push({ at: performance.now(), node, number, state: state as Probe['state'] }),
         );
     }
-    this.#timer = setInterval(() => this.samples.push({ at: performance.now(), copies: this.copies() }), sampleEveryMs);
+    this.#timer = setTimeout(() => void this.#sample(), sampleEveryMs);
   }
 
   /** Repeats a script on the client. It must print `$n` and its result. */
@@ -87,16 +88,28 @@ export class Observer implements Disposable {
     if (this.#setup.standby === undefined && this.#setup.hasReplicas !== true)
       return this.#lab.nodes.map(copyOn).filter(({ pid }) => pid !== undefined);
     // The second pass excludes a node that has released the address during the first.
-    const hasAddress = (node: string): boolean => this.#hasAddress(node);
+    const hasAddress = (node: string): boolean => this.#view(node).hasAddress(this.#address);
     return this.#lab.nodes.filter(hasAddress).filter(hasAddress).map(copyOn);
   }
 
-  #hasAddress(node: string): boolean {
-    const machine = this.#lab.machine(node);
-    if (!machine.isOn) return false;
-    return unlessGone(() => readFileSync(`/proc/${machine.pid}/net/fib_trie`, 'utf8'), '').includes(
-      `-- ${this.#address}\n`,
-    );
+  #view(node: string): MachineView {
+    const view = this.#views.get(node) ?? viewOf(this.#lab.machine(node));
+    this.#views.set(node, view);
+    return view;
+  }
+
+  /** Machines with their own kernel respond at different moments, so two copies overlap only if a second look finds both again. */
+  async #sample(): Promise<void> {
+    const look = async (): Promise<readonly Copy[]> => {
+      await Promise.all(this.#lab.nodes.map((node) => this.#view(node).refresh()));
+      return this.copies();
+    };
+    const first = await look();
+    const confirmed = async (): Promise<readonly Copy[]> =>
+      (await look()).filter((copy) => first.some(({ node }) => node === copy.node));
+    const copies = first.length > 1 ? await confirmed() : first;
+    this.samples.push({ at: performance.now(), copies });
+    this.#timer.refresh();
   }
 
   /** When all standbys were last seen ready to take over. Without standbys, that is now. */
@@ -115,17 +128,8 @@ export class Observer implements Disposable {
   }
 
   processes(node: string, pattern: RegExp): readonly number[] {
-    const machine = this.#lab.machine(node);
-    if (!machine.isOn) return [];
-    const proc = `/proc/${machine.pid}/root/proc`;
-    const pids = unlessGone(() => readdirSync(proc), []).filter((name) => /^\d+$/u.test(name));
-    // Until a booting machine has changed its root, it may still see the host's processes.
-    if (!unlessGone(() => readFileSync(`${proc}/1/comm`, 'utf8'), '').startsWith('systemd')) return [];
-    return pids
-      .filter((pid) =>
-        pattern.test(unlessGone(() => readFileSync(`${proc}/${pid}/cmdline`, 'utf8'), '').replaceAll('\0', ' ')),
-      )
-      .map(Number)
+    return [...this.#view(node).commands()]
+      .flatMap(([pid, command]) => (pattern.test(command) ? [pid] : []))
       .toSorted((a, b) => a - b);
   }
 
@@ -136,19 +140,9 @@ export class Observer implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
     for (const client of this.#clients) client.process.kill('SIGKILL');
   }
 }
 
 const quietly = (script: string): string => `(${script}) >/dev/null 2>&1`;
-
-/** A process, or a whole machine, may disappear at any moment. */
-function unlessGone<T>(read: () => T, fallback: T): T {
-  try {
-    return read();
-  } catch (error) {
-    if (['ENOENT', 'ESRCH', 'EACCES', 'EINVAL'].includes((error as NodeJS.ErrnoException).code ?? '')) return fallback;
-    throw error;
-  }
-}

@@ -1,4 +1,5 @@
 /** What a published recipe or example supplies to the service fault table. Scripts run as root in a shell. */
+import type { KernelOptions } from '../lab/installed-kernel-machines.ts';
 import type { InstallOptions } from '../lab/installed-machines.ts';
 import type { SystemdCluster } from '../lab/systemd-cluster.ts';
 
@@ -33,6 +34,10 @@ export interface Replication {
 export interface Setup {
   /** The name of the recipe or example. */
   readonly name: string;
+  /** If this is a further column of a recipe or example: the name of that, which `name` then differs from. */
+  readonly variantOf?: string;
+  /** Gives each node its own kernel, and a minimal Debian with these packages instead of the host's programs. */
+  readonly kernels?: Pick<KernelOptions, 'disk' | 'hasSecondNetwork'> & { readonly packages: readonly string[] };
   /** The default is n1 and n2. */
   readonly nodes?: readonly string[];
   /** How the machines are installed, if they need other packages than the host's. */
@@ -64,6 +69,8 @@ export interface Setup {
   readonly mainProcess: RegExp;
   /** Matches the command line of a process that the main process replaces by itself. */
   readonly worker?: RegExp;
+  /** For a service in the kernel, which signals do not reach: what takes the place of killing and of freezing it. */
+  readonly inKernel?: { readonly crash: string; readonly hang: Condition };
   /** Makes the service on a node return errors without exiting. */
   readonly errors: Condition;
   /** Keeps the service from starting on a node. */

@@ -65,7 +65,10 @@ class Trial {
       `resource cleanup ${resource}`,
       `resource start ${resource}`,
     ];
-    await this.#cluster.trySh('n1', steps.map((step) => `timeout 100 systole --wait ${step} || :`).join('\n'));
+    await this.#cluster.trySh(
+      this.#cluster.memberFor(undefined),
+      steps.map((step) => `timeout 100 systole --wait ${step} || :`).join('\n'),
+    );
     await this.awaitStart();
   }
 

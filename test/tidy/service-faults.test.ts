@@ -12,7 +12,8 @@ import { root } from '../support/repository.ts';
 test('every recipe and example has a set-up, or a reason why not', () => {
   const examples = readdirSync(join(root, 'examples'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
   const published = new Set([...recipes, ...examples].map(({ name }) => name));
-  expect([...setups.map(({ name }) => name), ...Object.keys(leftOut)].toSorted()).toEqual([...published].toSorted());
+  const columns = new Set(setups.map(({ name, variantOf }) => variantOf ?? name));
+  expect([...columns, ...Object.keys(leftOut)].toSorted()).toEqual([...published].toSorted());
 });
 
 test('every known failure names a cell', () => {
