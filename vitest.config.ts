@@ -117,6 +117,7 @@ const alone = [
   'self-fencing',
   'shared-volume-group',
   'starvation',
+  'upgrade-packages',
 ].map((name) => `test/netns/${name}.test.ts`);
 
 const rootProject = (name: string, include: readonly string[], more: object) => ({

@@ -67,14 +67,14 @@ describe('a cluster whose fence devices cannot be trusted', skipIf(notHere), () 
     expect(deaf.status).toContain(`${deaf.first} was fenced by power2`);
     expect(deaf.status).toContain(lie);
 
-    const stopped = await strike('hangs', (node) => lab.signalDaemon(node, 'STOP'));
-    expect(stopped.history).toContain('timed out after 4000 ms');
+    const stopped = await strike('dies', (node) => lab.signalDaemon(node, 'STOP'));
+    expect(stopped.history).toContain('the agent was killed by SIGKILL');
 
-    // Two operators fence a healthy node at the same time.
-    const asked = await strike('dies', (node, rest) =>
+    // Two operators fence a healthy node at the same time. The hung device keeps the first request open until the second arrives.
+    const asked = await strike('hangs', (node, rest) =>
       Promise.all(rest.map((other) => lab.systole(other, 'node', 'fence', node))),
     );
-    expect(asked.history).toContain('the agent was killed by SIGKILL');
+    expect(asked.history).toContain('timed out after 4000 ms');
     expect(asked.resets).toBe(1);
   }, 300_000);
 

@@ -1,6 +1,6 @@
 /** The `postgresql` example, set up by the steps in its README. Each node has its own data disk. */
 import { globSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { until } from '../../lab/command.ts';
 import { addDataDisks, dataDiskNeeds } from '../../lab/data-disks.ts';
 import type { SystemdCluster } from '../../lab/systemd-cluster.ts';
@@ -8,7 +8,6 @@ import { perform, sectionOf, stepsOf } from '../../netns/manual-steps.ts';
 import { read, root } from '../../support/repository.ts';
 import { serviceAddress, type Setup } from '../setup.ts';
 
-const example = 'examples/postgresql';
 const settings = '/etc/postgresql/15/main';
 const dataDirectory = '/var/lib/postgresql';
 const login = 'PGPASSWORD=secret PGCONNECT_TIMEOUT=2 PGSSLMODE=disable';
@@ -26,7 +25,9 @@ done | sed '$a CHECKPOINT;' | ${login} ${client} >/dev/null`;
 const forLab = (text: string): string =>
   text.replaceAll(/^apt install .*$/gmu, '').replaceAll('10.77.2.', '10.77.0.20');
 
-async function configure(cluster: SystemdCluster): Promise<void> {
+/** Follows the example in a checkout, which may be that of an earlier release. */
+export async function setUpPair(cluster: SystemdCluster, checkout = root): Promise<void> {
+  const example = relative(root, join(checkout, 'examples/postgresql'));
   for (const file of globSync('*.crm', { cwd: join(root, example) }))
     await cluster.onAll(`cat >/${file} <<'END'\n${forLab(read(join(example, file)))}END`);
   await perform(stepsOf(sectionOf(join(example, 'README.md'), 'Set up')), {
@@ -58,7 +59,7 @@ export const postgresql: Setup = {
     // Installing the package starts the server.
     await cluster.onAll('systemctl enable --now postgresql postgresql@15-main');
   },
-  configure,
+  configure: setUpPair,
   resource: 'database',
   request: `${psql} "INSERT INTO orders VALUES ($n)"`,
   readBack: `${psql} 'SELECT number FROM orders'`,

@@ -1,0 +1,141 @@
+/** The package of release 0.5.0 is upgraded as the manual describes it, under a client: with a database, and with a real watchdog. */
+import { copyFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import process from 'node:process';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
+import { debianRoot } from '../lab/debian-roots.ts';
+import { labPackages, openInstalledKernelMachines } from '../lab/installed-kernel-machines.ts';
+import { type Fault, faults } from '../service-faults/faults.ts';
+import type { Setup } from '../service-faults/setup.ts';
+import { postgresql, setUpPair } from '../service-faults/setups/postgresql.ts';
+import { runFaults } from '../service-faults/trial.ts';
+import { buildDebianPackage, buildReleased, withoutRelease } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
+import { address, notHere } from './cluster.ts';
+import { commonPackages } from './example-cluster.ts';
+import { blocksIn } from './manual-steps.ts';
+
+const guide = 'docs/how-to/upgrade.md';
+const members = ['n1', 'n2'];
+
+const echoService = `
+printf '[Service]\\nExecStart=socat TCP-LISTEN:7,fork,reuseaddr PIPE\\n' >/etc/systemd/system/echo.service
+systemctl daemon-reload`;
+/** User-mode Linux has a /dev/watchdog of its own, and its machines stall for seconds on a busy host. */
+const armWatchdog = `
+echo 'timing: { profile: wan, suspect: 6s, suspect_max: 8s }' >>/etc/systole/systole.yaml
+modprobe softdog nowayout=0
+systole sbd configure watchdog-device=/dev/watchdog1 watchdog-timeout=15s`;
+const startArbiter = `
+install -D -m 600 web.key /etc/systole/web.key
+echo 'clusters: [{ name: web, key: web.key }]' >/etc/systole/arbiter.yaml
+systemctl enable --now systole-arbiter`;
+const resources = `
+primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 nic=eth0 op monitor interval=30s timeout=60s
+primitive echo systemd:echo op monitor interval=30s timeout=60s
+group service address echo
+location service-prefers-n2 service 50: n2
+property fencing-watchdog-timeout=30s
+`;
+
+const eventually = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 240_000, interval: 1000 });
+
+describe('the package of 0.5.0', { ...skipIf(tooSlow, notHere, await withoutRelease()), timeout: 1_800_000 }, () => {
+  let oldPackage: string;
+  let newPackage: string;
+  beforeAll(async () => {
+    oldPackage = (await buildReleased('856b967f')).debianPackage;
+    newPackage = await buildDebianPackage();
+  }, 600_000);
+
+  test(
+    'is upgraded under a PostgreSQL pair, which loses no row and then recovers without an operator',
+    skipIf(needs('ipmi_sim', 'fence_ipmilan', ...postgresql.needs).unmet),
+    async () => {
+      const setup: Setup = {
+        ...postgresql,
+        install: async (cluster, cleanUp) => {
+          // The lab only links a package, and apt must know it.
+          await cluster.onAll(
+            `rm /usr/lib/systole; apt-get install -y ${oldPackage}; cp ${newPackage} /root/systole.deb`,
+          );
+          await postgresql.install(cluster, cleanUp);
+        },
+        configure: (cluster) => setUpPair(cluster, dirname(oldPackage)),
+      };
+      const steps: readonly Fault[] = [
+        {
+          name: 'rolling upgrade',
+          inject: async ({ cluster }) => {
+            await cluster.onAll(blocksIn(guide, 'Upgrade Systole').join('\n'));
+            const version = await cluster.sh(
+              'n1',
+              'systole cluster diff >/dev/null; dpkg-deb --field /root/systole.deb Version',
+            );
+            expect(JSON.parse(await cluster.sh('n1', 'systole --json status'))).toMatchObject({ version, fencing: [] });
+          },
+        },
+        { name: 'automatic rejoin', inject: ({ cluster, active }) => cluster.sh(active, 'systole postgresql setup') },
+        ...faults.filter(({ name }) => /^power cut|^then the other/u.test(name)),
+      ];
+      expect(steps).toHaveLength(4);
+      for await (const { fault, outageMs, violations } of runFaults(setup, steps, oldPackage)) {
+        process.stdout.write(`${fault}: requests failed for ${Math.round(outageMs)} ms\n`);
+        expect(violations, fault).toEqual({});
+      }
+    },
+  );
+
+  test(
+    'is upgraded under a real watchdog, which resets no node until one hangs',
+    skipIf(needs('/usr/bin/linux.uml', 'debootstrap').unmet),
+    async () => {
+      const base = await debianRoot(commonPackages(), labPackages);
+      await using machines = await openInstalledKernelMachines(oldPackage, [...members, 'n3'], base, { only: members });
+      const { lab, shared } = machines;
+      copyFileSync(newPackage, join(shared, basename(newPackage)));
+      const sh = async (node: string, script: string): Promise<string> => {
+        const { code, stdout } = await machines.sh(node, `cd ${shared}\n${script}`);
+        expect(code, `${node}: ${script}\n${stdout}`).toBe(0);
+        return stdout;
+      };
+      const onMembers = (script: string): Promise<string[]> => Promise.all(members.map((node) => sh(node, script)));
+      await sh(
+        'n1',
+        `systole cluster init --name web --nodes n1,n2 --address ${lab.address('n1')}
+        systole cluster token >token
+        systole-arbiter derive --cluster web --key /etc/systole/key >web.key`,
+      );
+      await sh('n2', `systole cluster join --token-file token --address ${lab.address('n2')}`);
+      await sh('n3', startArbiter);
+      await onMembers(`${echoService}\n${armWatchdog}\nsystole cluster start`);
+      await sh('n1', `systole cluster wait_for_startup 200; systole quorum device add arbiter ${lab.address('n3')}`);
+      await sh('n1', `systole --wait configure <<END\n${resources}commit\nEND`);
+      const boots = await onMembers('cat /proc/sys/kernel/random/boot_id');
+      // One connection lasts for the whole upgrade, so any restart or move would end it.
+      let echoes = 0;
+      lab.client.start(['sh', '-c', `while sleep 0.5; do echo ping; done | socat - TCP:${address}:7`], (line) => {
+        if (line === 'ping') echoes += 1;
+      });
+      await eventually(() => expect(echoes).toBeGreaterThan(0));
+
+      const [install = '', ...restart] = blocksIn(guide, 'Upgrade without moving services');
+      await sh('n3', `${install}\nsystemctl restart systole-arbiter`);
+      for (const node of members) await sh(node, [install, ...restart].join('\n').replaceAll('n1', node));
+
+      await sh('n1', 'systole cluster diff');
+      for (const status of await onMembers('systole sbd status')) expect(status).toContain('armed, 15 s');
+      expect(await onMembers('cat /proc/sys/kernel/random/boot_id')).toEqual(boots);
+      const echoesSoFar = echoes;
+      await eventually(() => expect(echoes).toBeGreaterThan(echoesSoFar));
+
+      await sh('n2', 'systemctl kill --signal=STOP systoled');
+      // A guest kernel exits when it is reset.
+      await eventually(() => expect(lab.machine('n2').isOn).toBe(false));
+      await eventually(async () =>
+        expect(await sh('client', `echo ping | socat -t 5 - TCP:${address}:7`)).toBe('ping\n'),
+      );
+    },
+  );
+});
