@@ -255,7 +255,7 @@ export class FakeDaemon {
     app.get(consoleRoutes.node, ({ json }) =>
       json({
         addresses: ['10.0.0.1'],
-        version: '0.5.0',
+        version: '0.6.0',
         bootedAt: Date.now() - 86_400_000,
         links: [{ peer: 'n1', link: 0, isUp: true, rttMs: 0.2, loss: 0 }],
         unlike: [],

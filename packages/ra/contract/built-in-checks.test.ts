@@ -51,9 +51,13 @@ test.for([
   ['echo unavailable: no license; exit 190', checkExitCode.degraded, 'unavailable: no license'],
   ['echo 190 files are missing; exit 190', checkExitCode.failed, 'exit code 190: 190 files are missing'],
   ['echo degraded: the queue is long; exit 1', checkExitCode.failed, 'exit code 1: degraded: the queue is long'],
-] as const)('avoiding a recovery takes both the exit code and the prefix: %s', slow, async ([command, code, reason]) => {
-  expect(await check(command)).toMatchObject({ code, stderr: `ocf-exit-reason:${reason}\n` });
-});
+] as const)(
+  'avoiding a recovery takes both the exit code and the prefix: %s',
+  slow,
+  async ([command, code, reason]) => {
+    expect(await check(command)).toMatchObject({ code, stderr: `ocf-exit-reason:${reason}\n` });
+  },
+);
 
 test('a full disk is named, and causes no recovery', slow, async () => {
   const df = (free: number): string => `echo header; echo disk 900000 ${900_000 - free} ${free} 50% /`;
