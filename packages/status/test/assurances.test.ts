@@ -44,8 +44,8 @@ describe('a service that is down', () => {
     ['the disk is almost full', survives],
   ])('is reported only if a degraded monitor says so: %s', async ([reason = '', summary]) => {
     const { report } = factsOf(cluster([fence, ...web]));
-    const degraded = [{ resource: 'web', node: 'n1', reason }];
-    expect((await analyze(cluster([fence, ...web]), { report: { ...report, degraded } })).summary).toBe(summary);
+    const degraded = { ...report, degraded: [{ resource: 'web', node: 'n1', reason }] };
+    expect((await analyze(cluster([fence, ...web]), { report: degraded })).summary).toBe(summary);
   });
 
   test.for([
