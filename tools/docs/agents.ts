@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { parseDescription, renderAgent } from '@systole/ra';
-import { read, root } from '../../test/support/repository.ts';
+import { parseDescription } from '@systole/ra';
+import { root } from '../../test/support/repository.ts';
 import { blocks, code, plain, type Sections, sentence, table } from './markdown.ts';
 
 export function agentSections(): Sections {
@@ -20,17 +20,11 @@ export function agentSections(): Sections {
   return { agents: blocks(...resourceAgents, ...fenceAgents) };
 }
 
-/** The manual's sample agent is the one that `systole ra new` writes. */
-export function templateSections(): Sections {
-  const agent = { name: 'mydaemon', template: 'shell', isPromotable: false } as const;
-  return { template: `\`\`\`sh\n${renderAgent(agent, (file) => read(`packages/ra/templates/${file}`))}\`\`\`` };
-}
-
 function describe(agent: string, path: string, args: readonly string[]): string {
   const env = { PATH: process.env['PATH'], OCF_ROOT: '/usr/lib/ocf' };
   const parsed = parseDescription(execFileSync(join(root, path), args, { encoding: 'utf8', env }));
   if (!parsed.ok) throw new Error(`${path}: ${parsed.error}`);
-  const { shortDescription, longDescription, parameters, actions } = parsed.value;
+  const { shortDescription, longDescription, parameters } = parsed.value;
   // The cluster sets the action and target of a fence agent.
   const configurable = parameters.filter(
     ({ name }) => !(agent.startsWith('stonith:') && ['action', 'plug'].includes(name)),
@@ -41,11 +35,9 @@ function describe(agent: string, path: string, args: readonly string[]): string 
     parameter.isRequired ? 'Required' : parameter.default ? code(parameter.default) : 'None',
     sentence(plain(parameter.longDescription || parameter.shortDescription)),
   ]);
-  const names = new Set(actions.map(({ name }) => code(name)));
   return blocks(
     `## ${agent}`,
     sentence(plain(longDescription || shortDescription).replaceAll(/^[ \t]+/gmu, '')),
     rows.length === 0 ? '' : table(['Parameter', 'Values', 'Default', 'Description'], rows),
-    `Actions: ${[...names].join(', ')}.`,
   );
 }

@@ -14,10 +14,7 @@ import type { Option } from '../../packages/cli/src/shell/command-options.ts';
 export function commandSections(): Sections {
   const entries = root.children.filter(isOffered);
   return {
-    overview: table(
-      ['Command', 'Description'],
-      entries.map(({ word, summary }) => [`[${code(word)}](#${word})`, sentence(plain(summary))]),
-    ),
+    overview: `The commands are ${entries.map(({ word }) => `[${code(word)}](#${word})`).join(', ')}.`,
     options: optionTable(optionHelp),
     commands: blocks(...entries.map((entry) => describe(entry, []))),
   };
@@ -35,9 +32,12 @@ function describe(entry: Command | Level, path: readonly string[]): string {
     return blocks(introduction, optionTable(entry.options ?? []), ...children);
   }
   const { details = '', options = [], examples = [] } = entry;
+  const usages = usageOf(path, entry);
+  // Without arguments, the usage would only repeat the heading.
+  const hasArguments = usages.some((usage) => usage !== words.join(' '));
   return blocks(
     introduction,
-    codeBlock(usageOf(path, entry).map((usage) => `systole ${usage}`)),
+    hasArguments ? codeBlock(usages.map((usage) => `systole ${usage}`)) : '',
     prose(details),
     optionTable(options),
     examples.length === 0 ? '' : blocks(examples.length === 1 ? 'Example:' : 'Examples:', codeBlock(examples)),

@@ -34,9 +34,9 @@ export function httpSections(): Sections {
       routes.map(({ method, path, summary, parameters }) => [
         code(`${method} ${path}`),
         sentence(summary),
-        Object.entries(parameters?.descriptions ?? {})
-          .map(([name, description]) => `${code(name)}: ${description}`)
-          .join(' '),
+        Object.keys(parameters?.descriptions ?? {})
+          .map(code)
+          .join(', '),
       ]),
     );
   const routes = Object.values<Route>(routeTable);

@@ -21,13 +21,18 @@ const tables: Readonly<Record<string, OptionTable>> = {
   'Node attributes': nodeAttributes,
 };
 
+const otherActions =
+  'The actions `off`, `on`, `list`, `monitor` and `status` have the same three parameters as `reboot`, such as `pcmk_off_action`, ' +
+  '`pcmk_monitor_timeout` and `pcmk_status_retries`.';
+
 export function optionSections(): Sections {
   const supported = Object.entries(tables).map(([title, options]) => {
     const offered = offeredNames(options);
     const rows = Object.entries(options).flatMap(([name, option]) =>
-      offered.includes(name) ? [row(name, option)] : [],
+      offered.includes(name) ? rowsOf(name, option) : [],
     );
-    return blocks(`## ${title}`, table(['Name', 'Values', 'Default', 'Description'], rows));
+    const note = options === fenceParameters ? otherActions : '';
+    return blocks(`## ${title}`, table(['Name', 'Values', 'Default', 'Description'], rows), note);
   });
   const unsupported = Object.entries(tables).flatMap(([title, options]) =>
     Object.entries(options).flatMap(([name, { unsupported: reason }]) =>
@@ -42,6 +47,12 @@ export function optionSections(): Sections {
     unsupported: table(['Name', 'Kind', 'Reason'], unsupported),
     recorded: table(['Name', 'Description'], recorded),
   };
+}
+
+/** Each action of a fence device has the same three parameters, so those of `reboot` represent all of them. */
+function rowsOf(name: string, option: OptionDefinition): readonly Row[] {
+  const isOtherAction = /^pcmk_(?:off|on|list|monitor|status)_(?:action|timeout|retries)$/u.test(name);
+  return isOtherAction ? [] : [row(name, option)];
 }
 
 function row(name: string, option: OptionDefinition): Row {

@@ -4,7 +4,7 @@
  */
 import { generatedExamples } from './examples.ts';
 import { read } from '../../test/support/repository.ts';
-import { agentSections, templateSections } from './agents.ts';
+import { agentSections } from './agents.ts';
 import { commandSections } from './commands.ts';
 import { eventSections } from './events.ts';
 import { exitCodeSections } from './exit-codes.ts';
@@ -23,7 +23,6 @@ const page = (name: string, sections: () => Sections): readonly [string, () => s
 export const generatedFiles: ReadonlyMap<string, () => string> = new Map([
   ...generatedExamples,
   page('agents', agentSections),
-  ['docs/how-to/agents.md', () => fill('docs/how-to/agents.md', templateSections())],
   page('commands', commandSections),
   page('configuration', settingSections),
   page('events', eventSections),
