@@ -21,6 +21,7 @@ export {
   topOf,
 } from './observe/cluster-state.ts';
 export { operationTimeoutMs } from './configuration/operations.ts';
+export { lacksFencing } from './configuration/options.ts';
 export { parametersOn } from './configuration/parameters.ts';
 export { readConstraints } from './constraints/read-constraints.ts';
 export { ticketUses } from './constraints/ticket-dependents.ts';

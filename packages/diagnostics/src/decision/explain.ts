@@ -9,6 +9,7 @@ import {
   type Decision,
   explain,
   isToBeStopped,
+  lacksFencing,
   type PrimitiveInstance,
   primitivesOf,
   topOf,
@@ -89,7 +90,7 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
   const found: string[] = [];
   if (!clusterState.hasQuorum && clusterState.options.noQuorumPolicy !== 'ignore' && !instance.isStateless)
     found.push(`this partition has no quorum (no-quorum-policy is ${clusterState.options.noQuorumPolicy})`);
-  if (clusterState.options.isFencingEnabled && !clusterState.options.hasFencing && !instance.isStateless)
+  if (lacksFencing(clusterState.options) && !instance.isStateless)
     found.push('fencing is enabled but no fence device is configured, so only stateless resources will be started');
   if (clusterState.options.isMaintenance)
     found.push('the cluster is in maintenance mode; to end it: systole maintenance off');
