@@ -33,6 +33,13 @@ export class SystoleError extends Error {
   }
 }
 
+/** The message of a `timedOut` error: why there was no result, and after a semicolon, what that means for the caller. */
+export const timeoutMessage = (cause: string, consequence = 'the outcome is unknown'): string =>
+  `${cause}; ${consequence}`;
+
+/** The cause in a `timeoutMessage`. The API carries only the text, which has the same form in earlier releases. */
+export const timeoutCause = (message: string): string => message.replace(/;.*$/u, '');
+
 /** Runs `act`, and rethrows any error as a SystoleError with the message `CONTEXT: ORIGINAL MESSAGE`. */
 export function withErrorContext<Value>(code: ErrorCode, context: string, act: () => Value): Value {
   try {

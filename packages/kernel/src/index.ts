@@ -9,6 +9,7 @@ export * from './defined.ts';
 export * from './diagnostic.ts';
 export * from './duration.ts';
 export * from './errors.ts';
+export * from './fencing-text.ts';
 export * from './is-json.ts';
 export * from './queue-usage.ts';
 export type * from './quorum-memory.ts';

@@ -9,6 +9,7 @@ import {
   exitReason,
   type HealthCheck,
 } from '@systole/ra';
+import { checkFailureReason } from '@systole/ra/health-check-reasons';
 import type { Execute, StartedWith } from './contract.ts';
 import { hasSucceeded } from './record.ts';
 import type { CheckFailure, ResourceState } from './resource.ts';
@@ -79,7 +80,7 @@ export function checkedResult(
   if (outcome.type !== 'timedOut' && !Object.values(checkExitCode).some((one) => one === code))
     return warn(`the health check could not run: ${reason}`);
   if (code === checkExitCode.degraded) return warn(reason);
-  const text = `health check failed: ${reason}`;
+  const text = checkFailureReason(reason);
   if (startedWith?.isUnhealthy === true) return warn(text);
   if (!isEnforced(run, startedWith))
     return warn(`the new health check has never passed, and would fail the next start: ${reason}`);

@@ -3,6 +3,7 @@ import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
 import { compilePattern } from './pattern.ts';
+import { timeoutReason } from './reasons.ts';
 import { bad, connectionFailure, good, tlsOptions, type CheckResult, type Target } from './result.ts';
 
 /** An optional request, and the expected response. */
@@ -127,7 +128,7 @@ export function converse(check: Check, target: Target): Promise<CheckResult> {
         step += 1;
       }
     };
-    const timer = setTimeout(() => done(bad(`no answer in ${check.timeoutMs} ms`)), check.timeoutMs);
+    const timer = setTimeout(() => done(bad(timeoutReason(check.timeoutMs))), check.timeoutMs);
     const socket = open(check, target, advance);
     socket.setEncoding('latin1');
     socket.on('error', (error) => done(bad(connectionFailure(error))));

@@ -8,6 +8,7 @@ import { connect as connectTls } from 'node:tls';
 import type { Check } from './check-line.ts';
 import { type Head, joinChunks, readHead } from './http-response.ts';
 import { compilePattern } from './pattern.ts';
+import { timeoutReason } from './reasons.ts';
 import { bad, connectionFailure, good, tlsOptions, type CheckResult, type Target } from './result.ts';
 
 /** Any part of the response beyond this size is ignored. */
@@ -81,7 +82,7 @@ export function checkHttp(check: Check, target: Target): Promise<CheckResult> {
         drainTimer = setTimeout(done, drainMs, judge(check, head, received));
       }
     });
-    const timer = setTimeout(() => done(bad(`no answer in ${check.timeoutMs} ms`)), check.timeoutMs);
+    const timer = setTimeout(() => done(bad(timeoutReason(check.timeoutMs))), check.timeoutMs);
     // A server that does not read the request resets the connection after its response.
     const closed = (reason: string): void => done(head === undefined ? bad(reason) : judge(check, head, received));
     socket.on('error', (error) => closed(connectionFailure(error)));

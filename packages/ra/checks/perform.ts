@@ -9,6 +9,7 @@ import { withDeadline } from './deadline.ts';
 import { checkHttp } from './http.ts';
 import { compilePattern } from './pattern.ts';
 import { killGraceMs, runCommandLine, runProgram, shellLine, stuckReason } from './program.ts';
+import { timeoutReason } from './reasons.ts';
 import { bad, good, type CheckResult, type Target } from './result.ts';
 import { splitWords } from './words.ts';
 
@@ -143,10 +144,7 @@ function exchange(
       socket.close();
       resolve(result);
     };
-    const timer = setTimeout(
-      () => done(passesAtTimeout ? good : bad(`no answer in ${check.timeoutMs} ms`)),
-      check.timeoutMs,
-    );
+    const timer = setTimeout(() => done(passesAtTimeout ? good : bad(timeoutReason(check.timeoutMs))), check.timeoutMs);
     socket.once('error', (error) => done(bad(error.message)));
     socket.on('message', (message) => {
       const result = judge(message);

@@ -1,6 +1,7 @@
 /** Runs the external programs of health checks, with a timeout. */
 import { spawn } from 'node:child_process';
 import { groupGone, isGroupStuck, withDeadline } from './deadline.ts';
+import { timeoutReason } from './reasons.ts';
 
 export interface Exit {
   /** Undefined if the program could not be started, timed out or was killed. */
@@ -54,7 +55,7 @@ export function runCommandLine(
 }
 
 export const stuckReason = (timeoutMs: number): string =>
-  `no answer in ${timeoutMs} ms; the check is stuck (check storage)`;
+  `${timeoutReason(timeoutMs)}; the check is stuck (check storage)`;
 
 /** Runs a program in its own process group, so that a timeout also kills its children. */
 export async function runProgram(
@@ -70,7 +71,7 @@ export async function runProgram(
   // On a busy machine, an ordinary program can also be slow to exit.
   const group = groups.get(key);
   const isStuck = group !== undefined && isGroupStuck(group);
-  return { code: undefined, why: isStuck ? stuckReason(timeoutMs) : `no answer in ${timeoutMs} ms` };
+  return { code: undefined, why: isStuck ? stuckReason(timeoutMs) : timeoutReason(timeoutMs) };
 }
 
 function run(
@@ -113,7 +114,7 @@ function run(
         const last = (output.stderr.trim() || output.stdout.trim()).split('\n').at(-1)?.slice(0, lineMax) ?? '';
         resolve({
           code: isLate || code === null ? undefined : code,
-          why: `${isLate ? `no answer in ${timeoutMs} ms` : ending}${last === '' ? '' : `: ${last}`}`,
+          why: `${isLate ? timeoutReason(timeoutMs) : ending}${last === '' ? '' : `: ${last}`}`,
         });
       };
       if (isLate && pid !== undefined) void groupGone(pid).then(finish);

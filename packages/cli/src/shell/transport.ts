@@ -3,7 +3,7 @@ import type { request } from 'node:http';
 import { userInfo } from 'node:os';
 import process from 'node:process';
 import type { Transport, TransportRequest } from '@systole/api';
-import { SystoleError } from '@systole/kernel';
+import { SystoleError, timeoutMessage } from '@systole/kernel';
 
 const TIMEOUT_MS = 40_000;
 
@@ -31,7 +31,7 @@ export function socketTransport(socketPath: string): Transport {
           outgoing.destroy(
             new SystoleError(
               'timedOut',
-              `no response from the daemon within ${Math.round(timeoutMs / 1000)} s; the outcome is unknown`,
+              timeoutMessage(`no response from the daemon within ${Math.round(timeoutMs / 1000)} s`),
             ),
           );
         }, timeoutMs);
@@ -73,7 +73,7 @@ function lostBeforeAnswer(error: Error, socketPath: string): Error {
   if (error instanceof SystoleError) return error;
   return new SystoleError(
     'timedOut',
-    `the daemon at ${socketPath} closed the connection before responding; the outcome is unknown`,
+    timeoutMessage(`the daemon at ${socketPath} closed the connection before responding`),
     {
       cause: error,
     },

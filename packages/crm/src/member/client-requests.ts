@@ -15,7 +15,7 @@ import {
   type ReplicaState,
   requestsClusterStop,
 } from '@systole/cib';
-import { unreachable } from '@systole/kernel';
+import { timeoutMessage, unreachable } from '@systole/kernel';
 import type { Answer, ClientRequest, CrmInput, CrmOptions } from '../contract/contract.ts';
 import { type ChangeMessage, clusterAuthor, type ControllerMessage } from '../contract/messages.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
@@ -148,7 +148,7 @@ export class ClientRequests {
         this.#refuse(
           waiting.requestId,
           'timedOut',
-          `a membership change interrupted the request and ${text}; the outcome is unknown`,
+          timeoutMessage(`a membership change interrupted the request and ${text}`),
         );
       else this.#refuse(waiting.requestId, 'conflict', text, { conflicts: how.conflict });
     } else if (waiting.message.type === 'change' && how.isTransitional) {
@@ -182,12 +182,7 @@ export class ClientRequests {
       this.#context.withdraw(messageId);
       this.#forget(messageId);
       if (outcome === 'applied') this.#unconfirmed = [...this.#unconfirmed, requestId];
-      else
-        this.#refuse(
-          requestId,
-          'timedOut',
-          'this node was disconnected after sending the request; the outcome is unknown',
-        );
+      else this.#refuse(requestId, 'timedOut', timeoutMessage('this node was disconnected after sending the request'));
     }
   }
 
@@ -198,7 +193,7 @@ export class ClientRequests {
       this.#refuse(
         requestId,
         'timedOut',
-        'the cluster continued from another copy of the CIB; check whether it contains the change',
+        timeoutMessage('the cluster continued from another copy of the CIB', 'check whether it contains the change'),
       );
     }
     this.#unconfirmed = [];
@@ -224,8 +219,7 @@ export class ClientRequests {
       const wasSent = this.#context.wasSent(messageId);
       this.#context.withdraw(messageId);
       this.#forget(messageId);
-      if (wasSent)
-        this.#refuse(requestId, 'timedOut', 'quorum was lost after the change was sent; the outcome is unknown');
+      if (wasSent) this.#refuse(requestId, 'timedOut', timeoutMessage('quorum was lost after the change was sent'));
       else
         this.#refuse(
           requestId,
@@ -237,7 +231,7 @@ export class ClientRequests {
       this.#refuse(
         requestId,
         'timedOut',
-        'quorum was lost while the change was being stored; it may or may not persist',
+        timeoutMessage('quorum was lost while the change was being stored', 'it may or may not persist'),
       );
     }
     this.#unconfirmed = [];
@@ -272,7 +266,7 @@ export class ClientRequests {
     if (waiting === undefined) return;
     this.#waiting.delete(messageId);
     this.#context.withdraw(messageId);
-    this.#refuse(waiting.requestId, 'timedOut', 'timed out waiting for the cluster to agree; the outcome is unknown');
+    this.#refuse(waiting.requestId, 'timedOut', timeoutMessage('timed out waiting for the cluster to agree'));
   }
 
   #change(requestId: string, request: Extract<ClientRequest, { type: 'change' }>): void {

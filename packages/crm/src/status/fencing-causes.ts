@@ -3,7 +3,7 @@
  * reason in attributes of the other members.
  */
 import { type Cib, fencingFailures, type NodeState, type OperationRecord, whyNotFenced } from '@systole/cib';
-import { describeOutcome } from '@systole/kernel';
+import { describeOutcome, failedOperationCause, isFailedOperationCause, lostNodeCause } from '@systole/kernel';
 import { nodeState, transientAttributes } from './node-state.ts';
 import { lastFailureId } from './operations.ts';
 
@@ -21,12 +21,12 @@ export function fencingCause(cib: Cib, node: string, at: number, reason = 'its s
   if (state.inCluster !== 'true') {
     const noted = notedCause(cib, node, at);
     // A failure that is no longer in the node's history caused an earlier fencing, from which it has since returned.
-    const isOutdated = failure === undefined && /^the \S+ of \S+ failed: /.test(noted ?? '');
+    const isOutdated = failure === undefined && isFailedOperationCause(noted ?? '');
     return noted === undefined || isOutdated ? absenceCause(cib, node) : noted;
   }
   return failure === undefined
     ? reason
-    : `the ${failure.operation} of ${failure.resource} failed: ${describeOutcome(failure.record)}`;
+    : failedOperationCause(failure.operation, failure.resource, describeOutcome(failure.record));
 }
 
 /** Why a node that is not a member is unclean. Only a node that was seen to disappear counts as lost. */
@@ -34,9 +34,7 @@ export function absenceCause(cib: Cib, node: string): string {
   const state = nodeState(cib, node);
   if (state?.inCluster === undefined)
     return 'it has not been seen since the cluster started, and may be running resources';
-  return state.expected === 'down'
-    ? 'it shut down gracefully, but left resources running'
-    : 'it was lost without shutting down, and its resources may still be running';
+  return state.expected === 'down' ? 'it shut down gracefully, but left resources running' : lostNodeCause;
 }
 
 /** The node's most relevant failure. A failed stop takes precedence over whatever failed before it. */

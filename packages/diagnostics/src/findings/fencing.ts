@@ -1,6 +1,6 @@
 /** Findings about fencing that is pending, has failed or has recently completed. */
 import type { FencingRow, NodeRow, StatusReport, StatusFinding } from '@systole/api';
-import { confirmedManually, sh } from '@systole/kernel';
+import { causeAfterFencing, confirmedManually, deviceOfAttempt, lostNodeCause, sh } from '@systole/kernel';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { certainlyOff, fenceAgain, fenceNow, forgetFencing, testDevice } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
@@ -52,10 +52,7 @@ export function absenceFindings(node: NodeRow, report: StatusReport, facts: Find
     ];
   }
   if (unclean) {
-    const what =
-      state === 'online'
-        ? 'it must be fenced'
-        : (node.uncleanReason ?? 'it was lost without shutting down, and its resources may still be running');
+    const what = state === 'online' ? 'it must be fenced' : (node.uncleanReason ?? lostNodeCause);
     return [
       {
         code: 'node.unclean',
@@ -156,7 +153,7 @@ export function fencingFindings(report: StatusReport, now: number, facts: Findin
     .flatMap((row): readonly StatusFinding[] => {
       const { target, action, startedAt, state, reason, cause, setbacks = [], devices } = row;
       const rest = { since: startedAt, about: { node: target } };
-      const because = cause === undefined ? {} : { cause: afterwards(cause) };
+      const because = cause === undefined ? {} : { cause: causeAfterFencing(cause) };
       const tests = devices.slice(0, 1).map(testDevice);
       if (state !== 'ok') {
         const pairAdvice = report.quorum.device === undefined ? facts.pairAdvice : undefined;
@@ -187,8 +184,7 @@ export function fencingFindings(report: StatusReport, now: number, facts: Findin
           },
         ];
       }
-      // Each failed attempt starts with the name of the device.
-      const failed = /^([^\s:]+): /.exec(setbacks[0] ?? '')?.[1];
+      const failed = deviceOfAttempt(setbacks[0] ?? '');
       return [
         {
           ...rest,
@@ -204,6 +200,3 @@ export function fencingFindings(report: StatusReport, now: number, facts: Findin
       ];
     });
 }
-
-/** The cause was recorded before fencing, which has since ruled out that the resources are still running. */
-const afterwards = (cause: string): string => cause.replace(/, and its resources may still (?:run|be running)/, '');

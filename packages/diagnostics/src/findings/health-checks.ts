@@ -3,16 +3,15 @@ import type { StatusFinding, StatusReport } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { cleanUp } from '@systole/language/edits/remedies';
+import { isCheckFailure, timeoutIn } from '@systole/ra/health-check-reasons';
 
 type Row = Required<NonNullable<StatusReport['degraded']>[number]>;
 
-export const isCheckFailure = (reason = ''): boolean => reason.startsWith('health check failed');
-
 /** A slow response cannot be told from a hang, so the operator has to know which it is. */
 export function slowCheckHints(resource: string, reason = ''): readonly string[] {
-  const timeoutMs = isCheckFailure(reason) ? /no answer in (\d+) ms/u.exec(reason)?.[1] : undefined;
+  const timeoutMs = isCheckFailure(reason) ? timeoutIn(reason) : undefined;
   if (timeoutMs === undefined) return [];
-  const longer = `${Math.max(15, Math.ceil((3 * Number(timeoutMs)) / 1000))}s`;
+  const longer = `${Math.max(15, Math.ceil((3 * timeoutMs) / 1000))}s`;
   const command = sh`systole resource meta ${resourceIdOf(resource)} set health-check-timeout ${longer}`;
   return [`If it is only slow, allow more time: ${command}`];
 }

@@ -1,5 +1,5 @@
 /** One incident for each node that is missing or being fenced, with its services and the progress of its fencing. */
-import { diagnosticText } from '@systole/kernel';
+import { diagnosticText, withoutRepeatedAttempts } from '@systole/kernel';
 import type { Incident, NodeRow, StatusFinding } from '@systole/api';
 import { certainlyOff } from '@systole/language/edits/remedies';
 import { isKnownAlive } from '../findings/fencing.ts';
@@ -106,7 +106,7 @@ function unfenced(
     details: [
       ...(state === 'online' && pending?.cause !== undefined ? [`Cause: ${pending.cause}.`] : []),
       ...(failedStop === undefined ? [] : [`Just before, the ${failedStop}.`]),
-      failure === undefined ? progressOf(node, absence, situation) : withoutRepeats(failure.text),
+      failure === undefined ? progressOf(node, absence, situation) : withoutRepeatedAttempts(failure.text),
       ...(failure === undefined && broken.length > 0
         ? [`That will probably fail, because ${are(broken)} not working.`]
         : []),
@@ -140,13 +140,4 @@ function automaticStep(
   return down.length === 0
     ? 'No action is needed unless fencing fails.'
     : `No action is needed: ${they(down)} will start on another node as soon as ${name} is off.`;
-}
-
-/** A failed fencing lists every attempt. Several nodes usually get the same answer from a device. */
-function withoutRepeats(text: string): string {
-  const attempts = text.split('; ');
-  const answerOf = (attempt: string): string => attempt.replace(/^.*? on \S+: /u, '');
-  return attempts
-    .filter((one, index) => attempts.findIndex((other) => answerOf(other) === answerOf(one)) === index)
-    .join('; ');
 }

@@ -10,6 +10,7 @@ import type { checkExitCode, HealthCheckJob } from '../../src/health-check.ts';
 import { parseHealthCheck } from '../../checks/attribute.ts';
 import { perform } from '../../checks/perform.ts';
 import { killPrograms, runProgram } from '../../checks/program.ts';
+import { timeoutIn } from '../../checks/reasons.ts';
 import { bad, type CheckResult, good } from '../../checks/result.ts';
 
 const codes: typeof checkExitCode = { failed: 100, exited: 101, confirmed: 102, degraded: 103 };
@@ -81,7 +82,7 @@ function exitUnlessRunning(): void {
   exit(codes.exited, `the service failed during startup${reason === undefined ? '' : `: ${reason}`}`);
 }
 
-const hasTimedOut = ({ reason }: CheckResult): boolean => /no answer in \d+ ms/u.test(reason);
+const hasTimedOut = ({ reason }: CheckResult): boolean => timeoutIn(reason) !== undefined;
 
 const explained = (result: CheckResult, timeoutMs: number): string =>
   hasTimedOut(result) && timeoutMs === job.timeoutMs ? `${result.reason} (health-check-timeout)` : result.reason;

@@ -5,6 +5,7 @@
 import type { StartProcess } from '@systole/kernel';
 import { checkExitCode, type HealthCheckJob } from '@systole/ra';
 import { resourceIdOf } from '@systole/cib';
+import { timeoutReason } from '@systole/ra/health-check-reasons';
 import type { Program, RunningProcess } from './machines/machine.ts';
 import { type Agents, definitionIn } from './services/agents.ts';
 import type { Service, Services } from './services/services.ts';
@@ -44,7 +45,7 @@ export class HealthChecks {
       process.later(durationMs, () => {
         const fail = (code: number, reason: string): void => process.exit(code, '', `ocf-exit-reason:${reason}`);
         const service = this.#services.on(machine, definition);
-        const reason = hangs ? `no answer in ${durationMs} ms` : 'status 503';
+        const reason = hangs ? timeoutReason(durationMs) : 'status 503';
         if (service !== undefined && this.#isWarm(service, job) && fault === undefined) process.exit(0, '', '');
         else if (!job.waits)
           fail(hangs && job.confirmsHang === true ? checkExitCode.confirmed : checkExitCode.failed, reason);

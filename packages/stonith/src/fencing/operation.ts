@@ -7,7 +7,7 @@
  * that it is still running disproves the report. Only storage fencing (a device with automatic unfencing) may leave the
  * target running. It is then asked to reset itself, because it may have resources that the device does not affect.
  */
-import { type Epoch, invariant, sameName, type StartTimer, type StopTimer } from '@systole/kernel';
+import { type Epoch, failedAttempt, invariant, sameName, type StartTimer, type StopTimer } from '@systole/kernel';
 import {
   afterFailure,
   afterSuccess,
@@ -199,7 +199,7 @@ export class FencingOperation {
     // The view changes when the target resets. That is not a failure, and the DC asks again as soon as there is quorum.
     const isInterrupted = !this.#around().isQuorate && this.#failures.length === 0;
     this.#failures.push(
-      `${watchdogDevice}: ${signOfLife === undefined ? this.#whyUnconfirmed : `the target ${signOfLife}`}`,
+      failedAttempt(watchdogDevice, signOfLife === undefined ? this.#whyUnconfirmed : `the target ${signOfLife}`),
     );
     if (signOfLife !== undefined && client === 'te') this.#end('refused', `cancelled: ${target} ${signOfLife}`);
     else if (isInterrupted && client === 'te')
@@ -347,7 +347,7 @@ export class FencingOperation {
     if (this.#plan === undefined) return;
     if (this.#cancelReason === undefined) this.#emit({ type: 'attempted', step, isOk: false });
     this.#hadTimeout ||= wasLate;
-    this.#failures.push(`${step.device} on ${step.peer}: ${reason}`);
+    this.#failures.push(failedAttempt(step.device, reason, step.peer));
     if (this.#cancelReason !== undefined && this.#progress.phase !== 'on') {
       this.#rollBack(this.#cancelReason);
       return;
@@ -404,7 +404,7 @@ export class FencingOperation {
       this.#end('refused', this.#cancelReason);
       return;
     }
-    this.#failures.push(`${this.#claims}: reported success, but ${target} is still responding`);
+    this.#failures.push(failedAttempt(this.#claims, `reported success, but ${target} is still responding`));
     this.#rejected.push(...this.#progress.done);
     this.#emit({ type: 'successRejected', devices: this.#progress.done });
     this.#progress = { ...afterFailure(this.#plan, { ...this.#progress, phase: 'whole' }, true), done: [] };
@@ -431,7 +431,7 @@ export class FencingOperation {
     // Silence proves a reset only if it was unbroken and this partition has quorum.
     if (isTargetAlive || watchdogMs === 0) {
       this.#failures.push(
-        `${watchdogDevice}: ${isTargetAlive ? 'the target is still responding' : this.#whyUnconfirmed}`,
+        failedAttempt(watchdogDevice, isTargetAlive ? 'the target is still responding' : this.#whyUnconfirmed),
       );
       this.#giveUp();
       return;
@@ -467,7 +467,9 @@ export class FencingOperation {
 
   /** One sentence for each failed attempt. */
   get #setbacks(): readonly string[] {
-    const unusable = this.#progress.missing.map((id) => `${id}: no node can use it for ${this.request.target}`);
+    const unusable = this.#progress.missing.map((id) =>
+      failedAttempt(id, `no node can use it for ${this.request.target}`),
+    );
     return [...unusable, ...this.#failures];
   }
 
