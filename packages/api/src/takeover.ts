@@ -149,14 +149,14 @@ export const sbdSettingsFiles = ['/etc/default/sbd', '/etc/sysconfig/sbd'] as co
  */
 export function sbdStopProblem(
   textOf: (path: string) => string,
-): { readonly text: string; readonly cure: string } | undefined {
+): { readonly text: string; readonly advice: string } | undefined {
   const settings = sbdSettingsFiles.map((path) => textOf(path)).join('\n');
   const device = [...settings.matchAll(/^\s*SBD_WATCHDOG_DEV=["']?([^\s"']+)/gm)].at(-1)?.[1] ?? '/dev/watchdog';
   const name = device === '/dev/watchdog' ? 'watchdog0' : device.slice(device.lastIndexOf('/') + 1);
   if (textOf(`/sys/class/watchdog/${name}/nowayout`).trim() !== '1') return undefined;
   return {
     text: `sbd's watchdog ${device} cannot be stopped (nowayout): it would reset the machine when sbd exits`,
-    cure: 'set nowayout=0 for its driver in /etc/modprobe.d, then reboot the nodes one at a time',
+    advice: 'set nowayout=0 for its driver in /etc/modprobe.d, then reboot the nodes one at a time',
   };
 }
 

@@ -25,19 +25,19 @@ export const checkCib = (cib: Cib, now: number, hasQuorumDevice = false): readon
     ...remoteNodes(cib),
     ...bundles(cib, now),
     ...connections(cib.configuration).map(({ id, text, advice }): TakeoverFinding => ({
-      head: 'lost',
+      level: 'lost',
       ...defined({ about: id }),
       text,
-      cure: advice,
+      advice,
     })),
     ...unsettled(cib, now),
     ...expiring(cib, now),
     ...fencing(cib),
     ...unfencedWait(cib.configuration, { hasDevice: hasQuorumDevice }).map(({ id, text, advice }): TakeoverFinding => ({
-      head: 'different',
+      level: 'different',
       about: id,
       text: `${text}; Pacemaker does not wait`,
-      cure: `after the switch, ${advice}`,
+      advice: `after the switch, ${advice}`,
     })),
     ...options(cib),
     ...alerts(cib),
@@ -50,10 +50,10 @@ const remoteNodes = ({ configuration }: Cib): readonly TakeoverFinding[] =>
   connectedNodes(configuration)
     .filter(({ kind }) => kind === 'remote')
     .map(({ name, resource }) => ({
-      head: 'lost',
+      level: 'lost',
       about: resource,
       text: `${name} is a remote node running pacemaker-remoted, which is not compatible with Systole; its resources would be unreachable`,
-      cure: `move its resources to cluster members and remove ${name}; after the takeover, run systole remote add ${name} (docs/how-to/remote-nodes.md)`,
+      advice: `move its resources to cluster members and remove ${name}; after the takeover, run systole remote add ${name} (docs/how-to/remote-nodes.md)`,
     }));
 
 /** A container's executor is chosen when it starts, so running containers still have Pacemaker's. */
@@ -65,10 +65,10 @@ const bundles = (cib: Cib, now: number): readonly TakeoverFinding[] =>
         root.replicas.some(({ node, container }) => node !== undefined && container.activeNodes.length > 0),
     )
     .map(({ id }) => ({
-      head: 'lost',
+      level: 'lost',
       about: id,
       text: `the containers of ${id} run pacemaker-remoted, which is not compatible with Systole; they would be restarted`,
-      cure: `stop ${id} before the takeover and start it afterwards; the image needs no changes (docs/how-to/bundles.md)`,
+      advice: `stop ${id} before the takeover and start it afterwards; the image needs no changes (docs/how-to/bundles.md)`,
     }));
 
 /**
@@ -85,20 +85,20 @@ function unsettled(cib: Cib, now: number): readonly TakeoverFinding[] {
       operations
         .filter(({ status }) => status === -1)
         .map(({ operation }): TakeoverFinding => ({
-          head: 'lost',
+          level: 'lost',
           about: id,
           text: `${operation} of ${id} on ${stateName(state)} is still in progress, and its result would be lost`,
-          cure: 'wait for it to finish: crm_resource --wait',
+          advice: 'wait for it to finish: crm_resource --wait',
         })),
     ),
   );
   const blocked = resourceRows(readClusterState(policyInput(cib, 'recorded'), { now, timeZone: 'UTC' }))
     .filter(({ flags }) => flags.includes('blocked'))
     .map(({ rsc, nodes }): TakeoverFinding => ({
-      head: 'lost',
+      level: 'lost',
       about: rsc,
       text: `${rsc} is blocked on ${nodes.join(', ')} because its stop failed`,
-      cure: `stop it manually, then run: crm_resource --cleanup --resource ${rsc}`,
+      advice: `stop it manually, then run: crm_resource --cleanup --resource ${rsc}`,
     }));
   return [...pending, ...blocked];
 }
@@ -118,10 +118,10 @@ const expiring = ({ status }: Cib, now: number): readonly TakeoverFinding[] =>
     const text = `the ticket ${ticket.id} expires in less than ${ticketMarginS} s: another site could acquire it while its resources are still running here`;
     return [
       {
-        head: 'lost',
+        level: 'lost',
         about: ticket.id,
         text,
-        cure: 'wait until booth has renewed it, or increase expire in booth.conf',
+        advice: 'wait until booth has renewed it, or increase expire in booth.conf',
       },
     ];
   });
@@ -129,37 +129,39 @@ const expiring = ({ status }: Cib, now: number): readonly TakeoverFinding[] =>
 /** Finds options that Pacemaker supports and Systole does not, and values that neither accepts. */
 const options = ({ configuration }: Cib): readonly TakeoverFinding[] =>
   optionProblems(configuration).map(({ kind, id, text, advice }) => ({
-    head: kind === 'unsupported' || kind === 'date-rule' ? 'different' : 'known',
+    level: kind === 'unsupported' || kind === 'date-rule' ? 'different' : 'known',
     ...defined({ about: id }),
     text,
-    cure: advice,
+    advice,
   }));
 
 function fencing(cib: Cib): readonly TakeoverFinding[] {
   const disks = sbdDevices(cib.configuration).map(({ id, agent }): TakeoverFinding => ({
-    head: 'different',
+    level: 'different',
     about: id,
     text: `${id} uses sbd for disk-based fencing (${agent?.type ?? ''}); systoled replaces the sbd daemon`,
-    cure: 'configure the same disks in /etc/systole/systole.yaml on each node (disks:, watchdog:), and use the agent fence_disk: docs/how-to/fencing.md',
+    advice:
+      'configure the same disks in /etc/systole/systole.yaml on each node (disks:, watchdog:), and use the agent fence_disk: docs/how-to/fencing.md',
   }));
   const values = readClusterOptions(cib.configuration);
   if (disks.length > 0 || values.get('fencing-watchdog-timeout') === 0) return disks;
   const timeout = values.written('fencing-watchdog-timeout') ?? '';
   return [
     {
-      head: 'different',
+      level: 'different',
       text: `nodes are fenced only by their watchdogs (stonith-watchdog-timeout=${timeout})`,
-      cure: 'configure the watchdog device in /etc/systole/systole.yaml on each node (watchdog:), and check its timeout: docs/how-to/fencing.md',
+      advice:
+        'configure the watchdog device in /etc/systole/systole.yaml on each node (watchdog:), and check its timeout: docs/how-to/fencing.md',
     },
   ];
 }
 
 const alerts = ({ configuration }: Cib): readonly TakeoverFinding[] =>
   configuration.alerts.map(({ id, path }) => ({
-    head: 'different',
+    level: 'different',
     about: id,
     text: `the alert ${id} still runs ${path}, but for one event at a time instead of concurrently`,
-    cure: `test it after the switch: systole alert test ${id}`,
+    advice: `test it after the switch: systole alert test ${id}`,
   }));
 
 function leftovers({ configuration, status }: Cib): readonly TakeoverFinding[] {
@@ -170,10 +172,10 @@ function leftovers({ configuration, status }: Cib): readonly TakeoverFinding[] {
       ? []
       : [
           {
-            head: 'known',
+            level: 'known',
             about: id,
             text: `${id} is left over from a move or ban`,
-            cure: `if it is no longer needed: crm_resource --clear --resource ${resource}`,
+            advice: `if it is no longer needed: crm_resource --clear --resource ${resource}`,
           },
         ];
   });
@@ -182,10 +184,10 @@ function leftovers({ configuration, status }: Cib): readonly TakeoverFinding[] {
     return counts.map(([name, value]): TakeoverFinding => {
       const resource = name.slice('fail-count-'.length).replace(/(?::\d+)?(?:#.*)?$/, '');
       return {
-        head: 'known',
+        level: 'known',
         about: resource,
         text: `${resource} has failed on ${stateName(state)} (${value}); the fail count is carried over`,
-        cure: `if the cause is fixed: crm_resource --cleanup --resource ${resource}`,
+        advice: `if the cause is fixed: crm_resource --cleanup --resource ${resource}`,
       };
     });
   });
@@ -199,20 +201,20 @@ function carried(cib: Cib): readonly TakeoverFinding[] {
     one.kind === 'location' ? one.rules.flatMap(attributesIn).map((name) => ({ id: one.id, name })) : [],
   );
   const tickets = cib.status.tickets.map((ticket): TakeoverFinding => ({
-    head: 'known',
+    level: 'known',
     about: ticket.id,
     text: `the ticket ${ticket.id} (${ticket.isGranted === true ? 'granted' : 'not granted'}) is carried over`,
-    cure: isBoothTicket(ticket)
+    advice: isBoothTicket(ticket)
       ? 'boothd continues to manage it, using the crm_ticket from systole-pacemaker-names'
       : `manage it with systole site ticket grant ${ticket.id}, or revoke`,
   }));
   const rules = asked
     .filter(({ name }) => lasting.has(name))
     .map(({ id, name }): TakeoverFinding => ({
-      head: 'known',
+      level: 'known',
       about: id,
       text: `${id} depends on the attribute ${name}, which an agent or daemon sets; its values are carried over`,
-      cure: 'make sure that whatever sets it is a cluster resource and keeps running',
+      advice: 'make sure that whatever sets it is a cluster resource and keeps running',
     }));
   return [...rules, ...tickets];
 }

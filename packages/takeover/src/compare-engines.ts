@@ -36,10 +36,11 @@ function findingOf(
   const reason = why === undefined ? '' : ` (${why})`;
   const more = others === 0 ? '' : `; it also differs in ${others} other scenario${others === 1 ? '' : 's'}`;
   return {
-    head: 'different',
+    level: 'different',
     about: subject,
     text: `${questionText(question)}, Pacemaker would: ${describeActions(there)}; Systole: ${describeActions(here)}${reason}${more}`,
-    cure: 'if only one of the outcomes is acceptable, enforce it with a location constraint, stickiness or an order constraint, which both managers honour',
+    advice:
+      'if only one of the outcomes is acceptable, enforce it with a location constraint, stickiness or an order constraint, which both managers honour',
   };
 }
 
@@ -53,9 +54,10 @@ export function restless({ there, here }: Answers): readonly TakeoverFinding[] {
     ? []
     : [
         {
-          head: 'lost',
+          level: 'lost',
           text: `the cluster has pending actions: as soon as maintenance ends, either manager would ${describeActions(both)}`,
-          cure: 'let Pacemaker complete them first: crm_attribute --name maintenance-mode --update false; crm_resource --wait',
+          advice:
+            'let Pacemaker complete them first: crm_attribute --name maintenance-mode --update false; crm_resource --wait',
         },
       ];
 }

@@ -1,16 +1,22 @@
 /** The result type of the takeover checks. */
+import { defined, type Diagnostic } from '@systole/kernel';
 
 /**
- * The category of a finding. `lost`: something would not work afterwards, which blocks the takeover. `different`: it
- * works, but differently. `known`: informational.
+ * `lost`: something would not work afterwards, which blocks the takeover. `different`: it works, but differently.
+ * `known`: informational.
  */
-export type Head = 'lost' | 'different' | 'known';
+export type TakeoverLevel = 'lost' | 'different' | 'known';
 
-export interface TakeoverFinding {
-  readonly head: Head;
+export interface TakeoverFinding extends Diagnostic<TakeoverLevel> {
   /** The ID or name that the finding is about, if any. */
   readonly about?: string;
-  readonly text: string;
-  /** The remedy. `takeover check --json` has released it under this name. */
-  readonly cure: string;
+  readonly advice: string;
 }
+
+/** A finding with the field names that `--json` has released. */
+export const findingJson = ({ level, about, text, advice }: TakeoverFinding): object => ({
+  head: level,
+  ...defined({ about }),
+  text,
+  cure: advice,
+});

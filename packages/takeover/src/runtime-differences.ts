@@ -34,7 +34,7 @@ export const runtimeDifferences = (configuration: Configuration): readonly Takeo
   differences
     .filter(({ appliesTo }) => appliesTo(configuration))
     .map(({ text }) => ({
-      head: 'known',
+      level: 'known',
       text,
-      cure: 'check that your own scripts do not rely on this: docs/reference/compatibility.md',
+      advice: 'check that your own scripts do not rely on this: docs/reference/compatibility.md',
     }));

@@ -33,7 +33,7 @@ function derivesKeysFromNodelist({ resources }: Configuration): boolean {
 export function scsiNodelist(
   saved: Configuration,
   evidence: ScsiEvidence,
-): Result<readonly string[], Pick<TakeoverFinding, 'text' | 'cure'>> {
+): Result<readonly string[], Pick<TakeoverFinding, 'text' | 'advice'>> {
   const { self, ownKey, corosyncIds } = evidence;
   const members = saved.nodes.filter(({ type = 'member' }) => type === 'member');
   // Pacemaker's node ids are numbers. A cluster that was adopted before has its indexes already.
@@ -53,6 +53,7 @@ export function scsiNodelist(
   if (registered === nodelist.indexOf(self)) return ok(nodelist);
   return fail({
     text: `fence_scsi would remove the wrong keys: it has registered ${ownKey} for ${self}, whose index in Corosync's node list is ${nodelist.indexOf(self)}`,
-    cure: 'restore the order of the nodes in corosync.conf, or set key_value=hash on the device while Pacemaker still manages it',
+    advice:
+      'restore the order of the nodes in corosync.conf, or set key_value=hash on the device while Pacemaker still manages it',
   });
 }

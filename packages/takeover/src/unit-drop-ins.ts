@@ -48,9 +48,9 @@ function translateDropIn({ path, text }: DropIn): TranslatedDropIns {
   const findings: TakeoverFinding[] = [];
   const differs = (
     what: string,
-    cure = 'if it is still needed, add it after the switch: systemctl edit systoled',
+    advice = 'if it is still needed, add it after the switch: systemctl edit systoled',
   ): void => {
-    findings.push({ head: 'different', about: path, text: `${path}: ${what}`, cure });
+    findings.push({ level: 'different', about: path, text: `${path}: ${what}`, advice });
   };
   for (const [name, value] of settingsOf(text)) {
     if (limit.test(name)) limits.push(`${name}=${value}`);
@@ -73,10 +73,10 @@ function translateDropIn({ path, text }: DropIn): TranslatedDropIns {
   const copied = [...dependencies, ...limits].join(', ');
   if (copied !== '')
     findings.push({
-      head: 'known',
+      level: 'known',
       about: path,
       text: `${path}: "takeover begin" copies ${copied} to systoled.service`,
-      cure: 'no action required',
+      advice: 'no action required',
     });
   return { dependencies, limits, findings };
 }

@@ -6,6 +6,7 @@ import { checkCib } from '../src/check-cib.ts';
 import { compareEngines, restless } from '../src/compare-engines.ts';
 import { compareActions, type PlannedAction, actionsOfGraph } from '../src/planned-actions.ts';
 import { planOf, questionsFor } from '../src/questions.ts';
+import { findingJson } from '../src/finding.ts';
 
 const now = 1_800_000_000_000;
 const digest = 'f2317cad3d54cec5d7d7aa7d0bf35cf8'; // digest of an empty parameter list
@@ -42,10 +43,10 @@ describe('the takeover check of a CIB', () => {
     const pending = state('1', 'n1', record('web', 'apache', 'start', 193, -1));
     const found = checkCib(cibOf(web + remote, pending + state('2', 'n2')), now);
     expect(found).toMatchObject([
-      { head: 'lost', about: 'far', text: expect.stringContaining('not compatible with Systole') as string },
-      { head: 'lost', about: 'web', text: 'start of web on n1 is still in progress, and its result would be lost' },
+      { level: 'lost', about: 'far', text: expect.stringContaining('not compatible with Systole') as string },
+      { level: 'lost', about: 'web', text: 'start of web on n1 is still in progress, and its result would be lost' },
     ]);
-    expect(found.every(({ cure }) => cure !== '')).toBe(true);
+    expect(found.every(({ advice }) => advice !== '')).toBe(true);
   });
 
   test("reports a bundle whose containers run Pacemaker's executor, until it is stopped", () => {
@@ -55,16 +56,21 @@ describe('the takeover check of a CIB', () => {
         cibOf(bundle, state('1', 'n1', record('site-podman-0', 'podman', operation, 0, 0)) + state('2', 'n2')),
         now,
       );
-    expect(after('start')).toMatchObject([{ head: 'lost', about: 'site' }]);
+    expect(after('start')).toMatchObject([{ level: 'lost', about: 'site' }]);
     expect(after('stop')).toEqual([]);
   });
 
+  test('keeps the released field names in JSON', () => {
+    const finding = { level: 'lost', about: 'web', text: 'web is blocked', advice: 'stop it' } as const;
+    expect(findingJson(finding)).toEqual({ head: 'lost', about: 'web', text: 'web is blocked', cure: 'stop it' });
+  });
+
   test('blocks while a booth ticket is about to expire', () => {
-    const heads = (leftS: number): readonly string[] => {
+    const levels = (leftS: number): readonly string[] => {
       const ticket = `<tickets><ticket_state id="T" granted="true" owner="1" expires="${now / 1000 + leftS}"/></tickets>`;
-      return checkCib(cibOf(web, ticket), now).map(({ head }) => head);
+      return checkCib(cibOf(web, ticket), now).map(({ level }) => level);
     };
-    expect([heads(60), heads(500)]).toEqual([['lost', 'known'], ['known']]);
+    expect([levels(60), levels(500)]).toEqual([['lost', 'known'], ['known']]);
   });
 
   test('reports each difference and note once', () => {
@@ -77,7 +83,7 @@ describe('the takeover check of a CIB', () => {
       '<alerts><alert id="pager" path="/usr/local/bin/pager"/></alerts>';
     const disk = '<primitive id="disk" class="stonith" type="external/sbd"/>';
     const found = checkCib(cibOf(web + disk, state('1', 'n1', '', attributes) + state('2', 'n2'), more), now);
-    expect(found.map(({ head, about }) => `${head} ${about}`)).toEqual([
+    expect(found.map(({ level, about }) => `${level} ${about}`)).toEqual([
       'different disk',
       'different pager',
       'known cli-ban-web-on-n2',
@@ -124,12 +130,12 @@ describe('two policy engines', () => {
     }));
     expect(compareEngines(answers)).toEqual([
       {
-        head: 'different',
+        level: 'different',
         about: 'web',
         text: expect.stringMatching(
           /^when n1 is lost, Pacemaker would: nothing; Systole: start web on n2 \(web will run on n2.*\); it also differs in 1 other scenario$/u,
         ) as string,
-        cure: expect.any(String) as string,
+        advice: expect.any(String) as string,
       },
     ]);
     expect(compareActions([action('stop', 'a', 'n1')], [action('stop', 'a', 'n1')])).toEqual([]);
@@ -138,7 +144,7 @@ describe('two policy engines', () => {
   test('reveal that the cluster is not idle if both would act immediately', () => {
     const here = { actions: [action('start', 'web', 'n1')], why: () => undefined };
     const question = { type: 'now' } as const;
-    expect(restless({ question, there: here.actions, here })).toMatchObject([{ head: 'lost' }]);
+    expect(restless({ question, there: here.actions, here })).toMatchObject([{ level: 'lost' }]);
     expect(restless({ question, there: [], here })).toEqual([]);
   });
 });

@@ -9,7 +9,7 @@ test('dependencies and limits are copied, without the units of the old cluster',
   expect(translate(`${unit}[Service]\nLimitNOFILE=20000\n`)).toMatchObject({
     dependencies: ['Wants=a.service b.service'],
     limits: ['LimitNOFILE=20000'],
-    findings: [{ head: 'known', about: 'vendor.conf' }],
+    findings: [{ level: 'known', about: 'vendor.conf' }],
   });
 });
 
@@ -18,7 +18,7 @@ test('every other setting is named, without a value that may be secret', () => {
     '[Unit]\nRequires=a.service\n[Service]\nExecStartPre=/bin/sleep 60\nEnvironment=TOKEN=secret\nLimitRTPRIO=0',
   );
   expect([...dependencies, ...limits]).toEqual(['Wants=a.service']);
-  expect(findings.filter(({ head }) => head === 'different').map(({ text }) => text)).toEqual([
+  expect(findings.filter(({ level }) => level === 'different').map(({ text }) => text)).toEqual([
     'vendor.conf: Requires=a.service becomes Wants=, so systoled also runs without it',
     'vendor.conf: ExecStartPre= is not copied',
     'vendor.conf: Environment= is not copied',

@@ -1,6 +1,6 @@
 /** The report of an import: every setting that is lost, behaves differently or is not needed, with its file and line. */
 import { SystoleError } from '@systole/kernel';
-import type { Head } from '../finding.ts';
+import type { TakeoverLevel } from '../finding.ts';
 
 export interface Place {
   readonly file: string;
@@ -9,7 +9,7 @@ export interface Place {
 }
 
 export interface ImportFinding extends Place {
-  readonly head: Head;
+  readonly head: TakeoverLevel;
   readonly text: string;
 }
 
@@ -23,13 +23,13 @@ export interface ImportResult {
 export const malformed = ({ file, line }: Place, problem: string): SystoleError =>
   new SystoleError('invalid', `${file}:${line}: ${problem}`, { details: { file, line } });
 
-const heads: readonly Head[] = ['lost', 'different', 'known'];
+const heads: readonly TakeoverLevel[] = ['lost', 'different', 'known'];
 
 /** Collects findings. A finding that repeats, as when several nodes share a file, is kept once. */
 export class Report {
   readonly #findings = new Map<string, ImportFinding>();
 
-  add(head: Head, { file, line }: Place, text: string): void {
+  add(head: TakeoverLevel, { file, line }: Place, text: string): void {
     this.#findings.set(`${file}:${line}:${text}`, { head, file, line, text });
   }
 

@@ -82,7 +82,7 @@ export async function adoptServices(
   const before = runningIn(saved, Date.now());
   const nodelist = scsiNodelist(saved.configuration, scsiEvidence((await context.client.status()).node));
   if (!nodelist.ok)
-    throw new SystoleError('refused', `nothing was imported: ${nodelist.error.text}; ${nodelist.error.cure}`);
+    throw new SystoleError('refused', `nothing was imported: ${nodelist.error.text}; ${nodelist.error.advice}`);
 
   const after: Cib = {
     ...cib,

@@ -12,12 +12,12 @@ import { clusterTimeZone } from '../../shell/time-zone.ts';
 import { checkCib } from '@systole/takeover/check-cib';
 import { runtimeDifferences } from '@systole/takeover/runtime-differences';
 import { type Answers, compareEngines, restless } from '@systole/takeover/compare-engines';
-import type { Head, TakeoverFinding } from '@systole/takeover/finding';
+import { findingJson, type TakeoverFinding, type TakeoverLevel } from '@systole/takeover/finding';
 import { planOf, questionsFor } from '@systole/takeover/questions';
 import { PacemakersEngine } from './crm-simulate.ts';
 import { checkMachine, hasQuorumDevice, pacemakersCib } from './machine.ts';
 
-const heads: Readonly<Record<Head, string>> = {
+const headings: Readonly<Record<TakeoverLevel, string>> = {
   lost: 'Blockers (resolve these before the switch):',
   different: 'Differences after the switch:',
   known: 'Notes:',
@@ -28,8 +28,8 @@ export async function check(context: Context, [file]: readonly string[]): Promis
     file === undefined
       ? await findingsHere(context)
       : await findingsOf(context, readFileOrInput(context.terminal, file), file);
-  const isLost = findings.some(({ head }) => head === 'lost');
-  context.answer({ findings }, () => render(findings));
+  const isLost = findings.some(({ level }) => level === 'lost');
+  context.answer({ findings: findings.map(findingJson) }, () => render(findings));
   return isLost ? exitStatus.failed : exitStatus.done;
 }
 
@@ -54,9 +54,9 @@ export async function findingsOf(context: Context, xml: string, name = ownName):
 }
 
 const stopped: TakeoverFinding = {
-  head: 'lost',
+  level: 'lost',
   text: 'Pacemaker is not running on this node, and its saved CIB has no promotion scores, fail counts or tickets',
-  cure: 'start Pacemaker, or run the check on a node where it is running',
+  advice: 'start Pacemaker, or run the check on a node where it is running',
 };
 
 /** Reads the local Pacemaker CIB. @throws SystoleError `notFound` if there is none. */
@@ -70,9 +70,9 @@ export function pacemakersOwn(): { readonly xml: string; readonly isLive: boolea
 }
 
 const noteFinding = ({ kind, line, element, message }: Imported['notes'][number]): TakeoverFinding => ({
-  head: kind === 'ignored' ? 'different' : 'known',
+  level: kind === 'ignored' ? 'different' : 'known',
   text: `line ${line}, ${element}: ${message}`,
-  cure: kind === 'ignored' ? 'check whether anything relies on it' : 'no action required',
+  advice: kind === 'ignored' ? 'check whether anything relies on it' : 'no action required',
 });
 
 /** Runs both policy engines on the same scenarios and reports the differences. */
@@ -100,18 +100,18 @@ function findingsFor(answers: readonly Answers[]): readonly TakeoverFinding[] {
 }
 
 const unasked = (problem: string): TakeoverFinding => ({
-  head: 'known',
+  level: 'known',
   text: `cannot compare with Pacemaker's policy engine: ${problem}`,
-  cure: 'run the check on a cluster node that has crm_simulate (pacemaker-cli-utils)',
+  advice: 'run the check on a cluster node that has crm_simulate (pacemaker-cli-utils)',
 });
 
 function render(findings: readonly TakeoverFinding[]): string {
-  const parts = (Object.keys(heads) as Head[]).flatMap((head) => {
+  const parts = (Object.keys(headings) as TakeoverLevel[]).flatMap((level) => {
     const lines = findings
-      .filter((finding) => finding.head === head)
-      .map(({ text, cure }) => `  ${text}\n    → ${cure}`);
-    return lines.length === 0 ? [] : [[heads[head], ...lines].join('\n')];
+      .filter((finding) => finding.level === level)
+      .map(({ text, advice }) => `  ${text}\n    → ${advice}`);
+    return lines.length === 0 ? [] : [[headings[level], ...lines].join('\n')];
   });
-  const isLost = findings.some(({ head }) => head === 'lost');
+  const isLost = findings.some(({ level }) => level === 'lost');
   return [...parts, ...(isLost ? [] : ['Nothing would be lost.'])].join('\n\n');
 }

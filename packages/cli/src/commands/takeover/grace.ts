@@ -22,15 +22,15 @@ export function graceFindings(configuration: Configuration): readonly TakeoverFi
   const obstacle = graceObstacle(configuration);
   if (obstacle === undefined) {
     const remedy = 'to change it after the switch: systole configure property fencing-grace=DURATION';
-    return [{ head: 'known', about: 'fencing-grace', text: grace.text, cure: remedy }];
+    return [{ level: 'known', about: 'fencing-grace', text: grace.text, advice: remedy }];
   }
   const why = obstacle === 'tickets' ? 'with ticket constraints' : 'without fencing';
   return [
     {
-      head: 'different',
+      level: 'different',
       about: 'fencing-grace',
       text: `Corosync's token and consensus timeouts tolerate a pause of ${grace.graceMs / 1000} s; fencing-grace cannot do that ${why}`,
-      cure: 'if the nodes are virtual machines, raise timing.suspect in /etc/systole/systole.yaml on every node',
+      advice: 'if the nodes are virtual machines, raise timing.suspect in /etc/systole/systole.yaml on every node',
     },
   ];
 }

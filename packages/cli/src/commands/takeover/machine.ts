@@ -61,10 +61,10 @@ function agents({ configuration }: Cib): readonly TakeoverFinding[] {
       ? []
       : [
           {
-            head: 'lost',
+            level: 'lost',
             about: id,
             text: `the agent ${name}, required by ${id}, is not installed on this machine`,
-            cure: 'install its package, or add its directory to agents: in /etc/systole/systole.yaml',
+            advice: 'install its package, or add its directory to agents: in /etc/systole/systole.yaml',
           },
         ],
   );
@@ -85,16 +85,16 @@ function sharedFileSystems(): readonly TakeoverFinding[] {
     .map((line) => line.split(' '))
     .filter(([, , type]) => type === 'gfs2' || type === 'ocfs2');
   const mounted = mounts.map(([, path = '', type = '']): TakeoverFinding => ({
-    head: 'lost',
+    level: 'lost',
     about: path,
     text: `${path} is a mounted ${type} file system: it will freeze when Corosync stops, and so will a shutdown of this machine`,
-    cure: 'before the takeover, stop the resource that mounts it and the resources that depend on it',
+    advice: 'before the takeover, stop the resource that mounts it and the resources that depend on it',
   }));
   const spaces = filesIn('/sys/kernel/dlm').map((name): TakeoverFinding => ({
-    head: 'lost',
+    level: 'lost',
     about: name,
     text: `the DLM lockspace ${name} is in use and requires dlm_controld and Corosync`,
-    cure: 'before the takeover, stop its users (GFS2, OCFS2, lvmlockd)',
+    advice: 'before the takeover, stop its users (GFS2, OCFS2, lvmlockd)',
   }));
   return [...mounted, ...(mounted.length > 0 ? [] : spaces)];
 }
@@ -102,13 +102,13 @@ function sharedFileSystems(): readonly TakeoverFinding[] {
 function watchdog(): readonly TakeoverFinding[] {
   const problem =
     outputOf('systemctl', 'is-active', '--quiet', 'sbd') === undefined ? undefined : sbdStopProblem(textOf);
-  return problem === undefined ? [] : [{ head: 'lost', about: 'sbd', ...problem }];
+  return problem === undefined ? [] : [{ level: 'lost', about: 'sbd', ...problem }];
 }
 
 function scsiKeys({ configuration }: Cib): readonly TakeoverFinding[] {
   const self = outputOf('crm_node', '--name')?.trim();
   const nodelist = self === undefined ? undefined : scsiNodelist(configuration, scsiEvidence(self));
-  return nodelist === undefined || nodelist.ok ? [] : [{ head: 'lost', about: 'fence_scsi', ...nodelist.error }];
+  return nodelist === undefined || nodelist.ok ? [] : [{ level: 'lost', about: 'fence_scsi', ...nodelist.error }];
 }
 
 const isEnabled = (unit: string): boolean => outputOf('systemctl', 'is-enabled', '--quiet', unit) !== undefined;
@@ -120,18 +120,19 @@ function units({ configuration }: Cib): readonly TakeoverFinding[] {
   const enabled = managed
     .filter(({ agent }) => isEnabled(agent?.type ?? ''))
     .map(({ id, agent }): TakeoverFinding => ({
-      head: 'known',
+      level: 'known',
       about: id,
       text: `${agent?.type ?? ''} is managed by the cluster but is also enabled to start at boot`,
-      cure: `systemctl disable ${agent?.type ?? ''}`,
+      advice: `systemctl disable ${agent?.type ?? ''}`,
     }));
   const device: readonly TakeoverFinding[] = hasQuorumDevice()
     ? [
         {
-          head: 'known',
+          level: 'known',
           about: 'corosync-qdevice',
           text: 'corosync-qdevice provides a quorum vote, but Systole cannot use its protocol',
-          cure: 'run systole-arbiter alongside corosync-qnetd and set quorum.device; see docs/reference/configuration.md',
+          advice:
+            'run systole-arbiter alongside corosync-qnetd and set quorum.device; see docs/reference/configuration.md',
         },
       ]
     : [];
@@ -156,10 +157,10 @@ function dependentUnits(): readonly TakeoverFinding[] {
       const lines = textOf(path).match(/^\w+=(?:.* )?pacemaker\.service\b/gmu);
       if (lines === null) return [];
       const text = `${path} has ${lines.join(', ')}, which does not apply to systoled.service`;
-      const cure = path.startsWith('/run/')
+      const advice = path.startsWith('/run/')
         ? 'run systole cluster stop before you shut down or reboot this machine'
         : 'after the switch, replace pacemaker.service with systoled.service there';
-      return [{ head: 'different', about: path, text, cure }];
+      return [{ level: 'different', about: path, text, advice }];
     });
 }
 
@@ -167,10 +168,10 @@ const pcsBootCommands = (): readonly TakeoverFinding[] =>
   existsSync('/usr/sbin/pcs')
     ? [
         {
-          head: 'known',
+          level: 'known',
           about: 'pcs',
           text: '"pcs cluster enable" and "pcs cluster disable" will report success, but do not affect systoled',
-          cure: 'after the switch, use systole cluster enable and systole cluster disable',
+          advice: 'after the switch, use systole cluster enable and systole cluster disable',
         },
       ]
     : [];
@@ -193,10 +194,10 @@ function monitoring(): readonly TakeoverFinding[] {
     .flatMap((directory) => filesIn(directory).map((name) => join(directory, name)))
     .filter((path) => /\b(?:crm_mon|crm_attribute|pcs|crm_resource|crmadmin)\b/.test(textOf(path)));
   return callers.map((path) => ({
-    head: 'known',
+    level: 'known',
     about: path,
     text: `${path} runs Pacemaker's commands, which report on this cluster from "takeover switch" until "takeover forget"`,
-    cure: 'install the package systole-pacemaker-names, which provides these commands once Pacemaker is removed',
+    advice: 'install the package systole-pacemaker-names, which provides these commands once Pacemaker is removed',
   }));
 }
 

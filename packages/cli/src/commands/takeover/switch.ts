@@ -17,6 +17,7 @@ import { drive, type SwitchOutcome, switchOver } from '@systole/takeover/drive';
 import { Rehearsal } from '@systole/takeover/rehearsal';
 import { takenWatchdogProblem, unreadDisksProblem } from '@systole/takeover/sbd';
 import { type Attempt, nextOfBack, silent, type World } from '@systole/takeover/steps';
+import { findingJson } from '@systole/takeover/finding';
 import { changesAfterMaintenance, devicesIn, reportText } from '../cib/adopt.ts';
 import { readXml } from '../cib/import.ts';
 import { alone } from './alone.ts';
@@ -73,11 +74,11 @@ function attemptFor({ machines, old }: World): Attempt {
 
 async function refuseLosses(context: Context): Promise<void> {
   if (context.options.isForced) return;
-  const lost = (await findingsHere(context)).filter(({ head }) => head === 'lost');
+  const lost = (await findingsHere(context)).filter(({ level }) => level === 'lost');
   if (lost.length === 0) return;
-  const texts = lost.map(({ text, cure }) => `  ${text}\n    → ${cure}`).join('\n');
+  const texts = lost.map(({ text, advice }) => `  ${text}\n    → ${advice}`).join('\n');
   throw new SystoleError('refused', `nothing was changed, because the following would be lost:\n${texts}`, {
-    details: { lost },
+    details: { lost: lost.map(findingJson) },
   });
 }
 

@@ -7,7 +7,8 @@ import { durationArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
 import { interruptible } from '../../shell/interrupt.ts';
-import type { TakeoverFinding } from '@systole/takeover/finding';
+import { findingJson, type TakeoverFinding } from '@systole/takeover/finding';
+import { withAdvice } from '@systole/kernel';
 import { findingsOf, pacemakersOwn } from './check.ts';
 
 /**
@@ -27,15 +28,18 @@ export async function watch(context: Context, [text]: readonly string[]): Promis
     if (digest !== seen || performance.now() - askedAt > AGAIN_MS) {
       [seen, askedAt, questions] = [digest, performance.now(), questions + 1];
       for (const finding of await findingsOf(context, xml)) {
-        const key = JSON.stringify([finding.head, finding.about]);
-        if (finding.head === 'known' || known.has(key)) continue;
+        const key = JSON.stringify([finding.level, finding.about]);
+        if (finding.level === 'known' || known.has(key)) continue;
         known.set(key, finding);
-        if (!context.isJson) context.remark(`${new Date().toISOString()} ${finding.text}\n  → ${finding.cure}`);
+        if (!context.isJson) context.remark(`${new Date().toISOString()} ${withAdvice(finding)}`);
       }
     }
     await interruptible(sleep(Math.min(POLL_INTERVAL_MS, Math.max(0, end - performance.now()))), 'nothing was changed');
   }
   const findings = [...known.values()];
-  context.answer({ questions, findings }, `ran ${questions} comparisons and found ${findings.length} differences`);
-  return findings.some(({ head }) => head === 'lost') ? exitStatus.failed : exitStatus.done;
+  context.answer(
+    { questions, findings: findings.map(findingJson) },
+    `ran ${questions} comparisons and found ${findings.length} differences`,
+  );
+  return findings.some(({ level }) => level === 'lost') ? exitStatus.failed : exitStatus.done;
 }

@@ -208,7 +208,7 @@ export class Takeover {
 
   async #save({ run, wasInMaintenance }: Extract<TakeoverAct, { type: 'save' }>): Promise<void> {
     const problem = (await stateOf('sbd')) === 'stopped' ? undefined : sbdStopProblem(textOf);
-    if (problem !== undefined) throw new Error(`${problem.text}; ${problem.cure}`);
+    if (problem !== undefined) throw new Error(`${problem.text}; ${problem.advice}`);
     const { stdout } = await runFile('cibadmin', ['--query'], { timeout: programMs, maxBuffer: outputBytes });
     const file = join(this.#directory, 'cib.xml');
     await writeFile(file, stdout, { mode: 0o600, flush: true });

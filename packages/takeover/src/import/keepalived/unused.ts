@@ -1,9 +1,9 @@
 /** Reports every directive that the translation did not read. */
-import type { Head } from '../../finding.ts';
+import type { TakeoverLevel } from '../../finding.ts';
 import type { Directive } from './syntax.ts';
 
 /** The first row whose pattern matches the whole keyword applies. The text follows the keyword. */
-const explanations: readonly (readonly [keywords: string, head: Head, text: string])[] = [
+const explanations: readonly (readonly [keywords: string, head: TakeoverLevel, text: string])[] = [
   ['authentication', 'known', 'is not needed: the cluster key authenticates and encrypts all cluster traffic'],
   [
     'advert_int|(vrrp_)?down_timer_adverts',

@@ -1,6 +1,6 @@
 /** Translates `ldirectord.cf` into a clone of `ocf:systole:ipvs`. It does no I/O. */
 import { isIP, isIPv6 } from 'node:net';
-import type { Head } from '../../finding.ts';
+import type { TakeoverLevel } from '../../finding.ts';
 import { Output } from '../output.ts';
 import { type ImportResult, malformed, Report } from '../report.ts';
 import {
@@ -194,7 +194,7 @@ function sorryLine(fallback: Setting, virtualPort: number, names: Names, report:
 }
 
 /** The first row whose pattern matches the name applies. The text follows the name. */
-const explanations: readonly (readonly [names: RegExp, head: Head, text: string])[] = [
+const explanations: readonly (readonly [names: RegExp, head: TakeoverLevel, text: string])[] = [
   [
     /^(?:passwd|secret)$/,
     'different',
