@@ -63,7 +63,11 @@ async function dispatch(route: Route, handler: AnyHandler, context: AppContext):
   const { access } = context.var;
   const { summary, action = summary.charAt(0).toLowerCase() + summary.slice(1) } = route;
   const body = route.request === undefined ? ok(undefined) : await readJson(context, route.request.schema);
-  if (!body.ok) return refusalOf(route, access, action) ?? invalid(body.error);
+  if (!body.ok) {
+    // Exit codes depend on this released order: a missing read permission, an invalid body, any other permission.
+    const refused = route.permission === 'read' ? refusalOf(route, access, action) : undefined;
+    return refused ?? invalid(body.error);
+  }
   const call = { body: body.value, query: { ...context.req.query(), ...context.req.param() }, access, context };
   if (!('forward' in handler)) return refusalOf(route, access, action) ?? (await handler(call));
   const request = handler.forward(call);

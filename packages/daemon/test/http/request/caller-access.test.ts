@@ -1,5 +1,6 @@
-import { type Client, type Route, routes } from '@systole/api';
+import { type Client, type RequestKind, requestSchemas, type Route, routes } from '@systole/api';
 import type { AclPermission, Change } from '@systole/cib';
+import { Create } from 'typebox/value';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { OneNode } from '../one-node.ts';
 
@@ -33,6 +34,10 @@ async function enforce(...permissions: readonly AclPermission[]): Promise<void> 
     },
   });
 }
+
+/** A sample cannot be generated for a required field with a pattern. */
+const validBody = (kind: RequestKind): string =>
+  JSON.stringify(kind === 'serviceSurvey' ? { name: 'web' } : Create(requestSchemas[kind]));
 
 beforeEach(() => {
   one = new OneNode();
@@ -108,7 +113,7 @@ describe('ACLs', () => {
       const found: string[] = [];
       for (const { method, path, permission, request } of Object.values<Route>(routes)) {
         if (!permissions.includes(permission)) continue;
-        const body = request === undefined ? {} : { body: '{}' };
+        const body = request === undefined ? {} : { body: validBody(request.schema) };
         const { status } = await one.app.request(path, { method, headers: { 'x-systole-user': 'bob' }, ...body });
         if (status !== 403) found.push(`${method} ${path}: ${status}`);
       }
@@ -118,6 +123,14 @@ describe('ACLs', () => {
     expect(await notDenied('read', 'write', 'root')).toEqual([]);
     await enforce({ kind: 'read', xpath: '/cib' });
     expect(await notDenied('write', 'root')).toEqual([]);
+  });
+
+  test('report an invalid body before a missing write permission, but after a missing read permission', async () => {
+    await enforce();
+    const request = { method: 'POST', headers: { 'x-systole-user': 'bob' }, body: '{"unknown":1}' };
+    expect((await one.app.request(routes.testAlerts.path, request)).status).toBe(400);
+    expect((await one.app.request(routes.takeOver.path, request)).status).toBe(400);
+    expect((await one.app.request(routes.previewResilience.path, request)).status).toBe(403);
   });
 
   test('restrict reading', async () => {
