@@ -58,6 +58,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'interpreter/pcs',
     'editing',
     'shell',
+    'host',
     'options render',
   ],
   compat: ['.', 'attributes simulate corosync', 'resource', 'cib', 'monitor', 'call'],
@@ -113,6 +114,9 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
   simulator: [
     '.',
     'laws plan-check',
+    'laws/liveness',
+    'laws/configuration laws/daemon laws/fencing laws/membership laws/procedures laws/resources',
+    'laws/shared',
     'world',
     'operators',
     'world/daemons',

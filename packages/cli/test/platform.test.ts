@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
-import { detectPlatform } from '../src/shell/platform.ts';
+import { detectPlatform } from '../src/host/platform.ts';
 import { parseCorosyncConf } from '../../takeover/src/corosync-conf.ts';
 import { corosyncGrace } from '../../takeover/src/corosync-grace.ts';
 

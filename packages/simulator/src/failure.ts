@@ -1,5 +1,5 @@
 /** Builds the report for a violated law: the seed, the law, the shrunk plan and the end of its transcript. */
-import type { Violation } from './laws/law.ts';
+import type { Violation } from './laws/shared/law.ts';
 import { type FaultPlan } from './plan/fault-plan.ts';
 import { describeFault } from './plan/fault.ts';
 import { run, type RunResult, type Subject } from './run.ts';

@@ -6,7 +6,7 @@ import { resourceIdOf } from '@systole/cib';
 import { epoch, instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
 import { between, draw, pick, share } from './determinism/random-choices.ts';
-import { activeRoles, predictsSurvival } from './laws/l4-predicted-survival.ts';
+import { activeRoles, predictsSurvival } from './laws/liveness/l4-predicted-survival.ts';
 import { type Fault, type FaultKind, operatorFault } from './plan/fault.ts';
 import type { FaultPlan } from './plan/fault-plan.ts';
 import type { OperatorCommand } from './plan/operator-command.ts';

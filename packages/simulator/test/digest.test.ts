@@ -1,7 +1,7 @@
 /** Digests of values with structural sharing. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Digester } from '../src/laws/digest.ts';
+import { Digester } from '../src/laws/shared/digest.ts';
 
 /** Computes a digest with an empty cache. */
 const digestOf = (value: unknown): number => new Digester().digest([value]);

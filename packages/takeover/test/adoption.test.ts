@@ -1,6 +1,6 @@
 import { importCib, type Cib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
-import { present } from '../../cli/src/shell/time-zone.ts';
+import { present } from '../../cli/src/host/time-zone.ts';
 import { adoptionOf, asFound, compareRunning, runningIn, withMaintenance } from '../src/adoption.ts';
 import { disturbances } from '@systole/diagnostics/decision/plan';
 

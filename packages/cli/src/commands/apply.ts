@@ -12,7 +12,7 @@ import { commit, liveCib } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus } from '../shell/failure.ts';
 import { warnOfRiskyChange } from '../shell/resilience.ts';
-import { present } from '../shell/time-zone.ts';
+import { present } from '../host/time-zone.ts';
 import { ignoredText } from '@systole/language/draft/agent-state';
 
 interface Comparison {

@@ -16,7 +16,7 @@ import { readCommandOptions } from '../shell/command-options.ts';
 import type { Context } from '../shell/context.ts';
 import type { StoredDecision } from '../shell/stored-decision.ts';
 import { UsageError } from '../shell/failure.ts';
-import { clusterTimeZone } from '../shell/time-zone.ts';
+import { clusterTimeZone } from '../host/time-zone.ts';
 import { decidedFrom, inputFile } from './history/policy-inputs.ts';
 import { explainOptions } from '../options/root.ts';
 

@@ -4,7 +4,7 @@ import { schedule } from '@systole/pe';
 import { fromConfiguration } from '@systole/language/model/items';
 import { noSuch } from '@systole/language/text/suggest';
 import { timeArgument } from '../shell/arguments.ts';
-import { clusterTimeZone } from '../shell/time-zone.ts';
+import { clusterTimeZone } from '../host/time-zone.ts';
 import { mapRules } from '@systole/language/model/walk';
 import { table } from '../render/table.ts';
 import { liveCib } from '../shell/change.ts';

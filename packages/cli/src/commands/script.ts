@@ -74,7 +74,7 @@ export async function run(context: Context, args: readonly string[]): Promise<vo
 async function warnOfUnits(context: Context, before: Cib, after: Cib): Promise<void> {
   const report = await statusNow(context);
   if (report === undefined) return;
-  const { clusterHazards } = await import('../shell/unit-hazards.ts');
+  const { clusterHazards } = await import('../host/unit-hazards.ts');
   const known = new Set(allPrimitives(before.configuration.resources).map(({ id }) => id));
   for (const { resource, text, advice } of await clusterHazards(after, report))
     if (!known.has(resource)) context.remark(formatDiagnostic({ level: 'warning', text, advice }));

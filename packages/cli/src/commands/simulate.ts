@@ -21,7 +21,7 @@ import { readPacked } from '../shell/compressed-file.ts';
 import type { Context } from '../shell/context.ts';
 import { optimizeLate } from '../shell/optimizing.ts';
 import { type StoredDecision, readStoredDecision } from '../shell/stored-decision.ts';
-import { clusterTimeZone } from '../shell/time-zone.ts';
+import { clusterTimeZone } from '../host/time-zone.ts';
 import { simulateOptions } from '../options/root.ts';
 import { type OptionValues, readCommandOptions } from '../shell/command-options.ts';
 

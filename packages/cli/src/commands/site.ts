@@ -25,7 +25,7 @@ import { until } from '../shell/until.ts';
 import { exitStatus } from '../shell/failure.ts';
 import { statusNow, waitIfAsked } from '../shell/wait.ts';
 import { warnOfTickets } from '../shell/ticket-warnings.ts';
-import { present } from '../shell/time-zone.ts';
+import { present } from '../host/time-zone.ts';
 import {
   type TicketEdit,
   ticketEdits,

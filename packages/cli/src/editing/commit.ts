@@ -6,7 +6,7 @@ import type { Session } from '@systole/language/session';
 import { commit } from '../shell/change.ts';
 import type { WantedState } from '../shell/wanted-state.ts';
 import type { Context } from '../shell/context.ts';
-import { clusterTimeZone, present } from '../shell/time-zone.ts';
+import { clusterTimeZone, present } from '../host/time-zone.ts';
 import { isCollecting, openSession } from './editing-session.ts';
 
 export async function commitEdits(context: Context, args: readonly string[]): Promise<void> {

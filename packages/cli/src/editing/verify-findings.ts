@@ -12,12 +12,12 @@ import { lint } from '@systole/diagnostics/lint/lint';
 import type { QuorumFacts } from '@systole/diagnostics/lint/split';
 import { lintDrbd } from '@systole/diagnostics/lint/storage';
 import type { Context } from '../shell/context.ts';
-import { drbdSettings } from '../shell/drbd-settings.ts';
+import { drbdSettings } from '../host/drbd-settings.ts';
 import { exitStatus } from '../shell/failure.ts';
-import { detectPlatform } from '../shell/platform.ts';
-import { programProblem } from '../shell/program-problem.ts';
+import { detectPlatform } from '../host/platform.ts';
+import { programProblem } from '../host/program-problem.ts';
 import { liveQuorumFacts } from '../shell/quorum-facts.ts';
-import { clusterTimeZone } from '../shell/time-zone.ts';
+import { clusterTimeZone } from '../host/time-zone.ts';
 import { statusNow } from '../shell/wait.ts';
 
 export const verifyFindings = (configuration: Configuration, facts: QuorumFacts): readonly Finding[] =>
@@ -54,7 +54,7 @@ export async function verifyConfiguration(
 async function liveFindings(context: Context, configuration: Configuration): Promise<readonly Finding[]> {
   const report = await statusNow(context);
   if (report === undefined) return [];
-  const { clusterHazards } = await import('../shell/unit-hazards.ts');
+  const { clusterHazards } = await import('../host/unit-hazards.ts');
   const ids = new Set(allPrimitives(configuration.resources).map(({ id }) => id));
   const hazards = await clusterHazards({ ...emptyCib, configuration }, report);
   return [
@@ -82,7 +82,7 @@ async function agentFindings(configuration: Configuration): Promise<readonly Fin
     import('@systole/diagnostics/lint/alerts'),
     import('@systole/diagnostics/lint/parameters'),
     import('@systole/diagnostics/lint/timeouts'),
-    import('../shell/installed-agents.ts'),
+    import('../host/installed-agents.ts'),
     import('@systole/diagnostics/lint/own-agents'),
   ]);
   const known = new Map<string, AgentDescription | undefined>();

@@ -33,7 +33,7 @@ export function namesOf(context: Context): CompletionNames {
     shadows: async () => (await import('../shell/shadow-copies.ts')).shadowNames(),
     agents: async () => {
       const [{ installedAgents }, { formatAgentName }] = await Promise.all([
-        import('../shell/installed-agents.ts'),
+        import('../host/installed-agents.ts'),
         import('@systole/ra'),
       ]);
       return installedAgents().map(formatAgentName);
@@ -48,7 +48,7 @@ export function namesOf(context: Context): CompletionNames {
 
 /** Running an agent's meta-data action takes 100 ms or more, so the result is cached until the agent's file changes. */
 async function parametersOf(name: string): Promise<readonly string[]> {
-  const { agentNamed, describeAgent, pathOf } = await import('../shell/installed-agents.ts');
+  const { agentNamed, describeAgent, pathOf } = await import('../host/installed-agents.ts');
   try {
     const agent = agentNamed(name);
     const path = pathOf(agent);

@@ -20,7 +20,7 @@ export async function admitLocally(
   const [{ admitChange }, { limited, refusalOf }, { agentMetadata, localValidator }] = await Promise.all([
     import('@systole/diagnostics/admission/admit-change'),
     import('@systole/diagnostics/admission/refusal'),
-    import('./installed-agents.ts'),
+    import('../host/installed-agents.ts'),
   ]);
   const facts: AdmissionFacts = {
     now: Date.now(),

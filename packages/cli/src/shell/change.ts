@@ -5,7 +5,7 @@ import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { namesWithin, untagged } from '@systole/language/edits/find';
 import type { Context } from './context.ts';
-import { present, setTimeZone } from './time-zone.ts';
+import { present, setTimeZone } from '../host/time-zone.ts';
 import { admitLocally, overrideOf, printWarnings } from './admission.ts';
 import { warnOfRiskyChange } from './resilience.ts';
 import { findOut } from './unknown-outcome.ts';

@@ -9,7 +9,7 @@ import { Client } from '@systole/api/client';
 import type { Cib } from '@systole/cib';
 import { isJson, printableJson, printableLines, SystoleError } from '@systole/kernel';
 import type { Session } from '@systole/language/session';
-import { setAgentDirectories } from './agent-directories.ts';
+import { setAgentDirectories } from '../host/agent-directories.ts';
 import { guardDryRun } from './dry-run.ts';
 import { UsageError } from './failure.ts';
 import type { HistoryFilter } from './history-filter.ts';

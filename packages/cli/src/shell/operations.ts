@@ -4,7 +4,7 @@ import { factsOf, type OperationFacts, type OperationStatus } from '@systole/lan
 import { operationTimeoutMs } from '@systole/language/edits/restart';
 import { liveCib } from './change.ts';
 import type { Context } from './context.ts';
-import { present } from './time-zone.ts';
+import { present } from '../host/time-zone.ts';
 import { waitForResult } from './wait.ts';
 import type { WantedState } from './wanted-state.ts';
 

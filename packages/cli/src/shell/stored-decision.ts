@@ -7,7 +7,7 @@ import { type Cib, policyInput } from '@systole/cib';
 import { SystoleError, withErrorContext } from '@systole/kernel';
 import { type Decision, schedule, timeFor, transitionDigest } from '@systole/pe';
 import { readCibXml } from './cib-xml.ts';
-import { clusterTimeZone } from './time-zone.ts';
+import { clusterTimeZone } from '../host/time-zone.ts';
 
 export interface StoredDecision {
   readonly cib: Cib;

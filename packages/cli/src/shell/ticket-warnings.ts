@@ -2,7 +2,7 @@
 import { type TicketRisk, ticketRisks } from '@systole/diagnostics/findings/ticket-risks';
 import { type Cib, policyInput } from '@systole/cib';
 import { readClusterState } from '@systole/pe';
-import { present } from './time-zone.ts';
+import { present } from '../host/time-zone.ts';
 import type { Context } from './context.ts';
 import { until } from './until.ts';
 

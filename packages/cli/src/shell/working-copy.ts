@@ -15,7 +15,7 @@ import { decodeText } from '@systole/language/text/decode';
 import { readCibXml } from './cib-xml.ts';
 import { ignoreRequestError } from './failure.ts';
 import { readShadow, writeShadow } from './shadow-copies.ts';
-import { clusterTimeZone } from './time-zone.ts';
+import { clusterTimeZone } from '../host/time-zone.ts';
 
 /** Identifies the copy in use. */
 export type CopyInUse = { readonly shadow: string } | { readonly file: string };

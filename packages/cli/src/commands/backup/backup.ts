@@ -7,7 +7,7 @@ import { SystoleError } from '@systole/kernel';
 import { parse } from 'yaml';
 import type { Context } from '../../shell/context.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
-import { secretsDirectory } from '../../shell/secret-files.ts';
+import { secretsDirectory } from '../../host/secret-files.ts';
 import { type ArchivedEntry, type ArchivedFile, packBackup } from './archive.ts';
 import { ownershipOf } from './ownership.ts';
 

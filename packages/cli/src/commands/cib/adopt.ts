@@ -19,7 +19,7 @@ import { commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { waitUntilIdle } from '../../shell/wait.ts';
-import { present } from '../../shell/time-zone.ts';
+import { present } from '../../host/time-zone.ts';
 import {
   type Adoption,
   adoptionOf,

@@ -1,6 +1,6 @@
 /** Finds a keepalived that starts at boot although the cluster manages a floating IP address. */
 import type { ResourceRow } from '@systole/api';
-import { systemctlOutput } from '../../shell/unit-hazards.ts';
+import { systemctlOutput } from '../../host/unit-hazards.ts';
 
 const addressAgents: ReadonlySet<string> = new Set(['vip', 'IPaddr', 'IPaddr2', 'IPv6addr']);
 const unit = 'keepalived.service';

@@ -97,7 +97,7 @@ export async function health(context: Context): Promise<number> {
     import('../../editing/verify-findings.ts'),
     import('@systole/diagnostics/lint/split'),
     import('./boot-conflicts.ts'),
-    import('../../shell/unit-hazards.ts'),
+    import('../../host/unit-hazards.ts'),
   ]);
   const cib = await context.client.cib();
   const findings = verifyFindings(cib.configuration, quorumFacts(report));

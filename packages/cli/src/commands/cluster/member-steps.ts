@@ -5,7 +5,7 @@ import { pairFencingAdvice } from '@systole/diagnostics/lint/pair';
 import { splitBrainFindings } from '@systole/diagnostics/lint/split';
 import type { ClusterSettings } from '@systole/procedures/host';
 import { UsageError } from '../../shell/failure.ts';
-import { secretMark } from '../../shell/secret-files.ts';
+import { secretMark } from '../../host/secret-files.ts';
 
 export interface MemberChange {
   readonly node: string;

@@ -8,7 +8,7 @@ import { readPacked } from '../../shell/compressed-file.ts';
 import type { Context } from '../../shell/context.ts';
 import { DryRunStop } from '../../shell/dry-run.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { detectPlatform } from '../../shell/platform.ts';
+import { detectPlatform } from '../../host/platform.ts';
 import {
   isInvitation,
   isReusable,

@@ -42,7 +42,7 @@ export async function configure(context: Context, args: readonly string[], root:
 /** Sets operation timeouts to the agent's recommendations, including those of start and stop if they are not configured. */
 export async function defaultTimeouts(context: Context, ids: readonly string[]): Promise<void> {
   const session = await openSession(context);
-  const { describeAgent } = await import('../../shell/installed-agents.ts');
+  const { describeAgent } = await import('../../host/installed-agents.ts');
   const { withRecommendedTimeouts } = await import('@systole/diagnostics/lint/timeouts');
   for (const id of ids) {
     const item = session.draft.need(id);

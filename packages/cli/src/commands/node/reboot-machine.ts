@@ -13,7 +13,7 @@ import {
   isRebootRequired,
   type MachineFiles,
 } from '@systole/procedures/reboot/pending-restart';
-import { localHazards } from '../../shell/unit-hazards.ts';
+import { localHazards } from '../../host/unit-hazards.ts';
 
 const DAEMON_UNIT = 'systoled.service';
 const QUERY_TIMEOUT_MS = 120_000;

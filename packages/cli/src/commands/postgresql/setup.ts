@@ -10,7 +10,7 @@ import { postgresqlSetupOptions } from '../../options/postgresql.ts';
 import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
-import { present } from '../../shell/time-zone.ts';
+import { present } from '../../host/time-zone.ts';
 import { awaitPrimary, awaitStandby } from './await-role.ts';
 import { allowConnections, describeCluster, disableUnit, stopUnit } from './debian.ts';
 import { contentsOf, hasDatabase, isRunning, needRoot, query, start, stop, whileRunning } from './local-server.ts';

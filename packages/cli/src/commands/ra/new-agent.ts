@@ -7,7 +7,7 @@ import { newAgentOptions } from '../../options/agents.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
-import { agentPlaces } from '../../shell/installed-agents.ts';
+import { agentPlaces } from '../../host/installed-agents.ts';
 
 export function newAgent(context: Context, args: readonly string[]): void {
   const { values, positionals } = readCommandOptions(args, newAgentOptions, { allowPositionals: true });

@@ -16,7 +16,7 @@ import {
   installedAgents,
   locateInstalled,
   noAgent,
-} from '../../shell/installed-agents.ts';
+} from '../../host/installed-agents.ts';
 
 /** Timeout for a manually run action. */
 const ACTION_MS = 120_000;

@@ -11,7 +11,7 @@ import { type AgentCommand, checkAgent, type CheckResult, formatAgentName, type 
 import { table } from '../../render/table.ts';
 import { pairArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
-import { agentPlaces, findAgent } from '../../shell/installed-agents.ts';
+import { agentPlaces, findAgent } from '../../host/installed-agents.ts';
 import { StartedProcesses } from './started-processes.ts';
 
 /** Timeout for each agent action. */

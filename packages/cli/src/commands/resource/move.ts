@@ -10,7 +10,7 @@ import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { operationFacts, untilFinished, withoutWaiting } from '../../shell/operations.ts';
 import type { WantedState } from '../../shell/wanted-state.ts';
-import { present } from '../../shell/time-zone.ts';
+import { present } from '../../host/time-zone.ts';
 
 const readTarget = async (context: Context, args: readonly string[]): Promise<edits.Target> =>
   edits.readTarget(args, operationFacts(context, await context.client.status()));
@@ -34,7 +34,7 @@ export async function move(context: Context, args: readonly string[]): Promise<v
     () => wanted,
   );
   if (planned !== undefined) {
-    const { describeIfInstalled } = await import('../../shell/installed-agents.ts');
+    const { describeIfInstalled } = await import('../../host/installed-agents.ts');
     const { whyNoMigration } = await import('./why-no-migration.ts');
     for (const text of whyNoMigration(planned, describeIfInstalled)) context.remark(text);
   }

@@ -32,7 +32,7 @@ import {
   type WantedState,
   withoutFailures,
 } from '../../shell/wanted-state.ts';
-import { present } from '../../shell/time-zone.ts';
+import { present } from '../../host/time-zone.ts';
 
 // --- queries ---------------------------------------------------------------------------------------------------
 

@@ -3,7 +3,7 @@ import { formatScore, policyInput, resourceIdOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { schedule, scoreRows } from '@systole/pe';
 import { didYouMean } from '@systole/language/text/suggest';
-import { clusterTimeZone } from '../../shell/time-zone.ts';
+import { clusterTimeZone } from '../../host/time-zone.ts';
 import { table } from '../../render/table.ts';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';

@@ -4,7 +4,7 @@
  */
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
-import { SecretFiles, secretMark, secretsDirectory } from '../../shell/secret-files.ts';
+import { SecretFiles, secretMark, secretsDirectory } from '../../host/secret-files.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';

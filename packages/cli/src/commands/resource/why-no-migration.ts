@@ -1,5 +1,5 @@
 /** Explains why a move would stop and start a resource instead of live-migrating it. */
-import { present } from '../../shell/time-zone.ts';
+import { present } from '../../host/time-zone.ts';
 import { type Cib, policyInput, resourceIdOf } from '@systole/cib';
 import { type PrimitiveInstance, schedule, summarize } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';

@@ -8,7 +8,7 @@ import { readCibXml } from '../../shell/cib-xml.ts';
 import { readFileOrInput } from '../../shell/compressed-file.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
-import { clusterTimeZone } from '../../shell/time-zone.ts';
+import { clusterTimeZone } from '../../host/time-zone.ts';
 import { checkCib } from '@systole/takeover/check-cib';
 import { runtimeDifferences } from '@systole/takeover/runtime-differences';
 import { type Answers, compareEngines, restless } from '@systole/takeover/compare-engines';

@@ -26,7 +26,7 @@ import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
-import { present } from '../../shell/time-zone.ts';
+import { present } from '../../host/time-zone.ts';
 import { waitUntilIdle } from '../../shell/wait.ts';
 import { alone } from './alone.ts';
 import { discardHeld, rollBack } from './keepalived-back.ts';

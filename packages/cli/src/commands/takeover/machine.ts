@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { sbdStopProblem } from '@systole/api';
 import { allPrimitives, type Cib } from '@systole/cib';
 import { formatAgentName } from '@systole/ra';
-import { absenceOf } from '../../shell/installed-agents.ts';
+import { absenceOf } from '../../host/installed-agents.ts';
 import type { TakeoverFinding } from '@systole/takeover/finding';
 import { graceFindings } from './grace.ts';
 import { scsiNodelist } from '@systole/takeover/scsi-keys';

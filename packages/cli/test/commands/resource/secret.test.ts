@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { applyChange, type Change, type Cib, emptyCib } from '@systole/cib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { secret } from '../../../src/commands/resource/secret.ts';
-import { SecretFiles } from '../../../src/shell/secret-files.ts';
+import { SecretFiles } from '../../../src/host/secret-files.ts';
 import { Context } from '../../../src/shell/context.ts';
 import type { Terminal } from '../../../src/shell/terminal.ts';
 import { readOptions } from '../../../src/shell/options.ts';

@@ -1,0 +1,105 @@
+/**
+ * S24: a DC becomes idle only when nothing is left to do. The periodic recheck runs every 15 s in the simulator and
+ * would hide a missed trigger, which with the default interval would delay recovery by 15 minutes.
+ */
+import { type Cib, policyInput } from '@systole/cib';
+import { type Epoch, epoch } from '@systole/kernel';
+import { schedule, type TransitionAction } from '@systole/pe';
+import type { Law } from '../shared/law.ts';
+
+interface IdleState {
+  /** When the policy engine last ran, by the daemon's wall clock. */
+  askedAt: Epoch;
+  /** Fencing has failed or was refused, or a command could not be sent. The DC then retries on a timer. */
+  isRetrying: boolean;
+  /** The DC was idle until its periodic recheck. */
+  isRechecking: boolean;
+  /** The actions that the recheck found and that were already due when the DC became idle. */
+  left: readonly string[];
+  /** The lost nodes whose grace period is running. */
+  readonly inGrace: Set<string>;
+  /** The policy engine last ran during a grace period, in which the DC holds part of the plan back. */
+  isHoldingBack: boolean;
+}
+
+const initialState = (): IdleState => ({
+  askedAt: epoch(0),
+  isRetrying: false,
+  isRechecking: false,
+  left: [],
+  inGrace: new Set(),
+  isHoldingBack: false,
+});
+
+/** A grace period ends without a report when its node is fenced or removed. */
+const isLost = (node: string, { status }: Cib): boolean =>
+  status.nodes.some(
+    ({ id, name = id, inCluster, expected }) => name === node && inCluster === 'false' && expected === 'member',
+  );
+
+/**
+ * Old records may be cleared a second time after newer ones arrive. Nothing waits for that, so it does not count as
+ * work.
+ */
+const isWork = ({ kind, operation }: TransitionAction): boolean =>
+  kind !== 'pseudo' && operation !== 'clear_failcount' && operation !== 'delete';
+
+/** While the source of a migration cannot report its result, the resource may still arrive, so every recheck stops it again. */
+const isRepeatedStop = ({ operation, resource }: TransitionAction, { status }: Cib): boolean =>
+  operation === 'stop' &&
+  status.nodes.some(({ history }) =>
+    history.some(
+      ({ id, operations }) =>
+        id === resource && operations.some((one) => one.operation === 'migrate_to' && one.status === -1),
+    ),
+  );
+
+const nameOf = ({ key, node }: TransitionAction): string => `${key} on ${node}`;
+
+export function idleOnlyWhenDone(): Law {
+  const states = new Map<number, IdleState>();
+  return {
+    id: 'S24',
+    statement: 'the periodic recheck finds no work that was already due when the DC became idle',
+    see: (event, world) => {
+      if (event.type !== 'seen' || event.seen.part !== 'crm') return undefined;
+      const { effect } = event.seen;
+      const state = states.get(event.daemon) ?? initialState();
+      states.set(event.daemon, state);
+      if (effect.type === 'cibChanged')
+        for (const node of state.inGrace) if (!isLost(node, effect.after)) state.inGrace.delete(node);
+      if (effect.type === 'schedule') {
+        const actions =
+          state.isRechecking && !state.isRetrying
+            ? schedule(policyInput(effect.cib, 'recorded'), { now: state.askedAt, timeZone: 'UTC' }).transition.actions
+            : [];
+        state.left = actions.filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib)).map(nameOf);
+        state.askedAt = effect.at;
+        state.isHoldingBack = state.inGrace.size > 0;
+        state.isRechecking = false;
+        state.isRetrying = false;
+      }
+      const late = (actions: readonly string[]): string =>
+        `${world.nameOf(event.machine)} became idle with work left: ${actions.slice(0, 8).join(', ')}`;
+      if (effect.type === 'send' && effect.message.type === 'perform') {
+        const action = nameOf(effect.message.action);
+        return state.left.includes(action) ? late([action]) : undefined;
+      }
+      if (effect.type !== 'report') return undefined;
+      if (
+        effect.event === 'controller.state' &&
+        effect.fields['from'] === 'dc.idle' &&
+        effect.fields['on'] === 'recheck'
+      )
+        state.isRechecking = true;
+      state.isRetrying ||= ['fencing.failed', 'fencing.refused', 'operation.refused'].includes(effect.event);
+      if (effect.event === 'grace.started') state.inGrace.add(String(effect.fields['node']));
+      if (effect.event === 'grace.ended' || effect.event === 'grace.returned')
+        state.inGrace.delete(String(effect.fields['node']));
+      const started = effect.event === 'transition.started' ? Number(effect.fields['actions']) : 0;
+      return state.left.length > 0 && started >= (state.isHoldingBack ? state.left.length : 1)
+        ? late(state.left)
+        : undefined;
+    },
+  };
+}

@@ -1,0 +1,74 @@
+/**
+ * S40: a resource with `allow-duplicates` runs exactly once in every partition, with or without quorum. This replaces the
+ * laws that forbid a second copy, or running without quorum, which `withoutDuplicates` hides the resource from.
+ */
+import { resourceIdOf } from '@systole/cib';
+import { type ClusterSettings, hasOutsideMachines, primitivesOf } from '../../plan/settings.ts';
+import { firstNameOf } from '../../world/services/services.ts';
+import { LastReports, tagText } from '../shared/last-reports.ts';
+import { type Law } from '../shared/law.ts';
+
+/** Time for a new view's CIB, probes, a stop and a start. No stop timeout or `dc-deadtime` fits into it. */
+const SETTLE_MS = 4000;
+const CHECK_INTERVAL_MS = 250;
+
+/** The faults that leave every running daemon and agent working normally. */
+const cleanFaults: ReadonlySet<string> = new Set([
+  'power',
+  'powerAll',
+  'partition',
+  'replay',
+  'clockSkew',
+  'clockStep',
+  'dnsDown',
+]);
+
+const idsIn = ({ resources }: ClusterSettings): readonly string[] =>
+  primitivesOf(resources.filter(({ allowsDuplicates }) => allowsDuplicates === true));
+
+export function withoutDuplicates(settings: ClusterSettings, law: Law): Law {
+  const ids = idsIn(settings);
+  if (ids.length === 0) return law;
+  return {
+    ...law,
+    see: (event, world) => {
+      const isAboutOne =
+        (event.type === 'service' || event.type === 'operation') &&
+        ids.includes(resourceIdOf(firstNameOf(event.instance)));
+      return isAboutOne ? undefined : law.see(event, world);
+    },
+  };
+}
+
+export function oncePerPartition(settings: ClusterSettings): readonly Law[] {
+  const ids = idsIn(settings);
+  // A copy on a remote or guest node belongs to no partition. S73 covers hot standby clones and their addresses.
+  const hasStandby = settings.resources.some(({ follows }) => follows !== undefined);
+  if (ids.length === 0 || hasOutsideMachines(settings) || hasStandby) return [];
+  const lastReports = new LastReports();
+  let [applies, checkAt] = [true, Infinity];
+  const see: Law['see'] = (event, world) => {
+    lastReports.see(event, world.now);
+    if (event.type === 'fault') {
+      applies &&= cleanFaults.has(event.fault.kind);
+      checkAt = world.now + SETTLE_MS;
+    }
+    const effect = event.type === 'seen' ? event.seen.effect : undefined;
+    if (effect?.type === 'report' && effect.event === 'node.leaving') applies = false; // the final shutdown
+    if (!applies || world.now < checkAt) return undefined;
+    checkAt = world.now + CHECK_INTERVAL_MS;
+    const { all } = lastReports;
+    if (all.some(({ isActive, activeAt }) => !isActive || world.now - activeAt < SETTLE_MS)) return undefined;
+    for (const partition of Map.groupBy(all, ({ view }) => view && tagText(view)).values()) {
+      const members = partition.map(({ machine }) => machine);
+      for (const id of ids) {
+        const copies = members.filter((machine) => world.running(machine).some(({ instance }) => instance === id));
+        if (copies.length === 1) continue;
+        const names = members.map((machine) => world.nameOf(machine)).join(', ');
+        return `${id} has ${copies.length} copies in the partition of ${names}`;
+      }
+    }
+    return undefined;
+  };
+  return [{ id: 'S40', statement: 'a resource that allows duplicates runs exactly once in every partition', see }];
+}

@@ -1,0 +1,58 @@
+/** S73: every partition has the address of a hot standby clone, and on a node that serves clients if it has one. */
+import { resourceIdOf } from '@systole/cib';
+import type { ClusterSettings } from '../../plan/settings.ts';
+import { LastReports, tagText } from '../shared/last-reports.ts';
+import type { Law, TrueWorld } from '../shared/law.ts';
+
+/** Time for a new view's CIB, probes and a start. No grace period, watchdog timeout or `dc-deadtime` fits into it. */
+const ABSENT_MAX_MS = 4000;
+/** A monitor interval and a check's timeout to notice, the same for the other nodes' checks, and the move. */
+const STRANDED_MAX_MS = 17_000;
+const CHECK_INTERVAL_MS = 250;
+
+export function addressFollowsService({ resources }: ClusterSettings): readonly Law[] {
+  const address = resources.find(({ follows }) => follows !== undefined);
+  if (address === undefined) return [];
+  const runs = (world: TrueWorld, machine: number, id: string): boolean =>
+    world.running(machine).some((one) => resourceIdOf(one.instance) === id && one.state === 'started' && !one.isFailed);
+  const lastReports = new LastReports();
+  const faults: { readonly machine: number | undefined; readonly until: number }[] = [];
+  const since = new Map<string, number>();
+  /** For how long the condition has been true at every check. */
+  const lasted = (key: string, isTrue: boolean, now: number): number => {
+    if (!isTrue) since.delete(key);
+    else if (!since.has(key)) since.set(key, now);
+    return now - (since.get(key) ?? now);
+  };
+  const warmUpMs = resources.find(({ id }) => id === address.follows)?.warmUpMs ?? 0;
+  let checkAt = Infinity;
+  const see: Law['see'] = (event, world) => {
+    const { now } = world;
+    lastReports.see(event, now);
+    if (event.type === 'fault' && event.fault.kind === 'agent')
+      faults.push({ machine: event.fault.fault.machine, until: now + event.fault.forMs });
+    if (event.type === 'fault') checkAt = Math.min(checkAt, now);
+    if (event.type === 'quiet') checkAt = Infinity;
+    if (now < checkAt) return undefined;
+    checkAt = now + CHECK_INTERVAL_MS;
+    const serves = (machine: number): boolean =>
+      lasted(`up ${machine}`, runs(world, machine, `${address.follows}-p`), now) > warmUpMs &&
+      !faults.some((one) => now < one.until && (one.machine ?? machine) === machine);
+    const active = lastReports.all.filter(({ isActive }) => isActive);
+    for (const [tag, partition] of Map.groupBy(active, ({ view }) => view && tagText(view))) {
+      const members = partition.map(({ machine }) => machine);
+      const holders = members.filter((machine) => runs(world, machine, address.id));
+      const serving = members.filter(serves);
+      const names = members.map((machine) => world.nameOf(machine)).join(', ');
+      if (lasted(`absent ${tag}`, holders.length !== 1, now) > ABSENT_MAX_MS)
+        return `${address.id} has ${holders.length} copies in the partition of ${names}`;
+      for (const machine of members) {
+        const isIgnored = serving.includes(machine) && !holders.some((holder) => serving.includes(holder));
+        if (lasted(`stranded ${tag} ${machine}`, isIgnored, now) > STRANDED_MAX_MS)
+          return `${address.id} is on a node that does not serve, although ${world.nameOf(machine)} does`;
+      }
+    }
+    return undefined;
+  };
+  return [{ id: 'S73', statement: 'the address of a hot standby clone follows an instance that serves', see }];
+}
