@@ -19,8 +19,7 @@ export const isFailedOperationCause = (cause: string): boolean => /^the \S+ of \
 export const failedAttempt = (device: string, reason: string, executor?: string): string =>
   `${device}${executor === undefined ? '' : ` on ${executor}`}: ${reason}`;
 
-/** The device of a failed attempt that has no executor. */
-export const deviceOfAttempt = (attempt: string): string | undefined => /^([^\s:]+): /u.exec(attempt)?.[1];
+export const deviceOfAttempt = (attempt: string): string | undefined => /^([^\s:]+)(?: on \S+)?: /u.exec(attempt)?.[1];
 
 /** A failed fencing lists every attempt. Several nodes usually get the same response from a device. */
 export function withoutRepeatedAttempts(text: string): string {

@@ -21,6 +21,7 @@ test('a failed operation is recognized as a cause', () => {
 
 test('a failed attempt names its device', () => {
   expect(deviceOfAttempt(failedAttempt('pdu', 'no node can use it for n3'))).toBe('pdu');
+  expect(deviceOfAttempt(failedAttempt('pdu', 'timed out', 'n1'))).toBe('pdu');
 });
 
 test('attempts that failed for the same reason are listed once', () => {
