@@ -76,7 +76,10 @@ describe('the package of 0.5.0', { ...skipIf(tooSlow, notHere, await withoutRele
             expect(JSON.parse(await cluster.sh('n1', 'systole --json status'))).toMatchObject({ version, fencing: [] });
           },
         },
-        { name: 'automatic rejoin', inject: ({ cluster, active }) => cluster.sh(active, 'systole --force postgresql setup') },
+        {
+          name: 'automatic rejoin',
+          inject: ({ cluster, active }) => cluster.sh(active, 'systole --force postgresql setup'),
+        },
         ...faults.filter(({ name }) => /^power cut|^then the other/u.test(name)),
       ];
       expect(steps).toHaveLength(4);

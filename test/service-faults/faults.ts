@@ -186,6 +186,16 @@ export const faults: readonly Fault[] = [
     },
   },
   {
+    name: 'all connections in use for 20 s',
+    appliesTo: ({ overload }) => overload !== undefined,
+    startsMax: 0,
+    inject: async ({ setup: { overload }, active, impose }) => {
+      const end = overload && (await impose([active], overload));
+      await sleep(reactionMs);
+      await end?.();
+    },
+  },
+  {
     name: 'full data disk for 20 s',
     appliesTo: ({ dataDirectory }) => dataDirectory !== undefined,
     inject: async ({ cluster, setup, active, impose }) => {

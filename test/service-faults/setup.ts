@@ -73,6 +73,8 @@ export interface Setup {
   readonly inKernel?: { readonly crash: string; readonly hang: Condition };
   /** Makes the service on a node return errors without exiting. */
   readonly errors: Condition;
+  /** Takes all connections of the service on a node. */
+  readonly overload?: Condition;
   /** Keeps the service from starting on a node. */
   readonly brokenConfiguration: Condition;
   /** How a deployment tool or a package restarts the service. */

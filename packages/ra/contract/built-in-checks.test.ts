@@ -85,6 +85,7 @@ test.for([
   ['a password request over TCP', 'echo 1', 'echo fe_sendauth: no password supplied; exit 2', 0, 0],
   ['a rejection over TCP', 'echo 1', 'echo FATAL: pg_hba.conf rejects connection; exit 2', 0, checkExitCode.failed],
   ['a failing query', 'echo FATAL: could not open file; exit 2', '', 0, checkExitCode.failed],
+  ['no free connection', 'echo FATAL: sorry, too many clients already; exit 2', '', 0, checkExitCode.degraded],
   ['crash recovery', 'echo FATAL: starting up; exit 2', '', 1, checkExitCode.degraded],
 ] as const)('PostgreSQL with %s', slow, async ([, local, tcp, readiness, code]) => {
   const runuser = `case $* in *--host=*) ${tcp};; *) ${local};; esac`;
@@ -93,7 +94,8 @@ test.for([
 
 test.for([
   ['free connections', 'echo 3306 10 1; echo Threads_connected 10', 0],
-  ['no free connection', 'echo 3306 10 1; echo Threads_connected 11', checkExitCode.failed],
+  ['no free connection', 'echo 3306 10 1; echo Threads_connected 11', checkExitCode.degraded],
+  ['none for root either', 'echo ERROR 1040; exit 1', checkExitCode.degraded],
   ['a failing query', 'echo ERROR 1932; exit 1', checkExitCode.failed],
   ['a password for root', 'echo ERROR 1045; exit 1', 0],
 ] as const)('MariaDB with %s', slow, async ([, mariadb, code]) => {

@@ -1,5 +1,6 @@
 /** The `database` recipe with its default service, Debian's PostgreSQL. A loop device is the shared disk. */
 import { serviceAddress, type Setup } from '../setup.ts';
+import { postgresqlOverload } from './overload.ts';
 import { attachSharedDisk } from './shared-disk.ts';
 
 const settings = '/etc/postgresql/15/main';
@@ -32,6 +33,7 @@ mkfs.ext4 -q /dev/sdb; mount /dev/sdb /mnt; cp -a /var/lib/postgresql/. /mnt/; u
     begin: `sed -i '1i host all all all reject' ${settings}/pg_hba.conf; ${reload}`,
     end: `sed -i 1d ${settings}/pg_hba.conf; ${reload}`,
   },
+  overload: postgresqlOverload,
   brokenConfiguration: { begin: `echo typo >${settings}/conf.d/typo.conf`, end: `rm ${settings}/conf.d/typo.conf` },
   restart: 'systemctl restart postgresql',
   dataDirectory: '/var/lib/postgresql',

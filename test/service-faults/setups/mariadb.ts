@@ -1,6 +1,7 @@
 /** The `mariadb` example. */
 import { serviceAddress, type Setup } from '../setup.ts';
 import { followExample } from './example.ts';
+import { holdConnections, releaseConnections } from './overload.ts';
 import { attachSharedDisk } from './shared-disk.ts';
 
 const sql = `timeout 5 mariadb --connect-timeout=2 -h ${serviceAddress} -u app -psecret -N app -e`;
@@ -18,19 +19,17 @@ export const mariadb: Setup = {
     await cluster.sh('client', `${sql} 'CREATE TABLE orders (number INT)'`);
   },
   resource: 'mariadb',
-  request: `${sql} "INSERT INTO orders VALUES ($n)"`,
+  request: `${sql} "SELECT MAX(number) FROM orders; INSERT INTO orders VALUES ($n)"`,
   readBack: `${sql} 'SELECT number FROM orders'`,
   mainProcess: /^\/usr\/sbin\/mariadbd/u,
-  // A local program takes all connections, also after a restart.
+  // With this limit, the server refuses nearly every query.
   errors: {
-    begin: `cat >/run/leak <<'END'
-while :; do
-  if mariadb -e 'SET GLOBAL max_connections=10'; then for _ in $(seq 11); do sleep 900 | mariadb & done; fi
-  sleep 1
-done
-END
-systemd-run --unit=leak sh /run/leak; while mariadb -e 'DO 1'; do sleep 0.2; done`,
-    end: `systemctl stop leak; mariadb -e 'SET GLOBAL max_connections=151' || :`,
+    begin: `printf '[mysqld]\\nmax_join_size=1\\n' >${settings}/errors.cnf; mariadb -e 'SET GLOBAL max_join_size=1' || :`,
+    end: `rm ${settings}/errors.cnf; mariadb -e 'SET GLOBAL max_join_size=DEFAULT' || :`,
+  },
+  overload: {
+    begin: `mariadb -e 'SET GLOBAL max_connections=10'; ${holdConnections(11, 'mariadb')}`,
+    end: `${releaseConnections}; until mariadb -e 'SET GLOBAL max_connections=151'; do sleep 1; done`,
   },
   brokenConfiguration: { begin: `printf '[mysqld]\\ntypo=1\\n' >${settings}/typo.cnf`, end: `rm ${settings}/typo.cnf` },
   restart: 'systemctl restart mariadb',

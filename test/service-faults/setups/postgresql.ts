@@ -7,6 +7,7 @@ import type { SystemdCluster } from '../../lab/systemd-cluster.ts';
 import { perform, sectionOf, stepsOf } from '../../netns/manual-steps.ts';
 import { read, root } from '../../support/repository.ts';
 import { serviceAddress, type Setup } from '../setup.ts';
+import { postgresqlOverload } from './overload.ts';
 
 const settings = '/etc/postgresql/15/main';
 const dataDirectory = '/var/lib/postgresql';
@@ -69,6 +70,7 @@ export const postgresql: Setup = {
     begin: `sed -i '1i host all all all reject' ${settings}/pg_hba.conf; ${reload}`,
     end: `sed -i 1d ${settings}/pg_hba.conf; ${reload}`,
   },
+  overload: postgresqlOverload,
   brokenConfiguration: { begin: `echo typo >${settings}/conf.d/typo.conf`, end: `rm ${settings}/conf.d/typo.conf` },
   restart: 'systemctl restart postgresql',
   dataDirectory,

@@ -198,8 +198,8 @@ agent_notify() {
 	elif has_flag hung || ! is_running; then
 		:
 	elif is_listed "$self" "${OCF_RESKEY_CRM_meta_notify_demote_uname:-}"; then
-		# Clients are still served during this checkpoint, and it shortens the one at shutdown.
-		[ "$event" != pre-demote ] || sql 20 CHECKPOINT
+		# Clients are still served during this checkpoint, and it shortens the one at shutdown. On a full disk, it would crash the server.
+		[ "$event" != pre-demote ] || disk_problem >/dev/null || sql 20 CHECKPOINT
 	elif is_listed "$peer" "${OCF_RESKEY_CRM_meta_notify_stop_uname:-}"; then
 		case $event in *-stop) ! has_flag sync || run_alone ;; esac
 	fi

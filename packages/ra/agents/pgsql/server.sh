@@ -180,7 +180,8 @@ is_stopping() {
 # stop_server [SECONDS]: tries a fast shutdown and an immediate one, and then kills what is left.
 stop_server() {
 	if is_running && ! has_flag hung; then
-		kill -INT "$postmaster"
+		# A fast shutdown can hang while a primary recovers from a crash, and has nothing to save then.
+		if is_standby || [ -z "$(startup_process)" ]; then kill -INT "$postmaster"; else kill -QUIT "$postmaster"; fi
 		if ! wait_until 2 is_stopping; then
 			note "the server ignores the shutdown request; killing it"
 		elif ! wait_until "${1:-$shutdown_s}" is_stopped; then
