@@ -8,6 +8,8 @@ export interface Expectation {
   readonly startsCopy?: true;
   /** How often the service may be started, if it would have kept working without the cluster. */
   readonly startsMax?: number;
+  /** How long two nodes may have the address of a stateless service, because a move adds it before it removes it. */
+  readonly overlapMsMax?: number | undefined;
   /** How many acknowledged writes asynchronous replication may lose. */
   readonly lostWritesMax?: number;
 }
@@ -31,9 +33,9 @@ export interface Verdict {
 }
 
 export function judge(expectation: Expectation, seen: Observations): Verdict {
-  const { startsCopy, startsMax = Infinity, lostWritesMax = 0 } = expectation;
+  const { startsCopy, overlapMsMax = 0, startsMax = Infinity, lostWritesMax = 0 } = expectation;
   const violations: Partial<Record<Rule, string>> = {};
-  const twice = (startsCopy === true ? seen.samples.slice(-1) : seen.samples).find(({ copies }) => copies.length > 1);
+  const twice = startsCopy === true ? overlap(seen.samples.slice(-1), 0) : overlap(seen.samples, overlapMsMax);
   if (twice !== undefined) violations['one copy'] = `it ran on ${twice.copies.map(({ node }) => node).join(' and ')}`;
   const writers = concurrentWriters(seen.probes);
   if (writers !== undefined) violations['one copy'] = `${writers.join(' and ')} both accepted writes`;
@@ -44,6 +46,15 @@ export function judge(expectation: Expectation, seen: Observations): Verdict {
   if (starts > startsMax) violations['no harm'] = `the serving process was replaced ${starts} times`;
   if (seen.falseClaims[0] !== undefined) violations['the truth'] = seen.falseClaims[0];
   return { outageMs: outageMs(seen.requests), violations };
+}
+
+/** The first sample in which there have been several copies for that long, or the last one if it has several. */
+function overlap(samples: readonly Sample[], toleratedMs: number): Sample | undefined {
+  let since: number | undefined;
+  return samples.find(({ at, copies }, index) => {
+    since = copies.length > 1 ? (since ?? at) : undefined;
+    return since !== undefined && (at - since >= toleratedMs || index === samples.length - 1);
+  });
 }
 
 /** Two nodes, one of which acknowledged a write between two consecutive acknowledged writes of the other. */

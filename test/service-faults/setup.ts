@@ -18,6 +18,8 @@ interface Standby {
    * request, which a replica must have.
    */
   readonly isReady: string;
+  /** Only for an address with `allow-duplicates`: how long two nodes may have it. */
+  readonly overlapMsMax?: number;
   /** Absent for a hot standby that stores no data. */
   readonly replication?: Replication;
 }

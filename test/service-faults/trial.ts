@@ -125,7 +125,7 @@ class Trial {
     const hasRecovered = await outcome;
     const lostWritesMax = this.#setup.standby?.replication?.lostWritesMax ?? 0;
     const verdict = judge(
-      { lostWritesMax, ...fault },
+      { lostWritesMax, overlapMsMax: this.#setup.standby?.overlapMsMax, ...fault },
       {
         probes: observer.probes.slice(firstProbe),
         requests: observer.requests.slice(firstRequest),

@@ -56,6 +56,13 @@ test('the judge bounds the loss of asynchronous replication', () => {
   expect(broken({ lostWritesMax: 2 }, { ...seen('n1:1'), lostWrites: [1, 2, 3] })).toEqual(['no lost write']);
 });
 
+test('the judge tolerates an overlap only if the set-up declares it, and it ends in time', () => {
+  const both = 'n1:1 n2:2';
+  expect(broken({ overlapMsMax: 2 }, seen('n1:1', both, both, 'n2:2', both, 'n1:1'))).toEqual([]);
+  expect(broken({ overlapMsMax: 2 }, seen('n1:1', both, both, both, 'n2:2'))).toEqual(['one copy']);
+  expect(broken({ overlapMsMax: 2 }, seen('n1:1', both))).toEqual(['one copy']);
+});
+
 test('the judge measures the outage, and applies each rule', () => {
   expect(judge({}, seen('n1:1', '', 'n2:2'))).toEqual({ outageMs: 3000, violations: {} });
   expect(broken({}, seen('n1:1', 'n1:1 n2:2', 'n2:2'))).toEqual(['one copy']);

@@ -39,5 +39,5 @@ export const hotStandby: Setup = {
   ...application,
   name: 'hot-standby',
   configure: `${add} --stateless`,
-  standby: { isReady: 'curl -fsm 2 http://$host:8080/' },
+  standby: { isReady: 'curl -fsm 2 http://$host:8080/', overlapMsMax: 2000 },
 };
