@@ -8,7 +8,7 @@ import { defined, ignoreCodes, printable } from '@systole/kernel';
 import { type AgentPlaces, driverPath } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { runFile } from '../runtime/run-file.ts';
-import { programMs, systemctl, systemctlOutput } from '../takeover/systemctl.ts';
+import { programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
 import { installation, unitsOfService } from './installation.ts';
 import { guardDropInOf } from './start-guards.ts';
 
@@ -112,7 +112,7 @@ async function removeParkedDropIns(unit: string): Promise<void> {
   if (parked.length === 0) return;
   for (const name of parked) await rm(`${directory}/${name}`);
   if (parked.length === names.length) await rmdir(directory);
-  await systemctl('daemon-reload');
+  await reloadUnits();
 }
 
 function reasonOf(error: unknown): string {

@@ -7,7 +7,7 @@ import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { glob, mkdir, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { guardDirectory } from '@systole/diagnostics/findings/unit-hazards';
-import { systemctl } from '../takeover/systemctl.ts';
+import { reloadUnits } from '../takeover/systemctl.ts';
 
 export const guardDropInOf = (unit: string): string => `/etc/systemd/system/${unit}.d/50-systole-guard.conf`;
 
@@ -62,7 +62,7 @@ export class GuardDropIns {
       await writeFile(`${guardDropInOf(unit)}.new`, dropInText(unit), { flush: true, mode: 0o644 });
       await rename(`${guardDropInOf(unit)}.new`, guardDropInOf(unit));
     }
-    if (isRetry || removed.length + added.length > 0) await systemctl('daemon-reload');
+    if (isRetry || removed.length + added.length > 0) await reloadUnits();
     this.#applied = key;
   }
 }

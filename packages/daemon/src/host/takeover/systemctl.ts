@@ -6,6 +6,14 @@ import { runFile } from '../runtime/run-file.ts';
 /** Timeout for each command. The caller waits 8 s for the whole reply. */
 export const programMs = 6000;
 
+/** A reload continues after a timeout, so a retry would only add another. */
+const reloadMs = 120_000;
+
+/** Reloads the unit files, for work in the background. That takes many seconds on a busy machine, or with thousands of units. */
+export async function reloadUnits(): Promise<void> {
+  await runFile('systemctl', ['daemon-reload'], { timeout: reloadMs });
+}
+
 export async function addDropIn(path: string, text: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await writeFile(path, text, { flush: true });
