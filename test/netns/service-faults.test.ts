@@ -16,6 +16,7 @@ describe.for(setups)('the service fault table: $name', (setup) => {
     setup.name === inCi.setup ? undefined : tooSlow,
     notHere,
     needs('/lib/systemd/systemd', 'ipmi_sim', 'fence_ipmilan', ...setup.needs).unmet,
+    setup.kernels && needs('linux.uml', 'debootstrap', 'socat').unmet,
   );
   test('every cell follows the rules, except for the known failures', { ...skipped, timeout: 3_600_000 }, async () => {
     const selected = faults.filter(({ name }) => isFullRun || inCi.faults.has(name));

@@ -4,6 +4,7 @@ import type { Setup } from './setup.ts';
 import { application, hotStandby } from './setups/application.ts';
 import { compose } from './setups/compose.ts';
 import { database } from './setups/database.ts';
+import { drbd } from './setups/drbd.ts';
 import { mariadb } from './setups/mariadb.ts';
 import { nfs } from './setups/nfs.ts';
 import { postgresql } from './setups/postgresql.ts';
@@ -20,10 +21,13 @@ export const setups: readonly Setup[] = [
   mariadb,
   nfs,
   redis,
+  drbd,
 ];
 
 const ownTest = (file: string): string => `it has no set-up yet; test/netns/${file}.test.ts covers its failover`;
-const ownKernel = 'it needs machines with their own kernel, which the table does not provide';
+const emulatedGuest =
+  'it has no set-up yet: the observer sees only the QEMU processes of the hosts, and cannot tell the paused target of a live migration ' +
+  'from a second copy; test/netns/examples-virtual-machines.test.ts covers a migration and a power cut';
 
 /** Why a recipe or example has no column. A recipe and the example that is generated from it share an entry. */
 export const leftOut: Readonly<Record<string, string>> = {
@@ -33,11 +37,10 @@ export const leftOut: Readonly<Record<string, string>> = {
   demo: 'it is a demonstration without a real service',
   'two-sites': 'it needs two clusters and an arbiter',
   'remote-node': 'it needs a remote node',
-  lvs: ownKernel,
-  'lvs-pair': ownKernel,
-  drbd: ownKernel,
-  'guest-node': ownKernel,
-  'virtual-machine': ownKernel,
+  lvs: 'it has no set-up yet; test/netns/ipvs.test.ts covers its agents',
+  'lvs-pair': ownTest('examples-lvs-pair'),
+  'guest-node': emulatedGuest,
+  'virtual-machine': emulatedGuest,
   bgp: ownTest('examples-bgp'),
   bundle: ownTest('examples-containers'),
   container: ownTest('examples-containers'),
@@ -55,4 +58,12 @@ interface KnownFailure {
 }
 
 /** The test fails if such a cell breaks another rule, or if it passes. */
-export const knownFailures: readonly KnownFailure[] = [];
+export const knownFailures: readonly KnownFailure[] = [
+  {
+    setup: 'drbd',
+    fault: 'replication breaks, then a power cut',
+    rules: ['the truth'],
+    reason:
+      'the status is only a warning while the returned primary is started and promoted, although the outage continues',
+  },
+];

@@ -11,6 +11,8 @@ import { holdsWithin } from './wait.ts';
 
 /** After this long, a service counts as waiting for an operator. It exceeds a check's confirmation plus a stop timeout. */
 const recoveryMs = 180_000;
+/** On a busy host, a machine with its own kernel takes this much longer to boot and start its services. */
+const slowBootMs = 120_000;
 /** A fault has taken effect, and the service is back, when the client has had no failure for this long. */
 const stableMs = 4000;
 /** An outage, or a loss of redundancy, must be reported after one check interval and its confirmation. This allows for a busy host. */
@@ -118,7 +120,7 @@ class Trial {
       for (const end of conditions) await end();
       if (nextFaultAfterMs === undefined) return isBack && this.#regainsRedundancy();
       await sleep(nextFaultAfterMs);
-      return isBack && holdsWithin(recoveryMs, () => observer.streakMs(true, since) > 0);
+      return isBack && holdsWithin(this.#recoveryMs, () => observer.streakMs(true, since) > 0);
     };
     const outcome = play();
     await this.#watchClaims(outcome, since, scene);
@@ -167,7 +169,7 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
 
   #serviceWorks(): Promise<boolean> {
     const since = performance.now();
-    return holdsWithin(recoveryMs, () => this.#observer.streakMs(true, since) > stableMs);
+    return holdsWithin(this.#recoveryMs, () => this.#observer.streakMs(true, since) > stableMs);
   }
 
   /** Whether the service works again, and all nodes are members. A second copy is left to the judge. */
@@ -175,7 +177,7 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
     const since = performance.now();
     const works = (): boolean => this.#observer.streakMs(true, since) > stableMs;
     return holdsWithin(
-      recoveryMs,
+      this.#recoveryMs,
       async () => works() && isSettled(await this.#cluster.lab.status(this.#queriedNode)) && works(),
     );
   }
@@ -186,7 +188,7 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
     const since = performance.now();
     const isReady = (): boolean => this.#observer.redundantAt() > Math.max(since, performance.now() - stableMs);
     const isKnown = async (): Promise<boolean> => /^Survives/mu.test(await this.#ask('resilience'));
-    return holdsWithin(recoveryMs, async () => isReady() && (await isKnown()), 1000);
+    return holdsWithin(this.#recoveryMs, async () => isReady() && (await isKnown()), 1000);
   }
 
   async #lostWrites(): Promise<readonly number[]> {
@@ -200,10 +202,16 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
       );
       return code === 0 ? stdout : undefined;
     };
-    const stored = new Set((await until('the writes are read', read, recoveryMs, 2000)).split(/\s+/u).map(Number));
+    const stored = new Set(
+      (await until('the writes are read', read, this.#recoveryMs, 2000)).split(/\s+/u).map(Number),
+    );
     const lost = acknowledged.filter((number) => !stored.has(number) && !this.#lostEarlier.has(number));
     for (const number of lost) this.#lostEarlier.add(number);
     return lost;
+  }
+
+  get #recoveryMs(): number {
+    return recoveryMs + (this.#cluster.hasOwnKernels ? slowBootMs : 0);
   }
 
   get #queriedNode(): string {
