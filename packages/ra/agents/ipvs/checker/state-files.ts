@@ -3,7 +3,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 /** The agent's script describes them. */
-type Name = 'health' | 'kernel' | 'names' | 'refused' | 'generation';
+type Name = 'health' | 'kernel' | 'names' | 'refused' | 'generation' | 'reachable';
 
 export class StateFiles {
   readonly #health: string;

@@ -1,6 +1,7 @@
 /** The health checker: runs the checks of a ruleset until it is terminated, and updates the kernel's table. */
 import { execFile } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
+import { uptime } from 'node:os';
 import { readHealth } from './changes.ts';
 import { perform, targetOf } from '../../../checks/perform.ts';
 import { withDeadline } from '../../../checks/deadline.ts';
@@ -9,6 +10,7 @@ import { IpvsSocket } from './netlink.ts';
 import { Pool, type PoolEvent, wantedAs, type WantedServer } from './pool.ts';
 import { type Probe, probesOf } from './probes.ts';
 import { killPrograms } from '../../../checks/program.ts';
+import { hasFallback, validForMs } from './reachability.ts';
 import { isNamedIn, notifyCommands, type Rules } from './rules.ts';
 import { after } from './slots.ts';
 import type { StateFiles } from './state-files.ts';
@@ -18,6 +20,9 @@ import { now, TableWriter } from './table-writer.ts';
 
 /** The polling interval of the maintenance directories. */
 const maintenanceMs = 1000;
+/** The file `reachable` is rewritten only to extend its time by at least this much. */
+const extensionMs = 1000;
+const foreverMs = 2 ** 50;
 const notifyTimeoutMs = 30_000;
 
 /** The servers that are in the kernel when the checker starts. */
@@ -85,10 +90,26 @@ export async function watch({ services }: Rules, files: StateFiles, program?: re
     changed.set(pool, [...(changed.get(pool) ?? []), ...events]);
   }
 
+  const isAlwaysReachable = hasFallback(services);
+  let reachableUntil = 0;
+
+  function extendReachable(forMs: number): void {
+    const until = Math.round(uptime() * 1000 + forMs);
+    if (until < reachableUntil + extensionMs) return;
+    reachableUntil = until;
+    try {
+      files.write('reachable', [String(until)]);
+    } catch (error) {
+      // The checks must continue on a full disk.
+      log([`cannot record that a real server is reachable: ${(error as Error).message}`]);
+    }
+  }
+
   async function run(probe: Probe): Promise<void> {
     const { check, subscribers } = probe;
     const result = await perform(check, probe.address, probe.service);
     const at = now();
+    if (result.ok || isAlwaysReachable) extendReachable(validForMs(check));
     for (const { pool, address, index } of subscribers) change(pool, () => pool.report(address, index, result, at));
     const isInDoubt = subscribers.some(({ pool, address, index }) => pool.isInDoubt(address, index));
     after(isInDoubt ? check.retryMs : check.everyMs, () => void run(probe));
@@ -96,7 +117,9 @@ export async function watch({ services }: Rules, files: StateFiles, program?: re
 
   // The first checks are spread over the warm-up period. Those of one host run together, so that its failure is one change.
   const phases = new Map<string, number>();
-  for (const probe of probesOf(pools)) {
+  const probes = probesOf(pools);
+  if (probes.length === 0) extendReachable(foreverMs);
+  for (const probe of probes) {
     const { host } = targetOf(probe.check, probe.address);
     const phase = (probe.check.kind === 'script' ? undefined : phases.get(host)) ?? Math.random();
     phases.set(host, phase);
