@@ -21,6 +21,8 @@ primitive c Dummy
 group g b c
 primitive d Stateful
 clone ds d meta promotable=true target-role=Stopped
+primitive e Dummy
+clone es e
 primitive s Dummy meta target-role=Stopped
 `;
 
@@ -139,6 +141,7 @@ describe.concurrent('a command that waits', () => {
     ['--wait node standby n2', { resources: running.filter(({ nodes }) => !nodes.includes('n2')) }],
     ['--wait node standby n2 reboot', { resources: running.filter(({ nodes }) => !nodes.includes('n2')) }],
     ['--wait resource ban a n2', {}],
+    ['--wait resource move es n2 keep', { resources: ['n1', 'n2'].map((node) => row('e', node, { within: 'es' })) }],
   ])('%s: succeeds when the state is reached', async (line, after) => {
     expect(await run(line, clusterOf({}, after))).toMatchObject({ status: 0 });
   });
@@ -151,6 +154,11 @@ describe.concurrent('a command that waits', () => {
     ['--wait resource move a n2', {}, 'a is on n1'],
     ['resource move a n2', {}, 'a is on n1'],
     ['resource move a', {}, 'a is on n1'],
+    [
+      'resource move g n2',
+      { resources: [row('b', 'n2', { within: 'g' }), row('c', 'n1', { within: 'g' })] },
+      'g is on n2, n1',
+    ],
     ['--wait resource ban a n1', {}, 'a is still on n1'],
     ['--wait node standby n2', {}, 'd is still running on n2'],
     ['--wait node standby n2 reboot', {}, 'd is still running on n2'],

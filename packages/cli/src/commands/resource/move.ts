@@ -22,7 +22,10 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   if (edits.isThereAlready(target)) return context.remark(`${id} is already on ${node}`);
   let ids: readonly string[] = [];
   let planned: Cib | undefined;
-  const wanted = placedElsewhere(target);
+  const hasInstances = configuration.resources.some(
+    (one) => one.id === id && (one.kind === 'clone' || one.kind === 'bundle'),
+  );
+  const wanted = placedElsewhere(target, hasInstances);
   const committed = await changeConfiguration(
     isTemporary ? withoutWaiting(context) : context,
     `resource move ${args.join(' ')}`,
@@ -69,14 +72,15 @@ const bannedFrom = (id: string, node: string): WantedState => ({
   unmet: ({ resources }) => (edits.placesOf(resources, id).includes(node) ? [`${id} is still on ${node}`] : []),
 });
 
-/** The resource runs on `node` or, if no node is given, on none of its previous nodes. */
-function placedElsewhere({ id, node, at }: edits.Target): WantedState {
+/** The resource runs on `node` or, if no node is given, on none of its previous nodes. Other instances may stay where they are. */
+function placedElsewhere({ id, node, at }: edits.Target, hasInstances: boolean): WantedState {
   const isAsked = (place: string): boolean => (node === undefined ? !at.includes(place) : place === node);
   return {
     concerns: ({ resources }) => rowsNamed(resources, id),
     resources: [id],
     unmet: ({ resources }) => {
       const places = edits.placesOf(resources, id);
+      if (hasInstances && node !== undefined && places.includes(node)) return [];
       if (places.length > 0 && places.every(isAsked)) return [];
       return [`${id} ${places.length === 0 ? 'is not running' : `is on ${places.join(', ')}`}`];
     },
