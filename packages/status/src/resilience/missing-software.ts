@@ -1,6 +1,7 @@
 /** Determines which resources could not start on which nodes, from the probes and the nodes' own checks. */
 import type { WeakPoint } from '@systole/api';
 import { type Cib, resourceIdOf } from '@systole/cib';
+import { sh } from '@systole/kernel';
 import { standbyProblems } from '../standby/published-problems.ts';
 import type { LossFacts } from './loss-facts.ts';
 import { bundleProblem } from './unready-bundles.ts';
@@ -12,7 +13,7 @@ export interface Missing {
   readonly what?: string;
   /** The probe has failed, so the resource stays banned from the node until it is probed again. */
   readonly isProbed?: true;
-  /** A standby check fails, a port is in use, or a bundle could not start. */
+  /** A standby check fails, a port is in use, a bundle could not start, or a failed start is being repeated. */
   readonly failedCheck?: WeakPoint;
   /** The bundle that the resource is a part of. */
   readonly bundle?: string;
@@ -50,12 +51,31 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
     }),
   );
   const merged = new Map<string, Missing>();
-  for (const one of [...failedProbes(cib), ...reported, ...occupied, ...failed, ...containers]) {
+  for (const one of [
+    ...repeatedStarts(report),
+    ...failedProbes(cib),
+    ...reported,
+    ...occupied,
+    ...failed,
+    ...containers,
+  ]) {
     const key = `${one.node} ${one.resource}`;
     merged.set(key, { ...merged.get(key), ...one });
   }
   return [...merged.values()];
 }
+
+/** A start can wait for its health check until it times out. After a failed one, a clone's other instances cannot rely on it. */
+const repeatedStarts = ({ resources, failures }: LossFacts['report']): readonly Missing[] =>
+  failures.flatMap(({ resource: instance, node, operation }) => {
+    const resource = resourceIdOf(instance);
+    const rows = resources.filter(({ rsc }) => rsc === resource);
+    const isStarting = rows.some(({ role, nodes }) => role === 'Starting' && nodes.includes(node));
+    if (operation !== 'start' || !isStarting || rows.length < 2) return [];
+    const text = `${resource} failed to start on ${node}, and its retry has not succeeded yet`;
+    const fix = `fix the failure on ${node}; for details, run: ${sh`systole resource logs ${resource}`}`;
+    return [{ resource, node, failedCheck: { text, fix } }];
+  });
 
 const failedProbes = ({ status }: Cib): readonly Missing[] =>
   status.nodes.flatMap(({ id, name: node = id, history }) =>

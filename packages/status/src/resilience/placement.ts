@@ -17,7 +17,11 @@ import type { Missing } from './missing-software.ts';
  * because the caller may have removed their results.
  */
 export function predictionInput({ cib, report }: LossFacts, missing: readonly Missing[]): Cib {
-  const running = new Set(report.resources.flatMap(({ rsc, nodes }) => nodes.map((node) => `${node} ${rsc}`)));
+  const running = new Set(
+    report.resources
+      .filter(({ role }) => role !== 'Starting')
+      .flatMap(({ rsc, nodes }) => nodes.map((node) => `${node} ${rsc}`)),
+  );
   const bans = missing.filter(
     ({ resource, node, isProbed = false }) => !isProbed && !running.has(`${node} ${resource}`),
   );
