@@ -23,7 +23,6 @@ defaults
   retries 2
 frontend pages
   bind :8080
-  monitor-uri /health
   default_backend servers
 backend servers
   balance roundrobin

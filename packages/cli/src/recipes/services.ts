@@ -71,7 +71,7 @@ const haproxy: Recipe = {
   text: `primitive {server_id} systemd:haproxy \\
     meta prevent-external-start=true standby-files=/etc/haproxy standby-check="haproxy -c -f /etc/haproxy/haproxy.cfg"{url? health-check={url}} \\
     op monitor interval=5s timeout=100s op start timeout=100s op stop timeout=100s
-clone {id} {server_id} meta interleave=true migration-threshold=3
+clone {id} {server_id} meta hot-standby=true interleave=true
 ${addressLines}
 colocation {address_id}-with-{server_id} inf: {address_id} {id}
 order {server_id}-then-{address_id} Mandatory: {id} {address_id}`,
