@@ -31,7 +31,7 @@ describe('the same files on all nodes, as in examples/web-content', skipIf(tooSl
       try {
         const configuration = await example('web-content/web-content.crm', {
           'systemd:nginx': 'ocf:systole:dummy',
-          'health-check="http://localhost/ status=200-499"': '',
+          'health-check=http://localhost/': '',
         });
         await using cluster = await openCluster(configuration, {
           prepare: ownDisk,
