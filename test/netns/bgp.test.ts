@@ -6,7 +6,7 @@ import { Lab } from '../lab/cluster.ts';
 import { DatagramProbe, startEcho } from '../lab/datagram-probe.ts';
 import type { Machine } from '../lab/namespaces.ts';
 import { skipIf } from '../support/needs.ts';
-import { root } from '../support/repository.ts';
+import { read, root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
@@ -41,7 +41,9 @@ describe('an address that BIRD announces', skipIf(tooSlow, notHere, missing), ()
     await lab.settled(nodes);
 
     await lab.systole('n1', 'node', 'standby', 'n2');
-    await lab.systole('n1', 'configure', 'load', 'update', exampleFile('one-holder.crm'));
+    // These machines have no systemd.
+    const oneHolder = read('examples/bgp/one-holder.crm').replace('systemd:shop', 'ocf:systole:dummy');
+    await lab.systole('n1', 'configure', 'load', 'update', await lab.file('one-holder.crm', oneHolder));
     await routedTo('n1');
     using probe = new DatagramProbe(lab.client, address);
     await probe.answeredBy('n1');

@@ -19,14 +19,17 @@ const routedTo = (cluster: ExampleCluster, ...expected: readonly string[]): Prom
     expect(expected).toContain(await cluster.sh('client', 'curl -sm 2 http://192.0.2.100:8080/'));
   });
 
-const service =
-  'systemd-run --collect --same-dir --unit=service /usr/lib/systole/bin/node server.mjs 8080 /run/service.pid';
+const installService = `cat >/etc/systemd/system/shop.service <<END
+[Service]
+ExecStart=/usr/lib/systole/bin/node $PWD/server.mjs 8080 /run/shop.pid
+END
+touch /etc/shop.conf; systemctl start shop`;
 
 async function setUp(cluster: ExampleCluster): Promise<void> {
   await copyFile(join(root, 'examples/web/server.mjs'), join(cluster.directory, 'server.mjs'));
   const routerFile = join(root, 'examples/bgp/router.conf');
   await cluster.sh('client', `mkdir -p /run/bird; bird -c ${routerFile} </dev/null >/dev/null 2>&1`);
-  for (const node of nodes) await cluster.sh(node, service);
+  for (const node of nodes) await cluster.sh(node, installService);
   await cluster.follow('Set up');
 }
 
@@ -34,6 +37,7 @@ describeExamples(() => {
   test('bgp with one holder follows a lost session and a power cut', async () => {
     await using cluster = await ExampleCluster.open('bgp', { nodes });
     await setUp(cluster);
+    for (const node of nodes) await cluster.sh(node, 'systemctl stop shop');
     await cluster.follow('One holder');
     await cluster.expectNoWarnings();
     const first = await cluster.holderOf('address');
@@ -55,9 +59,9 @@ describeExamples(() => {
     await cluster.expectNoWarnings();
     await routedTo(cluster, 'n1', 'n2');
 
-    await cluster.sh('n1', 'systemctl stop service');
+    await cluster.sh('n1', 'systemctl stop shop');
     await routedTo(cluster, 'n2');
-    await cluster.sh('n1', service);
+    await cluster.sh('n1', 'systemctl start shop');
     await routedTo(cluster, 'n1', 'n2');
 
     await cluster.lab.powerOff('n2');

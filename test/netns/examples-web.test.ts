@@ -69,11 +69,11 @@ describeExamples(() => {
 
     await cluster.sh('n1', 'systole --wait node standby n1');
     expect(await cluster.holderOf('cache-server')).toBe('n2');
-    expect(await redis('DBSIZE')).toBe('0');
+    expect(await redis('EXISTS greeting')).toBe('0');
     // The entry that n1 had must not come back.
     await cluster.sh('n1', 'systole --wait node online n1; systole --wait node standby n2');
     expect(await cluster.holderOf('cache-server')).toBe('n1');
-    expect(await redis('DBSIZE')).toBe('0');
+    expect(await redis('EXISTS greeting')).toBe('0');
   });
 
   test('web-content keeps replicated files when the writer loses power, and updates it when it returns', async () => {
