@@ -1,6 +1,8 @@
 /** Gives machines with systemd what their administrator would have set up: SSH keys, a shared disk, and access to a registry. */
 import { join } from 'node:path';
 import process from 'node:process';
+import { labCache } from '../support/build.ts';
+import { read } from '../support/repository.ts';
 import { run, until } from './command.ts';
 import type { InstalledMachines } from './installed-machines.ts';
 
@@ -67,6 +69,25 @@ export async function attachSharedDisk(
     throw error;
   }
   return disk;
+}
+
+/** Archives a minimal Debian. The machines cannot reach a package repository, so it already has the packages of the bundle example. */
+export async function packDebianImage(archive: string): Promise<void> {
+  const [, packages = ''] = /--no-install-recommends (.*)/u.exec(read('examples/bundle/Containerfile')) ?? [];
+  const root = join(labCache, 'bookworm-image');
+  await run([join(import.meta.dirname, 'debian-root'), 'bookworm', root, ...packages.split(' ')], {
+    timeoutMs: 1_500_000,
+  });
+  await run([
+    'tar',
+    '-cf',
+    archive,
+    '-C',
+    root,
+    '--exclude=./etc/apt/sources.list',
+    '--exclude=./var/lib/apt/lists/*',
+    '.',
+  ]);
 }
 
 /**

@@ -59,7 +59,7 @@ const firmwareS = 10;
 let debianPackage: Promise<string> | undefined;
 
 /** The packages from Debian's archive that the `apt install` commands of a text name. */
-const packagesIn = (markdown: string): readonly string[] =>
+export const packagesIn = (markdown: string): readonly string[] =>
   stepsOf(markdown)
     .flatMap(({ script }) => [...script.matchAll(/^apt install ([^#\n]*)/gmu)])
     .flatMap(([, words = '']) => words.trim().split(/\s+/u))

@@ -5,29 +5,8 @@ import { AcknowledgedWrites } from '../lab/acknowledged-writes.ts';
 import { run } from '../lab/command.ts';
 import { debian13Root } from '../lab/debian-13.ts';
 import { packImage } from '../lab/podman.ts';
-import { attachSharedDisk, mirrorImage } from '../lab/server-setup.ts';
-import { labCache } from '../support/build.ts';
-import { read } from '../support/repository.ts';
+import { attachSharedDisk, mirrorImage, packDebianImage } from '../lab/server-setup.ts';
 import { describeExamples, ExampleCluster } from './example-cluster.ts';
-
-/** Archives a minimal Debian. The machines cannot reach a package repository, so it already has the Containerfile's packages. */
-async function packDebianImage(archive: string): Promise<void> {
-  const [, packages = ''] = /--no-install-recommends (.*)/u.exec(read('examples/bundle/Containerfile')) ?? [];
-  const root = join(labCache, 'bookworm-image');
-  await run([join(import.meta.dirname, '../lab/debian-root'), 'bookworm', root, ...packages.split(' ')], {
-    timeoutMs: 1_500_000,
-  });
-  await run([
-    'tar',
-    '-cf',
-    archive,
-    '-C',
-    root,
-    '--exclude=./etc/apt/sources.list',
-    '--exclude=./var/lib/apt/lists/*',
-    '.',
-  ]);
-}
 
 describeExamples(() => {
   test('container keeps every acknowledged write through a crash, a move and a power cut', async () => {

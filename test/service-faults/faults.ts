@@ -64,7 +64,11 @@ async function errorsEverywhere({ cluster, setup, impose }: Scene, durationMs: n
 }
 
 /** A fault of the standby affects all of them, so that a claim of redundancy is false in a larger cluster too. */
-const allStandbys = ({ cluster, active }: Scene): readonly string[] => cluster.nodes.filter((node) => node !== active);
+function allStandbys({ cluster, setup, observer, active }: Scene): readonly string[] {
+  const hasReplica = (node: string): boolean =>
+    setup.hasReplicas === true && observer.processes(node, setup.mainProcess).length > 0;
+  return cluster.nodes.filter((node) => node !== active && !hasReplica(node));
+}
 
 /** A surviving node usually powers the lost one on again when it fences it. */
 async function cutPower({ cluster, setup, active, serviceWorks }: Scene): Promise<void> {

@@ -112,13 +112,14 @@ export class Observer implements Disposable {
     this.#timer.refresh();
   }
 
-  /** When all standbys were last seen ready to take over. Without standbys, that is now. */
-  redundantAt(): number {
+  /** When all standbys, or any of them, were last seen ready to take over. Without standbys, that is now. */
+  redundantAt(standbys: 'all' | 'any' = 'all'): number {
     if (this.#setup.standby === undefined) return performance.now();
     const active = this.copies()[0]?.node;
     const readyAt = (node: string): number =>
       this.probes.findLast((probe) => probe.node === node && probe.state === 'ready')?.at ?? 0;
-    return Math.min(...this.#lab.nodes.filter((node) => node !== active).map(readyAt));
+    const times = this.#lab.nodes.filter((node) => node !== active).map(readyAt);
+    return standbys === 'all' ? Math.min(...times) : Math.max(...times);
   }
 
   /** The numbers of all acknowledged writes, through any address. */

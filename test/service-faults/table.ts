@@ -2,14 +2,23 @@
 import type { Rule } from './judge.ts';
 import type { Setup } from './setup.ts';
 import { application, hotStandby } from './setups/application.ts';
+import { bgp } from './setups/bgp.ts';
+import { bundle } from './setups/bundle.ts';
 import { compose } from './setups/compose.ts';
+import { container } from './setups/container.ts';
+import { crossedPair } from './setups/crossed-pair.ts';
 import { database } from './setups/database.ts';
 import { drbd } from './setups/drbd.ts';
+import { haproxy } from './setups/haproxy.ts';
 import { mariadb } from './setups/mariadb.ts';
 import { nfs } from './setups/nfs.ts';
 import { postgresql } from './setups/postgresql.ts';
 import { redis } from './setups/redis.ts';
+import { remoteNode } from './setups/remote-node.ts';
+import { twoSites } from './setups/two-sites.ts';
+import { webContent } from './setups/web-content.ts';
 import { webServer } from './setups/web-server.ts';
+import { web } from './setups/web.ts';
 
 export const setups: readonly Setup[] = [
   application,
@@ -22,6 +31,15 @@ export const setups: readonly Setup[] = [
   nfs,
   redis,
   drbd,
+  haproxy,
+  web,
+  webContent,
+  crossedPair,
+  container,
+  bundle,
+  bgp,
+  remoteNode,
+  twoSites,
 ];
 
 const ownTest = (file: string): string => `it has no set-up yet; test/netns/${file}.test.ts covers its failover`;
@@ -35,19 +53,10 @@ export const leftOut: Readonly<Record<string, string>> = {
   'fence-ipmi': 'it runs no service; every set-up fences with the same agent',
   ansible: 'it installs a cluster, and runs no service of its own',
   demo: 'it is a demonstration without a real service',
-  'two-sites': 'it needs two clusters and an arbiter',
-  'remote-node': 'it needs a remote node',
   lvs: 'it has no set-up yet; test/netns/ipvs.test.ts covers its agents',
   'lvs-pair': ownTest('examples-lvs-pair'),
   'guest-node': emulatedGuest,
   'virtual-machine': emulatedGuest,
-  bgp: ownTest('examples-bgp'),
-  bundle: ownTest('examples-containers'),
-  container: ownTest('examples-containers'),
-  'crossed-pair': ownTest('examples-web'),
-  haproxy: ownTest('examples-web'),
-  web: ownTest('examples-web'),
-  'web-content': ownTest('examples-web'),
 };
 
 interface KnownFailure {
@@ -65,5 +74,11 @@ export const knownFailures: readonly KnownFailure[] = [
     rules: ['the truth'],
     reason:
       'the status is only a warning while the returned primary is started and promoted, although the outage continues',
+  },
+  {
+    setup: 'bundle',
+    fault: 'errors on one node',
+    rules: ['no operator'],
+    reason: 'a service that keeps failing is only restarted in its container, which never moves to another host for it',
   },
 ];

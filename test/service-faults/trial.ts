@@ -18,6 +18,15 @@ const stableMs = 4000;
 /** An outage, or a loss of redundancy, must be reported after one check interval and its confirmation. This allows for a busy host. */
 const reportedAfterMs = 60_000;
 
+/** How long a standby's retries are watched. It is long enough to judge what the status claims meanwhile. */
+const retriesMs = reportedAfterMs + 20_000;
+
+/** What the status may claim, and which standbys must be ready for that to be true. */
+const redundancyClaims = [
+  { text: /Cluster is healthy/u, needs: 'all' },
+  { text: /(?:^|\. )Survives/mu, needs: 'any' },
+] as const;
+
 const falseRedundancy = 'the status reported no problem while a standby could not take over';
 
 export interface Cell extends Verdict {
@@ -115,10 +124,15 @@ class Trial {
     const play = async (): Promise<boolean> => {
       await fault.inject(scene);
       const { nextFaultAfterMs } = fault;
-      const isBack = await (nextFaultAfterMs === undefined ? this.#recovers() : this.#serviceWorks());
+      const isBack = await (nextFaultAfterMs === undefined
+        ? this.#recovers(conditions.size > 0)
+        : this.#serviceWorks());
+      const hasCondition = conditions.size > 0;
       // A standby cannot be ready while a condition lasts on it.
       for (const end of conditions) await end();
-      if (nextFaultAfterMs === undefined) return isBack && this.#regainsRedundancy();
+      // The end of a condition may cause a failback, which belongs to this cell.
+      if (nextFaultAfterMs === undefined)
+        return isBack && (!hasCondition || (await this.#recovers())) && this.#regainsRedundancy();
       await sleep(nextFaultAfterMs);
       return isBack && holdsWithin(this.#recoveryMs, () => observer.streakMs(true, since) > 0);
     };
@@ -155,16 +169,19 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
   /** Until `done`, checks that the cluster reports a long outage as critical, and a long loss of redundancy. */
   async #watchClaims(done: Promise<unknown>, since: number, { falseClaim }: Scene): Promise<void> {
     const isDown = (): boolean => this.#observer.streakMs(false, since) > reportedAfterMs;
-    const isAlone = (): boolean => performance.now() - Math.max(since, this.#observer.redundantAt()) > reportedAfterMs;
+    const lacks = (standbys: 'all' | 'any'): boolean =>
+      performance.now() - Math.max(since, this.#observer.redundantAt(standbys)) > reportedAfterMs;
     while (await Promise.race([done.then(() => false), sleep(10_000).then(() => true)])) {
       if (isDown() && /^(?:OK|WARNING)/u.test(await this.#ask('status simple')) && isDown())
         falseClaim('the status reported no outage while clients failed');
-      if (isAlone() && (await this.#claimsRedundancy()) && isAlone()) falseClaim(falseRedundancy);
+      for (const { text, needs } of redundancyClaims)
+        if (lacks(needs) && text.test(await this.#ask('status')) && lacks(needs)) falseClaim(falseRedundancy);
     }
   }
 
   async #claimsRedundancy(): Promise<boolean> {
-    return /Cluster is healthy|(?:^|\. )Survives/mu.test(await this.#ask('status'));
+    const status = await this.#ask('status');
+    return redundancyClaims.some(({ text }) => text.test(status));
   }
 
   #serviceWorks(): Promise<boolean> {
@@ -172,13 +189,23 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
     return holdsWithin(this.#recoveryMs, () => this.#observer.streakMs(true, since) > stableMs);
   }
 
-  /** Whether the service works again, and all nodes are members. A second copy is left to the judge. */
-  #recovers(): Promise<boolean> {
+  /**
+   * Whether the service works again, and all nodes are members. A second copy is left to the judge. While a condition
+   * lasts, the cluster may keep retrying a standby, and then never becomes idle.
+   */
+  #recovers(hasCondition = false): Promise<boolean> {
     const since = performance.now();
     const works = (): boolean => this.#observer.streakMs(true, since) > stableMs;
+    const mayBeBusy = (): boolean =>
+      hasCondition && this.#setup.standby !== undefined && this.#observer.streakMs(true, since) > retriesMs;
     return holdsWithin(
+<<<<<<< HEAD
       this.#recoveryMs,
       async () => works() && isSettled(await this.#cluster.lab.status(this.#queriedNode)) && works(),
+=======
+      recoveryMs,
+      async () => works() && isSettled(await this.#cluster.lab.status(this.#queriedNode), mayBeBusy()) && works(),
+>>>>>>> 69d5e876 (test: add nine examples to the service fault table)
     );
   }
 
@@ -224,5 +251,7 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
 }
 
 /** Only the cluster knows whether a node has rejoined it. */
-const isSettled = (status: NodeStatus | undefined): boolean =>
-  status?.transition.state === 'idle' && status.nodes.every(({ state }) => state === 'online');
+const isSettled = (status: NodeStatus | undefined, mayBeBusy: boolean): boolean =>
+  status !== undefined &&
+  (mayBeBusy || status.transition.state === 'idle') &&
+  status.nodes.every(({ state }) => state === 'online');
