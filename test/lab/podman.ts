@@ -18,7 +18,7 @@ export interface Image {
 
 /** nginx, which responds with the container's host name and its own PID. */
 export const nginxImage: Image = {
-  programs: ['/usr/sbin/nginx'],
+  programs: ['/usr/sbin/nginx', '/usr/bin/prlimit'],
   copied: ['/usr/lib/ocf/lib/heartbeat', '/usr/lib/ocf/resource.d/heartbeat/nginx'],
   files: {
     '/var/lib/nginx/.keep': '',
