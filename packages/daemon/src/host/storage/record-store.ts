@@ -38,10 +38,13 @@ export class RecordStore {
   readonly #waiting = new Map<string, string>();
   /** What is on disk, by name. */
   readonly #stored = new Map<string, { readonly serial: number; readonly isIntact: boolean }>();
+  /** The previous run's temporary files. Later ones belong to others who write to the directory. */
+  readonly #leftovers: readonly string[];
   #prepared: Promise<void> | undefined;
 
-  private constructor(directory: string, complain: (text: string) => void) {
+  private constructor(directory: string, leftovers: readonly string[], complain: (text: string) => void) {
     this.#directory = directory;
+    this.#leftovers = leftovers;
     this.#complain = complain;
   }
 
@@ -56,10 +59,11 @@ export class RecordStore {
       await access(directory, constants.W_OK);
       const format = await readDisk(join(directory, formatFile));
       if (format !== undefined) refuseLater(new TextDecoder().decode(format).trim(), directoryFormat, directory);
+      const leftovers = (await readdir(directory)).filter((name) => name.endsWith(temporarySuffix));
+      return new RecordStore(directory, leftovers, complain);
     } catch (error) {
       throw error instanceof SystoleError ? error : stateDirectoryError(directory, error as Error);
     }
-    return new RecordStore(directory, complain);
   }
 
   /**
@@ -131,8 +135,7 @@ export class RecordStore {
 
   /** Writes the directory's format file and removes the previous run's temporary files. */
   async #prepare(): Promise<void> {
-    for (const name of await readdir(this.#directory))
-      if (name.endsWith(temporarySuffix)) await unlink(join(this.#directory, name)).catch(ignoreCodes('ENOENT'));
+    for (const name of this.#leftovers) await unlink(join(this.#directory, name)).catch(ignoreCodes('ENOENT'));
     await write(join(this.#directory, formatFile), Buffer.from(`${directoryFormat}\n`));
   }
 }

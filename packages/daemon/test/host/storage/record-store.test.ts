@@ -121,10 +121,13 @@ describe('the record store', () => {
     expect(await readFile(path, 'utf8')).toBe('systole-record-2 of another kind');
   });
 
-  test('removes the temporary files of a previous run', async () => {
-    await writeFile(join(directory, 'state', 'cib.new'), 'half');
-    await store.save('cib', 'one');
-    expect(await readdir(join(directory, 'state'))).not.toContain('cib.new');
+  test('removes the temporary files of a previous run, but not one that is being written', async () => {
+    const state = join(directory, 'state');
+    await writeFile(join(state, 'other.new'), 'half');
+    const reopened = await RecordStore.open(state, complain);
+    await writeFile(join(state, 'last-run.json.new'), '{}');
+    await reopened.save('cib', 'one');
+    expect((await readdir(state)).filter((name) => name.endsWith('.new'))).toEqual(['last-run.json.new']);
   });
 
   test('keeps the old record and continues if a new one cannot be written', async () => {
