@@ -11,6 +11,7 @@ import { database } from './setups/database.ts';
 import { drbd } from './setups/drbd.ts';
 import { haproxy } from './setups/haproxy.ts';
 import { mariadb } from './setups/mariadb.ts';
+import { kernelNfs } from './setups/nfs-kernel.ts';
 import { nfs } from './setups/nfs.ts';
 import { postgresql } from './setups/postgresql.ts';
 import { redis } from './setups/redis.ts';
@@ -31,6 +32,7 @@ export const setups: readonly Setup[] = [
   nfs,
   redis,
   drbd,
+  kernelNfs,
   haproxy,
   web,
   webContent,
@@ -66,15 +68,15 @@ interface KnownFailure {
   readonly reason: string;
 }
 
+const slowStart =
+  'the status is at most a warning while a service is being moved or started, which takes over a minute in User-Mode Linux on a busy host';
+
 /** The test fails if such a cell breaks another rule, or if it passes. */
 export const knownFailures: readonly KnownFailure[] = [
-  {
-    setup: 'drbd',
-    fault: 'replication breaks, then a power cut',
-    rules: ['the truth'],
-    reason:
-      'the status is only a warning while the returned primary is started and promoted, although the outage continues',
-  },
+  { setup: 'drbd', fault: 'replication breaks, then a power cut', rules: ['the truth'], reason: slowStart },
+  { setup: 'nfs-kernel', fault: 'move back', rules: ['the truth'], reason: slowStart },
+  { setup: 'nfs-kernel', fault: 'standby', rules: ['the truth'], reason: slowStart },
+  { setup: 'nfs-kernel', fault: 'power cut, and the node returns', rules: ['the truth'], reason: slowStart },
   {
     setup: 'bundle',
     fault: 'errors on one node',

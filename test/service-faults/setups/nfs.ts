@@ -1,4 +1,4 @@
-/** The `nfs` example with nfs-ganesha. The kernel's server needs machines with their own kernel. */
+/** The `nfs` example with nfs-ganesha. */
 import { serviceAddress, type Setup } from '../setup.ts';
 import { followExample } from './example.ts';
 import { attachSharedDisk } from './shared-disk.ts';
