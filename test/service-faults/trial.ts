@@ -199,13 +199,8 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
     const mayBeBusy = (): boolean =>
       hasCondition && this.#setup.standby !== undefined && this.#observer.streakMs(true, since) > retriesMs;
     return holdsWithin(
-<<<<<<< HEAD
       this.#recoveryMs,
-      async () => works() && isSettled(await this.#cluster.lab.status(this.#queriedNode)) && works(),
-=======
-      recoveryMs,
       async () => works() && isSettled(await this.#cluster.lab.status(this.#queriedNode), mayBeBusy()) && works(),
->>>>>>> 69d5e876 (test: add nine examples to the service fault table)
     );
   }
 
