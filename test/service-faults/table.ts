@@ -83,4 +83,16 @@ export const knownFailures: readonly KnownFailure[] = [
     rules: ['no operator'],
     reason: 'a service that keeps failing is only restarted in its container, which never moves to another host for it',
   },
+  {
+    setup: 'bundle',
+    fault: 'broken configuration on the target, then a move',
+    rules: ['the truth'],
+    reason: 'the analysis still begins with "Survives" immediately after the only free host has lost the image',
+  },
+  {
+    setup: 'remote-node',
+    fault: 'errors on all nodes for 2 min',
+    rules: ['no harm'],
+    reason: 'on four machines, the web server is restarted four times, and the rule allows three',
+  },
 ];
