@@ -87,7 +87,7 @@ export const knownFailures: readonly KnownFailure[] = [
     setup: 'bundle',
     fault: 'broken configuration on the target, then a move',
     rules: ['the truth'],
-    reason: 'the analysis still begins with "Survives" immediately after the only free host has lost the image',
+    reason: 'a failed standby check of a bundle is reported, but the analysis still counts on that host',
   },
   {
     setup: 'remote-node',
