@@ -169,7 +169,9 @@ const isUnidentified = (
   !configuration.resources.some(({ id }) => resource.startsWith(id)) &&
   status.nodes
     .flatMap(({ history }) => history.filter(({ id }) => id === resource))
-    .every(({ operations }) => operations.every(({ operation }) => !leavesActive.has(operation)));
+    .flatMap(({ operations }) => operations)
+    // A promotion or demotion records the parameters only when it completes.
+    .every((record) => !leavesActive.has(record.operation) || (record.operation !== 'start' && record.status === -1));
 
 const pendingIn = ({ status }: Cib): readonly Operation[] =>
   status.nodes
