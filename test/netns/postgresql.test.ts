@@ -1,4 +1,5 @@
 /** `ocf:systole:pgsql` on real daemons and servers: no acknowledged row is lost, and redundancy returns without an operator. */
+import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { sleep, until } from '../lab/command.ts';
 import { needs, skipIf } from '../support/needs.ts';
@@ -76,6 +77,12 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
     const promotions = (): number =>
       pair.lab.log.filter((line) => line.event === 'operation.done' && line['operation'] === 'promote').length;
 
+    // The agent tries this login, which Debian's default rules allow. It must have seen it succeed.
+    await editRules('$a host all all 127.0.0.1/32 trust');
+    for (const node of pair.lab.nodes) {
+      const flag = join(dirname(await pair.sql(node, 'SHOW config_file')), 'accepting');
+      await pair.sh(node, `until [ -e ${flag} ]; do sleep 1; done`);
+    }
     await editRules('1i host all all all reject');
     await pair.untilPrints('n1', 'status', /is failing requests[^]*Already degraded: pgsql is failing requests/);
     // The first server to notice may hand over to the other, which must then keep the role.
