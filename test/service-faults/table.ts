@@ -66,17 +66,22 @@ interface KnownFailure {
   readonly fault: string;
   readonly rules: readonly Rule[];
   readonly reason: string;
+  /** The cell fails only if its outage lasts over a minute, as it does in User-Mode Linux on a busy host. */
+  readonly onlyIfSlow?: true;
 }
 
-const slowStart =
-  'the status is at most a warning while a service is being moved or started, which takes over a minute in User-Mode Linux on a busy host';
+const slowStart = {
+  rules: ['the truth'],
+  reason: 'the status is at most a warning while a service is being moved or started, however long that takes',
+  onlyIfSlow: true,
+} as const;
 
-/** The test fails if such a cell breaks another rule, or if it passes. */
+/** The test fails if such a cell breaks another rule, or if it passes although it always should fail. */
 export const knownFailures: readonly KnownFailure[] = [
-  { setup: 'drbd', fault: 'replication breaks, then a power cut', rules: ['the truth'], reason: slowStart },
-  { setup: 'nfs-kernel', fault: 'move back', rules: ['the truth'], reason: slowStart },
-  { setup: 'nfs-kernel', fault: 'standby', rules: ['the truth'], reason: slowStart },
-  { setup: 'nfs-kernel', fault: 'power cut, and the node returns', rules: ['the truth'], reason: slowStart },
+  { setup: 'drbd', fault: 'replication breaks, then a power cut', ...slowStart },
+  { setup: 'nfs-kernel', fault: 'move back', ...slowStart },
+  { setup: 'nfs-kernel', fault: 'standby', ...slowStart },
+  { setup: 'nfs-kernel', fault: 'power cut, and the node returns', ...slowStart },
   {
     setup: 'bundle',
     fault: 'errors on one node',
