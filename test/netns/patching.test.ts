@@ -161,6 +161,8 @@ describe('patching', skipIf(tooSlow, notHere, needs(...required, paf).unmet), ()
     await cluster.machines.sh(broken, "systole node reboot --run 'kill -9 $PPID'");
     await cluster.untilStatus(/the command was killed/);
     await cluster.run(broken, 'systole node reboot --if-needed --run true');
+    await cluster.untilStatus(/www was started outside the cluster/);
+    await cluster.run(broken, 'systole resource cleanup www');
     await cluster.untilStatus(healthy);
     expect(await cluster.bootIds()).toEqual(after);
 
