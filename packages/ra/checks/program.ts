@@ -8,6 +8,8 @@ export interface Exit {
   readonly code: number | undefined;
   /** The exit code or other outcome, and the last line of output. */
   readonly why: string;
+  /** The last line of output alone, if the program has exited. */
+  readonly lastLine?: string;
 }
 
 /** How long a killed program has to exit before its timeout is reported without its output. */
@@ -115,6 +117,7 @@ function run(
         resolve({
           code: isLate || code === null ? undefined : code,
           why: `${isLate ? timeoutReason(timeoutMs) : ending}${last === '' ? '' : `: ${last}`}`,
+          lastLine: last,
         });
       };
       if (isLate && pid !== undefined) void groupGone(pid).then(finish);

@@ -17,7 +17,7 @@ const codes: typeof checkExitCode = { failed: 100, exited: 101, confirmed: 102, 
 /** The OCF exit codes of a running resource: plain or promoted, and their degraded forms. */
 const runningCodes: ReadonlySet<number> = new Set([0, 8, 190, 191]);
 /** How a command reports a problem that needs no recovery. The exit code alone is a failure, as every other one is. */
-const degradedReport = /^exit code 190: (?:degraded: |(?=unavailable: ))/u;
+const degradedReport = { code: 190, prefix: /^(?:degraded: |(?=unavailable: ))/u };
 /** The pause between attempts grows with the time waited, so a quick start is noticed quickly and a slow one is cheap. */
 const pauseMinMs = 50;
 const pauseMaxMs = 1000;
@@ -56,8 +56,13 @@ async function checkCommand(timeoutMs: number): Promise<CheckResult> {
   // A cancelled monitor is killed without warning, so the command needs a timeout that outlives this process.
   const limit = ['timeout', '-s', 'KILL', String(Math.ceil(timeoutMs / 1000) + 1)];
   const environment = { _0: job.target, SYSTOLE_PROMOTED: String(job.isPromoted) };
-  const { code, why } = await runProgram([...limit, '/bin/sh', '-c', 'eval "$_0"'], timeoutMs, environment);
-  if (degradedReport.test(why)) exit(codes.degraded, why.replace(degradedReport, ''));
+  const {
+    code,
+    why,
+    lastLine = '',
+  } = await runProgram([...limit, '/bin/sh', '-c', 'eval "$_0"'], timeoutMs, environment);
+  if (code === degradedReport.code && degradedReport.prefix.test(lastLine))
+    exit(codes.degraded, lastLine.replace(degradedReport.prefix, ''));
   return code === 0 ? good : bad(why);
 }
 

@@ -32,7 +32,7 @@ is_recovery_hung() {
 
 # check_server QUERY: sets `row`, or else `problem`. Returns 0 for an answer, 1 if the server is alive, and 2 if it has failed.
 check_server() {
-	problem=''
+	problem='' is_only_local=false
 	if [ "$server_status" = stopping ]; then
 		problem='the server was told to shut down outside the cluster'
 		return 2
@@ -68,7 +68,7 @@ check_refusing_server() {
 	row=$(sql 3 "$1" replication=database 2>/dev/null) && return
 	as_owner "$bin/pg_isready" -q -t 10 -h "${OCF_RESKEY_socketdir:-$socket_dir}" -p "$port" -d postgres
 	case $? in
-	0) problem="the monitor cannot log in: $problem" ;;
+	0) problem="the monitor cannot log in: $problem" is_only_local=true ;;
 	1)
 		problem='the server is in recovery and does not accept connections yet'
 		! is_recovery_hung || { problem="recovery has made no progress for $recovery_stall_s s" && return 2; }
@@ -114,7 +114,7 @@ degradation() {
 
 # Whether a degraded primary is failing its clients. Rules that only exclude local logins, such as the monitor's, do not affect them.
 is_failing_clients() {
-	case $problem in '' | 'the monitor cannot log in'*) ;; *) return 0 ;; esac
+	[ -z "$problem" ] || $is_only_local || return 0
 	disk_problem >/dev/null || { has_flag rejecting && try_login "$OCF_RESKEY_master_ip" | grep -q pg_hba.conf; }
 }
 
