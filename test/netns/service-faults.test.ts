@@ -23,9 +23,7 @@ describe.for(setups)('the service fault table: $name', (setup) => {
     for await (const { fault, violations } of runFaults(setup, selected, await buildDebianPackage())) {
       const known = knownFailures.find((one) => one.setup === setup.name && one.fault === fault);
       const label = `${fault}: ${JSON.stringify(violations)}${known === undefined ? '' : `; known to fail because ${known.reason}`}`;
-      const broken = Object.keys(violations);
-      const expected = known?.onlyIfSlow === true && broken.length === 0 ? [] : known?.rules;
-      expect.soft(broken, label).toEqual(expected ?? []);
+      expect.soft(Object.keys(violations), label).toEqual(known?.rules ?? []);
     }
   });
 });

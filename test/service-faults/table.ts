@@ -66,22 +66,10 @@ interface KnownFailure {
   readonly fault: string;
   readonly rules: readonly Rule[];
   readonly reason: string;
-  /** The cell fails only if its outage lasts over a minute, as it does in User-Mode Linux on a busy host. */
-  readonly onlyIfSlow?: true;
 }
-
-const slowStart = {
-  rules: ['the truth'],
-  reason: 'the status is at most a warning while a service is being moved or started, however long that takes',
-  onlyIfSlow: true,
-} as const;
 
 /** The test fails if such a cell breaks another rule, or if it passes although it always should fail. */
 export const knownFailures: readonly KnownFailure[] = [
-  { setup: 'drbd', fault: 'replication breaks, then a power cut', ...slowStart },
-  { setup: 'nfs-kernel', fault: 'move back', ...slowStart },
-  { setup: 'nfs-kernel', fault: 'standby', ...slowStart },
-  { setup: 'nfs-kernel', fault: 'power cut, and the node returns', ...slowStart },
   {
     setup: 'bundle',
     fault: 'errors on one node',

@@ -11,6 +11,7 @@ import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import type { StatusReport } from '@systole/api';
 import { type Cib, leftRunning } from '@systole/cib';
+import { defined } from '@systole/kernel';
 import { ChangeTimes, type EventSource } from './change-times.ts';
 import { withoutEmptyProbes } from './empty-probes.ts';
 import { settingsProblems } from './settings-problems.ts';
@@ -109,10 +110,11 @@ export class SharedStatus {
    */
   part(choose: (report: StatusReport) => StatusReport, isKnown: (resource: string) => boolean): StatusReport {
     const report = choose(this.#bare());
-    const { departures, leftovers } = this.#facts();
+    const { departures, leftovers, interruptions } = this.#facts();
     const facts = {
       ...noFacts,
       departures,
+      ...defined({ interruptions }),
       leftRunning: this.#leftRunning(),
       leftovers: leftovers.filter(({ resource }) => isKnown(resource)),
     };
@@ -170,7 +172,7 @@ export class SharedStatus {
       ...this.#configuration.read(this.#sources),
       leftRunning: this.#leftRunning(),
       fencing: node.fencingAssessment,
-      ...(certificateProblem === undefined ? {} : { certificateProblem }),
+      ...defined({ certificateProblem, interruptions: this.#sources.interruptions?.() }),
       networkProblems: networkProblemsOf(this.#sources),
       settingsProblems: settingsProblems(node.memberSettings),
       ...promotionFacts(node.cib),

@@ -31,6 +31,8 @@ export interface StatusSources {
   readonly certificateProblem?: () => string | undefined;
   /** Why this node cannot use the quorum device. Unlike its published readiness, this is current without quorum. */
   readonly deviceProblem?: () => string | undefined;
+  /** Since when each service that had been up is unavailable. */
+  readonly interruptions?: () => ReadonlyMap<string, number>;
   /** Whether Corosync is the transport. */
   readonly isOverCorosync?: boolean;
   /** This node's address on a link, or undefined while it has none. */

@@ -53,6 +53,11 @@ export class AvailabilityRecorder {
     });
   }
 
+  /** It lags behind the CIB by a few seconds. */
+  get interruptions(): ReadonlyMap<string, number> {
+    return this.#file.ledger.interruptions;
+  }
+
   /** Called after every turn. */
   update(): void {
     const [before, cib] = [this.#cib, this.#knownCib()];

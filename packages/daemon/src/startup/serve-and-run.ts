@@ -130,6 +130,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     },
     deviceProblem: () => messaging.deviceProblem,
     certificateProblem: () => consoleHost.certificateProblem,
+    interruptions: () => started.availability.interruptions,
     sessions: consolePeers,
     signIn: new SignIn({
       keys: () => readKeys(configuration.key),

@@ -8,6 +8,7 @@ import { endMaintenance, startAll, removeConstraint } from '@systole/language/ed
 import { noFacts, type FindingFacts } from './facts.ts';
 import { fenceDeviceFindings } from './fence-devices.ts';
 import { fencingFindings } from './fencing.ts';
+import { interruptionFindings } from './interruptions.ts';
 import { configurationFindings } from './invalid-configuration.ts';
 import { lockWaits } from './lock-waits.ts';
 import { outdatedFindings } from './outdated-copies.ts';
@@ -51,6 +52,7 @@ export function collectFindings(
     ...watchdogFindings(report, facts),
     ...machineFindings(report),
     ...resourceFindings(report, facts),
+    ...interruptionFindings(report, now, facts),
     ...replicaFindings(report),
     ...procedureFindings(report, now),
     ...moveNotes(report, facts),

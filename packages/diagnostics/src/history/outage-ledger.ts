@@ -2,7 +2,7 @@
 import type { AvailabilityRecord, EventRow, RecordedOutage } from '@systole/api';
 import { outageCount } from '@systole/api/availability';
 import { resourceIdOf } from '@systole/cib';
-import type { Service } from '@systole/pe/services';
+import { isUnavailable, type Service } from '@systole/pe/services';
 import { silenceOf } from './logged-outages.ts';
 
 const dayMs = 86_400_000;
@@ -35,6 +35,7 @@ export class OutageLedger {
   readonly #losses = new Map<unknown, EventRow>();
   /** For each service whose current outage includes a crash loop, when it was last started. */
   readonly #loops = new Map<string, number | undefined>();
+  readonly #interruptions = new Map<string, number>();
   #revision = 0;
 
   constructor(record?: AvailabilityRecord) {
@@ -45,6 +46,11 @@ export class OutageLedger {
   /** Increases whenever the record changes. */
   get revision(): number {
     return this.#revision;
+  }
+
+  /** Since when each service has been unavailable, unless it was stopped on purpose or has never been up. */
+  get interruptions(): ReadonlyMap<string, number> {
+    return this.#interruptions;
   }
 
   get record(): AvailabilityRecord {
@@ -60,6 +66,7 @@ export class OutageLedger {
     this.#before = new Map();
     this.#losses.clear();
     this.#loops.clear();
+    this.#interruptions.clear();
     this.#revision += 1;
   }
 
@@ -79,6 +86,7 @@ export class OutageLedger {
     for (const entry of this.#entries.values()) {
       if (services.has(entry.name)) continue;
       entry.deletedAt ??= at;
+      this.#interruptions.delete(entry.name);
       this.#begin(entry, at, `${entry.name} was deleted`);
     }
     this.#before = services;
@@ -105,6 +113,9 @@ export class OutageLedger {
     this.#entries.set(name, entry);
     delete entry.deletedAt;
     const before = this.#before.get(name);
+    if (!isUnavailable({ state })) this.#interruptions.delete(name);
+    else if (before === undefined ? entry.firstUp !== undefined : before.state === 'up')
+      this.#interruptions.set(name, at);
     const startedAt = events.findLast(isStart)?.at ?? this.#loops.get(name);
     if (state === 'up') {
       // A crash loop is known to be over only some time after the start that ended it.

@@ -3,6 +3,7 @@ import type { Incident, StatusFinding, StatusReport } from '@systole/api';
 import { type FindingFacts, noFacts } from '../findings/facts.ts';
 import { statusFindings } from '../findings/findings.ts';
 import { failedResources } from './failed-resources.ts';
+import { interruptedServices } from './interrupted-services.ts';
 import { lostNodes } from './lost-nodes.ts';
 import { lostQuorum } from './lost-quorum.ts';
 import { instruction, inWords, remedyStep } from './phrases.ts';
@@ -21,7 +22,7 @@ export function incidentsOf(report: StatusReport, now: number, facts: FindingFac
   if (findings.length === 0) return [];
   const situation = new Situation(report, findings, now, facts);
   // The order matters: an earlier incident claims the findings and stopped services that it explains.
-  const incidents = [
+  const explained = [
     lostQuorum,
     unhealthyServices,
     failedResources,
@@ -30,8 +31,8 @@ export function incidentsOf(report: StatusReport, now: number, facts: FindingFac
     postponedServices,
     missingPrimaries,
     stoppedServices,
-    remaining,
   ].flatMap((find) => find(situation));
+  const incidents = [...explained, ...interruptedServices(situation, explained), ...remaining(situation)];
   return incidents.toSorted((a, b) => urgency[a.level] - urgency[b.level]);
 }
 

@@ -126,3 +126,53 @@ test('a query for failovers leaves out the events between them', () => {
   const events = ['cluster.settled', ...failover, 'cluster.settled', 'operation.done'].map((event) => row(1, event));
   expect(events.filter(eventFilter('failovers', 0)).map(({ event }) => event)).toEqual(failover);
 });
+
+test.each<[string, readonly Step[], number | undefined]>([
+  [
+    'a move',
+    [
+      [0, 'up'],
+      [10, 'changing'],
+      [20, 'down'],
+      [30, 'changing'],
+    ],
+    10,
+  ],
+  [
+    'a finished move',
+    [
+      [0, 'up'],
+      [10, 'changing'],
+      [20, 'up'],
+    ],
+    undefined,
+  ],
+  [
+    'a first start',
+    [
+      [0, 'down'],
+      [10, 'changing'],
+    ],
+    undefined,
+  ],
+  [
+    'a start after a planned stop',
+    [
+      [0, 'up'],
+      [10, 'unwanted'],
+      [20, 'changing'],
+    ],
+    undefined,
+  ],
+  [
+    'a start after quorum has returned',
+    [
+      [0, 'up'],
+      [10, 'no quorum'],
+      [20, 'changing'],
+    ],
+    20,
+  ],
+])('the beginning of an interruption: %s', (_name, steps, seconds) => {
+  expect(ledger(...steps).interruptions.get('web')).toBe(seconds === undefined ? undefined : seconds * 1000);
+});

@@ -86,6 +86,29 @@ describe('failed resources', () => {
     test('the service is still listed after a cleanup', () => {
       expect(incidents(starting)).toMatchObject([{ title: 'still starting: www on n2' }]);
     });
+
+    const since = (ms: number) => ({ interruptions: new Map([['www', now - ms]]) });
+
+    test('a move becomes an outage after 30 s', () => {
+      expect(incidents(starting, since(29_000))).toMatchObject([{ level: 'note' }]);
+      expect(incidents(starting, since(31_000))).toMatchObject([
+        { level: 'down', title: 'www is unavailable', since: now - 31_000, details: ['still starting: www on n2'] },
+      ]);
+    });
+
+    test('a service that has come back is no outage, even if the record lags behind', () => {
+      expect(incidents({ ...starting, resources: [resource('www')] }, since(31_000))).toMatchObject([
+        { level: 'note' },
+      ]);
+    });
+
+    test('a long recovery from a failure is one incident', () => {
+      const facts = { ...noFacts, ...since(31_000) };
+      const status = report({ ...starting, failures: [failure('www', 'n1')] });
+      expect(incidentsOf({ ...status, troubles: collectFindings(status, now, facts) }, now, facts)).toMatchObject([
+        { level: 'down', title: 'www is starting on n2' },
+      ]);
+    });
   });
 
   test.each([
