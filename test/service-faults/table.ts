@@ -10,6 +10,7 @@ import { crossedPair } from './setups/crossed-pair.ts';
 import { database } from './setups/database.ts';
 import { drbd } from './setups/drbd.ts';
 import { haproxy } from './setups/haproxy.ts';
+import { lvs, lvsPair } from './setups/lvs.ts';
 import { mariadb } from './setups/mariadb.ts';
 import { kernelNfs } from './setups/nfs-kernel.ts';
 import { nfs } from './setups/nfs.ts';
@@ -33,6 +34,8 @@ export const setups: readonly Setup[] = [
   redis,
   drbd,
   kernelNfs,
+  lvsPair,
+  lvs,
   haproxy,
   web,
   webContent,
@@ -44,7 +47,6 @@ export const setups: readonly Setup[] = [
   twoSites,
 ];
 
-const ownTest = (file: string): string => `it has no set-up yet; test/netns/${file}.test.ts covers its failover`;
 const emulatedGuest =
   'it has no set-up yet: the observer sees only the QEMU processes of the hosts, and cannot tell the paused target of a live migration ' +
   'from a second copy; test/netns/examples-virtual-machines.test.ts covers a migration and a power cut';
@@ -55,8 +57,6 @@ export const leftOut: Readonly<Record<string, string>> = {
   'fence-ipmi': 'it runs no service; every set-up fences with the same agent',
   ansible: 'it installs a cluster, and runs no service of its own',
   demo: 'it is a demonstration without a real service',
-  lvs: 'it has no set-up yet; test/netns/ipvs.test.ts covers its agents',
-  'lvs-pair': ownTest('examples-lvs-pair'),
   'guest-node': emulatedGuest,
   'virtual-machine': emulatedGuest,
 };
