@@ -57,8 +57,15 @@ function freeze(scene: Scene): Promise<unknown> {
   return signal(scene, 'STOP', [...processesOf(scene, mainProcess), ...processesOf(scene, worker)]);
 }
 
+const canFail = ({ errors }: Setup): boolean => errors !== undefined;
+
+function errorsOf({ name, errors }: Setup): Condition {
+  if (errors === undefined) throw new Error(`${name} cannot return errors`);
+  return errors;
+}
+
 async function errorsEverywhere({ cluster, setup, impose }: Scene, durationMs: number): Promise<void> {
-  const end = await impose(cluster.nodes, setup.errors);
+  const end = await impose(cluster.nodes, errorsOf(setup));
   await sleep(durationMs);
   await end();
 }
@@ -168,6 +175,7 @@ export const faults: readonly Fault[] = [
   { name: 'long absence of the replica', appliesTo: isReplicated, startsMax: 0, inject: longAbsence },
   {
     name: 'errors on all nodes for 5 s',
+    appliesTo: canFail,
     // Self-healing tolerates a failing check only for one start time, so a service that starts faster may restart once.
     startsMax: 1,
     inject: (scene) => errorsEverywhere(scene, 5000).then(() => sleep(reactionMs)),
@@ -176,7 +184,11 @@ export const faults: readonly Fault[] = [
     name: 'frozen',
     inject: freeze,
   },
-  { name: 'errors on one node', inject: ({ setup, active, impose }) => impose([active], setup.errors) },
+  {
+    name: 'errors on one node',
+    appliesTo: canFail,
+    inject: ({ setup, active, impose }) => impose([active], errorsOf(setup)),
+  },
   {
     name: 'broken configuration on the target, then a move',
     inject: async (scene) => {
@@ -210,5 +222,10 @@ export const faults: readonly Fault[] = [
     },
   },
   // Every node may be tried once, and the first one again, before the cluster concludes that restarts do not help.
-  { name: 'errors on all nodes for 2 min', startsMax: 3, inject: (scene) => errorsEverywhere(scene, 120_000) },
+  {
+    name: 'errors on all nodes for 2 min',
+    appliesTo: canFail,
+    startsMax: 3,
+    inject: (scene) => errorsEverywhere(scene, 120_000),
+  },
 ];

@@ -42,6 +42,10 @@ class NamespaceView implements MachineView {
   }
 }
 
+/** The text of a file on a machine that shares the host's kernel, or nothing if either is gone. */
+export const fileOn = (machine: Machine, path: string): string =>
+  machine.isOn ? textOf(`/proc/${machine.pid}/root${path}`) : '';
+
 const textOf = (path: string): string => unlessGone(() => readFileSync(path, 'utf8'), '');
 
 /** A process, or a whole machine, may disappear at any moment. */

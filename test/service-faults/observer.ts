@@ -1,7 +1,7 @@
 /** Watches a service from outside, through a client and each machine's process table. It never asks the cluster. */
 import type { Background } from '../lab/command.ts';
 import type { Lab } from '../lab/cluster.ts';
-import { type MachineView, viewOf } from './machine-view.ts';
+import { fileOn, type MachineView, viewOf } from './machine-view.ts';
 import { serviceAddress, type Setup } from './setup.ts';
 
 const sampleEveryMs = 250;
@@ -86,10 +86,15 @@ export class Observer implements Disposable {
   copies(): readonly Copy[] {
     const copyOn = (node: string): Copy => ({ node, pid: this.processes(node, this.#setup.mainProcess)[0] });
     if (this.#setup.standby === undefined && this.#setup.hasReplicas !== true)
-      return this.#lab.nodes.map(copyOn).filter(({ pid }) => pid !== undefined);
+      return this.#lab.nodes.map(copyOn).filter(({ node, pid }) => pid !== undefined && !this.#isPaused(node));
     // The second pass excludes a node that has released the address during the first.
     const hasAddress = (node: string): boolean => this.#view(node).hasAddress(this.#address);
     return this.#lab.nodes.filter(hasAddress).filter(hasAddress).map(copyOn);
+  }
+
+  #isPaused(node: string): boolean {
+    const { runsIf } = this.#setup;
+    return runsIf !== undefined && !runsIf.matches.test(fileOn(this.#lab.machine(node), runsIf.file));
   }
 
   #view(node: string): MachineView {

@@ -69,12 +69,16 @@ export interface Setup {
   readonly readBack?: string;
   /** Matches the command line of the service's main process. A copy is a node with such a process. */
   readonly mainProcess: RegExp;
+  /** If a main process may be paused: it is a copy only while this file on its node matches. */
+  readonly runsIf?: { readonly file: string; readonly matches: RegExp };
+  /** How long a start may take in the lab, if that is minutes. */
+  readonly startMs?: number;
   /** Matches the command line of a process that the main process replaces by itself. */
   readonly worker?: RegExp;
   /** For a service in the kernel, which signals do not reach: what takes the place of killing and of freezing it. */
   readonly inKernel?: { readonly crash: string; readonly hang: Condition };
-  /** Makes the service on a node return errors without exiting. */
-  readonly errors: Condition;
+  /** Makes the service on a node return errors without exiting. A virtual machine has no such state. */
+  readonly errors?: Condition;
   /** Takes all connections of the service on a node. */
   readonly overload?: Condition;
   /** Keeps the service from starting on a node. */

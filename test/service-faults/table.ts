@@ -18,6 +18,7 @@ import { postgresql } from './setups/postgresql.ts';
 import { redis } from './setups/redis.ts';
 import { remoteNode } from './setups/remote-node.ts';
 import { twoSites } from './setups/two-sites.ts';
+import { guestNode, virtualMachine } from './setups/virtual-machine.ts';
 import { webContent } from './setups/web-content.ts';
 import { webServer } from './setups/web-server.ts';
 import { web } from './setups/web.ts';
@@ -45,11 +46,9 @@ export const setups: readonly Setup[] = [
   bgp,
   remoteNode,
   twoSites,
+  virtualMachine,
+  guestNode,
 ];
-
-const emulatedGuest =
-  'it has no set-up yet: the observer sees only the QEMU processes of the hosts, and cannot tell the paused target of a live migration ' +
-  'from a second copy; test/netns/examples-virtual-machines.test.ts covers a migration and a power cut';
 
 /** Why a recipe or example has no column. A recipe and the example that is generated from it share an entry. */
 export const leftOut: Readonly<Record<string, string>> = {
@@ -57,8 +56,6 @@ export const leftOut: Readonly<Record<string, string>> = {
   'fence-ipmi': 'it runs no service; every set-up fences with the same agent',
   ansible: 'it installs a cluster, and runs no service of its own',
   demo: 'it is a demonstration without a real service',
-  'guest-node': emulatedGuest,
-  'virtual-machine': emulatedGuest,
 };
 
 interface KnownFailure {

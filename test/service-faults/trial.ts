@@ -233,7 +233,7 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
   }
 
   get #recoveryMs(): number {
-    return recoveryMs + (this.#cluster.hasOwnKernels ? slowBootMs : 0);
+    return recoveryMs + (this.#cluster.hasOwnKernels ? slowBootMs : 0) + (this.#setup.startMs ?? 0);
   }
 
   get #queriedNode(): string {
