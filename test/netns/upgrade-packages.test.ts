@@ -137,7 +137,7 @@ describe('the package of 0.5.0', { ...skipIf(tooSlow, notHere, await withoutRele
       // A guest kernel exits when it is reset.
       await eventually(() => expect(lab.machine('n2').isOn).toBe(false));
       await eventually(async () =>
-        expect(await sh('client', `echo ping | socat -t 5 - TCP:${address}:7`)).toBe('ping\n'),
+        expect((await machines.sh('client', `echo ping | socat -t 5 - TCP:${address}:7`)).stdout).toBe('ping\n'),
       );
     },
   );

@@ -77,7 +77,8 @@ export const knownFailures: readonly KnownFailure[] = [
     setup: 'bundle',
     fault: 'broken configuration on the target, then a move',
     rules: ['the truth'],
-    reason: 'a failed standby check of a bundle is reported, but the analysis still counts on that host',
+    reason:
+      'the failed standby check is reported, but the other replica counts as survival although one address would be lost',
   },
   {
     setup: 'remote-node',
