@@ -6,14 +6,14 @@ import { read } from '../support/repository.ts';
 import { run, until } from './command.ts';
 import type { InstalledMachines } from './installed-machines.ts';
 
+async function succeed(machines: InstalledMachines, node: string, script: string): Promise<void> {
+  const { code, stdout } = await machines.sh(node, script);
+  if (code !== 0) throw new Error(`${node}: ${script}\n${stdout}`);
+}
+
 /** Runs a script on all machines. @throws Error if it fails on one. */
 export async function onAll(machines: InstalledMachines, script: string): Promise<void> {
-  await Promise.all(
-    machines.lab.nodes.map(async (node) => {
-      const { code, stdout } = await machines.sh(node, script);
-      if (code !== 0) throw new Error(`${node}: ${script}\n${stdout}`);
-    }),
-  );
+  await Promise.all(machines.lab.nodes.map((node) => succeed(machines, node, script)));
 }
 
 /** Runs a script on all machines now, and early in every later boot. */
@@ -121,4 +121,15 @@ END
 printf '[containers]\\npids_limit = 0\\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\\n' >/etc/containers/containers.conf`,
   );
   return () => void registry.process.kill();
+}
+
+/** Follows the manual to give the running cluster `web` an arbiter on n3. */
+export async function addArbiter(machines: InstalledMachines): Promise<void> {
+  const key = `${machines.shared}/web.key`;
+  const start = `install -D -m 600 ${key} /etc/systole/web.key
+echo 'clusters: [{ name: web, key: web.key }]' >/etc/systole/arbiter.yaml
+systemctl enable --now systole-arbiter`;
+  await succeed(machines, 'n1', `systole-arbiter derive --cluster web --key /etc/systole/key >${key}`);
+  await succeed(machines, 'n3', start);
+  await succeed(machines, 'n1', `systole quorum device add arbiter ${machines.lab.address('n3')}`);
 }

@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { debianRoot } from '../lab/debian-roots.ts';
 import { labPackages, openInstalledKernelMachines } from '../lab/installed-kernel-machines.ts';
 import { type InstalledMachines, openInstalledMachines } from '../lab/installed-machines.ts';
+import { addArbiter } from '../lab/server-setup.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -31,17 +32,6 @@ function operate(machines: InstalledMachines) {
     init: async (options: string): Promise<string> => {
       const output = await sh('n1', `systole cluster init --name web ${options}\nsystole net set timing.profile wan`);
       return /systole cluster join \S+/u.exec(output)?.[0] ?? '';
-    },
-    /** Follows the manual, with n3 as the third machine. */
-    addArbiter: async (): Promise<void> => {
-      await sh('n1', `systole-arbiter derive --cluster web --key /etc/systole/key >${machines.shared}/web.key`);
-      await sh(
-        'n3',
-        `install -D -m 600 ${machines.shared}/web.key /etc/systole/web.key
-        echo 'clusters: [{ name: web, key: web.key }]' >/etc/systole/arbiter.yaml
-        systemctl enable --now systole-arbiter`,
-      );
-      await sh('n1', `systole quorum device add arbiter ${machines.lab.address('n3')}`);
     },
   };
 }
@@ -92,7 +82,7 @@ describe(
       // The arbiter's user cannot read a package that is only linked.
       await using machines = await openInstalledMachines(debianPackage, nodes, { usesApt: true });
       const { lab } = machines;
-      const { sh, init, addArbiter } = operate(machines);
+      const { sh, init } = operate(machines);
       expect(await sh('n2', await init('--watchdog --fencing-grace 5s'))).toContain('add a third vote');
       await sh('n1', `${dataService}\nsystole resource move data n1`);
       const { pid } = lab.machine('n1');
@@ -104,7 +94,7 @@ describe(
       await lab.settled(['n1', 'n2']);
       expect(lab.machine('n1').pid).toBe(pid);
 
-      await addArbiter();
+      await addArbiter(machines);
       expect(await sh('n1', 'systole verify')).toBe('no problems found\n');
       await lab.powerOff('n1');
       await eventually(async () => expect(await sh('n2', 'systole resource locate data')).toMatch(/\bn2$/mu));
@@ -150,14 +140,14 @@ describe(
       async () => {
         const base = await debianRoot(commonPackages(), labPackages);
         await using machines = await openInstalledKernelMachines(debianPackage, nodes, base, { only: ['n1', 'n2'] });
-        const { sh, init, addArbiter } = operate(machines);
+        const { sh, init } = operate(machines);
         // User-mode Linux has a /dev/watchdog of its own, which needs a helper program on the host.
         const device = '--watchdog-device /dev/watchdog1';
         // The lab gives these machines a second address, and they stall for seconds on a busy host.
         const join = await init(`--watchdog ${device} --fencing-grace 15s --address ${machines.lab.address('n1')}`);
         await sh('n1', 'systole net set timing.suspect 6s');
         await sh('n2', `${join} ${device}`);
-        await addArbiter();
+        await addArbiter(machines);
         await sh('n1', `${dataService}\nsystole resource move data n2`);
         const bootOf = (node: string): Promise<string> => sh(node, 'cat /proc/sys/kernel/random/boot_id');
         const [first, second] = [await bootOf('n1'), await bootOf('n2')];

@@ -5,6 +5,7 @@ import process from 'node:process';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { debianRoot } from '../lab/debian-roots.ts';
 import { labPackages, openInstalledKernelMachines } from '../lab/installed-kernel-machines.ts';
+import { addArbiter } from '../lab/server-setup.ts';
 import { type Fault, faults } from '../service-faults/faults.ts';
 import type { Setup } from '../service-faults/setup.ts';
 import { postgresql, setUpPair } from '../service-faults/setups/postgresql.ts';
@@ -27,10 +28,6 @@ const armWatchdog = `
 echo 'timing: { profile: wan, suspect: 6s, suspect_max: 8s }' >>/etc/systole/systole.yaml
 modprobe softdog nowayout=0
 systole sbd configure watchdog-device=/dev/watchdog1 watchdog-timeout=15s`;
-const startArbiter = `
-install -D -m 600 web.key /etc/systole/web.key
-echo 'clusters: [{ name: web, key: web.key }]' >/etc/systole/arbiter.yaml
-systemctl enable --now systole-arbiter`;
 const resources = `
 primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 nic=eth0 op monitor interval=30s timeout=60s
 primitive echo systemd:echo op monitor interval=30s timeout=60s
@@ -107,13 +104,12 @@ describe('the package of 0.5.0', { ...skipIf(tooSlow, notHere, await withoutRele
       await sh(
         'n1',
         `systole cluster init --name web --nodes n1,n2 --address ${lab.address('n1')}
-        systole cluster token >token
-        systole-arbiter derive --cluster web --key /etc/systole/key >web.key`,
+        systole cluster token >token`,
       );
       await sh('n2', `systole cluster join --token-file token --address ${lab.address('n2')}`);
-      await sh('n3', startArbiter);
       await onMembers(`${echoService}\n${armWatchdog}\nsystole cluster start`);
-      await sh('n1', `systole cluster wait_for_startup 200; systole quorum device add arbiter ${lab.address('n3')}`);
+      await sh('n1', 'systole cluster wait_for_startup 200');
+      await addArbiter(machines);
       await sh('n1', `systole --wait configure <<END\n${resources}commit\nEND`);
       const boots = await onMembers('cat /proc/sys/kernel/random/boot_id');
       // One connection lasts for the whole upgrade, so any restart or move would end it.

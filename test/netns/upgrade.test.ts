@@ -9,6 +9,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { longestOutage } from '../lab/outage.ts';
 import { RemoteMachine } from '../lab/remote-machine.ts';
+import { addArbiter } from '../lab/server-setup.ts';
 import { buildDebianPackage, buildReleased, type Release, withoutRelease } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -21,10 +22,6 @@ const systemd = needs('/lib/systemd/systemd', '/lib/systemd/system/nginx.service
 const nodes = ['n1', 'n2', 'n3'] as const;
 
 const watchdog = 'modprobe softdog; systole sbd configure watchdog-device=/dev/watchdog watchdog-timeout=5s';
-const startArbiter = `
-install -D -m 600 web.key /etc/systole/web.key
-echo 'clusters: [{ name: web, key: web.key }]' >/etc/systole/arbiter.yaml
-systemctl enable --now systole-arbiter`;
 const nginx = `
 primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 op monitor interval=10s
 primitive www systemd:nginx op monitor interval=10s
@@ -64,16 +61,12 @@ describe('a rolling upgrade', skipIf(reason), () => {
       await sh(
         'n1',
         `systole cluster init --name web --nodes n1,n2 --address ${lab.address('n1')}
-      systole cluster token >token
-      systole-arbiter derive --cluster web --key /etc/systole/key >web.key`,
+      systole cluster token >token`,
       );
       await sh('n2', `systole cluster join --token-file token --address ${lab.address('n2')}`);
-      await Promise.all([
-        ...members.map((node) => sh(node, `${watchdog}\nsystole --wait cluster start`)),
-        sh(arbiter, startArbiter),
-      ]);
+      await Promise.all(members.map((node) => sh(node, `${watchdog}\nsystole --wait cluster start`)));
       await lab.settled(members);
-      await sh('n1', `systole quorum device add arbiter ${lab.address(arbiter)}`);
+      await addArbiter(machines);
       await sh('n1', `systole --wait configure <<END\n${nginx}commit\nEND`);
       const serverPid = await sh('n1', 'pgrep -o nginx');
       const answers = await startProbe(lab, `http://${address}/`, 100);
