@@ -2,7 +2,7 @@
  * The phase of a run that tests law L4. The converged cluster is weakened at random, so that many predictions are close
  * calls. One of the nodes whose loss is predicted to be survived then loses power, and does not return.
  */
-import { resourceIdOf } from '@systole/cib';
+import { allStateless, resourceIdOf } from '@systole/cib';
 import { epoch, instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
 import { between, draw, pick, share } from './determinism/random-choices.ts';
@@ -53,9 +53,7 @@ export function runLossDrill(parts: DrillParts): string | undefined {
   world.inject({ kind: 'power', node: lost.id, forMs: FOREVER_MS });
   const missing = (): readonly string[] => [...before.difference(activeRoles(world))];
   const withoutQuorum = (): string | undefined =>
-    plan.settings.noQuorumPolicy === 'ignore'
-      ? undefined
-      : members(parts).find(({ node }) => node.controller.state.quorum === 'lost')?.machine.name;
+    members(parts).find(({ node }) => node.controller.state.quorum === 'lost' && needsQuorum(plan, node))?.machine.name;
   const isOver = waitUntil(
     parts,
     RECOVERY_MAX_MS,
@@ -80,15 +78,20 @@ const members = ({ world }: DrillParts): readonly { readonly machine: Machine; r
     return node === undefined ? [] : [{ machine, node }];
   });
 
+/** Stateless services must return with or without quorum. */
+const needsQuorum = ({ settings }: FaultPlan, { cib }: ClusterNode): boolean =>
+  settings.noQuorumPolicy !== 'ignore' && !allStateless(cib.configuration);
+
 /** Whether the running daemons form one partition that may act and has nothing left to do. */
 function isIdle(parts: DrillParts): boolean {
   const all = members(parts);
-  const ignoresQuorum = parts.plan.settings.noQuorumPolicy === 'ignore';
   return (
     all.length > 0 &&
     all.every(({ node }) => {
       const { isSettled, isLeaving, quorum, members: view } = node.controller.state;
-      return isSettled && !isLeaving && view.length === all.length && (quorum === 'held' || ignoresQuorum);
+      return (
+        isSettled && !isLeaving && view.length === all.length && (quorum === 'held' || !needsQuorum(parts.plan, node))
+      );
     })
   );
 }

@@ -1,6 +1,6 @@
 /**
- * L4: if the resilience analysis says that the loss of a node is survived, and that node loses power, the others keep quorum
- * and the services return.
+ * L4: if the resilience analysis says that the loss of a node is survived, and that node loses power, the others keep quorum,
+ * unless all services are stateless, and the services return.
  * The prediction comes from the production analysis, and the outcome from the true state of the machines.
  */
 import { resourceIdOf } from '@systole/cib';
