@@ -25,13 +25,18 @@ function missingServices(world: TrueWorld): readonly string[] {
 /** Between two faults, a service that has a health check loses its last copy at most once more than there are nodes. */
 function limitedRestarts(): Law {
   const losses = new Map<string, number>();
+  /** What failed starts have left behind. Those are retried without limit, and never were a copy of the service. */
+  const remains = new Set<string>();
   return {
     id: 'S72',
     statement: 'a failing health check does not cause endless restarts',
     see: (event, world) => {
       if (event.type === 'fault' || event.type === 'quiet' || event.type === 'daemonStarted') losses.clear();
+      if (event.type !== 'service') return undefined;
+      const key = `${event.machine} ${event.identity}`;
+      if (event.before === 'starting' && event.after === 'started' && event.why !== 'started') remains.add(key);
       // A service that crashes is restarted without limit, so only the cluster's own stops count.
-      if (event.type !== 'service' || event.before !== 'stopping' || event.after !== 'stopped') return undefined;
+      if (event.after !== 'stopped' || remains.delete(key) || event.before !== 'stopping') return undefined;
       const { resources, nodes } = world.settings;
       const { resource } = event;
       const isChecked = resources.some((one) => one.warmUpMs !== undefined && primitivesOf([one]).at(-1) === resource);
