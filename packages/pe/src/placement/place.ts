@@ -10,7 +10,7 @@ import type { Placement } from './placement.ts';
 import { preferences } from './preferences.ts';
 import { placePrimitive } from './primitive.ts';
 import { promoteInstances } from './promotion.ts';
-import type { Adjustments } from './adjustments.ts';
+import { type Adjustments, restrictionsOn } from './adjustments.ts';
 import { isAllowed, mayProbe } from './scope.ts';
 import { placementSequence, type Unit } from './sequence.ts';
 import { ticketLoss } from './ticket-loss.ts';
@@ -48,6 +48,10 @@ export function place(
     promotionScores: board.promotionScores,
     promotionBars: board.promotionBars,
     isAllowed: (instance, node) => isAllowed(state, constraints, instance, node),
+    isWithheld: (instance, node) =>
+      restrictionsOn(restrictions, instance).some(
+        ({ isForPromotion, nodes }) => !isForPromotion && nodes.includes(node),
+      ),
     mayProbe: (instance, node) => mayProbe(constraints, instance, node),
   };
 }

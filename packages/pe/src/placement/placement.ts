@@ -43,6 +43,8 @@ export interface Placement {
   readonly frozen: ReadonlySet<Instance>;
   /** Whether the configuration offers the node to the resource at all, with whatever score. */
   readonly isAllowed: (instance: Instance, node: Node) => boolean;
+  /** Whether the repair stage has withheld the node from the resource. */
+  readonly isWithheld: (instance: Instance, node: Node) => boolean;
   /** Whether `resource-discovery` permits a probe. */
   readonly mayProbe: (instance: Instance, node: Node) => boolean;
 }

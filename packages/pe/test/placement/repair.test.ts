@@ -164,3 +164,17 @@ describe('an order that begins with a stop', () => {
     },
   );
 });
+
+test('a service that loses its place for lack of a primary is not stopped before a probe has looked for one', () => {
+  const cluster = withDatabase(
+    'property placement-strategy=utilization',
+    'node n3 utilization cpu=1',
+    primitive('app', 'meta priority=10 utilization cpu=1'),
+    primitive('batch', 'utilization cpu=1'),
+    'order first Mandatory: dbs:promote app:start',
+  );
+  const plan = next(cluster.erase('n1').setAttribute('n1', 'master-db', '-1').setAttribute('n2', 'master-db', '-1'));
+  const probe = plan.actions.find((action) => /^monitor db\S* n1$/u.test(action)) ?? 'no probe';
+  expect(plan.changes).toContain('start batch n3');
+  expect(plan.isBefore(probe, 'stop app n3')).toBe(true);
+});

@@ -126,9 +126,18 @@ export const probeBeforeInterrupting: Rule = (sequencer, steps, decisions) => {
   }
 };
 
-/** The stops and demotions that are followed by a return. Parts that leave their node do so whatever a probe finds. */
-const interruptionsOf = (steps: Steps, { targetOf }: Decisions, resource: Instance, verb: Action): readonly Step[] =>
+/**
+ * The stops and demotions that are followed by a return, or would be if the prerequisite had been found. Parts that leave
+ * their node do so whatever a probe finds.
+ */
+const interruptionsOf = (
+  steps: Steps,
+  { targetOf, placement }: Decisions,
+  resource: Instance,
+  verb: Action,
+): readonly Step[] =>
   steps.of(resource, 'demote', 'stop').filter(({ task, isImplied, instance, node }) => {
     if (isImplied === true || (task === 'stop' && verb === 'promote')) return false;
-    return resource === instance ? targetOf(instance) !== undefined : targetOf(instance) === node;
+    if (targetOf(instance) === undefined) return placement.isWithheld(instance, node);
+    return resource === instance || targetOf(instance) === node;
   });
