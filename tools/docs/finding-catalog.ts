@@ -86,7 +86,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.failed': 'A resource is in a failed state.',
   'resource.failures': 'A resource has a fail count on a node. `systole resource cleanup` clears it.',
   'resource.maintenance': 'A resource is in maintenance mode.',
-  'resource.interrupted': 'A move, restart or failover has kept a service unavailable for more than 30 s.',
+  'resource.interrupted': 'A move, failover or failing check has kept a service unavailable for more than 30 s.',
   'resource.moving': 'A resource is moving to another node.',
   'resource.nowhere': 'A resource should be running, but is not. Run `systole explain`.',
   'resource.outsideTimeRule': 'Resources are stopped because a location rule allows them to run only at other times.',

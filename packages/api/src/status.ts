@@ -67,6 +67,8 @@ export interface StatusReport {
      * `unhealthy`: recovery has not helped, and the resource is left running.
      */
     readonly healthCheck?: 'failing' | 'unhealthy';
+    /** For `failing`: since when, in milliseconds since the Unix epoch by that node's clock. */
+    readonly since?: number;
   }[];
   /** Resources that are blocked on a node that was not fenced, because fencing would not help. */
   readonly withheldFencing?: readonly { readonly resource: string; readonly node: string; readonly reason: string }[];

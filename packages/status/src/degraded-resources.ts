@@ -20,7 +20,8 @@ export function degradedResources(cib: Cib, rows: readonly ResourceRow[]): Pick<
       const healthCheck = healthOf(record);
       if (row === undefined || (healthCheck !== undefined && (row.failed || row.role === 'Stopping'))) return [];
       const reason = (record.intervalMs > 0 ? record : failure)?.exitReason || 'its agent gives no reason';
-      return [{ resource: row.id, node, reason, ...defined({ healthCheck }) }];
+      const since = healthCheck === 'failing' && record.lastChange !== undefined ? record.lastChange * 1000 : undefined;
+      return [{ resource: row.id, node, reason, ...defined({ healthCheck, since }) }];
     }),
   );
   return degraded.length === 0 ? {} : { degraded };

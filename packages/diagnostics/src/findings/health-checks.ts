@@ -5,7 +5,7 @@ import { sh } from '@systole/kernel';
 import { cleanUp } from '@systole/language/edits/remedies';
 import { isCheckFailure, timeoutIn } from '@systole/ra/health-check-reasons';
 
-type Row = Required<NonNullable<StatusReport['degraded']>[number]>;
+type Row = Required<Omit<NonNullable<StatusReport['degraded']>[number], 'since'>>;
 
 /** A slow response cannot be told from a hang, so the operator has to know which it is. */
 export function slowCheckHints(resource: string, reason = ''): readonly string[] {

@@ -1,7 +1,7 @@
-/** A busy cluster is no excuse for an outage: a move or a recovery that takes too long is an error. */
+/** Patience is no excuse for an outage: a move, a recovery or a tolerated check failure that takes too long is an error. */
 import type { StatusFinding, StatusReport } from '@systole/api';
 import { sh } from '@systole/kernel';
-import { isUnavailable, servicesOf } from '@systole/pe/services';
+import { isUnavailable, type Service, servicesOf } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
 
 /** Long enough for an ordinary move, which must not page anyone. */
@@ -12,12 +12,15 @@ export function interruptionFindings(
   now: number,
   { interruptions = new Map<string, number>() }: FindingFacts,
 ): readonly StatusFinding[] {
+  const { transition, quorate, degraded = [] } = report;
+  if (!quorate || interruptions.size + degraded.length === 0) return [];
   // Other findings explain why a service stays down in an idle cluster.
-  if (interruptions.size === 0 || report.transition.state === 'idle' || !report.quorate) return [];
+  const downSince = ({ name }: Service): number | undefined =>
+    transition.state === 'idle' ? undefined : interruptions.get(name);
   return [...servicesOf(report).values()].flatMap((service): readonly StatusFinding[] => {
     const { name, isFenceDevice } = service;
-    const since = interruptions.get(name);
-    if (since === undefined || now - since < toleratedMs || isFenceDevice || !isUnavailable(service)) return [];
+    const since = isUnavailable(service) ? downSince(service) : failingSince(service, report);
+    if (since === undefined || now - since < toleratedMs || isFenceDevice) return [];
     return [
       {
         code: 'resource.interrupted',
@@ -30,4 +33,11 @@ export function interruptionFindings(
       },
     ];
   });
+}
+
+/** Since when the health check has been failing on every node that serves clients. */
+function failingSince({ servers, rows }: Service, { degraded = [] }: StatusReport): number | undefined {
+  const own = degraded.filter(({ resource }) => rows.some(({ id }) => id === resource));
+  const times = servers.flatMap((server) => own.find(({ node }) => node === server)?.since ?? []);
+  return times.length === 0 || times.length < servers.length ? undefined : Math.max(...times);
 }

@@ -1,7 +1,7 @@
-/** The incident for services whose move or start is taking so long that it is an outage. */
+/** The incident for services whose move, start or tolerated check failure has lasted so long that it is an outage. */
 import type { Incident } from '@systole/api';
-import { sh } from '@systole/kernel';
-import { are, they } from './phrases.ts';
+import { diagnosticText, sh } from '@systole/kernel';
+import { are } from './phrases.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
 /** Omits the services that one of the `earlier` incidents already reports as down. */
@@ -13,7 +13,12 @@ export function interruptedServices(situation: Situation, earlier: readonly Inci
   const summary = summaryOf(findings);
   const [first] = summary.resources;
   if (first === undefined) return [];
-  const progress = situation.claimFindings(({ code }) => code === 'resource.starting' || code === 'action.waiting');
+  const progress = situation.claimFindings(
+    ({ code, about: { resource = '' } }) =>
+      code === 'resource.starting' ||
+      code === 'action.waiting' ||
+      (code === 'resource.checkFailing' && summary.resources.includes(resource)),
+  );
   return [
     {
       ...summaryOf([...findings, ...progress]),
@@ -21,8 +26,10 @@ export function interruptedServices(situation: Situation, earlier: readonly Inci
       key: `resource ${first}`,
       level: 'down',
       title: `${are(summary.resources)} unavailable`,
-      reason: `${they(summary.resources)} did not come back quickly after a move, restart or failover`,
-      details: progress.map(({ text }) => text),
+      reason: progress.some(({ code }) => code === 'resource.checkFailing')
+        ? 'a health check keeps failing'
+        : 'a move, restart or failover is taking long',
+      details: progress.map(diagnosticText),
       next: `The cluster is still working on it. To follow its steps, run: ${sh`systole history resource ${first}`}`,
     },
   ];

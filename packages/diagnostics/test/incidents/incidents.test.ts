@@ -42,6 +42,24 @@ describe('a failing health check', () => {
   const reason = 'health check failed: http://localhost/: no answer in 5000 ms (health-check-timeout)';
   const failures = ['n1', 'n2'].map((on) => failure('www', on, { ...error(reason), isSelfHealing: true }));
 
+  describe('that is being tolerated', () => {
+    const failing = (ms: number) => [
+      { resource: 'www', node: 'n1', reason, healthCheck: 'failing' as const, since: now - ms },
+    ];
+    const on = (...nodes: string[]) => nodes.map((name) => resource('www', { nodes: [name], within: 'web' }));
+
+    test('becomes an outage after 30 s', () => {
+      expect(incidents({ resources: on('n1'), degraded: failing(29_000) })).toMatchObject([{ level: 'warning' }]);
+      expect(incidents({ resources: on('n1'), degraded: failing(31_000) })).toMatchObject([
+        { level: 'down', title: 'www is unavailable', reason: 'a health check keeps failing' },
+      ]);
+    });
+
+    test('remains a warning while another instance passes', () => {
+      expect(incidents({ resources: on('n1', 'n2'), degraded: failing(31_000) })).toMatchObject([{ level: 'warning' }]);
+    });
+  });
+
   test('of a service that is left running is one error, which names the likely causes', () => {
     const degraded = [{ resource: 'www', node: 'n2', reason, healthCheck: 'unhealthy' } as const];
     const found = incidents({ resources: [resource('www', { nodes: ['n2'] })], failures, degraded });
