@@ -38,7 +38,7 @@ export const guestNode: Setup = {
   name: 'guest-node',
   configure: async (cluster) => {
     await followExample(cluster, 'virtual-machine', 'Set up');
-    await followExample(cluster, 'guest-node', 'Set up');
+    await followExample(cluster, 'guest-node', 'Set up', 's/^cluster: web/cluster: lab/');
     await cluster.sh('n1', inGuest('sync'));
   },
 };
