@@ -1,4 +1,4 @@
-/** Patience is no excuse for an outage: a move, a recovery or a tolerated check failure that takes too long is an error. */
+/** Reports an outage when a move, a recovery or a tolerated check failure takes too long. */
 import type { StatusFinding, StatusReport } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { isUnavailable, type Service, servicesOf } from '@systole/pe/services';
