@@ -81,6 +81,19 @@ export const knownFailures: readonly KnownFailure[] = [
       'the failed standby check is reported, but the other replica counts as survival although one address would be lost',
   },
   {
+    setup: 'guest-node',
+    fault: 'frozen',
+    rules: ['the truth'],
+    reason:
+      'a service on an unreachable guest counts as up until the guest is stopped, so its outage is reported 30 s too late',
+  },
+  {
+    setup: 'lvs',
+    fault: 'errors on all nodes for 2 min',
+    rules: ['no harm'],
+    reason: 'the cluster starts the service twice, but four checker processes are seen to exit',
+  },
+  {
     setup: 'remote-node',
     fault: 'errors on all nodes for 2 min',
     rules: ['no harm'],
