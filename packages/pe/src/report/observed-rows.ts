@@ -41,6 +41,7 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
   return resourceRows(state, { isComplete: true }).map((planned): ObservedRow => {
     const row = withoutLostCopies(state, planned);
     const name = row.inside ?? resourceIdOf(row.id);
+    if (isOnLostGuest(state, row)) return { ...row, flags: [...row.flags, 'unclean'] };
     if (row.flags.includes('failure-ignored') && historiesOf(state, row).some(isFailing))
       return { ...row, failed: true };
     if (row.managed && historiesOf(state, row).some((history) => isLooping(history, state.now)))
@@ -78,6 +79,15 @@ function withoutLostCopies(state: ClusterState, row: ResourceStatusRow): Resourc
   const nodes = row.nodes.filter((node) => state.nodes.some(({ name, isOnline }) => name === node && isOnline));
   return nodes.length === 0 ? row : { ...row, nodes };
 }
+
+/** The engine does not consider a guest unclean after its connection has failed, but nobody knows whether its services work. */
+const isOnLostGuest = ({ nodeByName }: ClusterState, row: ResourceStatusRow): boolean =>
+  isKnownToRun(row) &&
+  row.nodes.length > 0 &&
+  row.nodes.every((name) => {
+    const node = nodeByName.get(name);
+    return node?.kind === 'guest' && !node.isOnline && (node.connection?.lastFailures.size ?? 0) > 0;
+  });
 
 /** Whether a stopped resource has not failed, and the operator has told the cluster to leave it alone. */
 function isLeftStopped(state: ClusterState, { failed, flags }: ResourceStatusRow, name: string): boolean {

@@ -2,7 +2,7 @@
 import { importCib, policyInput } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { schedule } from '../support/checked.ts';
-import { type Decision, explain } from '@systole/pe';
+import { type Decision, explain, readClusterState, servicesIn } from '@systole/pe';
 import { dummy, meta, noon } from '../support/cluster.ts';
 
 const member = 'in_ccm="true" crmd="online" join="member" expected="member"';
@@ -11,13 +11,21 @@ const started = (resource: string, more = '', agent = 'provider="pacemaker" type
     operation="start" interval="0" call-id="5" rc-code="0" op-status="0" transition-key="1:1:0:t" transition-magic="0:0;1:1:0:t"
     op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8" last-rc-change="${noon / 1000 - 60}"${more}/></lrm_resource>`;
 
+const connectionRecord = (id: string, operation: string, callId: number, code: number, interval = 0): string =>
+  `<lrm_rsc_op id="g1_${id}" operation_key="g1_${operation}_${interval}" operation="${operation}" interval="${interval}"
+    call-id="${callId}" rc-code="${code}" op-status="0" transition-key="2:1:0:t" last-rc-change="${noon / 1000 - 1}"/>`;
+const failedMonitor = connectionRecord('last_failure_0', 'monitor', 6, 1, 30_000);
+const connectionWith = (records: string): string =>
+  `<lrm_resource id="g1" class="ocf" provider="pacemaker" type="remote">${records}</lrm_resource>`;
+const closed = connectionRecord('last_0', 'stop', 7, 0);
+
 const withWeb = `in_ccm="false"><lrm id="g1"><lrm_resources>${started('web')}</lrm_resources></lrm>`;
 
 /** Further meta attributes of the virtual machine, or null if it is not a guest node. */
 type Settings = Readonly<Record<string, string>> | null;
 
-/** The decision for a cluster with `histories` on node a and `guest` as the status entry of g1. */
-function decide(histories: string, settings: Settings, guest = withWeb, web = dummy('web')) {
+/** A cluster with `histories` on node a and `guest` as the status entry of g1. */
+function inputOf(histories: string, settings: Settings, guest = withWeb, web = dummy('web')) {
   const vm = dummy('vm', settings === null ? '' : meta('vm', { 'remote-node': 'g1', ...settings }));
   const imported = importCib(`<cib validate-with="pacemaker-3.9" have-quorum="1"><configuration>
     <crm_config><cluster_property_set id="o"><nvpair id="o1" name="systole-guest-nodes" value="true"/></cluster_property_set></crm_config>
@@ -28,8 +36,10 @@ function decide(histories: string, settings: Settings, guest = withWeb, web = du
     ${guest === '' ? '' : `<node_state id="g1" uname="g1" remote_node="true" ${guest}</node_state>`}
     </status></cib>`);
   if (!imported.ok) throw new Error(imported.error.message);
-  return schedule(policyInput(imported.value.cib, true), { now: noon });
+  return policyInput(imported.value.cib, true);
 }
+
+const decide = (...cluster: Parameters<typeof inputOf>) => schedule(inputOf(...cluster), { now: noon });
 
 function actions(histories: string, settings: Settings = {}, guest = withWeb): readonly string[] {
   return decide(histories, settings, guest).transition.actions.flatMap(({ kind, key, node, operation }) =>
@@ -42,6 +52,17 @@ const waitsFor = (decision: Decision, key: string) =>
 
 test('while the virtual machine keeps running, the guest is reconnected and nothing is restarted', () => {
   expect(actions(started('vm')).filter((text) => !text.startsWith('power'))).toEqual(['g1_start_0 a']);
+});
+
+test.for([
+  ['is being made again', 'up', ''],
+  ['has failed', 'down', connectionWith(failedMonitor)],
+  ['was closed after a failure', 'unknown', connectionWith(failedMonitor + closed)],
+] as const)('if the connection %s, a service on the guest is %s', ([, state, connection]) => {
+  const services = servicesIn(
+    readClusterState(inputOf(started('vm') + connection, {}), { now: noon, timeZone: 'UTC' }),
+  );
+  expect(services.get('web')?.state).toBe(state);
 });
 
 test('a stop on the guest waits for the new connection', () => {
