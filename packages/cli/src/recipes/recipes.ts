@@ -146,7 +146,7 @@ const lvs: Recipe = {
     ...addressOptions,
   ],
   text: `${vipLine('{id}-ip')}
-primitive {id}-ipvs ocf:systole:ipvs params file={rules} meta standby-files={rules} health-check=check-ipvs self-healing=true op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=10s
+primitive {id}-ipvs ocf:systole:ipvs params file={rules} meta standby-files={rules} health-check=check-ipvs self-healing=true op start timeout=60s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=30s
 group {id} {id}-ipvs {id}-ip{sync_interface?
 primitive {id}-sync ocf:systole:ipvs-sync params interface={sync_interface} op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=20s timeout=10s
 clone {id}-syncs {id}-sync meta interleave=true}`,
