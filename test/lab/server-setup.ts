@@ -123,13 +123,16 @@ printf '[containers]\\npids_limit = 0\\ndefault_ulimits = ["nofile=4096:4096", "
   return () => void registry.process.kill();
 }
 
-/** Follows the manual to give the running cluster `web` an arbiter on n3. */
-export async function addArbiter(machines: InstalledMachines): Promise<void> {
-  const key = `${machines.shared}/web.key`;
-  const start = `install -D -m 600 ${key} /etc/systole/web.key
-echo 'clusters: [{ name: web, key: web.key }]' >/etc/systole/arbiter.yaml
+/** Follows the manual to give a running cluster an arbiter. */
+export async function addArbiter(
+  machines: InstalledMachines,
+  { cluster = 'web', member = 'n1', arbiter = 'n3' } = {},
+): Promise<void> {
+  const key = `${machines.shared}/${cluster}.key`;
+  const start = `install -D -m 600 ${key} /etc/systole/${cluster}.key
+echo 'clusters: [{ name: ${cluster}, key: ${cluster}.key }]' >/etc/systole/arbiter.yaml
 systemctl enable --now systole-arbiter`;
-  await succeed(machines, 'n1', `systole-arbiter derive --cluster web --key /etc/systole/key >${key}`);
-  await succeed(machines, 'n3', start);
-  await succeed(machines, 'n1', `systole quorum device add arbiter ${machines.lab.address('n3')}`);
+  await succeed(machines, member, `systole-arbiter derive --cluster ${cluster} --key /etc/systole/key >${key}`);
+  await succeed(machines, arbiter, start);
+  await succeed(machines, member, `systole quorum device add arbiter ${machines.lab.address(arbiter)}`);
 }

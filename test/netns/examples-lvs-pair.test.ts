@@ -3,6 +3,7 @@ import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { directors, Traffic } from '../lab/director-pair.ts';
+import { addArbiter } from '../lab/server-setup.ts';
 import { root } from '../support/repository.ts';
 import { describeExamples, ExampleCluster } from './example-cluster.ts';
 
@@ -18,18 +19,6 @@ async function startWebServers(cluster: ExampleCluster, nodes: readonly string[]
   await copyFile(join(root, 'test/lab/real-server.ts'), join(cluster.directory, 'server.mts'));
   const script = `systemd-run --collect --same-dir --unit=web /usr/lib/systole/bin/node server.mts ${port}`;
   await Promise.all(nodes.map((node) => cluster.sh(node, script)));
-}
-
-/** Follows "Add an arbiter" in the split brain guide. */
-async function addArbiter(cluster: ExampleCluster): Promise<void> {
-  await cluster.sh('lb1', 'systole-arbiter derive --cluster lab --key /etc/systole/key >lab.key');
-  await cluster.sh(
-    'arbiter',
-    `install -D -m 600 lab.key /etc/systole/lab.key
-echo 'clusters: [{ name: lab, key: lab.key }]' >/etc/systole/arbiter.yaml
-systemctl enable --now systole-arbiter`,
-  );
-  await cluster.sh('lb1', `systole quorum device add arbiter ${cluster.lab.address('arbiter')}`);
 }
 
 interface Variant {
@@ -129,7 +118,7 @@ describeExamples(() => {
       addresses,
       kernels: { only: directors, hasSecondNetwork: true },
     });
-    await addArbiter(cluster);
+    await addArbiter(cluster.machines, { cluster: 'lab', member: 'lb1', arbiter: 'arbiter' });
     for (const node of twoServers) await cluster.sh(node, 'ip link set eth0 down');
     await startWebServers(cluster, twoServers, 8080);
     await followAndFail(cluster, { section: 'NAT', farm: twoServers, isFenced: true, isSeamless: false });
