@@ -6,6 +6,7 @@ import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
+import { recordOutageAlerts } from './outage-alerts.ts';
 
 const pair = {
   nodes: ['n1', 'n2'],
@@ -54,5 +55,17 @@ describe('a failing health check', skipIf(tooSlow, notHere, needs('python3').unm
 
     await lab.file('errs-n2', '');
     await expect.poll(status, patiently).toContain('app is running on n1 after a failure');
+  }, 240_000);
+
+  test('that is tolerated for more than 30 s sends one outage alert, and another when it passes again', async () => {
+    await using cluster = await openCluster(application('15s', 'health-check-tolerance=1h'), pair);
+    const { lab } = cluster;
+    await cluster.runsOn('app');
+    const alerts = await recordOutageAlerts(lab);
+    const file = await lab.file('unhealthy', '');
+    await expect.poll(alerts, patiently).toEqual(['app 7']);
+    expect((await lab.trySystole('n1', ['resilience'])).stdout).toContain('app is failing health checks');
+    await rm(file);
+    await expect.poll(alerts, patiently).toEqual(['app 7', 'app 0']);
   }, 240_000);
 });

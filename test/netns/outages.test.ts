@@ -1,9 +1,9 @@
-import { chmod, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
+import { recordOutageAlerts } from './outage-alerts.ts';
 
 const configuration = `
 primitive db ocf:trial:writer op monitor interval=1s timeout=5s on-fail=ignore
@@ -19,16 +19,10 @@ describe('a service that runs nowhere', skipIf(notHere), () => {
     const { lab } = cluster;
     const machine = lab.machine('n1');
     await cluster.runsOn('db');
-    const told = await lab.file('told', '');
-    const agent = await lab.file(
-      'alert',
-      '#!/bin/sh\n[ "$CRM_alert_task" != availability ] || echo "$CRM_alert_rsc $CRM_alert_rc" >>"$CRM_alert_recipient"\n',
-    );
-    await Promise.all([chmod(told, 0o666), chmod(agent, 0o755), chmod(lab.folder, 0o755)]);
-    await lab.systole('n1', 'configure', 'alert', 'file', agent, 'to', told);
+    const received = await recordOutageAlerts(lab);
     const alerts = async (count: number): Promise<readonly string[]> =>
       lab.until(`${count} alerts have come`, async () => {
-        const lines = (await readFile(told, 'utf8')).split('\n').slice(0, -1);
+        const lines = await received();
         return lines.length >= count ? lines : undefined;
       });
     const status = async (): Promise<string> => (await lab.trySystole('n1', ['status'])).stdout;

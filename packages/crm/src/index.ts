@@ -33,6 +33,7 @@ export {
 } from './status/node-state.ts';
 export { lastFailureId } from './status/operations.ts';
 export { holderOf, type RemoteTerm, remoteTerm } from './status/remote-nodes.ts';
+export { degradedResources } from './status/degraded-resources.ts';
 export { futureFailures } from './status/future-failures.ts';
 export { failureAttributes } from './status/operations.ts';
 export { notedCopies, secondCopies } from './status/second-copies.ts';

@@ -87,7 +87,7 @@ export class ResilienceMonitor {
     const problems = standbyProblems(cib, report.nodes);
     const recent = publishedProblems(cib).filter(({ toleratedUntil }) => toleratedUntil !== undefined);
     const fencing = fencingEvidence(this.#factsOf(cib, report), this.#parts.sources.node.fencingAssessment.proofs);
-    const analysis = withCurrentOutages(await this.#analyze(report, mode), report);
+    const analysis = withCurrentOutages(await this.#analyze(report, mode), report, this.#parts.sources.wall());
     // The status omits this during a deployment, but an explicitly requested analysis includes it.
     const result = withDifferingFiles(analysis, mode === 'wait' ? [...problems, ...recent] : problems);
     const unchecked = pending && `fence device ${pending.device.id} is still being queried about ${pending.target}`;

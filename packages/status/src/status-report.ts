@@ -15,11 +15,10 @@ import {
   withQuorum,
 } from '@systole/cib';
 import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
-import { movingResources, notedCopies, lastSuperseded } from '@systole/crm';
+import { degradedResources, movingResources, notedCopies, lastSuperseded } from '@systole/crm';
 import { type ClusterState, readClusterState } from '@systole/pe';
 import { defined, printable, sh } from '@systole/kernel';
 import { configuredChecks } from '@systole/diagnostics/lint/health-checks';
-import { degradedResources } from './degraded-resources.ts';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
 import { version } from '@systole/kernel/version';
@@ -86,11 +85,12 @@ export function readCib(
       });
     }),
   );
+  const degraded = degradedResources(cib, rows.resources);
   return {
     cib,
     cibVersion: formatVersion(cib.version),
     ...rows,
-    ...degradedResources(cib, rows.resources),
+    ...(degraded.length === 0 ? {} : { degraded }),
     ranTwice: splitBrains(cib, at).filter(({ resource }) => isConfigured(clusterState, resource)),
     ...(moving.length === 0 ? {} : { moving }),
     modes: [...(isMaintenance ? ['maintenance' as const] : []), ...(stopsAll ? ['stop-all' as const] : [])],

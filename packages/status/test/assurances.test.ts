@@ -15,7 +15,7 @@ import { cluster, factsOf, fence, names, present, web } from './resilience-suppo
 async function analyze(cib: Cib, more: Partial<LossFacts> = {}): Promise<Resilience> {
   const facts = factsOf(cib, more);
   const losses = await analyzeLosses(facts, (given, node) => Promise.resolve(strandedServices(given, node, present)));
-  return withCurrentOutages(summarizeLosses(losses, risksOf(facts)), facts.report as StatusReport);
+  return withCurrentOutages(summarizeLosses(losses, risksOf(facts)), facts.report as StatusReport, present.now);
 }
 
 const survives = 'Survives the loss of any one node';

@@ -3,7 +3,7 @@ import { type Cib, importCib, type OperationRecord, withCrashCount } from '@syst
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { healthOf } from '@systole/diagnostics/incidents/simple-status';
 import { epoch } from '@systole/kernel';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { classify, isProblem } from '../../console/page/model/states.ts';
 import { outagesIn } from '../../crm/src/status/outages.ts';
 import { report } from '../../diagnostics/test/status-report.ts';
@@ -112,9 +112,9 @@ test.for([
   expect({
     incident: incidentsOf(status, at).some(({ level }) => level === 'down'),
     plugin: healthOf(status, at) === 'CRITICAL',
-    alert: outagesIn(cib, [], at, 'UTC') !== undefined,
+    alert: outagesIn(cib, [], at, 'UTC')?.begun.includes('db') === true,
     console: classify(resources).some(isProblem),
-    resilience: withCurrentOutages(summarizeLosses([], []), status).state === 'degraded',
+    resilience: withCurrentOutages(summarizeLosses([], []), status, at).state === 'degraded',
   }).toEqual({ incident: isDown, plugin: isDown, alert: isDown, console: isDown, resilience: isDown });
 });
 
@@ -123,4 +123,34 @@ test('an unmanaged service that has failed is still down', () => {
   const cib = cibOf(withMeta('is-managed', 'false'), [failure, done('stop', 40, 2)]);
   const { resources } = readCib(cib, { isQuorate: true, dc: 'n1', at: now * 1000, timeZone: 'UTC' });
   expect(resources).toMatchObject([{ role: 'Stopped', serviceState: 'down' }]);
+});
+
+describe('a running service whose health check', () => {
+  const at = epoch(now * 1000);
+  const withCheck = (health: string, ago: number): Cib =>
+    cibOf(plain, [
+      done('start'),
+      {
+        ...done('monitor', ago, 2),
+        id: 'db_monitor_10000',
+        intervalMs: 10_000,
+        exitCode: 190,
+        other: { 'systole-health': health },
+      },
+    ]);
+
+  test.for([
+    ['has been failing for 29 s', false, withCheck('failing', 29)],
+    ['has been failing for 30 s', true, withCheck('failing', 30)],
+    ['has not passed since its recovery', true, withCheck('unhealthy', 1)],
+  ] as const)('%s counts as an outage: %s', ([, isOutage, cib]) => {
+    const { resources, degraded = [] } = readCib(cib, { isQuorate: true, dc: 'n1', at, timeZone: 'UTC' });
+    const resilience = withCurrentOutages(summarizeLosses([], []), report({ resources, degraded }), at);
+    expect(resilience.state === 'degraded').toBe(isOutage);
+    expect(outagesIn(cib, [], at, 'UTC')).toMatchObject({ begun: isOutage ? ['db'] : [], needsRecheck: true });
+  });
+
+  test('fails again after a restart has not recovered', () => {
+    expect(outagesIn(withCheck('failing', 1), ['db'], at, 'UTC')).toMatchObject({ down: ['db'], ended: [] });
+  });
 });

@@ -23,7 +23,7 @@ export class OutageWatch {
    */
   #suspects: readonly string[] = [];
   #isTimerSet = false;
-  #hasCrashLoop = false;
+  #needsRecheck = false;
 
   constructor(options: CrmOptions, context: CrmContext, isDc: () => boolean) {
     this.#options = options;
@@ -41,7 +41,7 @@ export class OutageWatch {
 
   /** Called after each step. */
   watch(isIdle: boolean): void {
-    const needsTimer = (!isIdle || this.#hasCrashLoop) && this.#isWatching;
+    const needsTimer = (!isIdle || this.#needsRecheck) && this.#isWatching;
     if (needsTimer === this.#isTimerSet) return;
     this.#isTimerSet = needsTimer;
     if (!needsTimer) this.#suspects = [];
@@ -76,9 +76,9 @@ export class OutageWatch {
   #findOutages(): Outages | undefined {
     const { wallClock, timeZone = 'UTC' } = this.#options;
     const found = this.#isWatching ? outagesIn(this.#context.cib(), this.#down, wallClock(), timeZone) : undefined;
-    this.#hasCrashLoop = found?.hasCrashLoop === true;
+    this.#needsRecheck = found?.needsRecheck === true;
     if (found === undefined) return undefined;
-    const { hasCrashLoop: _hasCrashLoop, ...outages } = found;
+    const { needsRecheck: _needsRecheck, ...outages } = found;
     return outages;
   }
 }

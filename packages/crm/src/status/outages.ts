@@ -5,9 +5,10 @@
 import { type Cib, policyInput } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
 import { readClusterState, servicesIn } from '@systole/pe';
-import { isDown, isUnavailable, type Service } from '@systole/pe/services';
+import { failingChecks, isDown, isUnavailable, keepsFailingCheck, type Service } from '@systole/pe/services';
 import type { AlertEvent } from '../contract/alert-event.ts';
 import type { Outages } from '../contract/messages.ts';
+import { degradedResources } from './degraded-resources.ts';
 
 /** An operator who has taken over a service may stop it without being paged. */
 const isTakenOver = ({ rows }: Service): boolean =>
@@ -15,31 +16,37 @@ const isTakenOver = ({ rows }: Service): boolean =>
 
 /**
  * The report for the members, or undefined if nothing is or was down. `known` lists the resources that were down at the
- * last check. `hasCrashLoop` means that an outage may end without any change to the CIB.
+ * last check. `needsRecheck` means that an outage may begin or end without any change to the CIB.
  */
 export function outagesIn(
   cib: Cib,
   known: readonly string[],
   at: Epoch,
   timeZone: string,
-): (Outages & { readonly hasCrashLoop: boolean }) | undefined {
+): (Outages & { readonly needsRecheck: boolean }) | undefined {
   const clusterState = readClusterState(policyInput(cib, true), { now: at, timeZone });
-  const services = servicesIn(clusterState);
+  const byName = servicesIn(clusterState);
+  const services = [...byName.values()];
+  const degraded = degradedResources(
+    cib,
+    services.flatMap(({ rows }) => rows),
+  );
   const wasDown = new Set(known);
-  const down = [...services.values()]
-    .filter((service) =>
-      wasDown.has(service.name) ? isUnavailable(service) : isDown(service) && !isTakenOver(service),
-    )
-    .map(({ name }) => name);
-  if (down.length === 0 && known.length === 0) return undefined;
-  const begun = down.filter((name) => !wasDown.has(name));
-  const hasCrashLoop = down.some((name) => services.get(name)?.state === 'crash-loop');
+  const isFailing = (service: Service): boolean => failingChecks(service, degraded).length > 0;
+  const down = services.filter((service) =>
+    wasDown.has(service.name)
+      ? isUnavailable(service) || isFailing(service)
+      : (isDown(service) || keepsFailingCheck(service, degraded, at)) && !isTakenOver(service),
+  );
+  const needsRecheck = down.some(({ state }) => state === 'crash-loop') || services.some(isFailing);
+  if (down.length === 0 && known.length === 0 && !needsRecheck) return undefined;
+  const names = down.map(({ name }) => name);
   return {
     type: 'outages',
-    hasCrashLoop,
-    down,
-    begun,
-    ended: known.filter((name) => services.get(name)?.state === 'up'),
+    needsRecheck,
+    down: names,
+    begun: names.filter((name) => !wasDown.has(name)),
+    ended: known.filter((name) => !names.includes(name) && byName.get(name)?.state === 'up'),
   };
 }
 

@@ -1,11 +1,8 @@
 /** Reports an outage when a move, a recovery or a tolerated check failure takes too long. */
 import type { StatusFinding, StatusReport } from '@systole/api';
 import { sh } from '@systole/kernel';
-import { isUnavailable, type Service, servicesOf } from '@systole/pe/services';
+import { failingChecks, isUnavailable, type Service, servicesOf, toleratedInterruptionMs } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
-
-/** Long enough for an ordinary move, which must not page anyone. */
-const toleratedMs = 30_000;
 
 export function interruptionFindings(
   report: StatusReport,
@@ -19,13 +16,13 @@ export function interruptionFindings(
     transition.state === 'idle' ? undefined : interruptions.get(name);
   return [...servicesOf(report).values()].flatMap((service): readonly StatusFinding[] => {
     const { name, isFenceDevice } = service;
-    const since = isUnavailable(service) ? downSince(service) : failingSince(service, report);
-    if (since === undefined || now - since < toleratedMs || isFenceDevice) return [];
+    const since = isUnavailable(service) ? downSince(service) : toleratedSince(service, report);
+    if (since === undefined || now - since < toleratedInterruptionMs || isFenceDevice) return [];
     return [
       {
         code: 'resource.interrupted',
         level: 'error',
-        text: `${name} has been unavailable for more than ${toleratedMs / 1000} s`,
+        text: `${name} has been unavailable for more than ${toleratedInterruptionMs / 1000} s`,
         since,
         advice: `for details: ${sh`systole history resource ${name}`}`,
         about: { resource: name },
@@ -35,9 +32,8 @@ export function interruptionFindings(
   });
 }
 
-/** Since when the health check has been failing on every node that serves clients. */
-function failingSince({ servers, rows }: Service, { degraded = [] }: StatusReport): number | undefined {
-  const own = degraded.filter(({ resource }) => rows.some(({ id }) => id === resource));
-  const times = servers.flatMap((server) => own.find(({ node }) => node === server)?.since ?? []);
-  return times.length === 0 || times.length < servers.length ? undefined : Math.max(...times);
+/** Since when a check failure has been tolerated on every node that serves clients. */
+function toleratedSince(service: Service, { degraded = [] }: StatusReport): number | undefined {
+  const times = failingChecks(service, degraded).flatMap(({ since }) => since ?? []);
+  return times.length === 0 || times.length < service.servers.length ? undefined : Math.max(...times);
 }

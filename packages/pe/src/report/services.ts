@@ -74,6 +74,35 @@ export const isUnavailable = ({ state }: Pick<Service, 'state'>): boolean => sta
 export const isDown = ({ state }: Pick<Service, 'state'>): boolean =>
   state === 'down' || state === 'no-primary' || state === 'crash-loop';
 
+/** An interruption that lasts this long is an outage. It is long enough for an ordinary move, which must not page anyone. */
+export const toleratedInterruptionMs = 30_000;
+
+/** An instance that is running but degraded. `since` is set while a failure of its health check is tolerated. */
+interface DegradedInstance {
+  readonly resource: string;
+  readonly node: string;
+  readonly healthCheck?: string;
+  readonly since?: number;
+}
+
+/** The failing health checks of a service, or none if the check passes on any node that serves clients. */
+export function failingChecks(
+  { servers, rows }: Service,
+  degraded: readonly DegradedInstance[],
+): readonly DegradedInstance[] {
+  const own = degraded.filter((one) => one.healthCheck !== undefined && rows.some(({ id }) => id === one.resource));
+  const checks = servers.flatMap((server) => own.find(({ node }) => node === server) ?? []);
+  return checks.length < servers.length ? [] : checks;
+}
+
+/** Whether a running service has been failing its health check for so long that this is an outage. */
+export function keepsFailingCheck(service: Service, degraded: readonly DegradedInstance[], now: number): boolean {
+  const checks = failingChecks(service, degraded);
+  return (
+    checks.length > 0 && checks.every(({ since }) => since === undefined || now - since >= toleratedInterruptionMs)
+  );
+}
+
 export const isMeantToRun = ({ flags }: InstanceRow): boolean =>
   !['disabled', 'removed', 'awaits-ticket', 'outside-time-rule', 'left-stopped'].some((flag) => flags.includes(flag));
 

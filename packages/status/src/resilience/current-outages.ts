@@ -1,7 +1,7 @@
 /** The predictions cover only services that are running, so the summary gives no assurance while one is down. */
 import type { Resilience, StatusReport } from '@systole/api';
 import { sh, unavailableCause } from '@systole/kernel';
-import { isDown, type ServiceState, servicesOf } from '@systole/pe/services';
+import { isDown, keepsFailingCheck, type ServiceState, servicesOf } from '@systole/pe/services';
 import { listed } from './loss-facts.ts';
 
 const descriptions: Partial<Record<ServiceState, string>> = {
@@ -11,7 +11,8 @@ const descriptions: Partial<Record<ServiceState, string>> = {
 };
 
 /** The services that are down or blocked. */
-function outages(report: StatusReport): ReadonlyMap<string, string> {
+function outages(report: StatusReport, now: number): ReadonlyMap<string, string> {
+  const { degraded = [] } = report;
   const found = new Map<string, string>();
   for (const service of servicesOf(report).values()) {
     const { name, state, rows, isFenceDevice } = service;
@@ -19,15 +20,16 @@ function outages(report: StatusReport): ReadonlyMap<string, string> {
     if (rows.some(({ flags }) => flags.includes('blocked'))) found.set(name, 'blocked');
     else if (isDown(service) || (state === 'changing' && report.transition.isOnlyRecovering === true))
       found.set(name, descriptions[state] ?? 'not running');
+    else if (keepsFailingCheck(service, degraded, now)) found.set(name, 'failing health checks');
   }
-  for (const { resource, reason, healthCheck } of report.degraded ?? [])
+  for (const { resource, reason, healthCheck } of degraded)
     if (healthCheck === 'unhealthy') found.set(resource, 'unhealthy');
     else if (unavailableCause(reason) !== undefined) found.set(resource, 'failing requests');
   return found;
 }
 
-export function withCurrentOutages(resilience: Resilience, report: StatusReport): Resilience {
-  const found = [...outages(report)];
+export function withCurrentOutages(resilience: Resilience, report: StatusReport, now: number): Resilience {
+  const found = [...outages(report, now)];
   const [first] = found;
   if (resilience.state !== 'resilient' || first === undefined) return resilience;
   const what = [...Map.groupBy(found, ([, state]) => state)].map(

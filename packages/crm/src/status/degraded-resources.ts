@@ -1,14 +1,22 @@
 /** Finds the resources whose monitor currently reports that they work, but are degraded. That is not a failure. */
-import type { ResourceRow, StatusReport } from '@systole/api';
-import { type Cib, healthOf, resourceIdOf } from '@systole/cib';
-import { lastFailureId } from '@systole/crm';
+import { type Cib, type Health, healthOf, resourceIdOf } from '@systole/cib';
 import { defined } from '@systole/kernel';
+import type { InstanceRow } from '@systole/pe/services';
+import { lastFailureId } from './operations.ts';
 
 /** OCF_DEGRADED and OCF_DEGRADED_PROMOTED. */
 const degradedCodes: ReadonlySet<number> = new Set([190, 191]);
 
-export function degradedResources(cib: Cib, rows: readonly ResourceRow[]): Pick<StatusReport, 'degraded'> {
-  const degraded = cib.status.nodes.flatMap(({ id: uuid, name: node = uuid, history }) =>
+export interface DegradedResource {
+  readonly resource: string;
+  readonly node: string;
+  readonly reason: string;
+  readonly healthCheck?: Health;
+  readonly since?: number;
+}
+
+export function degradedResources(cib: Cib, rows: readonly InstanceRow[]): readonly DegradedResource[] {
+  return cib.status.nodes.flatMap(({ id: uuid, name: node = uuid, history }) =>
     history.flatMap(({ id, operations }) => {
       const failure = operations.find((one) => one.id === lastFailureId(id));
       // Until its first monitor, an unhealthy resource has only the records of its start.
@@ -24,5 +32,4 @@ export function degradedResources(cib: Cib, rows: readonly ResourceRow[]): Pick<
       return [{ resource: row.id, node, reason, ...defined({ healthCheck, since }) }];
     }),
   );
-  return degraded.length === 0 ? {} : { degraded };
 }
