@@ -33,7 +33,7 @@ describeExamples(() => {
     await cluster.sh('n1', 'systole --wait resource cleanup store');
     expect(await cluster.holderOf('container')).toBe(first);
 
-    await cluster.sh('n1', `systole --wait resource move store ${other}; systole resource clear store`);
+    await cluster.sh('n1', `systole --wait resource move store ${other}`);
     expect(await cluster.holderOf('container')).toBe(other);
     expect(await cluster.sh(first, 'podman ps --quiet')).toBe('');
     await writes.continue();

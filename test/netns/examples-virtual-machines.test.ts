@@ -63,7 +63,7 @@ describeExamples(() => {
     await cluster.sh('n1', 'systole --wait resource cleanup www');
     const serverPid = (): Promise<string> => inGuest(cluster, 'pgrep -o nginx');
     const pid = await serverPid();
-    await cluster.sh('n1', 'systole --wait resource move vm1 n2; systole resource clear vm1');
+    await cluster.sh('n1', 'systole --wait resource move vm1 n2');
     expect(await cluster.holderOf('vm1')).toBe('n2');
     expect([await bootId(cluster), await serverPid()]).toEqual([firstBoot, pid]);
 
