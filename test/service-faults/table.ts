@@ -60,7 +60,8 @@ export const leftOut: Readonly<Record<string, string>> = {
 
 interface KnownFailure {
   readonly setup: string;
-  readonly fault: string;
+  /** Without a fault, any cell of the set-up may break the rules. */
+  readonly fault?: string;
   readonly rules: readonly Rule[];
   readonly reason: string;
 }
@@ -92,6 +93,11 @@ export const knownFailures: readonly KnownFailure[] = [
     fault: 'errors on all nodes for 2 min',
     rules: ['no harm'],
     reason: 'the cluster starts the service twice, but four checker processes are seen to exit',
+  },
+  {
+    setup: 'nfs-kernel',
+    rules: ['the truth'],
+    reason: 'the status does not report the grace period, in which this NFSv4.0 client cannot open files',
   },
   {
     setup: 'remote-node',

@@ -18,7 +18,8 @@ test('every recipe and example has a set-up, or a reason why not', () => {
 
 test('every known failure names a cell', () => {
   const cells = setups.flatMap((setup) => faults.map((fault) => `${setup.name}: ${fault.name}`));
-  expect(cells).toEqual(expect.arrayContaining(knownFailures.map(({ setup, fault }) => `${setup}: ${fault}`)));
+  const named = knownFailures.map(({ setup, fault = 'move' }) => `${setup}: ${fault}`);
+  expect(cells).toEqual(expect.arrayContaining(named));
 });
 
 /** Each sample lists its copies as `NODE:PID`. */
