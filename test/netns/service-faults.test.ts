@@ -21,11 +21,9 @@ describe.for(setups)('the service fault table: $name', (setup) => {
   test('every cell follows the rules, except for the known failures', { ...skipped, timeout: 3_600_000 }, async () => {
     const selected = faults.filter(({ name }) => isFullRun || inCi.faults.has(name));
     for await (const { fault, violations } of runFaults(setup, selected, await buildDebianPackage())) {
-      const known = knownFailures.find((one) => one.setup === setup.name && (one.fault ?? fault) === fault);
+      const known = knownFailures.find((one) => one.setup === setup.name && one.fault === fault);
       const label = `${fault}: ${JSON.stringify(violations)}${known === undefined ? '' : `; known to fail because ${known.reason}`}`;
-      const broken = Object.keys(violations);
-      const isIntermittent = known?.fault === undefined && broken.length === 0;
-      expect.soft(broken, label).toEqual(isIntermittent ? [] : (known?.rules ?? []));
+      expect.soft(Object.keys(violations), label).toEqual(known?.rules ?? []);
     }
   });
 });

@@ -60,8 +60,7 @@ export const leftOut: Readonly<Record<string, string>> = {
 
 interface KnownFailure {
   readonly setup: string;
-  /** Without a fault, any cell of the set-up may break the rules. */
-  readonly fault?: string;
+  readonly fault: string;
   readonly rules: readonly Rule[];
   readonly reason: string;
 }
@@ -94,11 +93,12 @@ export const knownFailures: readonly KnownFailure[] = [
     rules: ['no harm'],
     reason: 'the cluster starts the service twice, but four checker processes are seen to exit',
   },
-  {
+  ...['move', 'power cut, and the node returns'].map((fault): KnownFailure => ({
     setup: 'nfs-kernel',
+    fault,
     rules: ['the truth'],
     reason: 'the status does not report the grace period, in which this NFSv4.0 client cannot open files',
-  },
+  })),
   {
     setup: 'remote-node',
     fault: 'errors on all nodes for 2 min',

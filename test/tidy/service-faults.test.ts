@@ -18,8 +18,7 @@ test('every recipe and example has a set-up, or a reason why not', () => {
 
 test('every known failure names a cell', () => {
   const cells = setups.flatMap((setup) => faults.map((fault) => `${setup.name}: ${fault.name}`));
-  const named = knownFailures.map(({ setup, fault = 'move' }) => `${setup}: ${fault}`);
-  expect(cells).toEqual(expect.arrayContaining(named));
+  expect(cells).toEqual(expect.arrayContaining(knownFailures.map(({ setup, fault }) => `${setup}: ${fault}`)));
 });
 
 /** Each sample lists its copies as `NODE:PID`. */
