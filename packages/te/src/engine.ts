@@ -112,10 +112,7 @@ export class TransitionEngine implements Subsystem<TransitionInput, TransitionEf
       progress.done(input.action);
       return;
     }
-    const what =
-      input.outcome === 'timedOut'
-        ? 'timed out'
-        : `failed${input.exitCode === undefined ? '' : ` with exit code ${input.exitCode}`}`;
+    const what = input.outcome === 'timedOut' ? 'timed out' : failure(input.exitCode);
     this.#fail(execution, input.action, `${describe(action)} ${what}`, effects);
   }
 
@@ -205,3 +202,9 @@ const describe = (action: TransitionAction): string =>
   action.kind === 'fence'
     ? `fencing of ${action.node ?? '?'} (${action.operation})`
     : `${action.operation} of ${action.instance ?? action.resource ?? action.key} on ${action.node ?? '?'}`;
+
+/** Exit code 0 also ends a transition, for example when a probe finds a resource that was assumed to be stopped. */
+function failure(exitCode: number | undefined): string {
+  if (exitCode === undefined) return 'failed';
+  return exitCode === 0 ? 'returned the unexpected exit code 0' : `failed with exit code ${exitCode}`;
+}

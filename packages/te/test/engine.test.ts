@@ -109,6 +109,15 @@ describe('a transition', () => {
     });
   });
 
+  test.each([
+    [0, 'start of a on alpha returned the unexpected exit code 0'],
+    [1, 'start of a on alpha failed with exit code 1'],
+  ])('gives the exit code %d as the reason "%s"', (exitCode, reason) => {
+    const run = play(transition([action('a')], []));
+    run.give({ type: 'actionEnded', transitionId: 't', action: 0, outcome: 'failed', exitCode });
+    expect(run.ended()).toMatchObject({ reason });
+  });
+
   test('continues after an action that is allowed to fail', () => {
     const run = play(transition([action('notify', { canFail: true }), action('start')], [[0, 1]]));
     run.answer(0, 'failed');
