@@ -53,6 +53,8 @@ async function play(lab: Lab, narrator: Narrator): Promise<number> {
   narrator.resetClock();
   const fault = Date.now();
   await lab.powerOff(first);
+  // Killing the machine's processes takes a moment, in which its server may still respond.
+  const off = Date.now();
   const survivors = nodes.filter((node) => node !== first);
   const second = await until(
     'another node responds',
@@ -85,7 +87,7 @@ async function play(lab: Lab, narrator: Narrator): Promise<number> {
   );
   process.stdout.write(`\n${(await lab.systole(second, 'status')).trimEnd()}\n\n`);
 
-  const holders = new Set(answers.filter((answer) => answer.asked > fault).map(({ from }) => from));
+  const holders = new Set(answers.filter((answer) => answer.asked > off).map(({ from }) => from));
   holders.delete(undefined);
   narrator.print(`${answers.length} requests were sent; after the fault only ${[...holders].join(', ')} responded`);
   return now === second && holders.size === 1 ? 0 : 1;
