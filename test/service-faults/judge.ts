@@ -1,5 +1,5 @@
 /** Applies the five rules of the service fault table to what was observed during one fault. */
-import type { Probe, Request, Sample } from './observer.ts';
+import type { Copy, Probe, Request, Sample } from './observer.ts';
 
 export type Rule = 'one copy' | 'no lost write' | 'no operator' | 'no harm' | 'the truth';
 
@@ -42,8 +42,9 @@ export function judge(expectation: Expectation, seen: Observations): Verdict {
   if (seen.lostWrites.length > lostWritesMax)
     violations['no lost write'] = `${seen.lostWrites.length} writes were lost`;
   if (!seen.hasRecovered) violations['no operator'] = 'the service or its redundancy did not return';
-  const starts = interruptions(seen.samples);
-  if (starts > startsMax) violations['no harm'] = `the serving process was replaced ${starts} times`;
+  const exited = interruptions(seen.samples).map(({ node, pid }) => `${pid ?? 'none'} on ${node}`);
+  if (exited.length > startsMax)
+    violations['no harm'] = `the serving process was replaced ${exited.length} times: ${exited.join(', ')}`;
   if (seen.falseClaims[0] !== undefined) violations['the truth'] = seen.falseClaims[0];
   return { outageMs: outageMs(seen.requests), violations };
 }
@@ -72,16 +73,16 @@ function concurrentWriters(probes: readonly Probe[]): readonly string[] | undefi
   return undefined;
 }
 
-/** How often the process that was serving has exited. A second copy that comes and goes does not count. */
-function interruptions(samples: readonly Sample[]): number {
+/** The processes that have exited while they were serving. A second copy that comes and goes does not count. */
+function interruptions(samples: readonly Sample[]): readonly Copy[] {
   let serving = samples[0]?.copies[0];
-  let count = 0;
+  const exited: Copy[] = [];
   for (const { copies } of samples) {
     if (copies.some(({ node, pid }) => node === serving?.node && pid === serving.pid)) continue;
-    if (serving !== undefined) count += 1;
+    if (serving !== undefined) exited.push(serving);
     serving = copies.find(({ pid }) => pid !== undefined);
   }
-  return count;
+  return exited;
 }
 
 function outageMs(requests: readonly Request[]): number {
