@@ -93,12 +93,6 @@ export const knownFailures: readonly KnownFailure[] = [
     rules: ['no harm'],
     reason: 'the cluster starts the service twice, but four checker processes are seen to exit',
   },
-  ...['move', 'power cut, and the node returns'].map((fault): KnownFailure => ({
-    setup: 'nfs-kernel',
-    fault,
-    rules: ['the truth'],
-    reason: 'the status does not report the grace period, in which this NFSv4.0 client cannot open files',
-  })),
   {
     setup: 'remote-node',
     fault: 'errors on all nodes for 2 min',

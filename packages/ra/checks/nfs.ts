@@ -1,5 +1,6 @@
 /** Asks an NFS server for the attributes of a directory, as a client does when it mounts it (RFC 7530, over RFC 5531). */
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { bad, type CheckResult, connectionFailure, good, type Target } from './result.ts';
 
@@ -79,5 +80,17 @@ export async function checkNfs({ host, port }: Target, path: string | undefined)
     return bad(error instanceof RangeError ? 'the response is not NFS' : connectionFailure(error as Error));
   } finally {
     socket.destroy();
+  }
+}
+
+/** Whether the kernel's server runs and still refuses new opens. `control` is where the `nfsd` file system is mounted. */
+export function isInGracePeriod(control: string): boolean {
+  const read = (name: string): string => readFileSync(`${control}/${name}`, 'utf8').trim();
+  try {
+    return Number(read('threads')) > 0 && read('v4_end_grace') === 'N';
+  } catch (error) {
+    // Another server responds, or this container cannot see the kernel's.
+    if (['ENOENT', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) return false;
+    throw error;
   }
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { type Finished, tryRun } from '../../../test/lab/command.ts';
-import { checkNfs } from '../checks/nfs.ts';
+import { checkNfs, isInGracePeriod } from '../checks/nfs.ts';
 import { checkExitCode } from '../src/index.ts';
 
 let work = '';
@@ -117,4 +117,14 @@ test.each([
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   expect((await checkNfs({ host: '127.0.0.1', port }, path)).reason).toBe(reason);
+});
+
+test.each([
+  [{ threads: '8', v4_end_grace: 'N' }, true],
+  [{ threads: '8', v4_end_grace: 'Y' }, false],
+  [{ threads: '0', v4_end_grace: 'N' }, false],
+  [{}, false],
+])("with the files %j, the kernel's NFS server is in its grace period: %s", (files, expected) => {
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(work, name), `${text}\n`);
+  expect(isInGracePeriod(work)).toBe(expected);
 });
