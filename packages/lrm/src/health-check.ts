@@ -1,6 +1,6 @@
 /** Decides which operations continue with the resource's health check, and what the check's outcome means for them. */
 import { healthCheckMeta } from '@systole/cib';
-import { type AgentResult, defined, type ProcessEnded } from '@systole/kernel';
+import { type AgentResult, defined, type ProcessEnded, unavailableCause } from '@systole/kernel';
 import {
   checkExitCode,
   describeProcessEnd,
@@ -73,8 +73,11 @@ export function checkedResult(
   if (hasPassed(check)) return { result };
   const { outcome } = check;
   const code = outcome.type === 'exited' ? outcome.code : undefined;
-  // After a start or promotion, the first monitor reports the problem.
-  const warn = (text: string): Checked => ({ result: run.intervalMs === 0 ? result : degraded(run, text) });
+  // A start or promotion keeps its exit code. The first monitor reports the problem, but an outage must show at once.
+  const warn = (text: string): Checked => {
+    if (run.intervalMs > 0) return { result: degraded(run, text) };
+    return { result: unavailableCause(text) === undefined ? result : { ...result, exitReason: text } };
+  };
   const reason = exitReason(check.stderr) ?? describeProcessEnd(outcome);
   // A fault of the checker itself says nothing about the service.
   if (outcome.type !== 'timedOut' && !Object.values(checkExitCode).some((one) => one === code))

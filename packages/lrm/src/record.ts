@@ -23,7 +23,7 @@ import {
   stopTimeoutName,
   usualStartName,
 } from '@systole/cib';
-import { type AgentResult, defined, type Epoch } from '@systole/kernel';
+import { type AgentResult, defined, type Epoch, unavailableCause } from '@systole/kernel';
 import {
   type AgentDescription,
   agentFeatureSet,
@@ -149,6 +149,7 @@ const seconds = (epochMs: number): number => Math.floor(epochMs / 1000);
 function body(run: Run, operation: string, key: string, failed: boolean): Omit<OperationRecord, 'id'> {
   const { request, result } = run;
   const isDegraded = result.exitCode === exitCode.degraded || result.exitCode === exitCode.degradedPromoted;
+  const isUnavailable = unavailableCause(result.exitReason ?? '') !== undefined;
   const migration = isMigration(request.operation);
   const migrateSource = migration ? metaOf(request, 'migrate_source') : undefined;
   const migrateTarget = migration ? metaOf(request, 'migrate_target') : undefined;
@@ -159,7 +160,7 @@ function body(run: Run, operation: string, key: string, failed: boolean): Omit<O
     callId: run.callId,
     exitCode: result.exitCode,
     status: result.status,
-    ...((failed || isDegraded || isForcedStop(result) || externalStartIn(result) !== undefined) &&
+    ...((failed || isDegraded || isUnavailable || isForcedStop(result) || externalStartIn(result) !== undefined) &&
     result.exitReason !== undefined
       ? { exitReason: result.exitReason }
       : {}),

@@ -59,6 +59,18 @@ test('a check can degrade the resource, with its own reason and without a recove
   expect(monitor(started(), checkExitCode.degraded)).toMatchObject({ exitCode: 190, exitReason: '****** was refused' });
 });
 
+test('a start succeeds, but records the cause, if its check finds the service unavailable', () => {
+  const host = new VirtualHost();
+  host.give(execute('start', { meta }));
+  host.finish('web', 0);
+  const ended = endedOf(
+    host.finish('web', checkExitCode.degraded, { stderr: 'ocf-exit-reason:unavailable: hunter22 is full' }),
+  );
+  expect(ended).toMatchObject([
+    { hasSucceeded: true, record: { exitCode: 0, exitReason: 'unavailable: ****** is full' } },
+  ]);
+});
+
 test('a broken checker does not fail the resource', () => {
   expect(monitor(started(), 127)?.exitCode).toBe(190);
 });

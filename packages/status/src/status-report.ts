@@ -85,7 +85,7 @@ export function readCib(
       });
     }),
   );
-  const degraded = degradedResources(cib, rows.resources);
+  const degraded = degradedResources(cib, rows.resources, at);
   return {
     cib,
     cibVersion: formatVersion(cib.version),

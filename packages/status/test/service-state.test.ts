@@ -125,6 +125,23 @@ test('an unmanaged service that has failed is still down', () => {
   expect(resources).toMatchObject([{ role: 'Stopped', serviceState: 'down' }]);
 });
 
+test.for([
+  ['before its first monitor', 5, [], true],
+  ['with only a monitor from before the start', 5, [1], true],
+  ['after a successful monitor', 5, [3], false],
+  ['when its monitors are cancelled much later', 600, [], false],
+] as const)('a service that was unavailable at its start: %s', ([, ago, monitorCalls, isReported]) => {
+  const reason = 'unavailable: no space';
+  const monitors = monitorCalls.map((callId) => ({
+    ...done('monitor', 1, callId),
+    id: 'db_monitor',
+    intervalMs: 10_000,
+  }));
+  const cib = cibOf(plain, [{ ...done('start', ago, 2), exitReason: reason }, ...monitors]);
+  const { degraded = [] } = readCib(cib, { isQuorate: true, dc: 'n1', at: now * 1000, timeZone: 'UTC' });
+  expect(degraded).toEqual(isReported ? [{ resource: 'db', node: 'n1', reason }] : []);
+});
+
 describe('a running service whose health check', () => {
   const at = epoch(now * 1000);
   const withCheck = (health: string, ago: number): Cib =>

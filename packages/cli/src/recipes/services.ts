@@ -119,7 +119,7 @@ const nfs: Recipe = {
 primitive {id}-server ocf:heartbeat:nfsserver \\
     params nfs_shared_infodir="{directory}/.nfs" nfsv4_only=true nfs_server_scope={ip} \\
     meta standby-files=/etc/nfs.conf.d health-check=check-nfs health-check-timeout=10s \\
-    op monitor interval=10s timeout=30s op start timeout=60s op stop timeout=60s
+    op monitor interval=20s timeout=30s op start timeout=60s op stop timeout=60s
 primitive {id}-export ocf:heartbeat:exportfs \\
     params clientspec={clients} options=rw,no_root_squash directory="{directory}/data" fsid=0 \\
     op monitor interval=20s timeout=30s op start timeout=40s op stop timeout=120s

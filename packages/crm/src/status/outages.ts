@@ -30,6 +30,7 @@ export function outagesIn(
   const degraded = degradedResources(
     cib,
     services.flatMap(({ rows }) => rows),
+    at,
   );
   const wasDown = new Set(known);
   const isFailing = (service: Service): boolean => failingChecks(service, degraded).length > 0;
