@@ -65,7 +65,7 @@ interface KnownFailure {
   readonly reason: string;
 }
 
-/** The test fails if such a cell breaks another rule, or if it passes although it always should fail. */
+/** The test fails if such a cell breaks another rule, or if it passes. */
 export const knownFailures: readonly KnownFailure[] = [
   {
     setup: 'bundle',
@@ -79,13 +79,6 @@ export const knownFailures: readonly KnownFailure[] = [
     rules: ['the truth'],
     reason:
       'the failed standby check is reported, but the other replica counts as survival although one address would be lost',
-  },
-  {
-    setup: 'guest-node',
-    fault: 'frozen',
-    rules: ['the truth'],
-    reason:
-      'a service on an unreachable guest counts as up until the guest is stopped, so its outage is reported 30 s too late',
   },
   {
     setup: 'lvs',
