@@ -127,7 +127,10 @@ describe('the package of 0.5.0', { ...skipIf(tooSlow, notHere, await withoutRele
       for (const status of await onMembers('systole sbd status')) expect(status).toContain('armed, 15 s');
       expect(await onMembers('cat /proc/sys/kernel/random/boot_id')).toEqual(boots);
       const echoesSoFar = echoes;
-      await eventually(() => expect(echoes).toBeGreaterThan(echoesSoFar));
+      const journals = await onMembers('journalctl --quiet --output short-precise --unit systoled --unit echo');
+      await eventually(() =>
+        expect(echoes, `the connection was lost:\n${journals.join('\n')}`).toBeGreaterThan(echoesSoFar),
+      );
 
       await sh('n2', 'systemctl kill --signal=STOP systoled');
       // A guest kernel exits when it is reset.
