@@ -61,6 +61,7 @@ function unlessGone<T>(read: () => T, fallback: T): T {
 /**
  * Responds to each line of input with one line: the addresses, and then `PID COMMAND` for each process, separated by tabs. System
  * calls are slow in User-Mode Linux, so it never forks, and rereads the command line of an old process only every 20th time.
+ * It also rereads the parent of a new process. Otherwise a child that has just forked could be seen as the service before its parent.
  */
 const reporter = String.raw`
 $| = 1;
@@ -74,7 +75,8 @@ sub text {
 while (<STDIN>) {
   opendir(my $proc, '/proc');
   my @pids = grep { /^\d+$/ } readdir $proc;
-  for my $pid (grep { $ages{$_}++ < 20 || ($ages{$_} + $_) % 20 == 0 } @pids) {
+  my @parents = grep { $_ } map { text("/proc/$_/stat") =~ /.*\) \S (\d+)/s } grep { !$ages{$_} } @pids;
+  for my $pid ((grep { $ages{$_}++ < 20 || ($ages{$_} + $_) % 20 == 0 } @pids), @parents) {
     $commands{$pid} = (text("/proc/$pid/cmdline") || '[' . text("/proc/$pid/comm") =~ s/\n/]/r) =~ tr/\0\t\r\n/ /r;
   }
   print join("\t", join(' ', text('/proc/net/fib_trie') =~ /\|-- (\S+)/g), map { "$_ $commands{$_}" } @pids), "\n";

@@ -81,12 +81,6 @@ export const knownFailures: readonly KnownFailure[] = [
       'the failed standby check is reported, but the other replica counts as survival although one address would be lost',
   },
   {
-    setup: 'lvs',
-    fault: 'errors on all nodes for 2 min',
-    rules: ['no harm'],
-    reason: 'the cluster starts the service twice, but four checker processes are seen to exit',
-  },
-  {
     setup: 'remote-node',
     fault: 'errors on all nodes for 2 min',
     rules: ['no harm'],
