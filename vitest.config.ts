@@ -111,6 +111,7 @@ const alone = [
   'examples-storage',
   'examples-virtual-machines',
   'director-pair',
+  'first-cluster',
   'ipvs',
   'pacemaker-parity',
   'scsi-fencing',
