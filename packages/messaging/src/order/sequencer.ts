@@ -121,7 +121,8 @@ export class Sequencer {
     if (received > receipt.received) {
       receipt.received = received;
       receipt.behindSince = received < this.#order.log.received ? this.#context.now : forever;
-    } else if (receipt.behindSince === forever && received < this.#order.log.received) {
+    } else if (receipt.behindSince === forever && receipt.received < this.#order.log.received) {
+      // A receipt that a newer one has overtaken does not put its sender behind.
       receipt.behindSince = this.#context.now;
     }
     if (durable > receipt.durable) receipt.durable = durable;
