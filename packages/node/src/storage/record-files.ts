@@ -41,7 +41,7 @@ export const renamesOf = (path: string, isIntact: boolean): readonly (readonly [
 
 export interface RecordRead {
   readonly found: Found<string>;
-  /** The serial number of the newest intact copy, or 0. */
+  /** The serial number of the version that was read, or 0. */
   readonly serial: number;
   /** Whether the record exists, and none of its copies is damaged. */
   readonly isIntact: boolean;
@@ -54,19 +54,25 @@ export function readRecord(path: string, files: Files): RecordRead {
   const copies = copiesOf(path).map((copy) => files.get(copy));
   for (const bytes of copies) if (bytes !== undefined) refuseLater(laterRecordFormat(bytes), recordFormat, path);
   const { content: newest, isDamaged } = newestRecord(copies);
-  if (newest !== undefined) {
-    // If the daemon was killed between the renames of a save, the disk is not at fault.
-    const isDiskFault = isDamaged && (decoded(unfinishedCopyOf(path))?.serial ?? -1) < newest.serial;
-    const problem = `${path} or its copy is damaged, missing or old; using the newer one. Check the disk`;
-    const found = { type: 'present', content: newest.text } as const;
-    return { found, serial: newest.serial, isIntact: !isDamaged, problem: isDiskFault ? problem : undefined };
-  }
-  const none = { serial: 0, isIntact: false };
-  if (!isDamaged && files.get(previousOf(path)) === undefined)
-    return { ...none, found: { type: 'missing' }, problem: undefined };
-  return {
+  const previous = decoded(previousOf(path));
+  const none = { serial: previous?.serial ?? 0, isIntact: false };
+  const lost = (how: string): RecordRead => ({
     ...none,
-    found: { type: 'damaged', previous: decoded(previousOf(path))?.text },
-    problem: `${path} and its copy are ${isDamaged ? 'damaged: their contents differ from what was written' : 'missing'}`,
-  };
+    found: { type: 'damaged', previous: previous?.text },
+    problem: `${path} and its copy are ${how}`,
+  });
+  if (newest === undefined) {
+    if (isDamaged) return lost('damaged: their contents differ from what was written');
+    return files.get(previousOf(path)) === undefined
+      ? { ...none, found: { type: 'missing' }, problem: undefined }
+      : lost('missing');
+  }
+  // If the daemon was killed between the renames of a save, the disk is not at fault.
+  const isDiskFault = isDamaged && (decoded(unfinishedCopyOf(path))?.serial ?? -1) < newest.serial;
+  // A save renames the first file to NAME.previous and puts a newer one in its place. If no copy is newer, that one is lost.
+  if (isDiskFault && copies[0] !== undefined && newest.serial <= none.serial)
+    return lost('damaged or old: neither is the last version that was written');
+  const problem = `${path} or its copy is damaged, missing or old; using the newer one. Check the disk`;
+  const found = { type: 'present', content: newest.text } as const;
+  return { found, serial: newest.serial, isIntact: !isDamaged, problem: isDiskFault ? problem : undefined };
 }

@@ -1,4 +1,4 @@
-import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
@@ -82,6 +82,27 @@ describe('the record store', () => {
       expect(complaints).toEqual([]);
     },
   );
+
+  test.for(['is cut short', 'is empty', 'is gone', 'has a flipped bit'] as const)(
+    'detects the loss if cib is replaced by an old copy and cib.copy %s',
+    async (harm) => {
+      await store.save('cib', 'old');
+      await store.save('cib', 'new');
+      await harms['is replaced by an old copy'](join(directory, 'state', 'cib'));
+      await harms[harm](join(directory, 'state', 'cib.copy'));
+      expect(await store.load('cib')).toMatchObject({ type: 'damaged', previous: 'old' });
+      await store.save('cib', 'newer');
+      await rm(join(directory, 'state', 'cib.copy'));
+      expect(await store.load('cib')).toEqual({ type: 'present', content: 'newer' });
+    },
+  );
+
+  test('loses nothing if a save was interrupted after its first rename, and its temporary files are gone', async () => {
+    const path = join(directory, 'state', 'cib');
+    await store.save('cib', 'old');
+    await rename(path, `${path}.previous`);
+    expect(await store.load('cib')).toEqual({ type: 'present', content: 'old' });
+  });
 
   test('detects a lost record, and still has the previous one', async () => {
     await store.save('cib', 'old');
