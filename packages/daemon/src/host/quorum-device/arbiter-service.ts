@@ -72,7 +72,9 @@ export class ArbiterService {
     const loaded = await parts.store.load(recordOf(parts.cluster));
     if (loaded.type === 'damaged') {
       await sleep(GRANT_LEASE_MS); // the lost grant must have expired by the time the operator follows this advice
-      throw new Error(`${loaded.message}; remove both files`);
+      throw new Error(
+        `${loaded.message}. To discard the record, run: ${parts.store.commandToDiscard(recordOf(parts.cluster))}`,
+      );
     }
     const saved = loaded.type === 'present' ? (JSON.parse(loaded.content) as GrantRecord) : undefined;
     return new ArbiterService(parts, saved);

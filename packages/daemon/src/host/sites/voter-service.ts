@@ -41,7 +41,9 @@ export class VoterService {
   static async open(parts: VoterServiceOptions): Promise<VoterService> {
     const loaded = await parts.store.load(record);
     if (loaded.type === 'damaged') {
-      throw new Error(`${loaded.message}; wait until all ticket leases have expired, then remove both files`);
+      throw new Error(
+        `${loaded.message}. Wait until all ticket leases have expired, then run: ${parts.store.commandToDiscard(record)}`,
+      );
     }
     const saved = loaded.type === 'present' ? (JSON.parse(loaded.content) as readonly TicketLease[]) : [];
     return new VoterService(parts, saved);

@@ -2,7 +2,7 @@
 import { constants } from 'node:fs';
 import { access, mkdir, readdir, rename, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ignoreCodes, SystoleError } from '@systole/kernel';
+import { ignoreCodes, sh, SystoleError } from '@systole/kernel';
 import {
   copiesOf,
   encodeRecord,
@@ -97,6 +97,12 @@ export class RecordStore {
     if (found.type === 'damaged') return { ...found, message: problem ?? '' };
     if (problem !== undefined) this.#complain(problem);
     return found;
+  }
+
+  /** The command with which an operator discards a damaged record. */
+  commandToDiscard(name: string): string {
+    const files = filesOfRecord(join(this.#directory, name)).map((file) => sh`${file}`);
+    return `rm -f ${files.join(' ')}`;
   }
 
   /** Like `load`, but leaves it to the caller to report damage. */

@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -167,10 +168,15 @@ describe('the arbiter', () => {
     }
   });
 
-  test('refuses to start if the record of its last grant is damaged', async () => {
+  test('refuses to start if the record of its last grant is damaged, and says how to discard it', async () => {
     const name = `grant-${Buffer.from('demo').toString('hex')}`;
     await store.save(name, '{}');
+    await store.save(name, '{}');
     for (const file of [name, `${name}.copy`]) await writeFile(join(directory, file), 'x');
-    await expect(open([], memberOf(1))).rejects.toThrow('damaged');
+    const refusal = await open([], memberOf(1)).then(() => 'started', String);
+    expect(refusal).toContain('damaged');
+
+    execSync(refusal.split('run: ')[1] ?? 'false');
+    expect(await store.load(name)).toEqual({ type: 'missing' });
   });
 });
