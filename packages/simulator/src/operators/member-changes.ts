@@ -58,7 +58,19 @@ export class MemberChanges {
   *#runAll(): Procedure {
     for (let command = this.unfinished; command !== undefined; command = this.unfinished) {
       yield* this.#run(command);
+      if (this.#roster.overriddenOn.size > 0) yield* this.#repeatLostRemovals();
       this.#commands.shift();
+    }
+  }
+
+  /** After quorum was overridden, the status may list a removed node again. */
+  *#repeatLostRemovals(): Procedure {
+    const { machines, see } = this.#parts;
+    const listed = [...this.#members].flatMap((id) => sharedOf(machines.get(id)).nodes);
+    for (const node of this.#removed) {
+      if (!listed.includes(machineName(node))) continue;
+      yield* this.#repeatWithout('remove', node);
+      see({ type: 'roster', machine: node, step: 'removed' });
     }
   }
 

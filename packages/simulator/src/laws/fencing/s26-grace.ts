@@ -3,13 +3,14 @@
  * powered off is recovered without waiting.
  *
  * Premature fencing is checked in every run. The other two parts are checked only while no other fault can explain a
- * stop or a delay.
+ * stop or a delay. A resource with `allow-duplicates` has no grace period: it starts on another node immediately.
  */
 import { type Cib, hasGraceSetting, type NodeState } from '@systole/cib';
 import type { Fault } from '../../plan/fault.ts';
 import { type ClusterSettings, hasWatchdogs } from '../../plan/settings.ts';
 import { WATCHDOG_MS } from '../../world/machines/machine-control.ts';
 import { isRemoteMachine } from '../../world/machines/machine-names.ts';
+import { mayHaveDuplicates } from '../resources/s40-duplicates.ts';
 import type { Law } from '../shared/law.ts';
 
 const id = 'S26';
@@ -104,7 +105,7 @@ function pauseRestartsNothing(settings: ClusterSettings): Law {
         if (hasService && effect?.type === 'report' && effect.event === 'cluster.settled') state = 'settled';
       }
       if (state !== 'paused') return undefined;
-      if (event.type === 'service')
+      if (event.type === 'service' && !mayHaveDuplicates(settings, event.instance))
         return `${event.instance} on ${world.nameOf(event.machine)} is ${event.after} after a pause within the grace period`;
       return event.type === 'power' && !event.isOn
         ? `${world.nameOf(event.machine)} is switched off after a pause within the grace period: ${event.why}`

@@ -26,15 +26,16 @@ const cleanFaults: ReadonlySet<string> = new Set([
 const idsIn = ({ resources }: ClusterSettings): readonly string[] =>
   primitivesOf(resources.filter(({ allowsDuplicates }) => allowsDuplicates === true));
 
+export const mayHaveDuplicates = (settings: ClusterSettings, instance: string): boolean =>
+  idsIn(settings).includes(resourceIdOf(firstNameOf(instance)));
+
 export function withoutDuplicates(settings: ClusterSettings, law: Law): Law {
-  const ids = idsIn(settings);
-  if (ids.length === 0) return law;
+  if (idsIn(settings).length === 0) return law;
   return {
     ...law,
     see: (event, world) => {
       const isAboutOne =
-        (event.type === 'service' || event.type === 'operation') &&
-        ids.includes(resourceIdOf(firstNameOf(event.instance)));
+        (event.type === 'service' || event.type === 'operation') && mayHaveDuplicates(settings, event.instance);
       return isAboutOne ? undefined : law.see(event, world);
     },
   };
