@@ -58,6 +58,17 @@ const isAdvisedAway = ({ constraints }: Decision): boolean =>
       (primary.kind === 'clone' || primary.kind === 'bundle' || dependentRole === 'Promoted'),
   );
 
+/** Only the release stops an unpromoted instance of a clone whose promoted role another resource avoids. */
+const sparesReplica = ({ before, after }: Comparison): boolean =>
+  disturbedBy(after.plan, before.plan).some(
+    (one) =>
+      one.role === 'Unpromoted' &&
+      before.constraints.colocations.some(
+        ({ score, primary, primaryRole }) =>
+          score < 0 && primaryRole === 'Promoted' && primitivesOf(primary).includes(one),
+      ),
+  );
+
 type Test = (comparison: Comparison) => boolean;
 
 /** Only these changes may interrupt an idle cluster. */
@@ -83,6 +94,7 @@ const others: Readonly<Record<string, Test>> = {
     disturbedBy(one.before.plan, one.after.plan).length === 0,
   'an advisory anti-colocation settles': (one) =>
     (changesActions(one) || one.aspect === 'inputs') && isAdvisedAway(one.after),
+  'a replica keeps its node': (one) => changesActions(one) && sparesReplica(one),
   'an instance has another number': (one) =>
     one.aspect === 'inputs' && only(one, /: meta\.(?:clone|notify_\w+_resource)=/u),
   'nothing starts on a replica in standby': (one) =>

@@ -49,7 +49,8 @@ export function considerDependents(
 ): ScoreSheet {
   if (links.length === 0) return given;
   let scores = given;
-  const path: Step[] = [{ resource: primary, links, followed: 0, weight: 1, looseLinks: 0, granted: [] }];
+  const root: Step = { resource: primary, links, followed: 0, weight: 1, looseLinks: 0, granted: [] };
+  const path = [root];
   const onPath = new Set([primary]);
   const heard = new Map<Instance, Step[]>();
   for (let step = path.at(-1); step !== undefined; step = path.at(-1)) {
@@ -69,7 +70,7 @@ export function considerDependents(
     if (repeated?.granted.every(isNeutral) === true) continue;
     const wish = repeated?.granted ?? wishOfDependent(context, link, weight);
     const next = grant(context, scores, link, wish);
-    if (next === undefined) continue;
+    if (next === undefined || evictsReplica(primary, links[root.followed - 1], next)) continue;
     scores = next;
     const looseLinks = step.looseLinks + Number(link.score < INFINITY || link.nodeAttribute !== '#uname');
     const further = repeated === undefined && looseLinks < looseLinksMax ? onward(resource) : none;
@@ -82,6 +83,14 @@ export function considerDependents(
   }
   return scores;
 }
+
+/** A dependent that avoids only the promoted role can share a node with an unpromoted instance, so that one may stay. */
+const evictsReplica = (primary: Instance, link: Link | undefined, scores: ScoreSheet): boolean =>
+  link?.primaryRole === 'Promoted' &&
+  link.score < 0 &&
+  primary.kind === 'primitive' &&
+  primary.role === 'Unpromoted' &&
+  primary.activeNodes.some((node) => scores.on(node) <= -INFINITY);
 
 const stepWithWeight = (steps: readonly Step[], weight: number): Step | undefined =>
   steps.find((step) => step.weight === weight);

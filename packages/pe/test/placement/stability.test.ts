@@ -19,6 +19,13 @@ describe('an anti-colocation with a clone', () => {
     expect(nodesOf(cluster, 'backup')).toEqual(['n2']);
   });
 
+  test('does not evict a replica if it names only the promoted role', () => {
+    const cluster = idle(clone('db', 'promotable=true clone-max=2')).setAttribute('n1', 'master-db', '10').settle();
+    cluster.configure(`${primitive('backup')}\nlocation pinned backup inf: n2`).settle();
+    expect(nodesOf(cluster, 'all-db')).toEqual(['n1', 'n2']);
+    expect(next(cluster.configure('colocation apart -inf: backup all-db:Promoted')).changes).toEqual([]);
+  });
+
   test('does not stop an interleaved instance that 0.4.0 left running, but does not restart it either', () => {
     const cluster = idle(clone('db'), clone('web', 'interleave=true clone-max=1'));
     cluster.configure('location better all-web 500: n2\ncolocation apart -inf: all-web all-db');
