@@ -18,8 +18,8 @@ interface IdleState {
   left: readonly string[];
   /** The lost nodes whose grace period is running. */
   readonly inGrace: Set<string>;
-  /** The policy engine last ran during a grace period, in which the DC holds part of the plan back. */
-  isHoldingBack: boolean;
+  /** During a grace period, the DC may hold back all of `left`, and start only the plan's other actions. This counts them. */
+  others: number;
 }
 
 const initialState = (): IdleState => ({
@@ -28,7 +28,7 @@ const initialState = (): IdleState => ({
   isRechecking: false,
   left: [],
   inGrace: new Set(),
-  isHoldingBack: false,
+  others: 0,
 });
 
 /** A grace period ends without a report when its node is fenced or removed. */
@@ -69,13 +69,13 @@ export function idleOnlyWhenDone(): Law {
       if (effect.type === 'cibChanged')
         for (const node of state.inGrace) if (!isLost(node, effect.after)) state.inGrace.delete(node);
       if (effect.type === 'schedule') {
-        const actions =
-          state.isRechecking && !state.isRetrying
-            ? schedule(policyInput(effect.cib, 'recorded'), { now: state.askedAt, timeZone: 'UTC' }).transition.actions
-            : [];
+        const actionsAt = (now: Epoch): readonly TransitionAction[] =>
+          schedule(policyInput(effect.cib, 'recorded'), { now, timeZone: 'UTC' }).transition.actions;
+        const actions = state.isRechecking && !state.isRetrying ? actionsAt(state.askedAt) : [];
         state.left = actions.filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib)).map(nameOf);
         state.askedAt = effect.at;
-        state.isHoldingBack = state.inGrace.size > 0;
+        const planned = state.inGrace.size > 0 && state.left.length > 0 ? actionsAt(effect.at) : [];
+        state.others = planned.filter((one) => one.kind !== 'pseudo' && !state.left.includes(nameOf(one))).length;
         state.isRechecking = false;
         state.isRetrying = false;
       }
@@ -97,9 +97,7 @@ export function idleOnlyWhenDone(): Law {
       if (effect.event === 'grace.ended' || effect.event === 'grace.returned')
         state.inGrace.delete(String(effect.fields['node']));
       const started = effect.event === 'transition.started' ? Number(effect.fields['actions']) : 0;
-      return state.left.length > 0 && started >= (state.isHoldingBack ? state.left.length : 1)
-        ? late(state.left)
-        : undefined;
+      return state.left.length > 0 && started > state.others ? late(state.left) : undefined;
     },
   };
 }
