@@ -122,7 +122,13 @@ export class KernelMachine extends Machine {
     // A full boot keeps a CPU busy for too long to run it ahead of the host's other processes.
     const priority = image === undefined ? [...ahead, 'chrt', '-r', '1'] : ['setsid'];
     const isolated = [...priority, 'unshare', '--pid', '--fork', '--kill-child=KILL', '--mount-proc'];
-    const kernel = ['linux.uml', 'noreboot', `mem=${memory}`, `umid=${this.name}-${number}`, `uml_dir=${folder}/uml`];
+    const kernel = [
+      `${lab}/kernel`,
+      'noreboot',
+      `mem=${memory}`,
+      `umid=${this.name}-${number}`,
+      `uml_dir=${folder}/uml`,
+    ];
     if (disk !== undefined) kernel.push(`ubd${image === undefined ? 0 : 1}cs=${disk}`);
     const files =
       image === undefined
