@@ -52,6 +52,10 @@ const [shellPort, apiPort] = [2, 3];
 /** The first of the TCP ports that forward Unix sockets, one port per socket. */
 const firstSocketPort = 100;
 
+/** Kills the init process of the guest's PID namespace, which takes all of the guest's processes with it. */
+const killGuest = ({ process: { pid = 0 } }: Background): Promise<Finished> =>
+  tryRun(['pkill', '-KILL', '-P', String(pid)]);
+
 export class KernelMachine extends Machine {
   readonly #options: KernelMachineOptions;
   #power: Background | undefined;
@@ -136,9 +140,13 @@ export class KernelMachine extends Machine {
         : [`ubd0=${image}`, 'root=/dev/ubda', 'rootfstype=ext4', 'rw', `systemd.hostname=${this.name}`];
     const console = ['con=null', 'con0=null,fd:1', 'quiet', 'loglevel=3', `GUEST_SHARED=${folder}`];
     const said: string[] = [];
-    const power = start(
+    const power: Background = start(
       this.#atSwitch(...isolated, ...kernel, ...files, ...console, ...cards),
-      (line) => void said.push(line),
+      (line) => {
+        said.push(line);
+        // User-Mode Linux sometimes hangs in its emergency restart, where a real machine would reset.
+        if (line.includes('softdog: Initiating system reboot')) void killGuest(power);
+      },
       { ...process.env, TMPDIR: '/dev/shm' },
     );
     this.#power = power;
@@ -152,7 +160,8 @@ export class KernelMachine extends Machine {
     await until(
       `${this.name} boots`,
       async () => {
-        if (!this.isOn) throw new Error(`${this.name} did not boot: ${said.join('\n')}`);
+        if (!this.isOn || said.some((line) => line.includes('Kernel panic')))
+          throw new Error(`${this.name} did not boot: ${said.join('\n')}`);
         return (await this.tryRun(['true'], { timeoutMs: 2000 })).code === 0;
       },
       image === undefined ? 60_000 : 180_000,
@@ -191,9 +200,7 @@ export class KernelMachine extends Machine {
     const power = this.#power;
     if (power === undefined) return;
     this.#power = undefined;
-    const parent = power.process.pid ?? 0;
-    // Kill the init process of the guest's PID namespace, which takes all of the guest's processes with it.
-    await tryRun(['pkill', '-KILL', '-P', String(parent)]);
+    await killGuest(power);
     await power.ended;
     this.#disconnect();
     await rm(join(this.#options.folder, 'uml'), { recursive: true, force: true });
