@@ -316,7 +316,7 @@ describe('S24 at a recheck that starts fewer actions than were left', () => {
     expect(recheck(graceStarted, seen({ type: 'cibChanged', after: cib }, 'crm'))).toMatch(/became idle/);
   });
 
-  test('is not violated during one', () => {
-    expect(recheck(graceStarted)).toBeUndefined();
+  test('is violated during one too, if no other action has become due', () => {
+    expect(recheck(graceStarted)).toMatch(/became idle with work left/);
   });
 });

@@ -10,7 +10,7 @@ import type { Fault } from '../../plan/fault.ts';
 import { type ClusterSettings, hasWatchdogs } from '../../plan/settings.ts';
 import { WATCHDOG_MS } from '../../world/machines/machine-control.ts';
 import { isRemoteMachine } from '../../world/machines/machine-names.ts';
-import { mayHaveDuplicates } from '../resources/s40-duplicates.ts';
+import { mayHaveDuplicates } from '../shared/duplicates.ts';
 import type { Law } from '../shared/law.ts';
 
 const id = 'S26';

@@ -2,9 +2,8 @@
  * S40: a resource with `allow-duplicates` runs exactly once in every partition, with or without quorum. This replaces the
  * laws that forbid a second copy, or running without quorum, which `withoutDuplicates` hides the resource from.
  */
-import { resourceIdOf } from '@systole/cib';
-import { type ClusterSettings, hasOutsideMachines, primitivesOf } from '../../plan/settings.ts';
-import { firstNameOf } from '../../world/services/services.ts';
+import { type ClusterSettings, hasOutsideMachines } from '../../plan/settings.ts';
+import { idsWithDuplicates, mayHaveDuplicates } from '../shared/duplicates.ts';
 import { LastReports, tagText } from '../shared/last-reports.ts';
 import { type Law } from '../shared/law.ts';
 
@@ -23,14 +22,8 @@ const cleanFaults: ReadonlySet<string> = new Set([
   'dnsDown',
 ]);
 
-const idsIn = ({ resources }: ClusterSettings): readonly string[] =>
-  primitivesOf(resources.filter(({ allowsDuplicates }) => allowsDuplicates === true));
-
-export const mayHaveDuplicates = (settings: ClusterSettings, instance: string): boolean =>
-  idsIn(settings).includes(resourceIdOf(firstNameOf(instance)));
-
 export function withoutDuplicates(settings: ClusterSettings, law: Law): Law {
-  if (idsIn(settings).length === 0) return law;
+  if (idsWithDuplicates(settings).length === 0) return law;
   return {
     ...law,
     see: (event, world) => {
@@ -42,7 +35,7 @@ export function withoutDuplicates(settings: ClusterSettings, law: Law): Law {
 }
 
 export function oncePerPartition(settings: ClusterSettings): readonly Law[] {
-  const ids = idsIn(settings);
+  const ids = idsWithDuplicates(settings);
   // A copy on a remote or guest node belongs to no partition. S73 covers hot standby clones and their addresses.
   const hasStandby = settings.resources.some(({ follows }) => follows !== undefined);
   if (ids.length === 0 || hasOutsideMachines(settings) || hasStandby) return [];
