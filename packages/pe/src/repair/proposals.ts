@@ -33,15 +33,15 @@ function subjectOf(instance: PrimitiveInstance): Instance {
   return top.kind === 'bundle' || instance.parent?.kind === 'clone' ? top : instance;
 }
 
-/** `movable` covers the instances that might run on another node. */
-export type Scope = 'movable' | 'all';
+/** `movable` covers the instances that might run on another node, and `everywhere` those that no node would accept. */
+export type Scope = 'movable' | 'everywhere' | 'all';
 
 const isLocal = (cause: Cause): boolean =>
   cause.type === 'partnerless' || (cause.type === 'lacks' && cause.isLocal === true);
 
 /**
  * Withholds the places that planning has refused. If the prerequisite is missing on that node only, the resource may
- * take another one. Otherwise it may at most stay where it is, which only the scope `all` considers.
+ * take another one. Otherwise it may at most stay where it is, which the scope `movable` ignores.
  */
 export function withoutRefusedPlaces(plan: Outcomes, scope: Scope): readonly Restriction[] {
   return plan.state.primitives.flatMap((instance): readonly Restriction[] => {
@@ -52,6 +52,7 @@ export function withoutRefusedPlaces(plan: Outcomes, scope: Scope): readonly Res
     const isPromoted = noStart === undefined;
     const hosts = hostsIn(plan);
     if (scope === 'movable' && (!isLocal(cause) || seatLimit({ instance, isPromoted }) >= hosts.length)) return [];
+    if (scope === 'everywhere' && isLocal(cause)) return [];
     const subject = subjectOf(instance);
     const nodes = hosts.filter((node) => node === host || !(isLocal(cause) || subject.activeNodes.includes(node)));
     return [{ resource: subject.configId, isForPromotion: isPromoted, nodes, reason: describeCause(cause) }];

@@ -157,10 +157,7 @@ class Repairer {
     let plan = given.length === 0 ? this.#unrestricted : undefined;
     for (;;) {
       if (plan !== undefined) {
-        const movable = withoutRefusedPlaces(plan, 'movable');
-        const refused = movable.length > 0 ? movable : withoutRefusedPlaces(plan, this.#scope);
-        const known = Map.groupBy(restrictions, ({ resource }) => resource);
-        const added = refused.filter((one) => known.get(one.resource)?.some((other) => covers(other, one)) !== true);
+        const added = newRefusals(plan, this.#scope, restrictions);
         if (added.length === 0) return plan;
         restrictions = [...restrictions, ...added];
       }
@@ -182,6 +179,16 @@ class Repairer {
     this.#supply = after;
     return true;
   }
+}
+
+/** A missing partner may get its node once a resource that cannot start anywhere has given it up, so that comes first. */
+function newRefusals(plan: Plan, scope: Scope, restrictions: readonly Restriction[]): readonly Restriction[] {
+  const known = Map.groupBy(restrictions, ({ resource }) => resource);
+  const isNew = (one: Restriction): boolean => known.get(one.resource)?.some((other) => covers(other, one)) !== true;
+  const movable = withoutRefusedPlaces(plan, 'movable');
+  if (movable.length > 0 || scope === 'movable') return movable.filter(isNew);
+  const everywhere = withoutRefusedPlaces(plan, 'everywhere').filter(isNew);
+  return everywhere.length > 0 ? everywhere : withoutRefusedPlaces(plan, scope).filter(isNew);
 }
 
 const covers = (known: Restriction, one: Restriction): boolean =>
