@@ -54,6 +54,13 @@ export function readRecord(path: string, files: Files): RecordRead {
   const copies = copiesOf(path).map((copy) => files.get(copy));
   for (const bytes of copies) if (bytes !== undefined) refuseLater(laterRecordFormat(bytes), recordFormat, path);
   const { content: newest, isDamaged } = newestRecord(copies);
+  if (newest !== undefined && !isDamaged)
+    return {
+      found: { type: 'present', content: newest.text },
+      serial: newest.serial,
+      isIntact: true,
+      problem: undefined,
+    };
   const previous = decoded(previousOf(path));
   const none = { serial: previous?.serial ?? 0, isIntact: false };
   const lost = (how: string): RecordRead => ({
@@ -68,11 +75,11 @@ export function readRecord(path: string, files: Files): RecordRead {
       : lost('missing');
   }
   // If the daemon was killed between the renames of a save, the disk is not at fault.
-  const isDiskFault = isDamaged && (decoded(unfinishedCopyOf(path))?.serial ?? -1) < newest.serial;
+  const isDiskFault = (decoded(unfinishedCopyOf(path))?.serial ?? -1) < newest.serial;
   // A save renames the first file to NAME.previous and puts a newer one in its place. If no copy is newer, that one is lost.
   if (isDiskFault && copies[0] !== undefined && newest.serial <= none.serial)
     return lost('damaged or old: neither is the last version that was written');
   const problem = `${path} or its copy is damaged, missing or old; using the newer one. Check the disk`;
   const found = { type: 'present', content: newest.text } as const;
-  return { found, serial: newest.serial, isIntact: !isDamaged, problem: isDiskFault ? problem : undefined };
+  return { found, serial: newest.serial, isIntact: false, problem: isDiskFault ? problem : undefined };
 }
