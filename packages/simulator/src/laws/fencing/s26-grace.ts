@@ -10,7 +10,7 @@ import type { Fault } from '../../plan/fault.ts';
 import { type ClusterSettings, hasWatchdogs } from '../../plan/settings.ts';
 import { WATCHDOG_MS } from '../../world/machines/machine-control.ts';
 import { isRemoteMachine } from '../../world/machines/machine-names.ts';
-import { mayHaveDuplicates } from '../shared/duplicates.ts';
+import { idsWithDuplicates, isInstanceOf } from '../shared/duplicates.ts';
 import type { Law } from '../shared/law.ts';
 
 const id = 'S26';
@@ -91,6 +91,7 @@ function fitsIntoGrace(fault: Fault, settings: ClusterSettings): boolean {
 function pauseRestartsNothing(settings: ClusterSettings): Law {
   let state: 'starting' | 'settled' | 'paused' | 'disturbed' = 'starting';
   let hasService = false;
+  const withDuplicates = idsWithDuplicates(settings);
   return {
     id,
     statement: 'a pause within the grace period stops, restarts and fences nothing',
@@ -105,7 +106,7 @@ function pauseRestartsNothing(settings: ClusterSettings): Law {
         if (hasService && effect?.type === 'report' && effect.event === 'cluster.settled') state = 'settled';
       }
       if (state !== 'paused') return undefined;
-      if (event.type === 'service' && !mayHaveDuplicates(settings, event.instance))
+      if (event.type === 'service' && !isInstanceOf(withDuplicates, event.instance))
         return `${event.instance} on ${world.nameOf(event.machine)} is ${event.after} after a pause within the grace period`;
       return event.type === 'power' && !event.isOn
         ? `${world.nameOf(event.machine)} is switched off after a pause within the grace period: ${event.why}`

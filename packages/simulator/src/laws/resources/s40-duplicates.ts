@@ -3,7 +3,7 @@
  * laws that forbid a second copy, or running without quorum, which `withoutDuplicates` hides the resource from.
  */
 import { type ClusterSettings, hasOutsideMachines } from '../../plan/settings.ts';
-import { idsWithDuplicates, mayHaveDuplicates } from '../shared/duplicates.ts';
+import { idsWithDuplicates, isInstanceOf } from '../shared/duplicates.ts';
 import { LastReports, tagText } from '../shared/last-reports.ts';
 import { type Law } from '../shared/law.ts';
 
@@ -23,12 +23,12 @@ const cleanFaults: ReadonlySet<string> = new Set([
 ]);
 
 export function withoutDuplicates(settings: ClusterSettings, law: Law): Law {
-  if (idsWithDuplicates(settings).length === 0) return law;
+  const ids = idsWithDuplicates(settings);
+  if (ids.length === 0) return law;
   return {
     ...law,
     see: (event, world) => {
-      const isAboutOne =
-        (event.type === 'service' || event.type === 'operation') && mayHaveDuplicates(settings, event.instance);
+      const isAboutOne = (event.type === 'service' || event.type === 'operation') && isInstanceOf(ids, event.instance);
       return isAboutOne ? undefined : law.see(event, world);
     },
   };

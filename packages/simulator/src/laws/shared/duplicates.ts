@@ -6,5 +6,5 @@ import { firstNameOf } from '../../world/services/services.ts';
 export const idsWithDuplicates = ({ resources }: ClusterSettings): readonly string[] =>
   primitivesOf(resources.filter(({ allowsDuplicates }) => allowsDuplicates === true));
 
-export const mayHaveDuplicates = (settings: ClusterSettings, instance: string): boolean =>
-  idsWithDuplicates(settings).includes(resourceIdOf(firstNameOf(instance)));
+export const isInstanceOf = (ids: readonly string[], instance: string): boolean =>
+  ids.includes(resourceIdOf(firstNameOf(instance)));
