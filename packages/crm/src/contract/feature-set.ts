@@ -4,7 +4,7 @@
  * Each constant below is the first feature set with a given behaviour. All members must apply a message identically, so
  * a behaviour takes effect only when every member supports it.
  */
-export const featureSet = 13;
+export const featureSet = 14;
 
 /** Losing a migration's record also clears the resource's history on its target (`status/open-migrations.ts`). */
 export const keepsMigrationsOpen = 2;
