@@ -141,8 +141,13 @@ export { claimTurn, describeProcedure, type TurnClaim, withProcedure } from './c
 export { leftRunning, mayLeaveServices, mayStillRun } from './configuration/may-still-run.ts';
 export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
-export { allAllowDuplicates, allowsDuplicates } from './configuration/duplicates.ts';
-export { allStateless, isStateless, statelessResources } from './configuration/stateless.ts';
+export {
+  clusterRecoveryClass,
+  type RecoveryClass,
+  recoveryClass,
+  recoveryClasses,
+  recoveryOf,
+} from './configuration/recovery-class.ts';
 export * from './configuration/floating-addresses.ts';
 export * from './model/replication.ts';
 export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';

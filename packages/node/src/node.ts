@@ -11,7 +11,7 @@
  */
 import { selfHealingGroup } from '@systole/pe';
 import type { AlertResult, AlertsOptions } from '@systole/alerts/context';
-import { type Cib, emptyCib, isStateless } from '@systole/cib';
+import { type Cib, emptyCib, recoveryClass } from '@systole/cib';
 import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
 import {
   elapsed,
@@ -453,7 +453,10 @@ export class ClusterNode {
    */
   get isWatchdogReliedOn(): boolean {
     const { cib } = this.#crm;
-    return this.#runsAny((id) => !isStateless(cib.configuration, id)) && this.#cleanDepartures.isWatchdogReliedOn(cib);
+    return (
+      this.#runsAny((id) => recoveryClass(cib.configuration, id) !== 'stateless') &&
+      this.#cleanDepartures.isWatchdogReliedOn(cib)
+    );
   }
 
   /** Whether no resource is running or starting here. */

@@ -1,4 +1,4 @@
-import { healthName, statelessResources } from '@systole/cib';
+import { healthName } from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { withMovedResource } from '@systole/language/edits/move';
 import { applyTransition, inject } from '@systole/pe';
@@ -110,21 +110,6 @@ test('without a fence device, only the stateless resources are managed', () => {
   const active = cluster.decide().clusterState.primitives.filter(({ copies }) => copies.length > 0);
   expect(active.map(({ configId }) => configId).toSorted()).toEqual(['app', 'app', 'app', 'ip']);
   expect(next(cluster.inject({ nodesFailed: ['n1'] })).changes).toEqual(['start ip n2']);
-});
-
-test.for([
-  ['', 'app ip web'],
-  ['colocation c 10: db ip', ''],
-  ['order o Optional: db web', ''],
-  ['order o Mandatory: ( db app )', ''],
-  ['tag all db\norder o Mandatory: all ip', ''],
-  ['rsc_ticket t site: ip', ''],
-  ['rsc_defaults requires=quorum', ''],
-  ['primitive other ocf:heartbeat:Dummy meta allow-duplicates=true\ngroup g other db', 'app ip web'],
-  ['primitive s ocf:pacemaker:Stateful\nclone p s meta promotable=true allow-duplicates=true', 'app ip web'],
-] as const)('with "%s", the stateless resources are "%s"', ([more, expected]) => {
-  const configuration = configured(`node n1\n${service()}primitive db ocf:heartbeat:Dummy\n${more}`);
-  expect([...statelessResources(configuration)].toSorted().join(' ')).toBe(expected);
 });
 
 test('a move of the clone applies to its address', () => {

@@ -2,7 +2,7 @@
  * The phase of a run that tests law L4. The converged cluster is weakened at random, so that many predictions are close
  * calls. One of the nodes whose loss is predicted to be survived then loses power, and does not return.
  */
-import { allStateless, resourceIdOf } from '@systole/cib';
+import { clusterRecoveryClass, resourceIdOf } from '@systole/cib';
 import { epoch, instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
 import { between, draw, pick, share } from './determinism/random-choices.ts';
@@ -80,7 +80,7 @@ const members = ({ world }: DrillParts): readonly { readonly machine: Machine; r
 
 /** Stateless services must return with or without quorum. */
 const needsQuorum = ({ settings }: FaultPlan, { cib }: ClusterNode): boolean =>
-  settings.noQuorumPolicy !== 'ignore' && !allStateless(cib.configuration);
+  settings.noQuorumPolicy !== 'ignore' && clusterRecoveryClass(cib.configuration) !== 'stateless';
 
 /** Whether the running daemons form one partition that may act and has nothing left to do. */
 function isIdle(parts: DrillParts): boolean {

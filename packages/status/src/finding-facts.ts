@@ -8,9 +8,9 @@ import { configurationViolations } from '@systole/diagnostics/lint/rules';
 import { type AuthorOf, authorsIn } from '@systole/diagnostics/findings/author';
 import type { Leftover, FindingFacts } from '@systole/diagnostics/findings/facts';
 import {
-  allStateless,
   type Cib,
   clusterOption,
+  clusterRecoveryClass,
   type Configuration,
   isFenceHost,
   type ReplicaState,
@@ -58,7 +58,7 @@ export class ConfigurationReader {
         needs: needsIn(state.cib.configuration),
         antiColocations: antiColocationsIn(state.cib.configuration),
         devicesFor: (target) => devices.filter(({ parameters }) => isFenceHost(parameters, target)).map(({ id }) => id),
-        hasOnlyStateless: allStateless(state.cib.configuration),
+        hasOnlyStateless: clusterRecoveryClass(state.cib.configuration) === 'stateless',
         ...(isPlainPair(state.cib.configuration, false)
           ? { pairAdvice: pairFencingAdvice(state.cib.configuration) }
           : {}),

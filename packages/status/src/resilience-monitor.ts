@@ -4,7 +4,7 @@
  * the low-priority query process, with one bounded question per node.
  */
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest, StatusReport } from '@systole/api';
-import { allStateless, allPrimitives, applyChange, type Cib, withQuorum } from '@systole/cib';
+import { allPrimitives, applyChange, type Cib, clusterRecoveryClass, withQuorum } from '@systole/cib';
 import { noneStranded, settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import type { AnswerTo, Question } from '@systole/diagnostics/questions/answer-question';
 import { defined, epoch, SystoleError } from '@systole/kernel';
@@ -130,7 +130,7 @@ export class ResilienceMonitor {
     if (!report.quorate) return unknownResilience('the cluster has no quorum');
     if (!isSteady(report)) return unknownResilience('the cluster is busy');
     const unclean = report.nodes.find((row) => row.unclean === true);
-    if (unclean !== undefined && !allStateless(node.cib.configuration))
+    if (unclean !== undefined && clusterRecoveryClass(node.cib.configuration) !== 'stateless')
       return unknownResilience(`recovery is blocked until ${unclean.name} is fenced`);
     const facts = this.#factsOf(node.cib, report);
     const key = JSON.stringify(

@@ -1,23 +1,18 @@
 /**
- * Resolves `allow-duplicates`, which declares that a second copy of a resource does no harm. The policy engine, the
- * controller and `verify` must agree on it without knowing the time or the node, so sets with rules are ignored.
+ * Resolves `allow-duplicates`, which declares that a second copy of a resource does no harm. The recovery class must not depend on
+ * the time or the node, so sets with rules are ignored.
  */
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
-import { resourceIdOf } from '../model/instance-name.ts';
 import type { Resource } from '../model/resources.ts';
 import { metaAttribute, unconditionalValues } from '../options/read.ts';
 import { references } from '../rules/references.ts';
-import { allPrimitives, membersOf, templatesIn } from './primitives.ts';
+import { membersOf, templatesIn } from './primitives.ts';
 
 const name = 'allow-duplicates';
 
-const cache = new WeakMap<Configuration, ReadonlySet<string>>();
-
 /** The ids of the primitives that allow duplicates, and of the groups and clones that contain no others. */
-function idsAllowingDuplicates(configuration: Configuration): ReadonlySet<string> {
-  const known = cache.get(configuration);
-  if (known !== undefined) return known;
+export function idsAllowingDuplicates(configuration: Configuration): ReadonlySet<string> {
   const ids = new Set<string>();
   const referenced = references(configuration);
   const valueIn = (sets: readonly AttributeSet[]): boolean | undefined => {
@@ -38,19 +33,5 @@ function idsAllowingDuplicates(configuration: Configuration): ReadonlySet<string
   };
   const byDefault = valueIn(configuration.resourceDefaults) ?? false;
   for (const resource of configuration.resources) visit(resource, byDefault);
-  cache.set(configuration, ids);
   return ids;
-}
-
-/** `id` may have an instance number. */
-export const allowsDuplicates = (configuration: Configuration, id: string): boolean =>
-  idsAllowingDuplicates(configuration).has(resourceIdOf(id));
-
-/** Whether the cluster has resources, and none of them needs quorum or fencing to be safe. */
-export function allAllowDuplicates(configuration: Configuration): boolean {
-  const { resources } = configuration;
-  return (
-    allPrimitives(resources).length > 0 &&
-    resources.every(({ kind, id }) => kind === 'template' || allowsDuplicates(configuration, id))
-  );
 }

@@ -5,7 +5,7 @@
 import type { Configuration } from '../model/configuration.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
 import type { AgentName } from '../model/resources.ts';
-import { allowsDuplicates } from './duplicates.ts';
+import { recoveryClass } from './recovery-class.ts';
 import { allPrimitives } from './primitives.ts';
 
 export const isAddressAgent = (agent: AgentName | undefined): boolean =>
@@ -13,7 +13,7 @@ export const isAddressAgent = (agent: AgentName | undefined): boolean =>
 
 /** Whether two copies of the resource cannot have corrupted anything: it stores no data, or allows duplicates. */
 export function isHarmlessTwice(configuration: Configuration, id: string): boolean {
-  if (allowsDuplicates(configuration, id)) return true;
+  if (recoveryClass(configuration, id) !== 'exclusive') return true;
   const { resources } = configuration;
   const primitive = allPrimitives(resources).find((one) => one.id === resourceIdOf(id));
   const template = resources.find((one) => one.id === primitive?.template);

@@ -1,5 +1,5 @@
 /** Turns the actions of a transition into commands for members and requests to the fencer, unless that is unsafe now. */
-import { healingNotes, isStateless, lastFailureName } from '@systole/cib';
+import { healingNotes, lastFailureName, recoveryClass } from '@systole/cib';
 import type { TransitionAction } from '@systole/pe';
 import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
@@ -71,7 +71,7 @@ export class ActionDispatcher {
     if (
       begins.has(action.operation) &&
       this.#context.quorum() === 'lost' &&
-      !isStateless(this.#context.cib().configuration, historyName(action)) &&
+      recoveryClass(this.#context.cib().configuration, historyName(action)) !== 'stateless' &&
       hasWatchdog(this.#context.cib(), action.node ?? '', this.#options.watchdogMs)
     ) {
       // A node that runs resources without quorum stops feeding its watchdog. Its peers count the watchdog timeout from its

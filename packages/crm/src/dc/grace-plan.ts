@@ -7,17 +7,16 @@
  * been fenced. Stateless resources are the exception: they leave an absent node immediately.
  */
 import {
-  allowsDuplicates,
   allPrimitives,
   type Cib,
   clusterOption,
   type Configuration,
   fencingFailuresAttribute,
   INFINITY,
-  isStateless,
   type Location,
   type NodeState,
   presumedOnline,
+  recoveryClass,
   type ResourceHistory,
 } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
@@ -43,7 +42,7 @@ export const asIfPresent = (cib: Cib, periods: readonly GracePeriod[]): Cib =>
 function withoutStateless(state: NodeState, { configuration }: Cib): NodeState {
   const singles = new Set(uncloned(configuration));
   const history = state.history.map((one): ResourceHistory => {
-    if (!singles.has(one.id) || !isStateless(configuration, one.id)) return one;
+    if (!singles.has(one.id) || recoveryClass(configuration, one.id) !== 'stateless') return one;
     const stop = { id: `${one.id}_last_0`, key: `${one.id}_stop_0`, operation: 'stop', intervalMs: 0 };
     return { ...one, operations: [{ ...stop, callId: 1, exitCode: 0, status: 0 }] };
   });
@@ -111,7 +110,7 @@ export function recoveryBans({ configuration, status }: Cib, periods: readonly P
   const isPermitted = (id: string): boolean =>
     members.some(({ permits }) => permits.counts.has(permitKey('started', id)));
   const down = uncloned(configuration).filter(
-    (id) => isStateless(configuration, id) || (!active.has(id) && isPermitted(id)),
+    (id) => recoveryClass(configuration, id) === 'stateless' || (!active.has(id) && isPermitted(id)),
   );
   return members.flatMap(({ node }) =>
     down.map((resource): Location => ({
@@ -150,7 +149,7 @@ export function withoutAbsent(transition: Transition, cib: Cib, periods: readonl
   // A resource cannot be among them if it is active here, or if it has a permit.
   const isUnsafe = (action: TransitionAction): boolean =>
     activates(action) &&
-    !allowsDuplicates(cib.configuration, historyName(action)) &&
+    recoveryClass(cib.configuration, historyName(action)) === 'exclusive' &&
     !moved.has(roleKey(action)) &&
     !isPermitted(keyOf(action));
   const allowed = withoutActions(transition, (one) => !isFencing(one) && (needsAbsent(one) || isUnsafe(one)));

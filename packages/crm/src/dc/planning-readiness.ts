@@ -6,13 +6,13 @@
  * Each barrier either ends with an input, which repeats this check, or expires.
  */
 import {
-  allAllowDuplicates,
   type Change,
   type Cib,
   clusterOption,
+  clusterRecoveryClass,
   diff,
   fencingGraceMs,
-  statelessResources,
+  recoveryClasses,
   withDefaultGrace,
   withDefaultSelfHealing,
 } from '@systole/cib';
@@ -128,7 +128,7 @@ export class PlanningReadiness {
     const missing = unknownOf(cib, [...this.#expected, ...namesIn(view)]);
     if (missing.length > 0) return this.#register(missing, cib, view);
     // A premature start of such resources is harmless, but fencing a node that is still booting is not.
-    if (allAllowDuplicates(cib.configuration) && !fencesUnseenNodes(cib)) return clear;
+    if (clusterRecoveryClass(cib.configuration) !== 'exclusive' && !fencesUnseenNodes(cib)) return clear;
     return unseenNodesBarrier(partition) ?? exclusivityBarrier(partition) ?? clear;
   }
 
@@ -168,7 +168,7 @@ export class PlanningReadiness {
 
 /** A plan for stateless resources only needs to know what the members of this partition run. */
 const mayRecoverStateless = ({ cib, view, quorum, backoffLeftMs }: PartitionState): boolean =>
-  statelessResources(cib.configuration).size > 0 &&
+  recoveryClasses(cib.configuration).has('stateless') &&
   view?.agreedAt !== undefined &&
   quorum !== 'unknown' &&
   backoffLeftMs <= 0 &&
@@ -211,7 +211,7 @@ export function exclusivityBarrier({
   now,
 }: Pick<PartitionState, 'cib' | 'exclusiveAt' | 'now'>): Extract<PlanningBarrier, { type: 'wait' }> | undefined {
   if (exclusiveAt === undefined || clusterOption(cib.configuration, 'fencing-enabled')) return undefined;
-  if (allAllowDuplicates(cib.configuration)) return undefined;
+  if (clusterRecoveryClass(cib.configuration) !== 'exclusive') return undefined;
   const last = stoppingTime(cib);
   // If every node has joined, there is no other partition to wait for.
   if (last === undefined && memberNames(cib).every((name) => nodeState(cib, name)?.join === 'member')) return undefined;

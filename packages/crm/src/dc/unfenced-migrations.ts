@@ -90,7 +90,7 @@ export class UnfencedMigrations {
     const { wallClock, timeZone = 'UTC' } = this.#options;
     const state = readClusterState(policyInput(cib, true), { now: wallClock(), timeZone });
     const instance = state.primitives.find(({ configId }) => configId === resourceIdOf(resource));
-    if (instance === undefined || instance.allowsDuplicates) return 0;
+    if (instance === undefined || instance.recoveryClass !== 'exclusive') return 0;
     const operations = [...(isOver ? [] : ['migrate_to']), 'monitor', 'stop'];
     const timeoutsMs = operations.reduce((sum, name) => sum + operationTimeoutMs(state, instance, name, 0), 0);
     const maxMs = clusterOption(cib.configuration, 'unfenced-wait-max') ?? Infinity;

@@ -4,7 +4,7 @@
  * partitions merge, the joining node reports what it started, and escapes fencing only if no other node may be running
  * the same.
  */
-import { type Cib, isStateless } from '@systole/cib';
+import { type Cib, recoveryClass } from '@systole/cib';
 import type { Begun } from '../contract/messages.ts';
 import { mayRun } from './may-run.ts';
 import { isLost } from './node-state.ts';
@@ -21,7 +21,8 @@ export function isConflictFree(cib: Cib, node: string, begun: readonly Begun[]):
   const others = cib.status.nodes.filter(({ id, name = id }) => name !== node).flatMap(({ history }) => history);
   return !begun.some(({ resource, operation }) =>
     others.some((history) => {
-      if (history.id !== resource || !mayRun(history) || isStateless(cib.configuration, resource)) return false;
+      if (history.id !== resource || !mayRun(history) || recoveryClass(cib.configuration, resource) === 'stateless')
+        return false;
       if (isSingle(cib, resource)) return true;
       return operation === 'promote' && history.operations.some((record) => record.operation === 'promote');
     }),

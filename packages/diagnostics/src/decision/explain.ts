@@ -88,9 +88,13 @@ function blockedChange(change: Change | undefined): readonly string[] {
 
 function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): readonly string[] {
   const found: string[] = [];
-  if (!clusterState.hasQuorum && clusterState.options.noQuorumPolicy !== 'ignore' && !instance.isStateless)
+  if (
+    !clusterState.hasQuorum &&
+    clusterState.options.noQuorumPolicy !== 'ignore' &&
+    instance.recoveryClass !== 'stateless'
+  )
     found.push(`this partition has no quorum (no-quorum-policy is ${clusterState.options.noQuorumPolicy})`);
-  if (lacksFencing(clusterState.options) && !instance.isStateless)
+  if (lacksFencing(clusterState.options) && instance.recoveryClass !== 'stateless')
     found.push('fencing is enabled but no fence device is configured, so only stateless resources will be started');
   if (clusterState.options.isMaintenance)
     found.push('the cluster is in maintenance mode; to end it: systole maintenance off');

@@ -1,7 +1,7 @@
 /** Configurations in which `fencing-grace` has no effect, or less than an operator would expect. */
 import {
-  allAllowDuplicates,
   clusterOption,
+  clusterRecoveryClass,
   type Configuration,
   fenceDevicesIn,
   type GraceObstacle,
@@ -40,7 +40,7 @@ export function grace(configuration: Configuration): readonly Finding[] {
   if (graceMs === 0) return [];
   const obstacle = graceObstacle(configuration);
   // `cluster init` sets a grace period on virtual machines. A cluster that needs no fencing loses nothing by ignoring it.
-  if (obstacle === 'fencingDisabled' && allAllowDuplicates(configuration)) return [];
+  if (obstacle === 'fencingDisabled' && clusterRecoveryClass(configuration) !== 'exclusive') return [];
   if (obstacle !== undefined) return [{ level: 'warning', ...obstacles[obstacle] }];
   const devices = fenceDevicesIn(configuration.resources);
   const resetMs = watchdogTimeoutMs(configuration);

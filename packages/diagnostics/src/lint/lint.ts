@@ -3,11 +3,10 @@
  * only the configuration and, for a live cluster, its quorum settings.
  */
 import {
-  allAllowDuplicates,
   allPrimitives,
-  allStateless,
   checkXPath,
   clusterOption,
+  clusterRecoveryClass,
   type Configuration,
   fenceDevicesIn,
   metaAttribute,
@@ -69,8 +68,8 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
       text: problem.message,
       advice: 'correct the name, or define the missing element',
     })),
-    ...(allStateless(configuration) ||
-    (allAllowDuplicates(configuration) && !clusterOption(configuration, 'fencing-enabled'))
+    ...(clusterRecoveryClass(configuration) === 'stateless' ||
+    (clusterRecoveryClass(configuration) !== 'exclusive' && !clusterOption(configuration, 'fencing-enabled'))
       ? []
       : fencing(items, fenceDevicesIn(configuration.resources), pairAdvice)),
     ...watchdogInPair(configuration, facts.hasDevice),

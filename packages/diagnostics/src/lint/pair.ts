@@ -1,12 +1,12 @@
 /** The next step for two nodes that have neither fence devices nor a third vote. Every command gives the same one. */
-import { allStateless, clusterOption, type Configuration, fenceDevicesIn } from '@systole/cib';
+import { clusterOption, clusterRecoveryClass, type Configuration, fenceDevicesIn } from '@systole/cib';
 import type { Finding } from './finding.ts';
 
 const thirdVote =
   'add a third vote: a third node (systole cluster invite), or an arbiter or a witness (systole quorum device add)';
 
 const needsFencing = (configuration: Configuration): boolean =>
-  configuration.resources.length > 0 && !allStateless(configuration);
+  configuration.resources.length > 0 && clusterRecoveryClass(configuration) !== 'stateless';
 
 /** What such a pair needs before a service that stores data can fail over. A watchdog alone cannot fence either node. */
 export function pairFencingAdvice(configuration: Configuration): string {

@@ -1,6 +1,6 @@
 /** Resources as they are configured, with templates, inheritance, defaults and rules resolved. */
 import type { Diagnostic } from '@systole/kernel';
-import type { AgentName, AttributeSet, Operation } from '@systole/cib';
+import type { AgentName, AttributeSet, Operation, RecoveryClass } from '@systole/cib';
 
 /** A problem with the configuration or the status. */
 export type Message = Diagnostic<'error' | 'warning'>;
@@ -22,9 +22,7 @@ export interface Settings {
   readonly requires: 'nothing' | 'quorum' | 'fencing' | 'unfencing';
   readonly multipleActive: 'stop_start' | 'stop_only' | 'stop_unexpected' | 'block';
   readonly allowsMigration: boolean;
-  readonly allowsDuplicates: boolean;
-  /** Neither it nor anything that it is connected to needs quorum or fencing. */
-  readonly isStateless: boolean;
+  readonly recoveryClass: RecoveryClass;
   readonly allowsUnhealthyNodes: boolean;
   readonly isCritical: boolean;
   readonly isManaged: boolean;

@@ -1,8 +1,6 @@
 /** Resolves one primitive: its template, the attributes that it inherits, and its operations. */
 import {
   type AgentName,
-  allowsDuplicates,
-  isStateless,
   type AttributeSet,
   isAddressAgent,
   isRemoteAgent,
@@ -12,6 +10,7 @@ import {
   type Operations,
   optionValue,
   type Primitive,
+  recoveryClass,
   type RuleContext,
   type Template,
   valuesOf,
@@ -94,17 +93,17 @@ export function definePrimitive(
   const isFenceDevice = agent.class.toLowerCase() === 'stonith';
   const isConnection = isRemoteAgent(agent);
   const isAddress = isAddressAgent(agent);
-  const mayRunTwice = !isFenceDevice && !isConnection && allowsDuplicates(cib.configuration, id);
+  const recovery = isFenceDevice || isConnection ? 'exclusive' : recoveryClass(cib.configuration, id);
   const isRemoteConnection = isConnection && launcherId === undefined;
   const traits = {
     isUnique: inherited.isUnique,
     isPromotable: inherited.isPromotable,
-    allowsDuplicates: mayRunTwice,
-    isStateless: isStateless(cib.configuration, id),
+    recoveryClass: recovery,
     isFenceDevice,
     isConnection,
     isAddress,
-    migratesByDefault: isRemoteConnection || (isAddress && mayRunTwice && parameters.every(({ rule }) => !rule)),
+    migratesByDefault:
+      isRemoteConnection || (isAddress && recovery !== 'exclusive' && parameters.every(({ rule }) => !rule)),
   };
   const definition: PrimitiveDefinition = {
     kind: 'primitive',

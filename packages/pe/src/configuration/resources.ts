@@ -1,7 +1,5 @@
 /** Reads the resources section into definitions. A resource that cannot be used is reported and left out. */
 import {
-  allowsDuplicates,
-  isStateless,
   allPrimitives,
   type Bundle,
   type Clone,
@@ -10,6 +8,7 @@ import {
   membersOf,
   metaAttribute,
   type Primitive,
+  recoveryClass,
   type Resource,
   type Template,
   templatesIn,
@@ -120,11 +119,7 @@ function primitive(scope: Scope, written: Primitive, inherited: Inheritance): Pr
 
 /** The fields that groups, clones and bundles share, and what they pass on to their members. */
 function collective(scope: Scope, { id, meta, parameters }: Resource, inherited: Inheritance) {
-  const traits = {
-    ...inherited,
-    allowsDuplicates: allowsDuplicates(scope.cib.configuration, id),
-    isStateless: isStateless(scope.cib.configuration, id),
-  };
+  const traits = { ...inherited, recoveryClass: recoveryClass(scope.cib.configuration, id) };
   const settings = readSettings(effectiveMeta(scope, meta, inherited), traits, scope.options);
   const parameterSets = [parameters, ...inherited.parameterSets];
   const inside: Inheritance = { ...inherited, metaSets: [meta, ...inherited.metaSets], parameterSets };

@@ -1,5 +1,5 @@
 /** Interprets meta attributes, including the defaults that depend on the kind of resource and on cluster options. */
-import { metaAttribute, optionValue, resourceMeta } from '@systole/cib';
+import { metaAttribute, optionValue, type RecoveryClass, resourceMeta } from '@systole/cib';
 import type { CloneSettings, Settings } from './definition.ts';
 import type { Options } from './options.ts';
 
@@ -9,8 +9,7 @@ type Meta = ReadonlyMap<string, string>;
 export interface Traits {
   readonly isUnique: boolean;
   readonly isPromotable: boolean;
-  readonly allowsDuplicates: boolean;
-  readonly isStateless?: boolean;
+  readonly recoveryClass: RecoveryClass;
   readonly isFenceDevice?: boolean;
   readonly isConnection?: boolean;
   readonly isAddress?: boolean;
@@ -19,11 +18,11 @@ export interface Traits {
 
 export function readSettings(meta: Meta, traits: Traits, options: Options): Settings {
   const get = <Name extends keyof typeof resourceMeta>(name: Name) => optionValue(resourceMeta[name], meta.get(name));
-  const { isUnique, isPromotable, allowsDuplicates } = traits;
+  const { isUnique, isPromotable, recoveryClass } = traits;
   const role = get('target-role');
   const isMaintenance = options.isMaintenance || get('maintenance');
   // Two copies that cannot have corrupted anything are no reason to interrupt the service.
-  const isHarmlessTwice = allowsDuplicates || traits.isAddress === true;
+  const isHarmlessTwice = recoveryClass !== 'exclusive' || traits.isAddress === true;
   return {
     meta,
     targetRole: role === 'Stopped' || (role === 'Unpromoted' && isPromotable) ? role : undefined,
@@ -36,8 +35,7 @@ export function readSettings(meta: Meta, traits: Traits, options: Options): Sett
     requires: requirement(get('requires'), traits, options),
     multipleActive: get('multiple-active') ?? (isHarmlessTwice ? 'stop_unexpected' : 'stop_start'),
     allowsMigration: get('allow-migrate') ?? traits.migratesByDefault === true,
-    allowsDuplicates,
-    isStateless: traits.isStateless === true,
+    recoveryClass,
     allowsUnhealthyNodes: get('allow-unhealthy-nodes'),
     isCritical: get('critical'),
     isManaged: get('is-managed') && !isMaintenance,
@@ -57,7 +55,7 @@ function requirement(configured: Requirement | undefined, traits: Traits, option
 }
 
 function defaultRequirement(traits: Traits, { hasUnfencing }: Options): Requirement {
-  if (traits.allowsDuplicates) return 'nothing';
+  if (traits.recoveryClass !== 'exclusive') return 'nothing';
   // These hold no data, and recovery depends on them.
   if (traits.isFenceDevice === true || traits.isConnection === true) return 'quorum';
   return hasUnfencing ? 'unfencing' : 'fencing';

@@ -10,7 +10,7 @@ export function heldBecause(decision: Decision, instance: PrimitiveInstance): re
   const found = [...whyUnmanaged(decision.clusterState, instance)];
   if (decision.placement.frozen.has(instance))
     found.push(`${instance.id} is blocked, because its ticket was revoked and loss-policy is freeze`);
-  if (lacksFencing(options) && !instance.isStateless)
+  if (lacksFencing(options) && instance.recoveryClass !== 'stateless')
     found.push('fencing is enabled but no fence device is configured: no resource is started or stopped');
   if (!hasQuorum && options.noQuorumPolicy !== 'ignore' && instance.requires !== 'nothing')
     found.push(`there is no quorum, and no-quorum-policy is ${options.noQuorumPolicy}`);

@@ -109,8 +109,7 @@ export function primitiveState(
       active.length > 1 && !settings.meta.has('multiple-active') && servingNode(active) !== undefined
         ? 'stop_unexpected'
         : settings.multipleActive,
-    allowsDuplicates: settings.allowsDuplicates,
-    isStateless: settings.isStateless,
+    recoveryClass: settings.recoveryClass,
     allowsUnhealthyNodes: settings.allowsUnhealthyNodes,
     isCritical: settings.isCritical,
     isUnique: settings.isUnique,

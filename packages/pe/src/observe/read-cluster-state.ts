@@ -82,7 +82,10 @@ export function readClusterState(
   watchDeferredRules(context, index.primitives);
   for (const at of takeoverTimes(index)) if (at < Infinity) recheckAt(at, 'a hot standby instance may take over');
   reportUnsupported(context);
-  if (lacksFencing(options) && (index.primitives.length === 0 || !index.primitives.every((one) => one.isStateless)))
+  if (
+    lacksFencing(options) &&
+    (index.primitives.length === 0 || !index.primitives.every((one) => one.recoveryClass === 'stateless'))
+  )
     reportError(
       'fencing is enabled, but no fence device is configured: only stateless resources will be started or stopped',
     );

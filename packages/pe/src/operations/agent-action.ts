@@ -163,7 +163,7 @@ function addResourceMeta(instance: PrimitiveInstance, meta: Record<string, strin
   if (instance.isSelfHealing) meta['self_healing'] = 'true';
   if (launcher !== undefined) meta['container'] = launcher.id;
   if (agent.provider === 'systole' && agent.type === 'notify')
-    meta['allow_duplicates'] = String(instance.allowsDuplicates);
+    meta['allow_duplicates'] = String(instance.recoveryClass !== 'exclusive');
   if (replica?.node !== undefined && (instance === replica.container || instance === replica.remote))
     meta[replicaMeta] = replica.node.name;
   const clone = cloneOf(instance);

@@ -91,7 +91,9 @@ export class Board {
 
   /** The cluster may not start, stop or move the instance. */
   isPinned(instance: Instance): boolean {
-    return !instance.isManaged || (this.#lacksFencing && !instance.isStateless) || this.isFrozen(instance);
+    return (
+      !instance.isManaged || (this.#lacksFencing && instance.recoveryClass !== 'stateless') || this.isFrozen(instance)
+    );
   }
 
   isFrozen(instance: Instance): boolean {

@@ -176,7 +176,7 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board, up
 
 /** After a split brain, the duplicate that has run longest is the one that most clients are using. */
 function longestServing(instance: PrimitiveInstance): Node | undefined {
-  if (!instance.allowsDuplicates || instance.migration !== undefined || cloneOf(instance) !== undefined)
+  if (instance.recoveryClass === 'exclusive' || instance.migration !== undefined || cloneOf(instance) !== undefined)
     return undefined;
   const starts = instance.histories.flatMap(({ node, source }) => {
     if (!node.isOnline || node.isUnclean || !instance.activeNodes.includes(node)) return [];
@@ -227,7 +227,7 @@ function linkProblems(
   const service = address.parent?.kind === 'group' ? address.parent.children : [address];
   const canServe = (node: Node): boolean =>
     problems[node.index] === undefined && service.every((member) => scoresOf(member).on(node) >= 0);
-  const mustLeave = address.isFailed || address.allowsDuplicates || board.available.some(canServe);
+  const mustLeave = address.isFailed || address.recoveryClass !== 'exclusive' || board.available.some(canServe);
   let scores = scoresOf(address);
   for (const node of state.nodes) {
     const problem = problems[node.index];

@@ -6,9 +6,9 @@
 import {
   isCrashLooping,
   isLapsed,
-  isStateless,
   isTicketHeld,
   parseReplication,
+  recoveryClass,
   type Replication,
   replicationAttribute,
   resourceIdOf,
@@ -75,7 +75,7 @@ function replicationOf({ nodeByName }: ClusterState, row: ResourceStatusRow, nam
 
 /** A stateless resource is started elsewhere before its lost node has been fenced. That is a failover, not a second copy. */
 function withoutLostCopies(state: ClusterState, row: ResourceStatusRow): ResourceStatusRow {
-  if (row.nodes.length < 2 || !isStateless(state.cib.configuration, row.id)) return row;
+  if (row.nodes.length < 2 || recoveryClass(state.cib.configuration, row.id) !== 'stateless') return row;
   const nodes = row.nodes.filter((node) => state.nodes.some(({ name, isOnline }) => name === node && isOnline));
   return nodes.length === 0 ? row : { ...row, nodes };
 }

@@ -3,7 +3,6 @@
  * mistake in the engine is not repeated here. It does not evaluate rules.
  */
 import {
-  allowsDuplicates,
   type Cib,
   connectionsFact,
   factOf,
@@ -13,6 +12,7 @@ import {
   type OperationRecord,
   parseBoolean,
   type Primitive,
+  recoveryClass,
   references,
   replicaNames,
   type Resource,
@@ -79,7 +79,9 @@ export function readCluster(cib: Cib): RecordedCluster {
     if (resource.kind !== 'primitive') return;
     const agent = template?.kind === 'template' ? template.agent : resource.agent;
     const isHarmless =
-      agent?.class === 'stonith' || isRemoteAgent(agent ?? {}) || allowsDuplicates(configuration, resource.id);
+      agent?.class === 'stonith' ||
+      isRemoteAgent(agent ?? {}) ||
+      recoveryClass(configuration, resource.id) !== 'exclusive';
     const isNumbered =
       numbered.has(resource.id) || isSet(meta.get('globally-unique')) || Number(meta.get('clone-node-max')) > 1;
     services.set(resource.id, { primitive: resource, top, meta, isExclusive: !isHarmless, isNumbered });

@@ -1,6 +1,6 @@
 /** Works out the consequences of losing each node, link, fence device and arbiter. */
 import type { Loss, NodeRow } from '@systole/api';
-import { allStateless, type Cib } from '@systole/cib';
+import { type Cib, clusterRecoveryClass } from '@systole/cib';
 import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
@@ -37,7 +37,7 @@ export class NodeLosses {
   lossOf(name: string, stranded: StrandedServices = noneStranded): Loss {
     const [facts, others, { coverage }] = [this.#facts, this.#others(name), this];
     // Stateless services are recovered without quorum or fencing.
-    const needsOnlyANode = others.length > 0 && allStateless(facts.cib.configuration);
+    const needsOnlyANode = others.length > 0 && clusterRecoveryClass(facts.cib.configuration) === 'stateless';
     const isVoter = membersIn(facts, 'online').includes(name);
     const problems = [...(isVoter && !needsOnlyANode ? quorumProblems(facts, others) : [])];
     if (others.length > 0) {

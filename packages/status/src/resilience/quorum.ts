@@ -1,6 +1,6 @@
 /** Predicts whether quorum holds after the loss of a node, a link or the quorum device. */
 import type { Loss, LossProblem, WeakPoint } from '@systole/api';
-import { allStateless, clusterOption, fenceDevicesIn } from '@systole/cib';
+import { clusterOption, clusterRecoveryClass, fenceDevicesIn } from '@systole/cib';
 import { runsWithoutQuorum } from '@systole/crm';
 import { splitBrainFindings } from '@systole/diagnostics/lint/split';
 import { sh } from '@systole/kernel';
@@ -133,7 +133,7 @@ export function linkLoss(facts: LossFacts, link: number): Loss {
   });
   if (cut !== undefined && cut.length < (members.length * (members.length - 1)) / 2)
     return result(true, `${listed(cut)} would lose contact, and one node of each pair would be excluded`);
-  if (allStateless(facts.cib.configuration))
+  if (clusterRecoveryClass(facts.cib.configuration) === 'stateless')
     return result(true, 'the nodes would be isolated, and each would have the floating IP addresses');
   const [split] = splitBrainWeakPoints(facts);
   if (split !== undefined) return { ...row, isSurvived: false, problems: [{ kind: 'fencing', ...split }] };

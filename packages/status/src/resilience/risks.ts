@@ -1,6 +1,6 @@
 /** Weak points that do not make the loss of a node fatal, but cause an outage or a second copy in another way. */
 import type { WeakPoint } from '@systole/api';
-import { allStateless, type Cib, clusterOption, hasSelfHealingDefault, watchdogTimeoutMs } from '@systole/cib';
+import { type Cib, clusterOption, clusterRecoveryClass, hasSelfHealingDefault, watchdogTimeoutMs } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { describeHazards } from '@systole/diagnostics/findings/unit-hazards';
@@ -67,7 +67,7 @@ function unfenceableOfflineNodes(facts: LossFacts): readonly WeakPoint[] {
   // Nothing is known about the watchdog of an offline node.
   if (
     absent.length === 0 ||
-    allStateless(configuration) ||
+    clusterRecoveryClass(configuration) === 'stateless' ||
     !clusterOption(configuration, 'startup-fencing') ||
     watchdogTimeoutMs(configuration, 1) > 0
   )

@@ -27,7 +27,7 @@ export function situationOf(inputs: Omit<Situation, 'targetOf' | 'roleOf' | 'man
   const isSafe = !lacksFencing(inputs.state.options);
   const roleOf: Situation['roleOf'] = ({ index }) => places[index]?.nextRole ?? 'Stopped';
   const manages: Situation['manages'] = (instance) =>
-    instance.isManaged && !frozen.has(instance) && (isSafe || instance.isStateless);
+    instance.isManaged && !frozen.has(instance) && (isSafe || instance.recoveryClass === 'stateless');
   const targetOf: Situation['targetOf'] = (instance) => {
     if (!manages(instance)) return instance.activeNodes[0];
     return roleOf(instance) === 'Stopped' ? undefined : places[instance.index]?.node;
