@@ -13,7 +13,7 @@ type Generate = (seed: number, engine: Engine) => readonly Situation[];
 function randomSituations(seed: number): readonly Situation[] {
   const imported = importCib(randomCib(seed, { isRich: seed % 2 === 0 }));
   if (!imported.ok) throw new Error(imported.error.message);
-  // Without the DC's facts, release 0.5.0 plans in a mode that no cluster has.
+  // A running cluster records which kinds of connections it supports.
   const { cib } = imported.value;
   const facts = { id: 'systole-facts', pairs: [{ name: connectionsFact, value: 'remote guest bundle' }] };
   const configuration = { ...cib.configuration, options: [...cib.configuration.options, facts] };
