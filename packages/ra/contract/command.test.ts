@@ -59,6 +59,17 @@ test('the command gets its directory and environment, and none of the parameters
   await expect.poll(log, patiently).toBe(`${work}|a b|$x y|1 2|\n`);
 });
 
+test('the environment file is parsed, and its warnings contain no values', async () => {
+  writeFileSync(join(work, 'env'), '\uFEFFA = "Xk9\\$m"\na.b=secret\nB=one\\\ntwo\nC="it\'s\nà"\n');
+  const parameters = { command: 'echo "$A|$B|$C"; sleep 60', environment_file: join(work, 'env') };
+  const output = JSON.stringify(
+    await runCommand(agentCommand(context('start', parameters), located, places()), 20_000),
+  );
+  await expect.poll(log, patiently).toBe("Xk9$m|onetwo|it's\nà\n");
+  expect(output).toContain('line 2 of the environment file is ignored');
+  expect(output).not.toMatch(/secret|Xk9/);
+});
+
 test('detached descendants that ignore SIGTERM keep a probe from reporting "stopped", and do not survive a stop', async () => {
   const child = `setsid -f sh -c 'trap "" TERM; echo $$; exec sleep 60'`;
   await act('start', { command: `env -i ${child}; prlimit --locks=5: ${child}` });

@@ -1,27 +1,123 @@
 /**
- * Files of `NAME=value` lines, as systemd's `EnvironmentFile=` reads them: no expansion, and `#` starts a comment only at the start
- * of a line. Node's `parseEnv` would cut a password at its `#`, and skips invalid lines silently.
+ * The parser for files of `NAME=value` lines. It follows the rules for `EnvironmentFile=` in systemd.exec(5): nothing is expanded,
+ * quoted values may span lines, a backslash continues a line, and `#` starts a comment only at the start of a line.
+ *
+ * It differs so that existing files keep their meaning: a byte order mark and `export` are allowed, a value with unbalanced quotes
+ * is taken literally, and a backslash in an unquoted value is kept before a character that never needs escaping, as in `C:\temp`.
  */
 
-export interface ParsedEnvironment {
-  readonly variables: Readonly<Record<string, string>>;
-  /** Line numbers, starting at 1. */
-  readonly invalidLines: readonly number[];
+export interface Assignment {
+  /** The number of its first line, starting at 1. */
+  readonly line: number;
+  readonly name: string;
+  readonly value: string;
+  /** The value as it is written, with its quotes and backslashes. */
+  readonly source: string;
+  /** `unbalanced`: the closing quote is missing, or text follows it. */
+  readonly quoting: 'none' | 'single' | 'double' | 'unbalanced';
 }
 
-const assignment = /^(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|(?!["'“‘])(.*))$/;
+export interface ParsedEnvironment {
+  /** In the order of the file, including those that a later one overrides. */
+  readonly assignments: readonly Assignment[];
+  /** The lines that are neither comments nor assignments to a valid name. They may contain secrets. */
+  readonly ignored: readonly { readonly line: number; readonly text: string }[];
+}
 
-export function parseEnvironment(text: string): ParsedEnvironment {
-  const variables = new Map<string, string>();
-  const invalidLines: number[] = [];
-  for (const [index, raw] of text.split(/\r\n?|\n/).entries()) {
-    const line = raw.trim(); // also removes a byte order mark
-    if (line === '' || /^[#;]/.test(line)) continue;
-    const [, name, doubleQuoted, singleQuoted, plain] = assignment.exec(line) ?? [];
-    if (name === undefined || line.includes('\0') || line.endsWith('\\')) invalidLines.push(index + 1);
-    else variables.set(name, doubleQuoted?.replaceAll(/\\(["\\$`])/g, '$1') ?? singleQuoted ?? plain ?? '');
+type Value = Pick<Assignment, 'value' | 'source' | 'quoting'>;
+
+const emptyLine = /[^\S\n]*(?:[#;][^\n]*)?(?:\n|$)/y;
+const nameAndEquals = /[^\S\n]*(?:export[ \t]+)?([^=\n]*)=[ \t]*/y;
+const restOfLine = /([^\n]*)\n?/y;
+const singleQuoted = /('[^']*')[ \t]*(?:\n|$)/y;
+const doubleQuoted = /("(?:[^"\\]|\\.)*")[ \t]*(?:\n|$)/sy;
+const unquoted = /((?:[ \t]*(?:[^\\ \t\n]|\\.|\\$))*)[ \t]*\n?/sy;
+
+export function parseEnvironment(file: string): ParsedEnvironment {
+  const text = file.replaceAll(/\r\n?/g, '\n');
+  let position = 0;
+  let nextLine = 1;
+  /** Consumes the pattern if it matches here, and returns its group. */
+  const take = (pattern: RegExp): string | undefined => {
+    pattern.lastIndex = position;
+    const match = pattern.exec(text);
+    if (match === null) return undefined;
+    position = pattern.lastIndex;
+    nextLine += match[0].split('\n').length - 1;
+    return match[1] ?? '';
+  };
+  const assignments: Assignment[] = [];
+  const ignored: { line: number; text: string }[] = [];
+  while (position < text.length) {
+    const [line, start] = [nextLine, position];
+    if (take(emptyLine) !== undefined) continue;
+    const name = take(nameAndEquals)?.trimEnd();
+    if (name === undefined) take(restOfLine);
+    const value = name === undefined ? undefined : readValue(text.charAt(position), take);
+    if (name !== undefined && value !== undefined && /^[A-Za-z_]\w*$/.test(name) && !value.source.includes('\0'))
+      assignments.push({ line, name, ...value });
+    else ignored.push({ line, text: text.slice(start, position).trim() });
   }
-  return { variables: Object.fromEntries(variables), invalidLines };
+  return { assignments, ignored };
+}
+
+function readValue(first: string, take: (pattern: RegExp) => string | undefined): Value {
+  const unescape = (escape: string): string => (escape === '\\\n' ? '' : escape.slice(1));
+  if (first !== '"' && first !== "'") {
+    const source = take(unquoted) ?? '';
+    return { source, quoting: 'none', value: source.replaceAll(/\\(?:[\t\n -$&-*;<>?[-^`{-~]|$)/g, unescape) };
+  }
+  const source = take(first === '"' ? doubleQuoted : singleQuoted);
+  if (source === undefined) {
+    const line = (take(restOfLine) ?? '').replace(/[ \t]+$/, '');
+    return { source: line, quoting: 'unbalanced', value: line.replace(/^(["'])(.*)\1$/s, '$2') };
+  }
+  const inner = source.slice(1, -1);
+  if (first === "'") return { source, quoting: 'single', value: inner };
+  return { source, quoting: 'double', value: inner.replaceAll(/\\["\\$`\n]/g, unescape) };
+}
+
+/** For settings, where a probable mistake is reported instead of being passed on. */
+export function checkedEnvironment(text: string): {
+  readonly variables: Readonly<Record<string, string>>;
+  readonly invalidLines: readonly number[];
+} {
+  const { assignments, ignored } = parseEnvironment(text);
+  const isMisquoted = ({ quoting, source }: Assignment): boolean => quoting === 'unbalanced' || /^[“‘]/.test(source);
+  // Backslashes in an unquoted value on one line are literal here, because existing credentials may contain them.
+  const valueOf = ({ quoting, source, value }: Assignment): string =>
+    quoting === 'none' && !source.includes('\n') ? source.trim() : value;
+  return {
+    variables: Object.fromEntries(
+      assignments.filter((one) => !isMisquoted(one)).map((one) => [one.name, valueOf(one)]),
+    ),
+    invalidLines: [...ignored, ...assignments.filter(isMisquoted)].map(({ line }) => line).toSorted((a, b) => a - b),
+  };
+}
+
+/**
+ * Every value that a service may have received from the file, for masking. systemd, Compose and earlier releases of the `command`
+ * agent disagree about backslashes, stray quotes, trailing comments and valid names, and a log shows each line of a value separately.
+ */
+export function possibleValues(text: string): readonly { readonly name: string; readonly value: string }[] {
+  const { assignments, ignored } = parseEnvironment(text);
+  const others = ignored.flatMap(({ text: line }) => {
+    const [, name = '', rest = line] = /^([\w.-]+)[ \t]*[=:](.*)$/s.exec(line) ?? [];
+    return parseEnvironment(`_=${rest}`).assignments.map((one) => ({ ...one, name }));
+  });
+  return [...assignments, ...others].flatMap(({ name, value, source, quoting }) => {
+    const unwrapped = (written: string): string => written.replace(/^(["'])(.*)\1$/s, '$2');
+    const readings = [
+      value,
+      unwrapped(source),
+      unwrapped(source).replaceAll(/\\\n|\\(.)/g, '$1'),
+      ...(quoting === 'double' ? [value.replaceAll(String.raw`\n`, '\n')] : []),
+      ...(quoting === 'none' || quoting === 'unbalanced' ? [unwrapped(source.replace(/[ \t]+#.*/, ''))] : []),
+      ...(quoting === 'unbalanced' ? source.split(/["']/) : []),
+    ];
+    const lines = readings.flatMap((reading) => reading.split(/\\?\n/)).map((part) => part.trim());
+    return [...new Set([value, ...lines])].filter((one) => one !== '').map((one) => ({ name, value: one }));
+  });
 }
 
 export const formatEnvironment = (variables: Readonly<Record<string, string>>): string =>

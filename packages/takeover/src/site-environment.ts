@@ -1,6 +1,6 @@
 /** The variables that Pacemaker passes to agents from its own and sbd's environment files. */
 import { sbdSettingsFiles } from '@systole/api';
-import { parseEnvironment } from '@systole/ra/environment-file';
+import { checkedEnvironment } from '@systole/ra/environment-file';
 
 const files = ['/etc/sysconfig/pacemaker', '/etc/default/pacemaker', ...sbdSettingsFiles];
 
@@ -15,7 +15,7 @@ export interface SiteEnvironment {
 
 /** `textOf` returns an empty string for a missing file. Later files override earlier ones, as in Pacemaker's unit. */
 export function siteEnvironment(textOf: (path: string) => string): SiteEnvironment {
-  const parsed = files.map((path) => ({ path, ...parseEnvironment(textOf(path)) }));
+  const parsed = files.map((path) => ({ path, ...checkedEnvironment(textOf(path)) }));
   const entries = parsed.flatMap(({ variables }) => Object.entries(variables));
   return {
     variables: Object.fromEntries(entries.filter(([name]) => !isPacemakersOwn(name))),

@@ -1,6 +1,6 @@
 /** The `environment_file` setting: variables that the site's agents and webhooks need, such as a proxy or cloud credentials. */
 import { readFileBounded } from '@systole/linux/system/bounded-files';
-import { parseEnvironment } from '@systole/ra/environment-file';
+import { checkedEnvironment } from '@systole/ra/environment-file';
 import { readProxy } from './proxy.ts';
 import type { SettingsFile } from './settings-file.ts';
 
@@ -17,7 +17,7 @@ export function readEnvironmentFile(
     file.refuse(['environment_file'], `cannot be read: ${(error as Error).message}`);
     return {};
   }
-  const { variables, invalidLines } = parseEnvironment(text);
+  const { variables, invalidLines } = checkedEnvironment(text);
   for (const line of invalidLines)
     file.refuse(['environment_file'], `has an invalid line (${path}:${line}); write NAME=value or NAME="value"`);
   for (const protocol of ['http', 'https'] as const) {

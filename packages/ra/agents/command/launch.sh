@@ -7,15 +7,7 @@ _command=$OCF_RESKEY_command _environment=$OCF_RESKEY_environment
 unset LC_ALL $(env | sed -n 's/^\(OCF_[A-Za-z0-9_]*\)=.*/\1/p')
 export LANG="${LANG:-C.UTF-8}"
 
-while read -r _line; do
-	case $_line in '' | [#\;]*) continue ;; esac
-	_line=${_line#export }
-	_value=${_line#*=}
-	case $_value in \"*\" | \'*\') _value=${_value#?} && _value=${_value%?} ;; esac
-	export "${_line%%=*}=$_value"
-done <<END
-$_variables
-END
+eval "$_variables"
 unset _launch _variables
 
 [ -z "$_environment" ] || eval "export $_environment"

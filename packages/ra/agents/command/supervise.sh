@@ -5,12 +5,12 @@
 # privileges have been dropped, by `launch.sh`.
 
 launch() {
-	# The user may have no access to this directory or to the environment file, so both are passed as text.
-	_launch=$(cat "${0%/*}/launch.sh") && _variables=$(tr -d '\r' <"${OCF_RESKEY_environment_file:-/dev/null}") || return
+	# The user may have no access to this directory, so the script is passed as text, like the environment file in `_variables`.
+	_launch=$(cat "${0%/*}/launch.sh") || return
 	IFS=: read -r USER _ uid gid _ HOME _ <<END
 $(getent passwd "${OCF_RESKEY_user:-$(id -u)}")
 END
-	export _launch _variables USER HOME LOGNAME="$USER"
+	export _launch USER HOME LOGNAME="$USER"
 	[ -z "$OCF_RESKEY_user" ] || set -- setpriv --reuid="$uid" --regid="$gid" --init-groups
 	# shellcheck disable=SC2016 # the inner shell expands it
 	"$@" /bin/sh -c 'eval "$_launch"' "$OCF_RESOURCE_INSTANCE"

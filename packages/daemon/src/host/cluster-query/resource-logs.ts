@@ -8,7 +8,7 @@ import { printable } from '@systole/kernel';
 import { readSecrets } from '@systole/linux/processes/secrets';
 import { type AgentPlaces, driverPath } from '@systole/ra';
 import { type LoggingService, loggingServices, type LogSource } from '@systole/status/log-sources';
-import { EnvironmentSecrets } from '../resources/environment-secrets.ts';
+import { EnvironmentSecrets, relatedUnits } from '../resources/environment-secrets.ts';
 import { runFile } from '../runtime/run-file.ts';
 
 /** For each program. Three run in sequence, within the timeout of a cluster query. */
@@ -110,8 +110,7 @@ function timestamped(text: string): Output {
 
 /** A unit such as Debian's `postgresql.service` or a timer only launches the units that do the work. */
 async function withParts(unit: string): Promise<readonly string[]> {
-  const parts = (await showUnit(unit, 'ConsistsOf,Triggers')).replaceAll(/^\w+=/gm, '').match(/\S+/g) ?? [];
-  return [unit, ...parts];
+  return [unit, ...relatedUnits(await showUnit(unit, 'ConsistsOf,Triggers'))];
 }
 
 const showUnit = (unit: string, properties: string): Promise<string> =>

@@ -3,7 +3,7 @@ import { basename, dirname, join, matchesGlob } from 'node:path';
 import { secretsIn, secretVariables } from '@systole/cib';
 import type { EnvironmentSource } from '@systole/kernel';
 import { readdirBounded, readFileBounded } from '@systole/linux/system/bounded-files';
-import { parseEnvironment } from '@systole/ra/environment-file';
+import { possibleValues } from '@systole/ra/environment-file';
 
 /** Returns the output of `systemctl show` for these properties, which is empty if systemd does not respond. */
 export type ShowUnit = (unit: string, properties: string) => Promise<string>;
@@ -26,14 +26,19 @@ export class EnvironmentSecrets {
     return secrets;
   }
 
-  async #ofUnit(unit: string): Promise<readonly string[]> {
-    const shown = await this.#showUnit(unit, 'Environment,EnvironmentFiles');
+  /** Includes the unit's parts and the service that it triggers, because their output is shown with its own. */
+  async #ofUnit(unit: string, visited = new Set([unit])): Promise<readonly string[]> {
+    const shown = await this.#showUnit(unit, 'Environment,EnvironmentFiles,ConsistsOf,BoundBy,Triggers');
+    const related = new Set(relatedUnits(shown)).difference(visited);
+    for (const name of related) visited.add(name);
+    const inherited = await Promise.all([...related].map((name) => this.#ofUnit(name, visited)));
     const patterns = [...shown.matchAll(/^EnvironmentFiles=(.+) \(ignore_errors=\w+\)$/gm)].map(
       ([, path = '']) => path,
     );
     // Every user can read `Environment=`, so only its passwords are masked.
     const inline = /^Environment=(.*)$/m.exec(shown)?.[1]?.match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? [];
     return [
+      ...inherited.flat(),
       ...patterns.flatMap(filesMatching).flatMap((path) => secretsInFile(path, unit)),
       ...inline.flatMap((assignment) => {
         const [, name = '', value = ''] = /^"?(\w+)=(.*?)"?$/.exec(assignment) ?? [];
@@ -42,6 +47,12 @@ export class EnvironmentSecrets {
     ];
   }
 }
+
+/** The units in the output of `systemctl show`, which quotes a name that contains an escape sequence. */
+export const relatedUnits = (shown: string): readonly string[] =>
+  [...shown.matchAll(/^(?:ConsistsOf|BoundBy|Triggers)=(.+)$/gm)].flatMap(([, names = '']) =>
+    names.replaceAll('"', '').replaceAll('\\\\', '\\').split(' '),
+  );
 
 /** For each file or unit. It limits the memory that a file with rotating credentials can take. */
 const rememberedMax = 1000;
@@ -56,19 +67,11 @@ function filesMatching(pattern: string): readonly string[] {
 }
 
 const secretsInFile = (path: string, unit: string): readonly string[] =>
-  unlessUnreadable(() => {
-    // Each line is parsed separately, so that a value is found even if a later line overrides it.
-    const lines = readFileBounded(path).toString().replaceAll('\\\n', '').split('\n');
-    return lines.flatMap((line) => {
-      const { variables, invalidLines } = parseEnvironment(line);
-      // It may be part of a quoted value with several lines, such as a private key.
-      const part = line
-        .replace(/^\w+=["']/, '')
-        .trim()
-        .replace(/["']$/, '');
-      return secretVariables(invalidLines.length === 0 ? variables : { part }, unit);
-    });
-  });
+  unlessUnreadable(() =>
+    possibleValues(readFileBounded(path).toString()).flatMap(({ name, value }) =>
+      secretVariables({ [name]: value }, unit),
+    ),
+  );
 
 /** The service could not have read the file either. */
 function unlessUnreadable(read: () => readonly string[]): readonly string[] {

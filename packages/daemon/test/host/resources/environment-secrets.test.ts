@@ -14,8 +14,26 @@ EnvironmentFiles=${directory}/*.env (ignore_errors=no)
 EnvironmentFiles=${directory}/missing (ignore_errors=yes)
 `;
   const secrets = new EnvironmentSecrets(() => Promise.resolve(shown));
-  const all = ['first-key-line', 'first-license', 'second-license', 'second/key+line', 'two words'];
+  const all = [
+    'first-key-line',
+    'first-key-line\nsecond/key+line',
+    'first-license',
+    'second-license',
+    'second/key+line',
+    'two words',
+  ];
   expect((await secrets.of({ unit: 'shop.service' })).toSorted()).toEqual(all);
   rmSync(directory, { recursive: true });
   expect((await secrets.of({ unit: 'shop.service' })).toSorted()).toEqual(all);
+});
+
+test("includes the service that a timer triggers, and a target's parts at any depth", async () => {
+  const units: Readonly<Record<string, string>> = {
+    'app.target': 'ConsistsOf=report.timer "web\\\\x2da.service"\n',
+    'report.timer': 'Triggers=report.service\n',
+    'report.service': 'Environment=PASSWORD=of-the-job\nBoundBy=app.target\n',
+    'web\\x2da.service': 'Environment=PASSWORD=of-the-server\n',
+  };
+  const secrets = new EnvironmentSecrets((unit) => Promise.resolve(units[unit] ?? ''));
+  expect((await secrets.of({ unit: 'app.target' })).toSorted()).toEqual(['of-the-job', 'of-the-server']);
 });

@@ -1,0 +1,19 @@
+/** Converts the environment file on standard input to shell commands. Warnings never quote a line, which may hold a secret. */
+import { readFileSync } from 'node:fs';
+import process from 'node:process';
+import { parseEnvironment } from '../../src/environment-file.ts';
+
+const warn = (line: number, text: string): void =>
+  void process.stderr.write(`warning: line ${line} of the environment file ${text}\n`);
+
+// Latin-1 preserves every byte, whatever the file's encoding is.
+const { assignments, ignored } = parseEnvironment(readFileSync(0, 'latin1').replace(/^\u00EF\u00BB\u00BF/, ''));
+for (const { line } of ignored)
+  warn(line, 'is ignored: expected NAME=VALUE, with only letters, digits and _ in the name');
+for (const { line, source, value, quoting } of assignments) {
+  if (quoting === 'unbalanced') warn(line, 'has unbalanced quotes, so its value is taken literally');
+  else if (source.replaceAll('\\\n', '').split('\\').length > value.split('\\').length)
+    warn(line, 'has a backslash that is removed as an escape character; to keep it, put the value in single quotes');
+}
+const commands = assignments.map(({ name, value }) => `export ${name}='${value.replaceAll("'", String.raw`'\''`)}'\n`);
+process.stdout.write(commands.join(''), 'latin1');
