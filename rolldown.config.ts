@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { type BuildOptions, defineConfig, type Plugin } from 'rolldown';
 import { shellBuilds } from './packages/cli/start/build.ts';
 import { pageBuild, pagePackages } from './packages/console/page/build.ts';
+import { launcher } from './packaging/launcher.ts';
 import { bundledLicenses } from './packaging/licenses.ts';
 import { buildVersion } from './packaging/version.ts';
 
@@ -35,6 +36,7 @@ const entries = {
  */
 const standalone = {
   'packages/ra/agents/check/resource-check': 'packages/ra/agents/check/resource-check.ts',
+  'packages/ra/agents/command/read-environment': 'packages/ra/agents/command/read-environment.ts',
   'packages/ra/agents/check/nfs-check': 'packages/ra/agents/check/nfs-check.ts',
   'packages/daemon/src/answers-process': 'packages/daemon/src/host/answers/answers-process.ts',
   'packages/daemon/src/watch-thread': 'packages/daemon/src/host/disk/watch-thread.ts',
@@ -63,22 +65,16 @@ const programs = {
 
 /** The daemon's environment and Node.js options, which the first line of its source launcher defines. */
 const [, daemonEnvironment, daemonOptions] =
-  /^#!\/usr\/bin\/env -S (.+) node (.+)$/mu.exec(
+  /^#!\/usr\/bin\/env -S (.+) node (.+) --$/mu.exec(
     readFileSync(join(import.meta.dirname, 'packages/daemon/bin/systoled.js'), 'utf8'),
   ) ?? [];
 if (daemonOptions === undefined) throw new Error('cannot read the options in packages/daemon/bin/systoled.js');
 
-/**
- * A shebang line portably takes only one argument, so the file starts as a shell script whose second line is a no-op in JavaScript.
- * `packaging/npm/launch` sources it with the two variables set, to select the bundled Node.js.
- */
-const startThroughShell = (environment = '', options = ''): string =>
-  `#!/bin/sh\n':' //; SYSTOLE_OPEN_FILES=$(ulimit -Sn) ${environment} exec "\${systole_node:-node}" ${options} "\${systole_script:-$0}" "$@"`;
-
-/** The programs that run agents. They record the open-file limit for them, before Node.js raises it. */
+/** The programs that run agents record the open-file limit for them, before Node.js raises it. */
+const recordOpenFiles = 'SYSTOLE_OPEN_FILES=$(ulimit -Sn)';
 const launchers: Readonly<Record<string, string>> = {
-  systoled: startThroughShell(daemonEnvironment, daemonOptions),
-  'systole-remote': startThroughShell(),
+  systoled: launcher(`${recordOpenFiles} ${daemonEnvironment}`, daemonOptions),
+  'systole-remote': launcher(recordOpenFiles),
 };
 
 /** Files that are copied unchanged. */
@@ -160,7 +156,7 @@ const assemble: Plugin = {
     writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
     for (const [name, statement] of Object.entries(programs)) {
       const file = join(dist, 'bin', name);
-      const start = launchers[name] ?? '#!/usr/bin/env node';
+      const start = launchers[name] ?? launcher();
       writeFileSync(file, `${start}\n${statement}\n`);
       chmodSync(file, 0o755);
     }

@@ -107,7 +107,7 @@ function programs(tree: string, { units }: InstallDirectories): void {
   copy(tree, 'dist/package.json', `${home}/package.json`);
   for (const name of commands) {
     const program = readFileSync(join(dist, 'bin', name), 'utf8');
-    const text = program.replace(/(?<=^#!)\/usr\/bin\/env node|(?<=\$\{systole_node:-)node/mu, `${home}/bin/node`);
+    const text = program.replace(/(?<=\$\{systole_node:-)node/u, `${home}/bin/node`);
     if (text === program) throw new Error(`cannot find where dist/bin/${name} starts Node.js`);
     writeFileSync(at(tree, `${home}/bin/${name}`), text, { mode: 0o755 });
   }

@@ -1,4 +1,4 @@
-#!/usr/bin/env node
+#!/usr/bin/env -S node --
 // Starts the program that sends alerts from its sources; see ../../cli/bin/launch.js.
 import { launch } from '../../cli/bin/launch.js';
 

@@ -65,7 +65,7 @@ run_offline() {
 		[ ! -x "$node" ] || break
 	done
 	printf '\r\n'
-	printf '%s' "$body" | "$node" "$program"
+	printf '%s' "$body" | "$node" -- "$program"
 }
 
 # Runs the command on an export of the shell's shadow copy, and imports the configuration again if it has changed.

@@ -66,15 +66,20 @@ function runOnDisks(disks: readonly string[], command: object): Promise<readonly
       (disk) =>
         new Promise<Found>((resolve) => {
           const options = { timeout: ANSWER_MS, killSignal: 'SIGKILL', maxBuffer: 1024 * 1024 } as const;
-          execFile(process.execPath, [program, disk, JSON.stringify(command)], options, (error, stdout, stderr) => {
-            if (error === null) resolve({ disk, ...(JSON.parse(stdout) as object) });
-            else
-              resolve({
-                disk,
-                problem: stderr.trim() === '' ? `no response within ${ANSWER_MS} ms` : stderr.trim(),
-                ...(error.code === uninitializedStatus ? { isUninitialized: true } : {}),
-              });
-          });
+          execFile(
+            process.execPath,
+            ['--', program, disk, JSON.stringify(command)],
+            options,
+            (error, stdout, stderr) => {
+              if (error === null) resolve({ disk, ...(JSON.parse(stdout) as object) });
+              else
+                resolve({
+                  disk,
+                  problem: stderr.trim() === '' ? `no response within ${ANSWER_MS} ms` : stderr.trim(),
+                  ...(error.code === uninitializedStatus ? { isUninitialized: true } : {}),
+                });
+            },
+          );
         }),
     ),
   );

@@ -42,7 +42,7 @@ export function replicaPlaces(
   const sockets = join(run, 'bundles');
   return {
     sockets,
-    starter: [process.execPath, ownProgram(packages, 'start-replica'), runtimesIn(state), sockets],
+    starter: [process.execPath, '--', ownProgram(packages, 'start-replica'), runtimesIn(state), sockets],
   };
 }
 

@@ -156,7 +156,7 @@ export async function serveFromInput(admit: Admit): Promise<void> {
 
 /** Starts the background process. The secrets go through a pipe, so they do not appear in the process list. */
 export async function startOffer(offer: Offer, globalOptions: readonly string[] = []): Promise<void> {
-  const child = spawn(process.execPath, [process.argv[1] ?? '', ...globalOptions, 'cluster', 'serve-token'], {
+  const child = spawn(process.execPath, ['--', process.argv[1] ?? '', ...globalOptions, 'cluster', 'serve-token'], {
     detached: true,
     stdio: ['pipe', 'pipe', 'ignore'],
   });

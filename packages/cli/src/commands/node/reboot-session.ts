@@ -74,6 +74,7 @@ export async function followWorker(context: Context, args: readonly string[]): P
   const [program = '', ...words] = [
     ...(spawnSync('systemd-run', [...SCOPE, 'true']).status === 0 ? ['systemd-run', ...SCOPE] : []),
     process.execPath,
+    '--',
     ...process.argv.slice(1, 2),
     ...(socket === undefined ? [] : ['--socket', socket]),
     ...(config === undefined ? [] : ['--config', config]),

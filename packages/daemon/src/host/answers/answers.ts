@@ -153,7 +153,7 @@ export class Answers {
 
   #start(): ChildProcess {
     const child = fork(fileURLToPath(program), [JSON.stringify(this.#places)], {
-      execArgv: [`--max-old-space-size=${memoryMaxMb}`],
+      execArgv: [`--max-old-space-size=${memoryMaxMb}`, '--'],
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });

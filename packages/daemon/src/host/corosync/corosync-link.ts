@@ -63,7 +63,7 @@ export class CorosyncLink {
   #start(): void {
     const { group, isRealtime } = this.#settings;
     const program = new URL('./corosync-process.ts', import.meta.url).pathname;
-    const args = ['--single-threaded', program, group, ...(isRealtime ? ['realtime'] : [])];
+    const args = ['--single-threaded', '--', program, group, ...(isRealtime ? ['realtime'] : [])];
     const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
     const frames = new FrameReader((kind, body) => this.#handle(parseEventFrame(kind, body)));
     child.stdout.on('data', (bytes: Buffer) => frames.read(bytes));

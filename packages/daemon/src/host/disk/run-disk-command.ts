@@ -36,7 +36,7 @@ function runOnDisk(program: URL, disk: string, command: DiskCommand): Promise<Di
     let late = setTimeout(() => giveUp(`was not accessed within ${beginMs} ms: this machine is overloaded`), beginMs);
     const child = execFile(
       process.execPath,
-      [fileURLToPath(program), disk, JSON.stringify(command)],
+      ['--', fileURLToPath(program), disk, JSON.stringify(command)],
       { maxBuffer: 1024 * 1024 },
       (error, stdout, stderr) => {
         clearTimeout(late);
