@@ -35,6 +35,7 @@ const entries = {
  * chunk would be parsed, run and kept in memory once more by every thread that needs a part of it.
  */
 const standalone = {
+  'packages/cli/src/task': 'packages/cli/src/task.ts',
   'packages/ra/agents/check/resource-check': 'packages/ra/agents/check/resource-check.ts',
   'packages/ra/agents/command/read-environment': 'packages/ra/agents/command/read-environment.ts',
   'packages/ra/agents/check/nfs-check': 'packages/ra/agents/check/nfs-check.ts',

@@ -358,6 +358,7 @@ export const queries = {
   },
   likeness: { what: 'likeness' },
   directors: { what: 'directors' },
+  replicationLogin: { what: 'replicationLogin', request: { resource: 'pgsql', node: 'n1' } },
   logs: { what: 'logs', resource: 'web', lines: 30 },
   standby: { what: 'standby' },
   events: { what: 'events', since: 1, topic: 'timeline' },

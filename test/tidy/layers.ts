@@ -72,7 +72,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'host/corosync host/quorum-device http/request',
     'http/sessions',
     'host/answers host/disk host/locks host/names',
-    'host/resources host/takeover',
+    'host/resources host/takeover host/tasks',
     'host/announcer',
     'configuration',
     'host/policy host/replica host/storage',

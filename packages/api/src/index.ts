@@ -10,6 +10,7 @@ export * from './console-settings.ts';
 export type * from './incident.ts';
 export type * from './inputs.ts';
 export type * from './load-balancers.ts';
+export * from './replication-login.ts';
 export * from './requests.ts';
 export * from './errors.ts';
 export type { Permission, Route } from './route.ts';

@@ -5,6 +5,7 @@ import { Ajv, type ValidateFunction } from 'ajv';
 import { Type } from 'typebox';
 import { consoleSchemas } from './console-requests.ts';
 import { consoleSettingsSchemas } from './console-settings.ts';
+import { replicationLoginSchema } from './replication-login.ts';
 import { serviceSurveySchema } from './service-survey.ts';
 import { strictObject } from './strict-object.ts';
 import { takeoverSchema } from './takeover.ts';
@@ -270,6 +271,7 @@ export const requestSchemas = {
   rotateKey: strictObject({ without: Type.Optional(Type.Array(name, { maxItems: 32 })) }),
   takeover: takeoverSchema,
   serviceSurvey: serviceSurveySchema,
+  replicationLogin: replicationLoginSchema,
   ...consoleSchemas,
   ...consoleSettingsSchemas,
   empty: strictObject({}),

@@ -46,6 +46,7 @@ import type {
   StatusReport,
   TransitionRow,
 } from './status.ts';
+import type { ReplicationLogin, ReplicationLoginRequest } from './replication-login.ts';
 import type { ServiceSurveyRequest } from './service-survey.ts';
 import type { TakeoverRequest } from './takeover.ts';
 
@@ -462,6 +463,16 @@ export const routes = {
     permission: 'write',
     request: body<ServiceSurveyRequest>('serviceSurvey'),
     response: json<Gathered>(),
+    timeoutMs: gatherTimeoutMs,
+  },
+  fetchReplicationLogin: {
+    method: 'POST',
+    path: '/v1/postgresql/login',
+    summary: "Fetch a PostgreSQL pair's replication password from a member; root only",
+    permission: 'root',
+    action: 'read the replication password',
+    request: body<ReplicationLoginRequest>('replicationLogin'),
+    response: json<ReplicationLogin>(),
     timeoutMs: gatherTimeoutMs,
   },
   takeOver: {

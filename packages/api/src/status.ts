@@ -6,6 +6,7 @@ import type { Incident } from './incident.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
 import type { DirectorReport } from './load-balancers.ts';
 import type { ResourceLog } from './resource-logs.ts';
+import type { ReplicationLogin } from './replication-login.ts';
 import type { ServiceSurvey } from './service-survey.ts';
 import type { TakeoverFacts } from './takeover.ts';
 import type { StandbyReport } from './standby-checks.ts';
@@ -524,6 +525,7 @@ export interface GatheredPart {
   readonly uptimeMs?: number;
   readonly takeover?: TakeoverFacts;
   readonly service?: ServiceSurvey;
+  readonly replicationLogin?: ReplicationLogin;
   readonly remote?: RemoteReach;
   readonly logs?: readonly ResourceLog[];
   readonly directors?: readonly DirectorReport[];

@@ -27,6 +27,7 @@ import {
   reportsDirectors,
   reportsOutages,
   runsHealthChecks,
+  runsTasks,
   sendsFailureOutput,
   sendsResultView,
   sharesAlerts,
@@ -299,6 +300,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get runsHealthChecks(): boolean {
     return this.#agreement.commonFeatureSet >= runsHealthChecks;
+  }
+
+  get runsTasks(): boolean {
+    return this.#agreement.commonFeatureSet >= runsTasks;
   }
 
   get reportsDirectors(): boolean {

@@ -118,3 +118,6 @@ export const tracksRenamedMachines = 13;
 
 /** A reload neither fails as a start does, nor closes a migration (`status/operations.ts`). */
 export const knowsReloads = 13;
+
+/** Members run the tasks of stored procedures, and answer the cluster query for a replication password. */
+export const runsTasks = 14;

@@ -15,6 +15,7 @@ import { clusterHandlers } from './routes/cluster.ts';
 import { fencingHandlers } from './routes/fencing.ts';
 import { historyHandlers } from './routes/history.ts';
 import { networkHandlers } from './routes/network.ts';
+import { postgresqlHandlers } from './routes/postgresql.ts';
 import { resilienceHandlers } from './routes/resilience.ts';
 import { serviceHandlers } from './routes/services.ts';
 
@@ -43,6 +44,7 @@ export function createApp(backend: Backend): App {
     ...agentHandlers(backend),
     ...networkHandlers(backend),
     ...resilienceHandlers(backend),
+    ...postgresqlHandlers(backend),
     ...serviceHandlers,
   } satisfies Omit<Handlers, 'getHealth' | 'isResourceHere'>);
   return app;

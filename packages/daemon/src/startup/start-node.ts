@@ -22,6 +22,7 @@ import { collect } from '../host/cluster-query/collector.ts';
 import { inputDirectory } from '../host/policy/policy-inputs.ts';
 import { fileDigestKey } from '../host/console/derived-secrets.ts';
 import { LocalStandbyChecks } from '../host/readiness/local-standby-checks.ts';
+import { TaskRunner } from '../host/tasks/task-runner.ts';
 import { ServiceSurveyor } from '../host/readiness/service-surveyor.ts';
 import { DiskWatch } from '../host/storage/disk-watch.ts';
 import { saveSettingsRevision } from '../host/storage/settings-revision.ts';
@@ -215,6 +216,7 @@ export async function startNode(
     availabilityFile,
   );
   const surveyor = new ServiceSurveyor(node.self, places);
+  const tasks = new TaskRunner({ ...configuration, packages });
   const daemon = new Daemon({
     node,
     clock: systemClock,
@@ -233,6 +235,7 @@ export async function startNode(
         takeover,
         standbyChecks,
         surveyor,
+        tasks,
         answerConsole: (notice) => consolePeers.answer(notice),
         probeRemote: (wanted) => dialer.probe(wanted),
       }),

@@ -1,8 +1,22 @@
-/** Points the PostgreSQL pairs of earlier releases to automatic rejoin, and to a fencing delay that follows the primary. */
-import { allPrimitives, type Configuration, fenceDevicesIn } from '@systole/cib';
+/** Finds the PostgreSQL pairs, and points those of earlier releases to automatic rejoin. */
+import { allPrimitives, type Configuration, fenceDevicesIn, unconditionalValues } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { type Finding, values } from './finding.ts';
 import { warning } from './violation.ts';
+
+interface PostgresqlPair {
+  /** The primitive. */
+  readonly id: string;
+  readonly nodes: readonly string[];
+  readonly parameters: ReadonlyMap<string, string>;
+}
+
+export const postgresqlPairs = ({ resources }: Configuration): readonly PostgresqlPair[] =>
+  allPrimitives(resources).flatMap(({ id, agent, parameters: sets }) => {
+    if (agent?.provider !== 'systole' || agent.type !== 'pgsql') return [];
+    const parameters = unconditionalValues(sets);
+    return { id, nodes: parameters.get('node_list')?.trim().split(/\s+/) ?? [], parameters };
+  });
 
 export function manualRejoins({ resources }: Configuration): readonly Finding[] {
   const delayed = fenceDevicesIn(resources).filter(

@@ -13,6 +13,7 @@ import type {
   NetworkChange,
   Override,
   SharedSettings,
+  ReplicationLoginRequest,
   ServiceSurveyRequest,
   TakeoverOrder,
 } from '@systole/api';
@@ -126,6 +127,7 @@ export type ClusterQuery =
   | { readonly what: 'events' | 'files' | 'inputs'; readonly since: number; readonly topic?: HistoryTopic }
   | { readonly what: 'logs'; readonly resource: string; readonly lines: number }
   | { readonly what: 'service'; readonly request: ServiceSurveyRequest }
+  | { readonly what: 'replicationLogin'; readonly request: ReplicationLoginRequest }
   | { readonly what: 'input'; readonly transition: string }
   | { readonly what: 'takeover'; readonly orders: readonly TakeoverOrder[] };
 

@@ -9,6 +9,7 @@ import {
   checkRequest,
   type ConsoleNotice,
   logLinesMax,
+  type ReplicationLoginRequest,
   type ServiceSurveyRequest,
   type TakeoverRequest,
 } from '@systole/api';
@@ -38,6 +39,10 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
   }
   if (what === 'service') {
     const checked = checkRequest<ServiceSurveyRequest>('serviceSurvey', request);
+    return checked.ok ? { what, request: checked.value } : undefined;
+  }
+  if (what === 'replicationLogin') {
+    const checked = checkRequest<ReplicationLoginRequest>('replicationLogin', request);
     return checked.ok ? { what, request: checked.value } : undefined;
   }
   if (what === 'console') {

@@ -57,7 +57,7 @@ export function provideUser(server: LocalServer, user: string): string {
       `the role ${user} exists, but its password is unknown; add the line "${entryOf(server, user)}PASSWORD" to ~${server.owner}/.pgpass`,
     );
   }
-  const password = known ?? randomBytes(24).toString('hex');
+  const password = known ?? randomBytes(32).toString('base64url');
   storePassword(server, user, password);
   const attributes = `REPLICATION LOGIN PASSWORD '${scramVerifier(password)}'`;
   query(server, `${exists ? 'ALTER' : 'CREATE'} ROLE ${identifier(user)} ${attributes}`);

@@ -59,16 +59,15 @@ async function createPair(context: Context, cib: Cib, self: string, options: Set
   if (!clusterOption(cib.configuration, 'fencing-enabled'))
     context.remark('warning: fencing is disabled, so a split brain can leave two primaries');
 
-  const password = whileRunning(server, () => {
+  whileRunning(server, () => {
     if (query(server, 'SELECT pg_is_in_recovery()') === 't')
       throw new SystoleError('refused', `the server on ${self} is a standby; run this command on its primary first`);
-    return provideUser(server, pair.user);
+    provideUser(server, pair.user);
   });
   allowConnections(server, pair.user);
   context.remark('the server now accepts password logins from directly connected networks; see pg_hba.conf');
   setDataStatus(draft, pair, self, 'FORCED');
   setDataStatus(draft, pair, peer, 'DISCONNECT');
-  setAttribute(draft, pair, peer, 'setup-password', password);
 
   const wasRunning = isRunning(server);
   stopUnit(server);
@@ -101,12 +100,8 @@ function refuseUnlessItWouldStart(after: Cib, { primitive, self }: Pair): void {
 async function repairPrimary(context: Context, pair: Pair): Promise<string> {
   disableUnit(pair.server);
   await awaitPrimary(context, pair);
-  const password = provideUser(pair.server, pair.user);
+  provideUser(pair.server, pair.user);
   const hasStandby = isCurrent(new Draft((await context.client.cib()).configuration), pair, pair.peer);
-  if (!hasStandby)
-    await changeConfiguration(context, command, (draft) =>
-      setAttribute(draft, pair, pair.peer, 'setup-password', password),
-    );
   return describePrimary(pair, hasStandby);
 }
 
@@ -118,7 +113,11 @@ async function addStandby(context: Context, before: Draft, pair: Pair): Promise<
       'notFound',
       `${server.config} does not exist; install the same PostgreSQL version as on ${peer}`,
     );
-  const password = attributeOf(before, pair, self, 'setup-password') ?? storedPassword(server, user);
+  // Release 0.6.0 passed the password in a node attribute.
+  const password =
+    attributeOf(before, pair, self, 'setup-password') ??
+    (await context.client.fetchReplicationLogin({ resource: pair.primitive.id, node: peer })).password ??
+    storedPassword(server, user);
   if (password === undefined)
     throw new SystoleError('refused', `the replication password is unknown; run this command on ${peer} first`);
   // The agent keeps this record on every node that has been part of the pair.

@@ -22,8 +22,10 @@ import { type ClusterNode, partCharactersMax, type ClusterQuery } from '@systole
 import { runFile } from '../runtime/run-file.ts';
 import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
+import type { TaskRunner } from '../tasks/task-runner.ts';
 import { directorReports } from './director-reports.ts';
 import { nodeProfile, type NodeProfileParts } from './node-profile.ts';
+import { readReplicationLogin } from './replication-login.ts';
 import { resourceLogs } from './resource-logs.ts';
 import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 
@@ -55,6 +57,7 @@ interface CollectorParts {
   readonly takeover: Takeover;
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
   readonly surveyor: { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
+  readonly tasks: Pick<TaskRunner, 'query'>;
   readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;
   readonly probeRemote: (wanted: Extract<ClusterQuery, { what: 'remote' }>) => Promise<RemoteReach>;
 }
@@ -90,6 +93,14 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
         (service) => pack({ service }),
         (error: unknown) => pack({ problem: (error as Error).message }),
       );
+    case 'replicationLogin': {
+      const { resource, node } = question.request;
+      if (node !== parts.node.self) return await pack({});
+      return await readReplicationLogin(parts.tasks, parts.node.cib.configuration, resource, node).then(
+        (replicationLogin) => pack({ replicationLogin }),
+        (error: unknown) => pack({ problem: (error as Error).message }),
+      );
+    }
     case 'console':
       return await pack({ console: await parts.answerConsole(question.notice) });
     case 'remote':

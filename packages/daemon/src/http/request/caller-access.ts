@@ -205,7 +205,7 @@ export class CallerAccess {
         return { type: 'cleanUp', ...defined({ resource, node }) };
       }
       case 'gather':
-        if (['takeover', 'console', 'service'].includes(request.question.what))
+        if (['takeover', 'console', 'service', 'replicationLogin'].includes(request.question.what))
           return { type: 'all', right: 'write', what: describeRequest(request) };
         return { type: 'all', right: 'read', what: describeRequest(request) };
       case 'findDevices':
@@ -267,6 +267,7 @@ function attributed(request: NodeRequest, user: string): NodeRequest {
 
 const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
   service: 'prepare the nodes for a new service',
+  replicationLogin: 'read the replication password',
   events: 'read the events of all nodes',
   files: 'read the files of all nodes',
   inputs: 'list the stored policy engine inputs of all nodes',

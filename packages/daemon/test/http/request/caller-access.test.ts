@@ -108,6 +108,30 @@ describe('ACLs', () => {
     await expect(clientOf('bob').recordMessaging()).rejects.toMatchObject({ code: 'permission' });
   });
 
+  test('give the replication password to root only, and only through its own route', async () => {
+    await enforce({ kind: 'write', xpath: '/cib' });
+    const root = clientOf('root');
+    const { configuration } = await root.cib();
+    const pairs = Object.entries({ pgctl: '/bin/pg_ctl', pgdata: '/data', node_list: 'n1 n2', master_ip: '10.0.0.9' });
+    const server = {
+      kind: 'primitive',
+      id: 'pgsql',
+      agent: { class: 'ocf', provider: 'systole', type: 'pgsql' },
+      parameters: [{ id: 'p', pairs: pairs.map(([name, value]) => ({ id: `p-${name}`, name, value })) }],
+      meta: [],
+      utilization: [],
+      operations: { list: [] },
+    } as const;
+    await root.replace({ ...configuration, resources: [server] }, { override: 'force' });
+    const wanted = { resource: 'pgsql', node: 'n1' };
+    expect(await root.fetchReplicationLogin(wanted)).toMatchObject({ password: 'from-pgpass' });
+    await expect(root.fetchReplicationLogin({ ...wanted, resource: 'web' })).rejects.toThrow('no PostgreSQL server');
+    await expect(clientOf('bob').fetchReplicationLogin(wanted)).rejects.toMatchObject({ code: 'permission' });
+    const query = new URLSearchParams({ what: 'replicationLogin', ...wanted, request: JSON.stringify(wanted) });
+    const headers = { 'x-systole-user': 'bob' };
+    expect((await one.app.request(`${routes.queryMembers.path}?${query.toString()}`, { headers })).status).toBe(400);
+  });
+
   test('enforce the permission that each route declares', async () => {
     const notDenied = async (...permissions: readonly Route['permission'][]): Promise<readonly string[]> => {
       const found: string[] = [];

@@ -1,0 +1,17 @@
+/** Reads this node's replication login for a PostgreSQL pair. */
+import type { ReplicationLogin } from '@systole/api';
+import type { Configuration } from '@systole/cib';
+import { postgresqlPairs } from '@systole/diagnostics/lint/postgresql';
+import type { TaskRunner } from '../tasks/task-runner.ts';
+
+/** @throws Error if the resource has no server on this node, or its files cannot be read. */
+export async function readReplicationLogin(
+  tasks: Pick<TaskRunner, 'query'>,
+  configuration: Configuration,
+  resource: string,
+  self: string,
+): Promise<ReplicationLogin> {
+  const pair = postgresqlPairs(configuration).find(({ id, nodes }) => id === resource && nodes.includes(self));
+  if (pair === undefined) throw new Error(`${resource} has no PostgreSQL server on ${self}`);
+  return await tasks.query({ name: 'postgresql-read-login', values: Object.fromEntries(pair.parameters) });
+}

@@ -1,0 +1,51 @@
+/**
+ * Runs tasks: work on this machine's own files and services that both the shell and the daemon need. Their code is in the
+ * shell's package (`cli/src/task.ts`), and each runs in a process of its own.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import process from 'node:process';
+import { printable } from '@systole/kernel';
+import type { Task } from '@systole/procedures/task';
+import { runFile } from '../runtime/run-file.ts';
+
+/** A query only reads a few files. */
+const queryTimeoutMs = 30_000;
+
+interface TaskPlaces {
+  /** The directory that contains all packages. */
+  readonly packages: string;
+  readonly socket: string;
+  /** The daemon's directory in `/run`. */
+  readonly run: string;
+  readonly state: string;
+}
+
+export class TaskRunner {
+  readonly #places: TaskPlaces;
+
+  constructor(places: TaskPlaces) {
+    this.#places = places;
+  }
+
+  /** Runs a task that only reads. @throws Error with the task's message. */
+  async query<Result>(task: Task): Promise<Result> {
+    return JSON.parse(await this.#run([], task, queryTimeoutMs)) as Result;
+  }
+
+  /** Input and output use pipes, because they may contain secrets. */
+  async #run(prefix: readonly string[], task: Task, timeout: number): Promise<string> {
+    const { packages, socket, state } = this.#places;
+    const script = ['src', 'bin'].map((directory) => join(packages, 'cli', directory, 'task.js')).find(existsSync);
+    const [program, ...args] = [...prefix, process.execPath, script ?? ''];
+    const { PATH, HA_RSCTMP } = process.env;
+    const running = runFile(program, args, { env: { PATH, HA_RSCTMP }, timeout });
+    running.child.stdin?.on('error', () => running.child.kill()).end(JSON.stringify({ task, socket, state }));
+    try {
+      return (await running).stdout;
+    } catch (error) {
+      const { stderr = '', message } = error as Error & { readonly stderr?: string };
+      throw new Error(printable(stderr.trim().replaceAll('\n', '; ') || message), { cause: error });
+    }
+  }
+}
