@@ -1,6 +1,6 @@
 /** Which server `ocf:systole:redis` promotes. The servers are real, each on its own loopback address; the cluster is scripts. */
 import { once } from 'node:events';
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -29,6 +29,8 @@ test.each([
   ['the newest snapshot after a cold start', 'a b c', 'a 5 110 snapshot, b 5 130 snapshot, c 0 0 snapshot', 'b'],
   ["the primary's log after a cold start", 'a b c', 'a 5 110 aof, b 5 130 aof, c 5 120 aof', 'a'],
   ['the server that has data at the first start', '', 'a 0 0 snapshot, b 0 7 snapshot, c 0 0 snapshot', 'b'],
+  ['no empty server at the first start, while another is missing', '', 'b 0 0 snapshot, c 0 0 snapshot', ''],
+  ['no server with data at the first start, while another is missing', '', 'a 0 7 snapshot, b 0 0 snapshot', ''],
 ])('the election chooses %s', async (_name, members, servers, expected) => {
   const lines = servers.split(', ');
   const record = members === '' ? '-v term=0 -v floor=0' : '-v term=5 -v floor=100';
@@ -38,6 +40,25 @@ test.each([
     if (term !== 'loading' && (await run(['sh', '-c', script, 'sh', lines.join('\n'), members, node])) === '')
       chosen.push(node);
   expect(chosen.join(' ')).toBe(expected);
+});
+
+/** The primary's ID is `new`. It took over from `old` after offset 200. */
+test.each([
+  ['no data', 'other 0 0 snapshot', 0, 'replace'],
+  ['data that this primary wrote', 'new 5 900 aof', 1, 'replace'],
+  ['data from before the failover', 'old 4 200 memory', 1, 'replace'],
+  ['writes that the primary never received', 'old 4 201 memory', 1, 'writes'],
+  ['an append-only file that may be ahead of its recorded offset', 'old 4 100 aof', 1, 'writes'],
+  ['data of an earlier primary', 'older 3 100 snapshot', 1, 'writes'],
+  ['data from before the cluster', 'other 0 7 snapshot', 1, 'dataset'],
+])('before it follows a primary, a server judges %s', async (_name, position, keys, verdict) => {
+  const values = ['id', 'term', 'offset', 'source'].map((name, index) => `-v ${name}=${position.split(' ')[index]}`);
+  const judge = (info: string): Promise<string> =>
+    run(['sh', '-c', `printf '${info}' | awk -f ${agents}/redis/keep.awk -v keys=${keys} ${values.join(' ')}`]);
+  const info = 'master_replid:new123\r\nmaster_replid2:old123\r\nsecond_repl_offset:201\r\n';
+  expect((await judge(info)).trim()).toBe(verdict);
+  // Nothing is proven to be on a primary that does not respond.
+  expect((await judge('')).trim() === 'replace').toBe(keys === 0);
 });
 
 /** Keeps each attribute in the file NAME@NODE. */
@@ -59,9 +80,11 @@ const password = 'se "cret';
 class Pair {
   readonly work = mkdtempSync(join(tmpdir(), 'systole-redis-'));
   #port = 0;
+  #login: readonly string[] = [];
 
-  static async open(shell: string, settings: string): Promise<Pair> {
+  static async open(shell: string, settings: string, login: readonly string[] = []): Promise<Pair> {
     const pair = new Pair();
+    pair.#login = login;
     const { work } = pair;
     const daemon = createServer().listen(join(work, 'socket'));
     const spare = createServer().listen(0, a);
@@ -108,7 +131,7 @@ class Pair {
 
   async redis(node: string, ...words: readonly string[]): Promise<string> {
     const environment = { PATH: '/usr/bin:/bin', REDISCLI_AUTH: password };
-    return (await tryRun(['redis-cli', '-h', node, '-p', String(this.#port), ...words], { environment })).stdout.trim();
+    return (await tryRun(['redis-cli', '-h', node, '-p', String(this.#port), ...this.#login, ...words], { environment })).stdout.trim();
   }
 
   attribute(name: string, node: string): string {
@@ -123,6 +146,15 @@ class Pair {
       return holds();
     };
     await until(String(holds), step, 60_000, 100);
+  }
+
+  /** Leaves a snapshot with these keys, as a server from before the cluster would. */
+  async seed(node: string, ...keys: readonly string[]): Promise<void> {
+    const server = tryRun(['redis-server', join(this.work, `${node}.conf`), '--appendonly', 'no']);
+    await until('it responds', async () => (await this.redis(node, 'PING')) === 'PONG', 30_000);
+    for (const key of keys) await this.redis(node, 'SET', key, '1');
+    await this.redis(node, 'SHUTDOWN', 'SAVE');
+    await server;
   }
 
   async replicate(): Promise<void> {
@@ -194,9 +226,50 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
     expect([await pair.redis(b, 'GET', 'old'), pair.attribute('db-data-status', b)]).toEqual(['1', '']);
   });
 
+  test('holds back writes while it waits for the replica in a planned move', async () => {
+    const pair = await Pair.open('dash', '');
+    await pair.replicate();
+    const replica = Number(/process_id:(\d+)/.exec(await pair.redis(b, 'INFO', 'server'))?.[1]);
+    process.kill(replica, 'SIGSTOP');
+    await pair.redis(a, 'SET', 'unconfirmed', '1');
+    await pair.redis(a, 'CONFIG', 'RESETSTAT');
+    const demotion = pair.must(a, 'demote');
+    const infoCalls = async () => Number(/cmdstat_info:calls=(\d+)/.exec(await pair.redis(a, 'INFO', 'commandstats'))?.[1]);
+    let own = 0;
+    await until('the agent waits', async () => (await infoCalls()) - own++ >= 3, 30_000);
+    const reply = await pair.redis(a, 'SET', 'late', '1');
+    process.kill(replica, 'SIGCONT');
+    await demotion;
+    expect(reply).toContain('READONLY');
+  });
+
+  test('waits for all servers at first, loads their snapshots despite appendonly, and keeps the data that loses', async () => {
+    const pair = await Pair.open('dash', 'appendonly yes');
+    await pair.seed(a, 'one', 'two');
+    await pair.seed(b, 'other');
+    const snapshot = readFileSync(join(pair.work, b, 'dump.rdb'));
+    await pair.must(b, 'start');
+    expect((await pair.act(b, 'promote')).stderr).toContain('waiting for all 2 servers');
+    await pair.replicate();
+    expect([await pair.redis(b, 'GET', 'two'), await pair.redis(b, 'GET', 'other')]).toEqual(['1', '']);
+    expect(await pair.redis(a, 'INFO', 'persistence')).toContain('aof_enabled:1');
+    expect(globSync(`${pair.work}/*/systole-kept-*/dump.rdb`).map((file) => readFileSync(file))).toEqual([snapshot]);
+  });
+
+  test('works without the default user, and saves its data although SHUTDOWN is disabled', async () => {
+    const user = `masteruser admin\nuser admin on ${JSON.stringify(`>${password}`)} ~* &* +@all\nuser default off`;
+    const pair = await Pair.open('dash', `rename-command SHUTDOWN ""\n${user}`, ['--user', 'admin']);
+    await pair.replicate();
+    await pair.redis(a, 'SET', 'last', '1');
+    await pair.must(a, 'stop', 'start');
+    expect(await pair.redis(a, 'GET', 'last')).toBe('1');
+  });
+
   test('reports refused writes and a rejected password without a restart, and reveals no password', async () => {
     const pair = await Pair.open('dash', '');
+    await pair.must(b, 'start');
     await pair.must(a, 'start', 'promote');
+    await pair.must(b, 'stop');
     await pair.redis(a, 'CONFIG', 'SET', 'maxmemory', '1');
     expect(await pair.act(a, 'monitor')).toMatchObject({
       code: 191,

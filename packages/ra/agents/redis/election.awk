@@ -45,6 +45,9 @@ END {
 		if (!is_covered(nodes[i]) && is_ahead(nodes[i], self)) refuse(nodes[i] " has newer data")
 	if (sources[self] == "memory") exit
 	if (loading != "") refuse("waiting for " loading " to load its data, which may be newer")
+	# Before the first promotion, nothing is known about the data of a server that has not started.
+	if (!size && count < expected + 0)
+		refuse("waiting for all " expected " servers before the first promotion; only " count " of them started, and another may have data")
 	for (i = 1; i <= size; i++)
 		if (sources[list[i]] == "") refuse("waiting for " list[i] ", which may have newer data")
 	has_lost_data = terms[self] < term + 0 || offsets[self] < floor + 0

@@ -155,10 +155,13 @@ vote() {
 		if is_promotion_forced; then set_score $primary_score; else set_score $replica_score; fi
 	else
 		set_score -INFINITY
+		override="systole node attribute $self set $name-data-status FORCED"
 		case $objection in
 		*'to load its data'*) report_replication catching-up '' "$objection" ;;
+		*'first promotion'*)
+			report_replication catching-up '' "$objection. If fewer nodes run Redis, set clone-max. To use this server's data, run: $override"
+			;;
 		'it was not in sync'* | 'it has restarted'* | waiting*)
-			override="systole node attribute $self set $name-data-status FORCED"
 			report_replication broken '' "$objection; if the newer data is permanently lost, run: $override"
 			;;
 		*) report_replication catching-up '' "$objection" ;;
@@ -170,6 +173,11 @@ vote() {
 follow() {
 	read_clock
 	if [ -z "$loading" ] && { [ "$upstream" != "$primary" ] || [ ! -e "$runtime/following" ]; }; then
+		if ! keep_own_data; then
+			report_replication broken '' "$objection"
+			set_score -INFINITY
+			return
+		fi
 		order REPLICAOF "$primary" "$port" && echo "$now_ms" >"$runtime/following" || return
 		for _ in 1 2 3 4 5; do
 			read_info || return
@@ -181,6 +189,7 @@ follow() {
 	end_forced_promotion
 	if [ "$link" = up ]; then
 		: >"$runtime/synchronized"
+		[ ! -e "$runtime/kept" ] || rm "$runtime/kept"
 		remember_position
 	fi
 	# An idle primary sends a ping every 10 s.
@@ -222,11 +231,13 @@ link_failure() {
 
 # What a replica does in each monitor and notification.
 tend_replica() {
+	resume_aof
 	if [ -n "$primary" ] && ! { [ -n "$loading" ] && [ ! -e "$runtime/following" ]; }; then follow; else enter_election && vote; fi
 }
 
 # A replica is in sync if, within max_lag, it had confirmed everything that the primary had at the monitor before.
 tend_primary() {
+	resume_aof
 	[ "$own_position" = primary ] || publish primary
 	set_score $primary_score
 	read_clock

@@ -16,7 +16,7 @@ newline='
 settings_in() {
 	awk '
 		{ name = tolower($1); sub(/^[ \t]*[^ \t]+[ \t]*/, ""); sub(/[ \t\r]+$/, "") }
-		name !~ /^(include|port|bind|unixsocket|dir|logfile|requirepass)$/ { next }
+		name !~ /^(include|port|bind|unixsocket|dir|logfile|requirepass|masteruser|masterauth|dbfilename|append(only|filename|dirname))$/ { next }
 		/^\047.*\047$/ { $0 = substr($0, 2, length - 2); gsub(/\\\047/, "\047"); print name, $0; next }
 		/^".*"$/ {
 			for (rest = substr($0, 2, length - 2); at = index(rest, "\\"); rest = substr(rest, at + 2))
@@ -33,7 +33,8 @@ settings_in() {
 }
 
 read_settings() {
-	port=6379 host=127.0.0.1 unixsocket='' data=/var/lib/redis logfile='' password=''
+	port=6379 host=127.0.0.1 unixsocket='' data=/var/lib/redis logfile='' password='' username=${OCF_RESKEY_username:-}
+	replication_user='' replication_password='' wants_aof='' snapshot_file=dump.rdb aof_file=appendonly.aof aof_directory=appendonlydir
 	[ -r "$config" ] || return
 	while IFS= read -r line; do
 		value=${line#* }
@@ -44,6 +45,12 @@ read_settings() {
 		dir\ /*) data=$value ;;
 		logfile\ *) logfile=$value ;;
 		requirepass\ *) password=$value ;;
+		masteruser\ *) replication_user=$value ;;
+		masterauth\ *) replication_password=$value ;;
+		dbfilename\ *) snapshot_file=$value ;;
+		appendonly\ *) wants_aof=${value#[Nn][Oo]} ;;
+		appendfilename\ *) aof_file=$value ;;
+		appenddirname\ *) aof_directory=$value ;;
 		esac
 	done <<END
 $(settings_in "$config")
@@ -55,6 +62,15 @@ END
 
 # query COMMAND...: sets `reply`, which may be an error message. Fails if the server does not respond.
 query() {
+	query_once "$@" || return
+	# If the default user is disabled, the only login in the configuration is the one for replication.
+	case $reply in NOAUTH*) [ -z "$username" ] && [ -n "$replication_user" ] || return 0 ;; *) return 0 ;; esac
+	username=$replication_user password=$replication_password
+	query_once "$@"
+}
+
+query_once() {
+	[ -z "$username" ] || set -- --user "$username" "$@"
 	if [ -n "$unixsocket" ]; then set -- -s "$unixsocket" "$@"; else set -- -h "$host" -p "$port" "$@"; fi
 	reply=$(
 		# Arguments are visible to all users, whereas the environment is not.
@@ -120,9 +136,22 @@ as_user() {
 launch() {
 	set -- "$server_program" "$config" --daemonize no --supervised no --pidfile '' --replicaof 127.0.0.1 0 \
 		--replica-read-only yes --replica-announce-ip "$1" --replica-announce-port "$port" --repl-backlog-ttl 0
+	# With appendonly, Redis ignores its snapshot and starts empty, even if there is no append-only file yet.
+	if [ -n "$wants_aof" ] && [ -s "$data/$snapshot_file" ] && [ ! -e "$data/$aof_directory/$aof_file.manifest" ] && [ ! -e "$data/$aof_file" ]; then
+		: >"$runtime/without-aof"
+		set -- "$@" --appendonly no
+	fi
+	# The packaged unit creates this directory at each start.
+	case $unixsocket in /run/*/* | /var/run/*/*) [ -d "${unixsocket%/*}" ] || install -d -o "$user" "${unixsocket%/*}" || return ;; esac
 	[ "$(id -un)" = "$user" ] || set -- setpriv --reuid="$user" --regid="$(id -g "$user")" --init-groups "$@"
 	# shellcheck disable=SC3045 # dash, bash and BusyBox have these options
 	(umask 007 && ulimit -n "$(ulimit -Hn)" && cd / && unset OCF_RESKEY_password && start_background "$pidfile" "$runtime/output" "$@")
+}
+
+# Writes the first append-only file, once the snapshot is loaded.
+resume_aof() {
+	[ -e "$runtime/without-aof" ] && [ -z "$loading" ] || return 0
+	order CONFIG SET appendonly yes && rm "$runtime/without-aof"
 }
 
 # logged PATTERN: prints the most recent warning in the log that matches, without its timestamp.
