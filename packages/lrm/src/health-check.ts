@@ -7,6 +7,7 @@ import {
   executionStatus,
   exitCode,
   exitReason,
+  formatAgentName,
   type HealthCheck,
 } from '@systole/ra';
 import { checkFailureReason } from '@systole/ra/health-check-reasons';
@@ -16,6 +17,10 @@ import type { CheckFailure, ResourceState } from './resource.ts';
 import { isStart } from './started-with.ts';
 
 export const checkTarget = ({ meta }: Execute): string | undefined => meta[healthCheckMeta.target];
+
+/** Checks that report what an agent does not. They follow the monitors of a resource without a check, and never cause a recovery. */
+const reportingChecks: ReadonlyMap<string, string> = new Map([['ocf:linbit:drbd', 'check-drbd']]);
+const reportingTimeoutMs = 10_000;
 
 /** Reads one of the durations in `healthCheckMeta`. */
 export function checkDuration(
@@ -35,15 +40,17 @@ export function checkAfter(
   result: AgentResult,
   startedWith: StartedWith | undefined,
 ): HealthCheck | undefined {
-  const target = checkTarget(run);
+  const configured = checkTarget(run);
+  const target = configured ?? reportingChecks.get(formatAgentName(run.agent));
   if (target === undefined || !hasSucceeded(result, run.expectedExitCode)) return undefined;
-  const waits = isStart(run) || (run.operation === 'promote' && startedWith?.isUnhealthy !== true);
+  const activates = isStart(run) || (run.operation === 'promote' && startedWith?.isUnhealthy !== true);
+  const waits = activates && configured !== undefined;
   const monitors = run.operation === 'monitor' && run.intervalMs > 0 && run.expectedExitCode !== exitCode.notRunning;
   if (!waits && !monitors) return undefined;
   const isPromoted = run.operation === 'promote' || run.expectedExitCode === exitCode.promoted;
   return {
     target,
-    timeoutMs: Number(run.meta[healthCheckMeta.timeoutMs]),
+    timeoutMs: Number(run.meta[healthCheckMeta.timeoutMs] ?? reportingTimeoutMs),
     waits,
     isPromoted,
     ...defined({ waitMs: checkDuration(run, 'waitMs') }),
@@ -83,6 +90,7 @@ export function checkedResult(
   if (outcome.type !== 'timedOut' && !Object.values(checkExitCode).some((one) => one === code))
     return warn(`the health check could not run: ${reason}`);
   if (code === checkExitCode.degraded) return warn(reason);
+  if (checkTarget(run) === undefined) return warn(`the replication state is unknown: ${reason}`);
   const text = checkFailureReason(reason);
   if (startedWith?.isUnhealthy === true) return warn(text);
   if (!isEnforced(run, startedWith))

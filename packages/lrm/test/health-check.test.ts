@@ -182,3 +182,14 @@ describe('a start whose check does not pass', () => {
     expect(endedOf(host.finish('web', 0))).toMatchObject([{ hasSucceeded: true }]);
   });
 });
+
+test("DRBD's replication is checked by default, after monitors only, and never causes a recovery", () => {
+  const agent = { class: 'ocf', provider: 'linbit', type: 'drbd' };
+  const host = new VirtualHost();
+  host.give(execute('start', { agent }));
+  expect(endedOf(host.finish('web', 0))).toMatchObject([{ hasSucceeded: true }]);
+  host.give(execute('monitor', { agent, intervalMs: 10_000 }));
+  host.finish('web', 0);
+  expect(host.processOf('web').stdin).toContain('"target":"check-drbd"');
+  expect(endedOf(host.finish('web', checkExitCode.failed))).toMatchObject([{ record: { exitCode: 190 } }]);
+});
