@@ -23,6 +23,7 @@ import { interrupt, onInterrupt } from '../../shell/interrupt.ts';
 import { withoutWaiting } from '../../shell/operations.ts';
 import { definitionOf, differingConfiguration } from './definition.ts';
 import { describeService, serviceRow } from './list.ts';
+import { warnOfLocalData } from './local-data.ts';
 import { order, survey } from './nodes.ts';
 import { loopbackOnly, preflight, type SurveyedNode } from './preflight.ts';
 import { stopAndDelete } from './remove.ts';
@@ -95,6 +96,9 @@ export async function add(given: Context, args: readonly string[]): Promise<void
   given.committed = context.committed;
   for (const problem of await order(context, service.target, 'disable', enabled, clusterMarginMs))
     context.remark(`warning: ${unit} is still enabled ${problem}`);
+  // Only a running service shows which files it writes.
+  if (service.options.stateless !== true)
+    warnOfLocalData(context, service, (await survey(context, { ...service.target, isFull: true })).nodes);
   const row = serviceRow(serviceNamed((await context.client.cib()).configuration, name), await context.client.status());
   given.answer({ ...row, changed: true, text }, describeService(row));
 }
@@ -159,6 +163,7 @@ async function check(
   if (problems.length > 0 && !context.options.isForced)
     throw refused(`cannot add ${target.name}; nothing was changed:${indented(problems)}`, { problems });
   for (const text of [...problems, ...warnings]) context.remark(`warning: ${text}`);
+  warnOfLocalData(context, service, nodes);
 }
 
 async function fencingProblems(

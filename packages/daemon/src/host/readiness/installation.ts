@@ -14,6 +14,7 @@ import { runFile } from '../runtime/run-file.ts';
 import { type Interface, listOf } from '../takeover/network-state.ts';
 import { programMs, systemctlOutput } from '../takeover/systemctl.ts';
 import { FileScan } from './file-facts.ts';
+import { localStateDirectories, mayBeState, processesOfSession, processesOfUnits } from './local-state.ts';
 
 /** How long a neighbour may take to respond. The kernel repeats its request after a second. */
 const neighbourMs = 1200;
@@ -32,14 +33,18 @@ type Software = Omit<Installation, 'networks' | 'addressOwner'>;
 /** Runs an action of the Compose agent, and returns its output. @throws Error with the agent's reason. */
 type ComposeAgent = (action: string) => Promise<string>;
 
-export async function installation(request: ServiceSurveyRequest, compose: ComposeAgent): Promise<Installation> {
+export async function installation(
+  request: ServiceSurveyRequest,
+  compose: ComposeAgent,
+  agentState = '/run/resource-agents',
+): Promise<Installation> {
   const { unit, command, address } = request;
   const networks = (await listOf<Interface>('address')).flatMap(({ ifname: nic, addr_info: all }) =>
     all.map(({ local, prefixlen: prefix }) => ({ nic, address: local, prefix })),
   );
   const software = (): Promise<Software> => {
     if (unit !== undefined) return installedUnit(unit);
-    return command === undefined ? installedProject(compose) : installedCommand(command, request);
+    return command === undefined ? installedProject(compose) : installedCommand(command, request, agentState);
   };
   const [found, addressOwner] = await Promise.all([software(), address && ownerOf(address, networks)]);
   return { ...found, networks, ...defined({ addressOwner }) };
@@ -62,7 +67,7 @@ export async function unitsOfService(unit: string): Promise<readonly string[]> {
 
 const unitProperties =
   'LoadState,ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,ExecStart,User,DynamicUser,RootDirectory,RootImage,' +
-  'WorkingDirectory,EnvironmentFiles,FragmentPath,TimeoutStartUSec,TimeoutStopUSec';
+  'WorkingDirectory,EnvironmentFiles,FragmentPath,TimeoutStartUSec,TimeoutStopUSec,StateDirectory,ReadWritePaths';
 
 async function showUnit(name: string) {
   const text = await systemctlOutput('show', `--property=${unitProperties}`, '--', name);
@@ -105,8 +110,20 @@ async function installedUnit(unit: string): Promise<Software> {
     return spans.length > 0 && spans.every(Number.isFinite) ? Math.max(...spans) : undefined;
   };
   const paths = all.flatMap(({ value, needs }) => [value('FragmentPath') ?? '', ...needs.environmentFiles]);
+  const words = (key: string): readonly string[] => all.flatMap(({ value }) => value(key)?.split(' ') ?? []);
+  const state = {
+    declared: [
+      ...words('StateDirectory').map((name) => `/var/lib/${name.replace(/:.*/, '')}`),
+      ...words('ReadWritePaths')
+        .map((path) => path.replace(/^[-+]+/, ''))
+        .filter((path) => existsSync(path)),
+    ],
+    likely: all.flatMap(({ name, needs }) => likelyState(name.replace(/(?:@.*)?\.\w+$/, ''), needs)),
+    pids: await processesOfUnits(all.map(({ name }) => name)),
+  };
   return {
     ...nothing,
+    stateDirectories: await localStateDirectories(state, mayBeState),
     problems: problems.flat(),
     isRunning: timed.some(({ value }) => /^(?:active|activating|reloading)$/.test(value('ActiveState') ?? '')),
     isSetUp: own.value('UnitFileState') === 'enabled',
@@ -119,22 +136,38 @@ async function installedUnit(unit: string): Promise<Software> {
   };
 }
 
-async function installedCommand(command: string, request: ServiceSurveyRequest): Promise<Software> {
+/** Packages name a service's directory after the service or its user. */
+const likelyState = (name: string, { user = name }: Needs): readonly string[] =>
+  [name, name.replace(/-server$/, ''), user].map((one) => `/var/lib/${one}`);
+
+async function installedCommand(command: string, request: ServiceSurveyRequest, agentState: string): Promise<Software> {
   const { name, user, directory, environmentFile } = request;
   const [first = '', ...args] = command.split(/\s+/);
   // Only the shell can tell what anything but a plain word runs, and an environment file may set PATH.
   const isKnown = /^[\w./+-]+$/.test(first) && (first.includes('/') || environmentFile === undefined);
   const environmentFiles = environmentFile === undefined ? [] : [environmentFile];
   const needs = { program: isKnown ? first : undefined, user, directory, environmentFiles, args };
-  return { ...nothing, problems: await unmet(needs), ...(await filesOf(name, [needs], environmentFiles)) };
+  const pids = await processesOfSession(`${agentState}/command-${name}-server/pid`);
+  const stateDirectories = await localStateDirectories(
+    { declared: [], likely: likelyState(name, needs), pids },
+    mayBeState,
+  );
+  return {
+    ...nothing,
+    problems: await unmet(needs),
+    stateDirectories,
+    ...(await filesOf(name, [needs], environmentFiles)),
+  };
 }
 
 async function installedProject(compose: ComposeAgent): Promise<Software> {
   try {
     const report = await compose('survey');
     const images = [...report.matchAll(/^missing-image (\S+)$/gm)].map(([, image]) => image);
+    const declared = [...report.matchAll(/^volume (.+)$/gm)].map(([, path = '']) => path);
     return {
       ...nothing,
+      stateDirectories: await localStateDirectories({ declared, likely: [], pids: [] }, mayBeState),
       warnings: images.map((image) => `the image ${image} is missing, so a failover would have to pull or build it`),
       isRunning: /^running$/m.test(report),
       isSetUp: /^created$/m.test(report),

@@ -46,7 +46,9 @@ export class ServiceSurveyor {
     const [listeners, checkProblem, found] = await Promise.all([
       listenersOf(isFull === true ? request.unit : undefined),
       url && this.#checkProblem(url),
-      isFull === true ? installation(request, (action) => this.#compose(action, request, programMs)) : undefined,
+      isFull === true
+        ? installation(request, (action) => this.#compose(action, request, programMs), this.#places.agentState)
+        : undefined,
     ]);
     return { isBusy, listeners, ...defined({ actionProblem, checkProblem, installation: found }) };
   }
