@@ -1,13 +1,16 @@
 /** `cluster restart`: restarts the local daemon in turn, so that a restart on all nodes at once is a rolling restart. */
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption } from '@systole/cib';
+import { refusalOfBrokenPromotion } from '@systole/diagnostics/decision/broken-promotions';
 import { SystoleError } from '@systole/kernel';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { call, type Observation, type Steps } from './host.ts';
 import { firstOf } from './obstacles.ts';
 import { defaultTimeoutMs, type Run, refused } from './run.ts';
 import {
   awaitReplicas,
   awaitReturn,
+  factsOf,
   hasPeers,
   moveServices,
   runningOn,
@@ -62,6 +65,13 @@ function* prepare(run: Run, node: string): Steps {
   yield* awaitReplicas(run, [node]);
   let found = yield* check(run, node);
   if (run.procedure !== undefined && canMove(found, node)) {
+    const { cib, present } = factsOf(found.seen);
+    const refusal = refusalOfBrokenPromotion(
+      cib,
+      withAttributeUpdate(cib, { node, values: { standby: 'on' } }),
+      present,
+    );
+    if (refusal !== undefined && !run.options.isForced) throw refused(`${refusal}, or accept the loss with --force`);
     const stranded = firstOf(found.obstacles, 'soleCopy', 'placement');
     if (stranded !== undefined) yield* call('remark', `warning: ${stranded}`);
     const watched = { ...watching(found.seen, found.stranded), ...run.procedure.data };

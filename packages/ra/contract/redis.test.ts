@@ -1,6 +1,15 @@
 /** Which server `ocf:systole:redis` promotes. The servers are real, each on its own loopback address; the cluster is scripts. */
 import { once } from 'node:events';
-import { appendFileSync, existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -131,7 +140,9 @@ class Pair {
 
   async redis(node: string, ...words: readonly string[]): Promise<string> {
     const environment = { PATH: '/usr/bin:/bin', REDISCLI_AUTH: password };
-    return (await tryRun(['redis-cli', '-h', node, '-p', String(this.#port), ...this.#login, ...words], { environment })).stdout.trim();
+    return (
+      await tryRun(['redis-cli', '-h', node, '-p', String(this.#port), ...this.#login, ...words], { environment })
+    ).stdout.trim();
   }
 
   attribute(name: string, node: string): string {
@@ -234,7 +245,8 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
     await pair.redis(a, 'SET', 'unconfirmed', '1');
     await pair.redis(a, 'CONFIG', 'RESETSTAT');
     const demotion = pair.must(a, 'demote');
-    const infoCalls = async () => Number(/cmdstat_info:calls=(\d+)/.exec(await pair.redis(a, 'INFO', 'commandstats'))?.[1]);
+    const infoCalls = async () =>
+      Number(/cmdstat_info:calls=(\d+)/.exec(await pair.redis(a, 'INFO', 'commandstats'))?.[1]);
     let own = 0;
     await until('the agent waits', async () => (await infoCalls()) - own++ >= 3, 30_000);
     const reply = await pair.redis(a, 'SET', 'late', '1');

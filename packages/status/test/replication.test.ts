@@ -1,6 +1,7 @@
 /** What agents report about their replicas is part of the status, the resilience analysis and the warnings before a drain. */
 import type { StatusReport } from '@systole/api';
 import { type Cib, diff, parseReplication } from '@systole/cib';
+import { refusalOfBrokenPromotion } from '@systole/diagnostics/decision/broken-promotions';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
@@ -103,4 +104,35 @@ test.for([
     { before: planner, after: planner },
   );
   expect(weakPoints.some(({ text }) => text.includes('n1 has the only current copy of db'))).toBe(isWarned);
+});
+
+const primaryAfter = (cib: Cib): string | undefined =>
+  statusOf(settled(cib, present)).resources.find(({ role }) => role === 'Promoted')?.nodes[0];
+
+test('neither a preference nor a drain hands the primary to a broken replica that has a score', () => {
+  const preferring = ['configure location prefer dbs role=Promoted inf: n2'];
+  const cib = replicated({ n2: 'broken', n3: 'in-sync' }, true);
+  expect(primaryAfter(edited(replicated({ n2: 'in-sync' }), preferring))).toBe('n2');
+  expect(primaryAfter(edited(cib, preferring))).toBe('n1');
+  expect(primaryAfter(edited(cib, [...preferring, 'node standby n1']))).toBe('n3');
+});
+
+test('in a failover, the score decides among replicas that have all lost their connection', () => {
+  const cib = replicated({ n2: 'broken', n3: 'broken' }, true);
+  expect(primaryAfter(injected(cib, { nodesFailed: ['n1'] }))).toBe('n2');
+});
+
+test.for([
+  [['node standby n1'], 'broken', true],
+  [['configure location away dbs role=Promoted -inf: n1'], 'broken', true],
+  [['node standby n1'], 'in-sync', false],
+  [['node standby n2'], 'broken', false],
+  [['resource stop dbs'], 'broken', false],
+] as const)('%j, with n2 broken and n3 %s, is refused: %s', ([lines, n3, isRefused]) => {
+  const cib = replicated({ n2: 'broken: StandAlone', n3 }, true);
+  expect(refusalOfBrokenPromotion(cib, edited(cib, lines), present)).toBe(
+    isRefused
+      ? 'db would be promoted on n2 and could lose data, because the replica on n2 is broken (StandAlone). Repair the replication first'
+      : undefined,
+  );
 });

@@ -1,5 +1,6 @@
 /** The node attribute `replication-PRIMITIVE`, in which a promotable agent reports a replica: `STATE[ lag=NUMBER(s|B)][: CAUSE]`. */
 import { printable } from '@systole/kernel';
+import type { Status } from './status.ts';
 
 export const replicationStates = ['in-sync', 'catching-up', 'broken', 'invalid'] as const;
 
@@ -31,6 +32,17 @@ export function parseReplication(value: string | undefined): Replication | undef
     ...(cause !== '' && { cause }),
   };
 }
+
+/** Whether any node has such a report. It may be left over from an instance that no longer runs. */
+export const hasBrokenReplica = ({ nodes }: Status): boolean =>
+  nodes.some(({ transientAttributes }) =>
+    transientAttributes.some(({ pairs }) =>
+      pairs.some(
+        ({ name = '', value }) =>
+          name.startsWith(replicationAttribute('')) && parseReplication(value)?.state === 'broken',
+      ),
+    ),
+  );
 
 function excerpt(raw: string): string {
   const text = printable(raw.replaceAll(/\s+/gu, ' '));

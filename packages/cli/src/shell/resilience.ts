@@ -2,6 +2,7 @@
 import type { Loss, Resilience, ResiliencePreviewRequest } from '@systole/api';
 import { allPrimitives, type Cib, type Configuration, diff, membersOf, type Resource } from '@systole/cib';
 import { counted, printable } from '@systole/kernel';
+import { refuseBrokenPromotion } from './broken-replicas.ts';
 import type { Context } from './context.ts';
 import { ignoreRequestError } from './failure.ts';
 
@@ -79,10 +80,11 @@ function describeLoss({ kind, name, isSurvived, problems: [problem] }: Loss): st
 /** A change that needs confirmation is checked before the question, and not again when it is committed. */
 const previewed = new WeakSet<Cib>();
 
-/** The same for a change of the live configuration. */
+/** The same for a change of the live configuration. @throws SystoleError `refused` if it would promote a broken replica. */
 export async function warnOfRiskyChange(context: Context, before: Cib, after: Cib): Promise<void> {
   if (context.copy !== undefined || previewed.has(after)) return;
   previewed.add(after);
+  await refuseBrokenPromotion(context, before, after);
   // A transient standby changes only the status.
   if (before.status !== after.status || affectsResilience(before.configuration, after.configuration))
     await warnOfLowerResilience(context, { change: diff(before, after) });

@@ -17,18 +17,11 @@ import {
   withoutSecrets,
 } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
-import {
-  type Change as PlannedChange,
-  explain,
-  inject,
-  observedRows,
-  readClusterState,
-  schedule,
-  summarize,
-} from '@systole/pe';
+import { type Change as PlannedChange, explain, inject, readClusterState, schedule, summarize } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { admitChange } from '../admission/admit-change.ts';
 import { refusalOf } from '../admission/refusal.ts';
+import { refusalOfBrokenPromotion, rowsIn } from '../decision/broken-promotions.ts';
 import { diffItems } from '../decision/diff.ts';
 import { changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
 import { commandOf, effectOf } from '@systole/language/edits/remedies';
@@ -72,7 +65,7 @@ export interface DraftPlan {
   /** Absent if the configuration does not change. */
   readonly change?: Change;
   readonly attributes: readonly AttributeUpdate[];
-  /** Why admission control would refuse the change. */
+  /** Why the change is refused. */
   readonly refusal?: string;
   /** The first part of the change that needs the `configure` permission instead of `operate`. */
   readonly beyondOperating?: string;
@@ -137,15 +130,14 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
     ]),
     attributes,
     ...(change === undefined || change.edits.length === 0 ? {} : { change }),
-    ...(admission.errors[0] === undefined ? {} : { refusal: admission.errors[0].text }),
+    ...defined({ refusal: admission.errors[0]?.text ?? refusalOfBrokenPromotion(cib, after, present) }),
     ...defined({ beyondOperating: beyond }),
   };
 }
 
 function soleCopyWarnings(before: Cib, after: Cib, present: Present): readonly Finding[] {
-  const rowsOf = (cib: Cib) => observedRows(readClusterState(policyInput(cib, 'recorded'), present));
-  const rows = rowsOf(before);
-  return (rows.some(isOutOfSync) ? soleCopiesLost(rows, rowsOf(settled(after, present))) : []).map(
+  const rows = rowsIn(before, present);
+  return (rows.some(isOutOfSync) ? soleCopiesLost(rows, rowsIn(settled(after, present), present)) : []).map(
     ({ resource, text }) => ({ level: 'warning', id: resource, text, advice: 'wait until a replica is in sync' }),
   );
 }

@@ -1,5 +1,5 @@
 /** Chooses which instances of a promotable clone are promoted, once all of them have a node. */
-import { addScores, INFINITY, type Score } from '@systole/cib';
+import { addScores, INFINITY, parseReplication, replicationAttribute, type Score } from '@systole/cib';
 import { type CloneInstance, type Instance, type Node, primitivesOf, rank } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { asRanking, considerDependents } from './dependents.ts';
@@ -46,6 +46,7 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   const order = descending(scored, (one) => [
     Number(isIncumbent(one) || !keptFailing(context, one)),
     scoreOf(one),
+    Number(!isBrokenReplica(one)),
     rank(one.instance.role),
     one.fitness,
     Number(one.instance.activeNodes.includes(one.node)),
@@ -86,6 +87,14 @@ const keptFailing = ({ backoffs }: Context, { instance, node }: Candidate): bool
 
 const isIncumbent = ({ instance, node }: Candidate): boolean =>
   instance.role === 'Promoted' && !instance.isFailed && instance.activeNodes.includes(node);
+
+/** A primary's own report describes no replica. */
+const isBrokenReplica = (candidate: Candidate): boolean =>
+  !isIncumbent(candidate) &&
+  primitivesOf(candidate.instance).some(
+    ({ configId }) =>
+      parseReplication(candidate.node.attributes.get(replicationAttribute(configId)))?.state === 'broken',
+  );
 
 /** For a node that the dependents reject: a promoted instance without them is better than none. */
 const lastResortScore = 1;
@@ -208,13 +217,20 @@ function linkEffect({ board }: Context, link: Link, candidate: Candidate, isNear
 }
 
 /** Why the instance may not be promoted, whatever its score. */
-function whyBarred(context: Context, { instance, node, host }: Candidate): string | undefined {
+function whyBarred(context: Context, candidate: Candidate): string | undefined {
+  const { instance, node, host } = candidate;
   const { state, constraints, board, restrictions } = context;
   // A guest whose machine or container has no node, or depends on this very clone, cannot be relied on.
   const launcher = node.connection?.launcher;
   if (launcher !== undefined && board.placeOf(launcher)?.node === undefined)
     return `${launcher.id}, in which it runs, has no node`;
   if (node.isStandby) return `${node.name} is in standby`;
+  // In a failover, every replica has lost its connection, so only the agent's score can tell which are current.
+  if (
+    isBrokenReplica(candidate) &&
+    instance.parent?.children.some(({ role, isFailed }) => role === 'Promoted' && !isFailed) === true
+  )
+    return `the replica on ${node.name} is broken, and the primary works`;
   const stopped = instance.children.find((member) => board.placeOf(member)?.node === undefined);
   if (stopped !== undefined) return `its group is promoted as a whole, and ${stopped.id} will not run`;
   const ticket = inherited(constraints.ticketsOf, instance).find(forbidsPromotion)?.ticket;

@@ -2,10 +2,12 @@
 import type { Cib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
+import { namesWithin } from '@systole/language/edits/find';
 import { rowsNamed } from '@systole/language/edits/find';
 import * as edits from '@systole/language/edits/move';
 import { clearPlacement } from '@systole/language/edits/placement';
 import { relocateResources } from '@systole/language/edits/restart';
+import { refuseBrokenTarget } from '../../shell/broken-replicas.ts';
 import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { operationFacts, untilFinished, withoutWaiting } from '../../shell/operations.ts';
@@ -16,10 +18,12 @@ const readTarget = async (context: Context, args: readonly string[]): Promise<ed
   edits.readTarget(args, operationFacts(context, await context.client.status()));
 
 export async function move(context: Context, args: readonly string[]): Promise<void> {
-  const { configuration } = await context.client.cib();
+  const current = await context.client.cib();
+  const { configuration } = current;
   const target = await readTarget(context, edits.withMovedResource(new Draft(configuration), args));
   const { id, node = '', isTemporary } = target;
   if (edits.isThereAlready(target)) return context.remark(`${id} is already on ${node}`);
+  await refuseBrokenTarget(current, namesWithin(new Draft(configuration), [id]), node);
   let ids: readonly string[] = [];
   let planned: Cib | undefined;
   const hasInstances = configuration.resources.some(

@@ -1,0 +1,40 @@
+/** Finds the planned moves that would hand a primary's role to a replica that is reported as broken. */
+import { type Cib, policyInput } from '@systole/cib';
+import { observedRows, readClusterState } from '@systole/pe';
+import { serviceNameOf } from '@systole/pe/services';
+import { describeReplicas, type Replica, replicasIn } from '../findings/replicas.ts';
+import type { Present } from './plan.ts';
+import { settled } from './stranded-services.ts';
+
+type ObservedRow = ReturnType<typeof observedRows>[number];
+
+export const rowsIn = (cib: Cib, present: Present): readonly ObservedRow[] =>
+  observedRows(readClusterState(policyInput(cib, 'recorded'), present));
+
+const isPrimaryOf = (resource: string, row: ObservedRow): boolean =>
+  serviceNameOf(row) === resource && row.role === 'Promoted' && !row.failed;
+
+/** The broken replicas of services that have a working primary. Without one, a promotion is a failover, which the agent decides. */
+export const brokenReplicas = (rows: readonly ObservedRow[]): readonly Replica[] =>
+  replicasIn(rows).filter(
+    ({ resource, replication }) => replication.state === 'broken' && rows.some((row) => isPrimaryOf(resource, row)),
+  );
+
+export const brokenPromotionRefusal = (replica: Replica): string =>
+  `${replica.resource} would be promoted on ${replica.node} and could lose data, because ${describeReplicas([replica])}. Repair the replication first`;
+
+/** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica is broken. */
+export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Present): string | undefined {
+  const broken = brokenReplicas(rowsIn(before, present));
+  if (broken.length === 0) return undefined;
+  const promotedIn = (cib: Cib): readonly Replica[] => {
+    const rows = rowsIn(settled(cib, present), present);
+    return broken.filter(({ resource, node }) =>
+      rows.some((row) => isPrimaryOf(resource, row) && row.nodes.includes(node)),
+    );
+  };
+  const promoted = promotedIn(after);
+  const anyway = promoted.length === 0 ? [] : promotedIn(before);
+  const replica = promoted.find((one) => !anyway.includes(one));
+  return replica && brokenPromotionRefusal(replica);
+}
