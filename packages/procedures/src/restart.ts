@@ -1,7 +1,7 @@
 /** `cluster restart`: restarts the local daemon in turn, so that a restart on all nodes at once is a rolling restart. */
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption } from '@systole/cib';
-import { refusalOfBrokenPromotion } from '@systole/diagnostics/decision/broken-promotions';
+import { refusalOfBrokenPromotion } from '@systole/diagnostics/questions/broken-promotions';
 import { SystoleError } from '@systole/kernel';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { call, type Observation, type Steps } from './host.ts';

@@ -1,7 +1,7 @@
 /** What agents report about their replicas is part of the status, the resilience analysis and the warnings before a drain. */
 import type { StatusReport } from '@systole/api';
 import { type Cib, diff, parseReplication } from '@systole/cib';
-import { refusalOfBrokenPromotion } from '@systole/diagnostics/decision/broken-promotions';
+import { refusalOfBrokenPromotion } from '@systole/diagnostics/questions/broken-promotions';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';

@@ -7,18 +7,18 @@ import type { Context } from './context.ts';
 /** `--force` only turns the refusal into a warning. The agent may still refuse the promotion. */
 export async function refuseBrokenPromotion(context: Context, before: Cib, after: Cib): Promise<void> {
   if (!hasBrokenReplica(before.status)) return;
-  const { refusalOfBrokenPromotion } = await import('@systole/diagnostics/decision/broken-promotions');
+  const { refusalOfBrokenPromotion } = await import('@systole/diagnostics/questions/broken-promotions');
   const refusal = refusalOfBrokenPromotion(withQuorum(before, true), withQuorum(after, true), present());
   if (refusal === undefined) return;
   if (!context.options.isForced) throw new SystoleError('refused', `${refusal}, or accept the loss with --force`);
   if (!context.remarks.includes(`warning: ${refusal}`)) context.remark(`warning: ${refusal}`);
 }
 
-/** The cluster would keep the primary where it is, and the command would wait in vain. */
+/** The cluster would keep the primary where it is, so the move could never finish. */
 export async function refuseBrokenTarget(cib: Cib, ids: readonly string[], node: string): Promise<void> {
   if (!hasBrokenReplica(cib.status)) return;
   const { brokenPromotionRefusal, brokenReplicas, rowsIn } =
-    await import('@systole/diagnostics/decision/broken-promotions');
+    await import('@systole/diagnostics/questions/broken-promotions');
   const replica = brokenReplicas(rowsIn(cib, present())).find((one) => one.node === node && ids.includes(one.resource));
   if (replica !== undefined) throw new SystoleError('refused', brokenPromotionRefusal(replica));
 }

@@ -21,7 +21,7 @@ import { type Change as PlannedChange, explain, inject, readClusterState, schedu
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { admitChange } from '../admission/admit-change.ts';
 import { refusalOf } from '../admission/refusal.ts';
-import { refusalOfBrokenPromotion, rowsIn } from '../decision/broken-promotions.ts';
+import { refusalOfBrokenPromotion, rowsIn } from './broken-promotions.ts';
 import { diffItems } from '../decision/diff.ts';
 import { changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
 import { commandOf, effectOf } from '@systole/language/edits/remedies';

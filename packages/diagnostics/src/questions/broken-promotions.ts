@@ -3,8 +3,8 @@ import { type Cib, policyInput } from '@systole/cib';
 import { observedRows, readClusterState } from '@systole/pe';
 import { serviceNameOf } from '@systole/pe/services';
 import { describeReplicas, type Replica, replicasIn } from '../findings/replicas.ts';
-import type { Present } from './plan.ts';
-import { settled } from './stranded-services.ts';
+import type { Present } from '../decision/plan.ts';
+import { settled } from '../decision/stranded-services.ts';
 
 type ObservedRow = ReturnType<typeof observedRows>[number];
 
