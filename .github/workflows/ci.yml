@@ -23,7 +23,7 @@ jobs:
         command: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
           && '[".ci/run"]'
-          || '[".ci/full netns", ".ci/full bare check soak fuzz differential planted-bugs simulation"]') }}
+          || '[".ci/full netns", ".ci/full faults", ".ci/full bare check soak fuzz differential oracle planted-bugs simulation"]') }}
     container:
       image: node:24-bookworm
       # The tests create namespaces, mounts and loop devices. Overlay mounts cannot be stacked on the container's root.

@@ -1,0 +1,69 @@
+/** The permission of every route. A new or changed row needs a review of what the route reveals or does. */
+import { routes } from '@systole/api';
+import { expect, test } from 'vitest';
+
+const reviewed = {
+  // These describe the node or the caller, and reveal no configuration.
+  none: [
+    'waitUntilIdle',
+    'getQuorum',
+    'getMessaging',
+    'getNetwork',
+    'getKeys',
+    'createConsoleLink',
+    'getMetrics',
+    'getHealth',
+    'isResourceHere',
+  ],
+  filtered: ['getStatus', 'getCib', 'getConfiguration'],
+  read: [
+    'getResilience',
+    'previewResilience',
+    'listConfigurations',
+    'getFencingHistory',
+    'listDevices',
+    'listEvents',
+    'streamEvents',
+    'listTransitions',
+    'getResourceLogs',
+    'queryMembers',
+  ],
+  targets: [
+    'changeConfiguration',
+    'replaceConfiguration',
+    'restoreConfiguration',
+    'setAttributes',
+    'cleanUp',
+    'endConsoleSessions',
+    'runTool',
+  ],
+  // These change a node or the cluster, run programs, or reveal a key. A survey can stop and disable units.
+  write: [
+    'readmitNode',
+    'shutDown',
+    'fence',
+    'confirmDown',
+    'clearFencingHistory',
+    'queryDevice',
+    'trustDevice',
+    'proceedWithoutNodes',
+    'forceQuorum',
+    'recordMessaging',
+    'changeNetwork',
+    'rotateKey',
+    'getRemoteKey',
+    'testAlerts',
+    'enableMetrics',
+    'disableMetrics',
+    'enableConsole',
+    'disableConsole',
+    'surveyService',
+  ],
+  root: ['fetchReplicationLogin', 'takeOver'],
+};
+
+test('every route has its reviewed permission', () => {
+  const actual = Object.entries(routes).map(([name, { permission }]) => [name, permission]);
+  const expected = Object.entries(reviewed).flatMap(([permission, names]) => names.map((name) => [name, permission]));
+  expect(Object.fromEntries(actual)).toEqual(Object.fromEntries(expected));
+});
