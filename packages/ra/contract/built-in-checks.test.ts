@@ -81,9 +81,20 @@ test.for([
   expect(readFileSync(join(work, 'report'), 'utf8')).toMatch(new RegExp(`^${state}`, 'u'));
 });
 
+const settings = (row: string): string => `echo 'settings|${row}'`;
+const rejection = 'echo FATAL: pg_hba.conf rejects connection; exit 2';
+const refusal = 'echo Connection refused; exit 2';
+const onlyAt = (options: string): string => `case $* in *'${options}'*) ;; *) ${refusal};; esac`;
+
 test.for([
-  ['a password request over TCP', 'echo 1', 'echo fe_sendauth: no password supplied; exit 2', 0, 0],
-  ['a rejection over TCP', 'echo 1', 'echo FATAL: pg_hba.conf rejects connection; exit 2', 0, checkExitCode.failed],
+  ['only IPv4', settings('5432|0.0.0.0|f'), onlyAt('--host=127.0.0.1 --port=5432'), 0, 0],
+  ['only IPv6, on another port', settings('5433|::|f'), onlyAt('--host=::1 --port=5433'), 0, 0],
+  ['no loopback address', settings('5432|10.0.0.1|f'), refusal, 0, 0],
+  ['a closed port', settings('5432|*|f'), refusal, 0, checkExitCode.failed],
+  ['a rule that rejects only postgres', settings('5432|*|f'), rejection, 0, 0],
+  ['a rule that rejects local logins', rejection, '', 0, 0],
+  ['a password request over TCP', settings('5432|*|f'), 'echo fe_sendauth: no password supplied; exit 2', 0, 0],
+  ['a rule that rejects all TCP clients', settings('5432|*|t'), rejection, 0, checkExitCode.failed],
   ['a failing query', 'echo FATAL: could not open file; exit 2', '', 0, checkExitCode.failed],
   ['no free connection', 'echo FATAL: sorry, too many clients already; exit 2', '', 0, checkExitCode.degraded],
   ['crash recovery', 'echo FATAL: starting up; exit 2', '', 1, checkExitCode.degraded],
