@@ -1,8 +1,9 @@
-import { allPrimitives } from '@systole/cib';
+import { allPrimitives, clusterOption, unconditionalValues } from '@systole/cib';
 import type { AgentDescription } from '@systole/ra';
 import { describe, expect, test } from 'vitest';
 import { lint } from '@systole/diagnostics/lint/lint';
 import { lintTimeouts } from '@systole/diagnostics/lint/timeouts';
+import { withRecipe } from '../src/recipes/explicit-settings.ts';
 import { fill, readParameters, type Recipe } from '../src/recipes/recipe.ts';
 import { recipes } from '../src/recipes/recipes.ts';
 import { linksOf, renderLinks } from '../src/render/network.ts';
@@ -33,6 +34,38 @@ const words = (recipe: Recipe, isFull: boolean): readonly string[] =>
       ({ name, kind = 'name' }) => `${name}=${name === 'delay' ? '5s' : name.endsWith('_id') ? name : samples[kind]}`,
     );
 const named = (name: string): Recipe => recipes.find((recipe) => recipe.name === name) as Recipe;
+
+describe('the postgresql recipe', () => {
+  const applied = (base: string, ...more: readonly string[]) => {
+    const recipe = named('postgresql');
+    const text = fill(recipe, readParameters(recipe, ['nodes=n1 n2', 'ip=10.0.0.100', ...more]));
+    return withRecipe(configured(base), 'postgresql', text);
+  };
+
+  test.each([
+    ['', 5000],
+    ['property priority-fencing-delay=30s', 30_000],
+    ['property priority-fencing-delay=0', 0],
+    ['primitive power stonith:fence_ipmilan params pcmk_delay_base=15s', 0],
+    ['primitive power stonith:fence_ipmilan params pcmk_delay_max=0s', 5000],
+  ])('after "%s", leaves a priority fencing delay of %i ms', (base, delayMs) => {
+    expect(clusterOption(applied(base), 'priority-fencing-delay')).toBe(delayMs);
+  });
+
+  test('does not override explicit resource defaults', () => {
+    const clone = applied('rsc_defaults self-healing=false').resources.find(({ id }) => id === 'database');
+    const meta = unconditionalValues(clone?.meta ?? []);
+    expect([meta.get('self-healing'), meta.get('priority')]).toEqual([undefined, '10']);
+  });
+
+  test.each([
+    [13, 'sync'],
+    [14, undefined],
+  ])('gives version %i the rep_mode %s', (version, mode) => {
+    const server = allPrimitives(applied('', `version=${version}`).resources).find(({ id }) => id === 'pgsql');
+    expect(unconditionalValues(server?.parameters ?? []).get('rep_mode')).toBe(mode);
+  });
+});
 
 describe('a recipe', () => {
   test.each(recipes.map((recipe) => [recipe.name, recipe] as const))(

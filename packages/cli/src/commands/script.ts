@@ -3,6 +3,7 @@ import { allPrimitives, type Cib, emptyConfiguration } from '@systole/cib';
 import { formatDiagnostic } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { noSuch } from '@systole/language/text/suggest';
+import { withRecipe } from '../recipes/explicit-settings.ts';
 import { fitted } from '../recipes/fitted.ts';
 import { fill, readParameters, type Recipe } from '../recipes/recipe.ts';
 import { recipes } from '../recipes/recipes.ts';
@@ -43,7 +44,7 @@ export async function verify(context: Context, args: readonly string[]): Promise
   const [name = '', ...words] = args;
   const recipe = recipeNamed(name);
   const text = fill(recipe, readParameters(recipe, words));
-  fitted((await context.client.cib()).configuration, name, text);
+  withRecipe((await context.client.cib()).configuration, name, text);
   context.answer({ recipe: name, isOk: true }, `${name} can be applied to the current configuration`);
 }
 
@@ -61,7 +62,7 @@ export async function run(context: Context, args: readonly string[]): Promise<vo
   }
   const cib = await liveCib(context);
   const shown = words.map((word) => word.replace(/^(\w*passw\w*)=.*/i, '$1=***'));
-  const after = { ...cib, configuration: fitted(cib.configuration, name, text) };
+  const after = { ...cib, configuration: withRecipe(cib.configuration, name, text) };
   await warnOfUnits(context, cib, after);
   const known = new Set(cib.configuration.resources.map(({ id }) => id));
   const added = after.configuration.resources.map(({ id }) => id).filter((id) => !known.has(id));

@@ -16,6 +16,8 @@ export interface Recipe {
   /** Optional parameters of which exactly one must be given. */
   readonly oneOf?: readonly string[];
   readonly text: string;
+  /** The text to use instead, for parameters that the usual one does not support. */
+  readonly variant?: (values: ReadonlyMap<string, string>) => string | undefined;
 }
 
 export interface Parameter {
@@ -94,8 +96,9 @@ export function fill(recipe: Recipe, values: ReadonlyMap<string, string>): strin
     text.replace(/"([^"]*)"|\{(\w+)\}/g, (_, quoted: string | undefined, name: string) =>
       quote(quoted?.replace(/\{(\w+)\}/g, (__, inner: string) => valueOf(inner)) ?? valueOf(name)),
     );
-  const chosen = recipe.text.replace(/\{(\w+)\?((?:[^{}]|\{\w+\})*)\}/g, (_, name: string, words: string) =>
-    values.has(name) ? words : '',
+  const chosen = (recipe.variant?.(values) ?? recipe.text).replace(
+    /\{(\w+)\?((?:[^{}]|\{\w+\})*)\}/g,
+    (_, name: string, words: string) => (values.has(name) ? words : ''),
   );
   // Each optional meta attribute has its own keyword, but they belong in one set.
   return substitute(chosen.replace(/(?<= meta (?:\S+=\S+ )+)meta /g, ''))

@@ -27,6 +27,8 @@ export function manualRejoins({ resources }: Configuration): readonly Finding[] 
     const isPair = values(parameters, 'node_list')?.trim().split(/\s+/).length === 2;
     if (agent?.provider !== 'systole' || agent.type !== 'pgsql' || values(parameters, 'rep_mode') !== 'sync' || !isPair)
       return [];
+    // Automatic rejoin requires PostgreSQL 14.
+    if (/\/(?:9\.\d|1[0-3])\/bin\//.test(values(parameters, 'pgctl') ?? '')) return [];
     return warning(
       id,
       `${id} has the parameter rep_mode, so a failed primary does not rejoin until an operator copies its data again`,

@@ -22,7 +22,9 @@ test('a fixed fencing delay is removed first, so that the delay can follow the p
   ]);
 });
 
-test.each(['node_list="n1 n2"', 'rep_mode=async node_list="n1 n2"', 'rep_mode=sync node_list="n1 n2 n3"'])(
-  'there is nothing to change for %s',
-  (parameters) => expect(adviceFor(parameters)).toEqual([]),
-);
+test.each([
+  'node_list="n1 n2"',
+  'rep_mode=async node_list="n1 n2"',
+  'rep_mode=sync node_list="n1 n2 n3"',
+  'rep_mode=sync node_list="n1 n2" pgctl=/usr/lib/postgresql/13/bin/pg_ctl',
+])('there is nothing to change for %s', (parameters) => expect(adviceFor(parameters)).toEqual([]));

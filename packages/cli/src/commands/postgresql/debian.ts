@@ -3,11 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, chmodSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { SystoleError } from '@systole/kernel';
+import { oldestPostgresql } from '../../recipes/services.ts';
 import { type LocalServer, runAs } from './local-server.ts';
 
 const settingsRoot = '/etc/postgresql';
-/** Older servers do not tell a client whether they are the primary. */
-const oldestVersion = 14;
 
 /** A test of the failover often cuts the power within seconds of the set-up. */
 const durably = { flush: true };
@@ -29,8 +28,8 @@ export function describeCluster(wanted: string | undefined): readonly string[] {
   if (cluster === undefined || !installed.includes(cluster))
     throw new SystoleError('invalid', `specify --cluster with one of: ${installed.join(', ')}`);
   const [version = '', name = ''] = cluster.split('/');
-  if (Number(version) < oldestVersion)
-    throw new SystoleError('refused', `PostgreSQL ${version} is too old; upgrade to ${oldestVersion} or later`);
+  if (Number(version) < oldestPostgresql)
+    throw new SystoleError('refused', `PostgreSQL ${version} is too old; upgrade to ${oldestPostgresql} or later`);
   const server = { owner: 'postgres', bin: `/usr/lib/postgresql/${version}/bin`, config: configOf(cluster) };
   const port = readSetting(server, 'port');
   return [

@@ -1,12 +1,11 @@
 /** The changes that `postgresql setup` makes to the cluster's configuration. */
-import { type Configuration, emptyConfiguration, fenceDevicesIn } from '@systole/cib';
+import { emptyConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import type { Draft } from '@systole/language/draft/draft';
-import { clusterOptionsOf } from '@systole/language/model/cluster-options';
+import { Draft } from '@systole/language/draft/draft';
 import { readValue, withValue } from '@systole/language/model/values';
-import { Session } from '@systole/language/session';
 import { quote } from '@systole/language/text/quote';
 import type { postgresqlSetupOptions } from '../../options/postgresql.ts';
+import { withRecipe } from '../../recipes/explicit-settings.ts';
 import { fill, readParameters } from '../../recipes/recipe.ts';
 import { postgresqlRecipe } from '../../recipes/services.ts';
 import type { OptionValues } from '../../shell/command-options.ts';
@@ -15,31 +14,8 @@ import type { Pair } from './pair.ts';
 
 export type SetupOptions = OptionValues<typeof postgresqlSetupOptions>;
 
-const delayStatement = /^property priority-fencing-delay=.*$/m;
-
-function withStatements(base: Configuration, text: string): Draft {
-  const session = new Session(base, { readFile: () => '' });
-  session.run(text, 'postgresql');
-  return session.draft;
-}
-
 const recipeText = (words: readonly string[]): string =>
   fill(postgresqlRecipe, readParameters(postgresqlRecipe, words));
-
-/** The operator has already decided who wins a split brain. */
-function hasFencingDelay(draft: Draft): boolean {
-  const devices = new Set(fenceDevicesIn(draft.finish().resources).map(({ id }) => id));
-  return (
-    clusterOptionsOf(draft.items).get('priority-fencing-delay') > 0 ||
-    draft.items.some(
-      (item) =>
-        devices.has(item.id) &&
-        ['pcmk_delay_base', 'pcmk_delay_max', 'delay'].some(
-          (name) => readValue(item, 'parameters', name) !== undefined,
-        ),
-    )
-  );
-}
 
 /** The constraint that keeps the cluster away from a node's server until that node has been set up. */
 export const notSetUp = (clone: string, node: string): string => `${clone}-not-set-up-on-${node}`;
@@ -83,13 +59,14 @@ export function withNewPair(draft: Draft, self: string, options: SetupOptions, s
       const id = node === standby ? notSetUp(clone, node) : `${clone}-not-on-${node}`;
       return `location ${quote(id)} ${clone} resource-discovery=never -inf: ${quote(node)}`;
     });
-  return withStatements(base, [hasFencingDelay(draft) ? text.replace(delayStatement, '') : text, ...bans].join('\n'));
+  return new Draft(withRecipe(base, 'postgresql', [text, ...bans].join('\n')));
 }
 
 /** Gives a resource with `rep_mode` the recipe's operations and priority. Its other parameters stay. */
 export function withAutomaticRejoin(draft: Draft, { primitive, clone }: Pair): Draft {
   const text = recipeText(['nodes=a b', 'ip=192.0.2.1']);
-  const model = withStatements(emptyConfiguration, text);
+  const { resourceDefaults } = draft.finish();
+  const model = new Draft(withRecipe({ ...emptyConfiguration, resourceDefaults }, 'postgresql', text));
   const server = model.need('pgsql');
   if (server.kind !== 'primitive') throw new Error('the recipe has no primitive pgsql');
   const updated = { ...primitive, value: { ...primitive.value, operations: server.value.operations } };
@@ -101,5 +78,5 @@ export function withAutomaticRejoin(draft: Draft, { primitive, clone }: Pair): D
   // This threshold would turn every killed process into a failover.
   if (readValue(draft.need(clone), 'meta', 'migration-threshold') === '1')
     draft.update(withValue(draft.need(clone), 'meta', 'migration-threshold', undefined));
-  return hasFencingDelay(draft) ? draft : withStatements(draft.finish(), delayStatement.exec(text)?.[0] ?? '');
+  return new Draft(withRecipe(draft.finish(), 'postgresql', /^property .*$/m.exec(text)?.[0] ?? ''));
 }

@@ -1,5 +1,6 @@
 /** `systole postgresql setup`: puts this node's server under the cluster's control. Every step can be repeated. */
-import { existsSync, lstatSync } from 'node:fs';
+import { existsSync, lstatSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
 import { type Cib, clusterOption } from '@systole/cib';
 import { plannedChanges } from '@systole/diagnostics/decision/plan';
@@ -7,6 +8,7 @@ import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { readValue } from '@systole/language/model/values';
 import { postgresqlSetupOptions } from '../../options/postgresql.ts';
+import { oldestPostgresql } from '../../recipes/services.ts';
 import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
@@ -152,6 +154,12 @@ function refuseUnlessUnused({ server, self, peer }: Pair): void {
 async function enableRejoin(context: Context, cib: Cib, report: StatusReport, pair: Pair): Promise<string> {
   const { self, peer, primitive } = pair;
   const draft = new Draft(cib.configuration);
+  const version = readFileSync(join(pair.server.data, 'PG_VERSION'), 'utf8').trim();
+  if (Number(version) < oldestPostgresql)
+    throw new SystoleError(
+      'refused',
+      `automatic rejoin requires PostgreSQL ${oldestPostgresql} or later, not ${version}`,
+    );
   if (primaryOf(report, pair) !== self || !isCurrent(draft, pair, peer))
     throw new SystoleError('refused', 'run this command on the primary, while its standby is synchronous');
   const { parts } = await context.client.gather('likeness');
