@@ -85,6 +85,7 @@ export {
   isReloadRecord,
   machineName,
   reloadName,
+  statelessName,
   stopTimeoutName,
   type TicketState,
 } from './model/status.ts';
@@ -143,11 +144,13 @@ export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
 export {
   clusterRecoveryClass,
+  type Recovery,
   type RecoveryClass,
   recoveryClass,
   recoveryClasses,
   recoveryOf,
 } from './configuration/recovery-class.ts';
+export { fromDefaults } from './configuration/duplicates.ts';
 export * from './configuration/floating-addresses.ts';
 export * from './model/replication.ts';
 export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';

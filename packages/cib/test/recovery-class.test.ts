@@ -11,40 +11,76 @@ colocation ip-with-web 1000: ip web
 `;
 const withDatabase = (more: string): Configuration => configured(`${standby}primitive db ocf:heartbeat:Dummy\n${more}`);
 
-/** The class, and the values of its cause unless that is the resource's own `allow-duplicates`. */
+/** The class, what keeps the resource from being stateless, and what it starts after. */
 function summary(configuration: Configuration, id: string): string {
-  const recovery = recoveryOf(configuration, id);
-  return [recovery.class, ...(recovery.cause.type === 'allow-duplicates' ? [] : Object.values(recovery.cause))].join(
-    ' ',
-  );
+  const { class: name, obstacle, startsAfter = [] } = recoveryOf(configuration, id);
+  const cause = obstacle === undefined || obstacle.type === 'single-copy' ? [] : Object.values(obstacle);
+  return [name, ...cause, ...startsAfter.map(({ other }) => `after ${other}`)].join(' ');
 }
 
 const harmless = 'primitive x ocf:heartbeat:Dummy meta allow-duplicates=true';
+const check = 'primitive ready ocf:systole:check params run=true\nclone checks ready';
+const ping = 'primitive ping ocf:pacemaker:ping\nclone pings ping';
 
 test.for([
+  // The attribute and its inheritance.
   ['', 'ip', 'stateless'],
   ['', 'app:1', 'stateless'],
   ['', 'db', 'exclusive'],
   ['', 'unknown', 'exclusive'],
-  ['location l ip -inf: n1', 'ip', 'stateless'],
-  ['colocation c inf: ip db', 'ip', 'dependent colocation c db'],
-  ['colocation c 10: db ip', 'ip', 'dependent colocation c db'],
-  ['order o Optional: db web', 'app', 'dependent order o db'],
-  ['order o Mandatory: db web', 'ip', 'dependent colocation ip-with-web web'],
-  ['order o Mandatory: ( db app )', 'web', 'dependent order o db'],
-  ['tag all db\norder o Mandatory: all ip', 'ip', 'dependent order o db'],
-  ['rsc_ticket t site: ip', 'ip', 'dependent ticket t'],
-  ['rsc_defaults requires=quorum', 'ip', 'dependent attribute requires'],
-  [`${harmless}\ngroup g x db`, 'x', 'dependent group g db'],
-  [`${harmless}\ngroup g x db`, 'g', 'exclusive'],
-  [`${harmless}\nclone p x meta promotable=true`, 'p', 'dependent attribute promotable'],
   ['group g db meta allow-duplicates=true', 'db', 'stateless'],
   ['rsc_defaults allow-duplicates=true', 'db', 'stateless'],
   ['rsc_defaults rule #uname eq n1 allow-duplicates=true', 'db', 'exclusive'],
   ['rsc_template t ocf:heartbeat:Dummy meta allow-duplicates=true\nprimitive x @t', 'x', 'stateless'],
-  ['primitive x ocf:heartbeat:Dummy meta allow-duplicates=false\nrsc_defaults allow-duplicates=true', 'x', 'exclusive'],
+  ['group g db meta allow-duplicates=false\nrsc_defaults allow-duplicates=true', 'db', 'exclusive'],
+  // The definition.
+  ['rsc_defaults requires=quorum', 'ip', 'dependent attribute requires'],
+  [`${harmless}\ngroup g x db`, 'x', 'dependent group g db'],
+  [`${harmless}\ngroup g x db`, 'g', 'exclusive'],
+  [`${harmless}\nclone p x meta promotable=true`, 'p', 'dependent attribute promotable'],
+  ['primitive f stonith:fence_test meta allow-duplicates=true', 'f', 'dependent agent fence device'],
+  // Advisory constraints.
+  ['location l ip -inf: n1', 'ip', 'stateless'],
+  ['colocation c 10: db ip', 'ip', 'stateless'],
+  ['colocation c -10: ip db', 'ip', 'stateless'],
+  ['colocation c 10: ( db ip ) web', 'ip', 'stateless'],
+  ['order o Optional: db web', 'app', 'stateless'],
+  ['order o Optional: ip db', 'ip', 'stateless'],
+  ['order o 0: db ip', 'ip', 'stateless'],
+  // Starting after a resource that has state.
+  ['order o Mandatory: db web', 'app', 'stateless after db'],
+  ['order o Mandatory: db web', 'ip', 'stateless'],
+  ['order o Mandatory: db app ip', 'web', 'stateless after db'],
+  ['order o Mandatory: ( db app )', 'web', 'stateless'],
+  ['tag all db\norder o Mandatory: all ip', 'ip', 'stateless after db'],
+  ['order o Mandatory: ip db symmetrical=false', 'ip', 'stateless'],
+  // Mandatory ties.
+  ['colocation c inf: ip db', 'ip', 'dependent colocation c db'],
+  ['colocation c inf: db ip', 'ip', 'dependent colocation c db'],
+  ['colocation c -inf: db ip', 'ip', 'dependent colocation c db'],
+  ['colocation c inf: db ip web', 'app', 'dependent colocation c db'],
+  ['order o Mandatory: ip db', 'ip', 'dependent order o db'],
+  ['order o Mandatory: web ip db', 'app', 'dependent order o ip'],
+  ['order o Mandatory: db:stop ip:start', 'ip', 'dependent order o db'],
+  ['order o Serialize: db ip', 'ip', 'dependent order o db'],
+  ['colocation c inf: web db\ncolocation d inf: ip web', 'ip', 'dependent colocation d web'],
+  ['rsc_ticket t site: ip', 'ip', 'dependent ticket t'],
+  // Node checks.
+  [check, 'ready', 'stateless'],
+  [ping, 'pings', 'stateless'],
+  [`${check}\nrsc_defaults allow-duplicates=false`, 'checks', 'stateless'],
+  [`${check} meta allow-duplicates=false`, 'ready', 'exclusive'],
+  [`${check}\ncolocation c inf: ip checks\norder o Mandatory: checks web`, 'ip', 'stateless'],
+  [`${check}\ncolocation c inf: db checks\norder o Mandatory: checks db`, 'ready', 'stateless'],
+  [`${check}\ncolocation c inf: checks db`, 'ready', 'exclusive colocation c db'],
+  ['primitive ready ocf:systole:check\ngroup g ready db', 'ready', 'exclusive group g db'],
 ] as const)('with %j, %s is %s', ([more, id, expected]) => {
   expect(summary(withDatabase(more), id)).toBe(expected);
+});
+
+test("Pacemaker's node checks are ordinary resources in a configuration that does not use allow-duplicates", () => {
+  const configuration = configured(`node n1\n${check}\n${ping}`);
+  expect(['checks', 'pings'].map((id) => recoveryClass(configuration, id))).toEqual(['stateless', 'exclusive']);
 });
 
 test('the cluster has the strictest class of its resources', () => {

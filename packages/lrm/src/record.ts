@@ -20,6 +20,7 @@ import {
   operationDigest,
   reloadName,
   startCallsName,
+  statelessName,
   stopTimeoutName,
   usualStartName,
 } from '@systole/cib';
@@ -191,15 +192,14 @@ function otherAttributes(run: Run, failed: boolean): Pick<OperationRecord, 'othe
 
 /** Facts about the start that are still needed after the resource is removed from the configuration. */
 function ofStart({ request, startCalls }: Run): Pick<OperationRecord, 'other'> {
-  const machine = isRemoteAgent(request.agent) ? metaOf(request, 'container') : undefined;
-  const isKnown = request.stopTimeoutMs !== undefined || startCalls !== undefined || machine !== undefined;
-  if (request.intervalMs > 0 || !isKnown) return {};
-  const other = {
-    ...(request.stopTimeoutMs === undefined ? {} : { [stopTimeoutName]: String(request.stopTimeoutMs) }),
-    ...(startCalls === undefined ? {} : { [startCallsName]: startCalls }),
-    ...(machine === undefined ? {} : { [machineName]: machine }),
-  };
-  return { other };
+  if (request.intervalMs > 0) return {};
+  const other = defined({
+    [stopTimeoutName]: request.stopTimeoutMs?.toString(),
+    [startCallsName]: startCalls,
+    [machineName]: isRemoteAgent(request.agent) ? metaOf(request, 'container') : undefined,
+    [statelessName]: metaOf(request, statelessName),
+  });
+  return Object.keys(other).length === 0 ? {} : { other };
 }
 
 type Digests = Pick<OperationRecord, 'digest' | 'restartDigest' | 'forceRestart' | 'secureDigest' | 'secureParameters'>;

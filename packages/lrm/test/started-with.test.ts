@@ -140,6 +140,11 @@ describe('a running resource', () => {
     ]);
   });
 
+  test('records that it is stateless', () => {
+    const host = started({ meta: { stateless: 'true' } });
+    expect(host.lrm.history()[0]?.operations).toMatchObject([{ operation: 'start', other: { stateless: 'true' } }]);
+  });
+
   test('adopts new parameters only if the reload succeeds', () => {
     const host = started();
     run(host, 'reload-agent', { parameters: changed }, 1);

@@ -1,37 +1,63 @@
 /**
- * Resolves `allow-duplicates`, which declares that a second copy of a resource does no harm. The recovery class must not depend on
- * the time or the node, so sets with rules are ignored.
+ * Resolves `allow-duplicates`, which declares that a second copy of a resource does no harm. The recovery class must not
+ * depend on the time or the node, so sets with rules are ignored.
  */
 import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
-import type { Resource } from '../model/resources.ts';
+import type { AgentName, Resource } from '../model/resources.ts';
 import { metaAttribute, unconditionalValues } from '../options/read.ts';
 import { references } from '../rules/references.ts';
 import { membersOf, templatesIn } from './primitives.ts';
 
 const name = 'allow-duplicates';
 
-/** The ids of the primitives that allow duplicates, and of the groups and clones that contain no others. */
-export function idsAllowingDuplicates(configuration: Configuration): ReadonlySet<string> {
-  const ids = new Set<string>();
+/** Why a second copy is harmless. `from` is the resource or template that has the attribute, or `rsc_defaults`. */
+export type Allowance = { readonly type: 'allow-duplicates'; readonly from: string } | { readonly type: 'node-check' };
+
+export const fromDefaults = 'rsc_defaults';
+
+const agentId = (agent: AgentName | undefined): string => `${agent?.provider}:${agent?.type}`;
+
+/** These agents only publish a condition of their node in an attribute. */
+const ownCheck = 'systole:check';
+const foreignChecks: ReadonlySet<string> = new Set(['pacemaker:ping', 'heartbeat:ethmonitor']);
+
+export const isNodeCheckAgent = (agent: AgentName | undefined): boolean =>
+  agentId(agent) === ownCheck || foreignChecks.has(agentId(agent));
+
+/** An explicit value: the allowance, or false. */
+type Setting = Allowance | false | undefined;
+
+/** The primitives of which a second copy is harmless, and the groups and clones that contain no others. */
+export function allowancesIn(configuration: Configuration): ReadonlyMap<string, Allowance> {
   const referenced = references(configuration);
-  const valueIn = (sets: readonly AttributeSet[]): boolean | undefined => {
-    if (sets.length === 0) return undefined;
-    const values = unconditionalValues(sets, referenced);
-    return values.has(name) ? metaAttribute(values, name) : undefined;
-  };
   const templates = templatesIn(configuration.resources);
-  const visit = (resource: Resource, inherited: boolean): boolean => {
-    // A bundle's containers and connections are not covered by its primitive's promise.
-    if (resource.kind === 'template' || resource.kind === 'bundle') return false;
-    const template = resource.kind === 'primitive' ? templates.get(resource.template ?? '') : undefined;
-    const own = valueIn(resource.meta) ?? valueIn(template?.meta ?? []) ?? inherited;
-    const members = membersOf(resource).map((member) => visit(member, own));
-    const allows = members.length === 0 ? own : members.every(Boolean);
-    if (allows) ids.add(resource.id);
-    return allows;
+  const settingIn = (from: string, sets: readonly AttributeSet[]): Setting => {
+    const values = sets.length === 0 ? undefined : unconditionalValues(sets, referenced);
+    return values?.has(name) === true ? metaAttribute(values, name) && { type: name, from } : undefined;
   };
-  const byDefault = valueIn(configuration.resourceDefaults) ?? false;
-  for (const resource of configuration.resources) visit(resource, byDefault);
-  return ids;
+  const byDefault = settingIn(fromDefaults, configuration.resourceDefaults) ?? false;
+
+  const resolve = (isCheck: (agent: AgentName | undefined) => boolean): ReadonlyMap<string, Allowance> => {
+    const allowances = new Map<string, Allowance>();
+    const visit = (resource: Resource, inherited: Setting): Allowance | false => {
+      // A bundle's containers and connections are not covered by its primitive's promise.
+      if (resource.kind === 'template' || resource.kind === 'bundle') return false;
+      const template = resource.kind === 'primitive' ? templates.get(resource.template ?? '') : undefined;
+      const own =
+        settingIn(resource.id, resource.meta) ?? (template && settingIn(template.id, template.meta)) ?? inherited;
+      const members = membersOf(resource).map((member) => visit(member, own));
+      const byNature = resource.kind === 'primitive' && isCheck(resource.agent ?? template?.agent);
+      const alone = own ?? (byDefault === false && byNature ? ({ type: 'node-check' } as const) : byDefault);
+      const allowance = members.includes(false) ? false : (members[0] ?? alone);
+      if (allowance !== false) allowances.set(resource.id, allowance);
+      return allowance;
+    };
+    for (const resource of configuration.resources) visit(resource, undefined);
+    return allowances;
+  };
+
+  // A configuration that does not use `allow-duplicates` is planned as Pacemaker plans it.
+  const found = resolve((agent) => agentId(agent) === ownCheck);
+  return found.values().some(({ type }) => type === name) ? resolve(isNodeCheckAgent) : found;
 }

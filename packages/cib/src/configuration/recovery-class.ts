@@ -9,8 +9,8 @@ import type { Resource } from '../model/resources.ts';
 import { metaAttribute } from '../options/read.ts';
 import { references } from '../rules/references.ts';
 import { isRemoteAgent } from './connections.ts';
-import { idsAllowingDuplicates } from './duplicates.ts';
-import { membersOf, templatesIn } from './primitives.ts';
+import { type Allowance, allowancesIn, isNodeCheckAgent } from './duplicates.ts';
+import { allPrimitives, membersOf, templatesIn } from './primitives.ts';
 import { tiesOf } from './recovery-ties.ts';
 
 /**
@@ -20,24 +20,37 @@ import { tiesOf } from './recovery-ties.ts';
  */
 export type RecoveryClass = 'stateless' | 'dependent' | 'exclusive';
 
-export type RecoveryCause =
-  /** The resource allows duplicates, or does not. */
-  | { readonly type: 'allow-duplicates' }
+/** What keeps a resource from being stateless. */
+export type RecoveryObstacle =
+  /** It does not allow duplicates. */
+  | { readonly type: 'single-copy' }
   | { readonly type: 'attribute'; readonly name: string }
   | { readonly type: 'agent'; readonly kind: 'fence device' | 'remote node connection' }
-  /** It is in the same group as `other`, which is not stateless. */
-  | { readonly type: 'group'; readonly id: string; readonly other: string }
-  /** A constraint ties it to `other`, which is not stateless. */
-  | { readonly type: 'colocation' | 'order'; readonly id: string; readonly other: string }
+  /** A group or a mandatory constraint ties it to `other`, which is not stateless. */
+  | { readonly type: 'group' | 'colocation' | 'order'; readonly id: string; readonly other: string }
   | { readonly type: 'ticket'; readonly id: string };
+
+/** A mandatory order after `other`, which is not stateless. */
+export interface Prerequisite {
+  readonly order: string;
+  readonly other: string;
+}
 
 export interface Recovery {
   readonly class: RecoveryClass;
-  readonly cause: RecoveryCause;
+  /** Why a second copy is harmless. Undefined if the class is `exclusive`. */
+  readonly allowance?: Allowance;
+  /** Undefined if the class is `stateless`. */
+  readonly obstacle?: RecoveryObstacle;
+  /** What a stateless resource needs in order to start. */
+  readonly startsAfter?: readonly Prerequisite[];
 }
 
-const stateless: Recovery = { class: 'stateless', cause: { type: 'allow-duplicates' } };
-const exclusive: Recovery = { class: 'exclusive', cause: { type: 'allow-duplicates' } };
+const exclusive: Recovery = { class: 'exclusive', obstacle: { type: 'single-copy' } };
+
+/** A node check that is not stateless is an ordinary resource. */
+const heldBack = (allowance: Allowance, obstacle: RecoveryObstacle): Recovery =>
+  allowance.type === 'node-check' ? { class: 'exclusive', obstacle } : { class: 'dependent', allowance, obstacle };
 
 const treeOf = (resource: Resource): readonly Resource[] => [resource, ...membersOf(resource).flatMap(treeOf)];
 
@@ -48,16 +61,16 @@ function contradicts({ name, value = '' }: AttributeSet['pairs'][number]): boole
 }
 
 /** Returns a function that finds what, in the definition of a top-level resource, keeps it from being stateless. */
-function obstacleFinder(configuration: Configuration): (tree: readonly Resource[]) => RecoveryCause | undefined {
+function obstacleFinder(configuration: Configuration): (tree: readonly Resource[]) => RecoveryObstacle | undefined {
   const templates = templatesIn(configuration.resources);
   const known = references(configuration);
-  const inSets = (sets: readonly AttributeSet[]): RecoveryCause | undefined => {
+  const inSets = (sets: readonly AttributeSet[]): RecoveryObstacle | undefined => {
     const pair = sets
       .flatMap((set) => (set.idRef === undefined ? set : known.set(set.idRef))?.pairs ?? [])
       .find(contradicts);
     return pair?.name === undefined ? undefined : { type: 'attribute', name: pair.name };
   };
-  const inPart = (part: Resource): RecoveryCause | undefined => {
+  const inPart = (part: Resource): RecoveryObstacle | undefined => {
     if (part.kind !== 'primitive') return inSets(part.meta);
     const template = templates.get(part.template ?? '');
     const agent = part.agent ?? template?.agent;
@@ -70,36 +83,67 @@ function obstacleFinder(configuration: Configuration): (tree: readonly Resource[
 }
 
 function classify(configuration: Configuration): ReadonlyMap<string, Recovery> {
-  const harmless = idsAllowingDuplicates(configuration);
+  const allowances = allowancesIn(configuration);
   const classes = new Map<string, Recovery>();
-  if (harmless.size === 0) return classes;
+  if (allowances.size === 0) return classes;
   const obstacleIn = obstacleFinder(configuration);
-  const treeById = new Map<string, readonly Resource[]>();
+  const trees = new Map<string, readonly Resource[]>();
   for (const root of configuration.resources) {
     const tree = treeOf(root);
-    const other = tree.findLast(({ id, kind }) => kind === 'primitive' && !harmless.has(id))?.id;
-    const cause = other === undefined ? obstacleIn(tree) : ({ type: 'group', id: root.id, other } as const);
-    for (const { id } of tree.filter((part) => harmless.has(part.id))) {
-      classes.set(id, cause === undefined ? stateless : { class: 'dependent', cause });
-      treeById.set(id, tree);
+    const other = allPrimitives([root]).find(({ id }) => !allowances.has(id))?.id;
+    const obstacle = other === undefined ? obstacleIn(tree) : ({ type: 'group', id: root.id, other } as const);
+    for (const { id } of tree) {
+      const allowance = allowances.get(id);
+      if (allowance === undefined) continue;
+      classes.set(id, obstacle === undefined ? { class: 'stateless', allowance } : heldBack(allowance, obstacle));
+      trees.set(id, tree);
     }
   }
+  applyTies(configuration, classes, trees);
+  return classes;
+}
 
+/** Follows the constraints. Whatever holds back one part of a group or clone holds back all of it. */
+function applyTies(
+  configuration: Configuration,
+  classes: Map<string, Recovery>,
+  trees: ReadonlyMap<string, readonly Resource[]>,
+): void {
+  const templates = templatesIn(configuration.resources);
   const isStateless = (id: string): boolean => classes.get(id)?.class === 'stateless';
+  const update = (ids: readonly string[], change: (before: Recovery) => Recovery): void => {
+    for (const { id } of new Set(ids.flatMap((one) => trees.get(one) ?? [])))
+      classes.set(id, change(classes.get(id) ?? exclusive));
+  };
+  // Each instance stays on its node, so nothing that depends on it delays its recovery.
+  const isClonedCheck = (id: string): boolean => {
+    const [root] = trees.get(id) ?? [];
+    return (
+      root?.kind === 'clone' &&
+      allPrimitives([root]).every(({ agent, template = '' }) =>
+        isNodeCheckAgent(agent ?? templates.get(template)?.agent),
+      )
+    );
+  };
   const ties = tiesOf(configuration);
   for (let hasChanged = true; hasChanged;) {
     hasChanged = false;
-    for (const { type, id, dependents, prerequisites } of ties) {
-      const other = prerequisites.find((one) => !isStateless(one));
-      const cause = type === 'ticket' ? { type, id } : other === undefined ? undefined : { type, id, other };
-      if (cause === undefined) continue;
-      for (const part of dependents.filter(isStateless).flatMap((one) => treeById.get(one) ?? [])) {
-        classes.set(part.id, { class: 'dependent', cause });
-        hasChanged = true;
-      }
+    for (const { type, id, relation, subjects, others } of ties) {
+      if (relation === 'startsAfter') continue;
+      const other = others.find((one) => !isStateless(one));
+      const obstacle = type === 'ticket' ? { type, id } : other === undefined ? undefined : { type, id, other };
+      if (obstacle === undefined) continue;
+      const held = subjects.filter((one) => isStateless(one) && !(relation === 'supports' && isClonedCheck(one)));
+      update(held, ({ allowance }) => (allowance === undefined ? exclusive : heldBack(allowance, obstacle)));
+      hasChanged ||= held.length > 0;
     }
   }
-  return classes;
+  for (const { id: order, subjects, others } of ties.filter(({ relation }) => relation === 'startsAfter'))
+    for (const other of others.filter((one) => !isStateless(one)))
+      update(subjects.filter(isStateless), (before) => ({
+        ...before,
+        startsAfter: [...(before.startsAfter ?? []), { order, other }],
+      }));
 }
 
 const cache = new WeakMap<Configuration, ReadonlyMap<string, Recovery>>();

@@ -7,6 +7,9 @@ export const watchdogKey = 'systole-watchdog-ms';
 /** In the policy engine's input, marks a lost member that is presented as online during its grace period. It has no vote. */
 export const presumedOnline = 'systole-presumed-online';
 
+/** In the policy engine's input, marks a DC that postpones part of the plan for the sake of resources that have state. */
+export const postponesActions = 'systole-postpones-actions';
+
 /** The watchdog timeout that the node reported when it joined; 0 if it has no watchdog. */
 export function reportedWatchdogMs({ other }: NodeState): number | undefined {
   const text = other?.[watchdogKey];

@@ -148,6 +148,9 @@ export interface OperationResult {
  */
 export const stopTimeoutName = 'stop-timeout';
 
+/** A key in a record's `other` attributes, and in its action's meta attributes: the resource was stateless at the time. */
+export const statelessName = 'stateless';
+
 /**
  * A key in a start record's `other` attributes: its call id and the node's highest call id when it completed, such as
  * `5-9`.

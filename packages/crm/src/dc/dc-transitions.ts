@@ -21,7 +21,7 @@ import { ConcurrentChanges } from './concurrent-changes.ts';
 import { withEverythingStopped } from './everything-stopped.ts';
 import { asIfPresent, fencedAnyway, recoveryBans, withConstraints, withoutAbsent } from './grace-plan.ts';
 import type { Ordered } from './in-flight.ts';
-import { onlyStateless } from './only-stateless.ts';
+import { onlyStateless, withPostponement } from './only-stateless.ts';
 import { PendingWork } from './pending-work.ts';
 import { isSamePlan, withSettingsOf } from './same-plan.ts';
 import { membershipCause, TransitionHistory, type TransitionRecord } from './transition-history.ts';
@@ -196,7 +196,9 @@ export class DcTransitions {
   #ask(about: Cib): void {
     this.changes.runStarted();
     this.#scheduleId += 1;
-    const known = policyInput(withConstraints(about, this.#recoveryBans), about.header.hasQuorum === true);
+    const postpones = this.#isLimited || this.#absent.length > 0;
+    const marked = postpones ? withPostponement(about, this.#options.self) : about;
+    const known = policyInput(withConstraints(marked, this.#recoveryBans), about.header.hasQuorum === true);
     const cib = this.#context.isSuperseded() ? withEverythingStopped(known) : known;
     this.#context.emit({ type: 'schedule', scheduleId: this.#scheduleId, cib, at: this.#options.wallClock() });
   }
@@ -227,7 +229,7 @@ export class DcTransitions {
     this.#plannedBy = scheduleId;
     const cib = this.#context.cib();
     const possible = withoutAbsent(this.pending.takePlan(transition), cib, this.#absent);
-    const rest = this.#isLimited ? onlyStateless(possible, cib) : possible;
+    const rest = this.#isLimited ? onlyStateless(possible, transition, cib) : possible;
     const isPartial = rest !== transition || transition.isProvisional === true;
     const hasEffect = ({ kind, maintenance }: TransitionAction): boolean =>
       kind !== 'pseudo' || maintenance !== undefined;

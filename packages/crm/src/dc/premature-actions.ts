@@ -10,14 +10,25 @@ import { withoutActions } from './without-actions.ts';
 export const withoutPremature = (allowed: Transition, whole: Transition, cib: Cib): Transition =>
   withoutEarlyNotifications(withoutHalfMoves(allowed, whole, cib), whole);
 
+/** A healthy resource is not stopped ahead of a prerequisite whose own stop or demotion has to wait. */
+export function withoutPreparations(allowed: Transition, whole: Transition, cib: Cib): Transition {
+  const kept = new Set(allowed.actions);
+  const unrelated = new Set(withoutActions(reversed(whole), (one) => isEnding(one) && !kept.has(one)).actions);
+  return withoutActions(allowed, (one) => isEnding(one) && !unrelated.has(one) && !isUrgent(one, cib));
+}
+
+const reversed = (transition: Transition): Transition => ({
+  ...transition,
+  orderings: transition.orderings.map(([first, then]) => [then, first] as const),
+});
+
 /**
  * A healthy resource is not stopped or demoted for a move or restart whose second half has to wait. The stop does
  * proceed if the resource has failed, if its node is shutting down, or if such a stop or a fencing depends on it.
  */
 function withoutHalfMoves(allowed: Transition, whole: Transition, cib: Cib): Transition {
-  const reversed = { ...allowed, orderings: allowed.orderings.map(([first, then]) => [then, first] as const) };
   const optional = new Set(
-    withoutActions(reversed, (action) => action.kind === 'fence' || isUrgent(action, cib)).actions,
+    withoutActions(reversed(allowed), (action) => action.kind === 'fence' || isUrgent(action, cib)).actions,
   );
   for (let rest = allowed; ;) {
     const kept = new Set(rest.actions);

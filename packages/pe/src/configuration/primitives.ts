@@ -10,6 +10,7 @@ import {
   type Operations,
   optionValue,
   type Primitive,
+  type RecoveryClass,
   recoveryClass,
   type RuleContext,
   type Template,
@@ -85,15 +86,16 @@ export function definePrimitive(
   primitive: Primitive,
   agent: AgentName,
   inherited: Inheritance,
+  ownClass: RecoveryClass = recoveryClass(context.cib.configuration, primitive.id),
 ): PrimitiveDefinition {
-  const { cib, options, ruleContext } = context;
+  const { options, ruleContext } = context;
   const { id, parameters } = primitive;
   const meta = effectiveMeta(context, primitive.meta, inherited, agent);
   const launcherId = meta.get('container') === id ? undefined : meta.get('container');
   const isFenceDevice = agent.class.toLowerCase() === 'stonith';
   const isConnection = isRemoteAgent(agent);
   const isAddress = isAddressAgent(agent);
-  const recovery = isFenceDevice || isConnection ? 'exclusive' : recoveryClass(cib.configuration, id);
+  const recovery = isFenceDevice || isConnection ? 'exclusive' : ownClass;
   const isRemoteConnection = isConnection && launcherId === undefined;
   const traits = {
     isUnique: inherited.isUnique,

@@ -11,7 +11,7 @@ export function heldBecause(decision: Decision, instance: PrimitiveInstance): re
   if (decision.placement.frozen.has(instance))
     found.push(`${instance.id} is blocked, because its ticket was revoked and loss-policy is freeze`);
   if (lacksFencing(options) && instance.recoveryClass !== 'stateless')
-    found.push('fencing is enabled but no fence device is configured: no resource is started or stopped');
+    found.push('fencing is enabled but no fence device is configured: only stateless resources are started or stopped');
   if (!hasQuorum && options.noQuorumPolicy !== 'ignore' && instance.requires !== 'nothing')
     found.push(`there is no quorum, and no-quorum-policy is ${options.noQuorumPolicy}`);
   return [

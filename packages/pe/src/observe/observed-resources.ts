@@ -4,18 +4,23 @@
  * belongs to a removed resource, which gets a definition of its own so that it can be stopped.
  */
 import {
+  clusterRecoveryClass,
   compareVersionTexts,
+  isAddressAgent,
   isRemoteAgent,
   machineName,
   obeyedTerm,
+  type RecoveryClass,
   type ResourceHistory,
   resourceIdOf,
+  statelessName,
   stopTimeoutName,
 } from '@systole/cib';
 import { exitCode as exit } from '@systole/kernel';
 import type { Context } from '../configuration/context.ts';
 import type { CloneDefinition, Definition, PrimitiveDefinition } from '../configuration/definition.ts';
 import { connectionAgent, implicitPrimitive } from '../configuration/implicit.ts';
+import { lacksFencing } from '../configuration/options.ts';
 import { definePrimitive, topLevel } from '../configuration/primitives.ts';
 import { wholeNumber } from '../configuration/values.ts';
 import type { History } from './cluster-state.ts';
@@ -119,6 +124,7 @@ export class ObservedResources {
       implicitPrimitive(name, agent, { meta, operations }),
       agent,
       topLevel,
+      namesake?.definition.settings.recoveryClass ?? this.#recordedClass(history),
     );
     const observed = { name, definition, clone: undefined, isBundled: false, isRemoved: true, histories: [] };
     this.#removed.set(name, observed);
@@ -139,6 +145,21 @@ export class ObservedResources {
       .flatMap(({ operations }) => operations)
       .reduce((longest, { other }) => Math.max(longest, wholeNumber(other?.[stopTimeoutName]) ?? 0), 0);
     return timeoutMs === 0 ? [] : ['stop', 'demote'].map((name) => ({ name, timeout: `${timeoutMs}ms` }));
+  }
+
+  /**
+   * A removed resource keeps the class that was recorded with its operations. Releases up to 0.6.0 recorded none. Without
+   * fencing, what they started counts as stateless if all remaining resources are, or if it is an address and none remain.
+   */
+  #recordedClass({ id, agent }: ResourceHistory): RecoveryClass {
+    const { cib, options } = this.#context;
+    const records = this.#historiesOf(id).flatMap(({ operations }) => operations);
+    if (records.some(({ other }) => other?.[statelessName] === 'true')) return 'stateless';
+    const wasStarted = records.some(({ operation }) => operation === 'start' || operation === 'migrate_from');
+    if (!wasStarted || !lacksFencing(options)) return 'exclusive';
+    const { configuration } = cib;
+    const isLastAddress = configuration.resources.length === 0 && isAddressAgent({ class: '', type: '', ...agent });
+    return isLastAddress || clusterRecoveryClass(configuration) === 'stateless' ? 'stateless' : 'exclusive';
   }
 
   #machineOf(guest: string): string | undefined {

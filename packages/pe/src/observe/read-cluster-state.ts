@@ -82,10 +82,7 @@ export function readClusterState(
   watchDeferredRules(context, index.primitives);
   for (const at of takeoverTimes(index)) if (at < Infinity) recheckAt(at, 'a hot standby instance may take over');
   reportUnsupported(context);
-  if (
-    lacksFencing(options) &&
-    (index.primitives.length === 0 || !index.primitives.every((one) => one.recoveryClass === 'stateless'))
-  )
+  if (lacksFencing(options) && index.primitives.some(needsFencing))
     reportError(
       'fencing is enabled, but no fence device is configured: only stateless resources will be started or stopped',
     );
@@ -107,6 +104,10 @@ export function readClusterState(
     messages,
   };
 }
+
+/** The history of a removed resource outlasts its last copy. */
+const needsFencing = ({ recoveryClass, isRemoved, copies }: PrimitiveInstance): boolean =>
+  recoveryClass !== 'stateless' && (!isRemoved || copies.length > 0);
 
 function observerOf(setting: Setting, mayBeMasked: boolean): Observer {
   const { cib, options } = setting;

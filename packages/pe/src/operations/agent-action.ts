@@ -1,5 +1,5 @@
 /** Builds the action for one operation of a resource, with everything that its agent receives. */
-import { type AgentName, healthCheckMeta, INFINITY, parseDateTime, replicaMeta } from '@systole/cib';
+import { type AgentName, healthCheckMeta, INFINITY, parseDateTime, replicaMeta, statelessName } from '@systole/cib';
 import { containerHost } from '../configuration/bundles.ts';
 import { durationOf } from '../configuration/values.ts';
 import type { TransitionAction } from '../graph/transition.ts';
@@ -85,6 +85,7 @@ export function agentAction(
     meta: operationMeta(state, attributes, intervalMs),
   };
   addResourceMeta(instance, action.meta);
+  if (intervalMs === 0 && instance.recoveryClass === 'stateless') action.meta[statelessName] = 'true';
   if (checked.has(name)) Object.assign(action.meta, instance.definition.healthCheck);
   if (mayStayUnhealthy(state, instance, node, name, attributes)) action.meta[healthCheckMeta.keepsRunning] = 'true';
   if (!isUnique || historyId !== id) action.instance = historyId === action.resource ? id : historyId;

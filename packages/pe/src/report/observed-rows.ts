@@ -73,9 +73,9 @@ function replicationOf({ nodeByName }: ClusterState, row: ResourceStatusRow, nam
   return parseReplication(value);
 }
 
-/** A stateless resource is started elsewhere before its lost node has been fenced. That is a failover, not a second copy. */
+/** A resource that allows duplicates starts elsewhere before its lost node is fenced. That is a failover, not a second copy. */
 function withoutLostCopies(state: ClusterState, row: ResourceStatusRow): ResourceStatusRow {
-  if (row.nodes.length < 2 || recoveryClass(state.cib.configuration, row.id) !== 'stateless') return row;
+  if (row.nodes.length < 2 || recoveryClass(state.cib.configuration, row.id) === 'exclusive') return row;
   const nodes = row.nodes.filter((node) => state.nodes.some(({ name, isOnline }) => name === node && isOnline));
   return nodes.length === 0 ? row : { ...row, nodes };
 }

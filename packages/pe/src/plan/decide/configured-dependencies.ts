@@ -5,14 +5,15 @@ import { type Instance, isReplicated, type Node, primitivesOf, topOf } from '../
 import { tailOf } from '../../placement/links.ts';
 import { type Dependency, dependency, type Strength } from './dependency.ts';
 import type { Situation } from './situation.ts';
+import { sparingStateless, withoutOptionalWaits } from './stateless-orders.ts';
 import { isActivation } from './verbs.ts';
 
 export function configuredDependencies(situation: Situation): readonly Dependency[] {
   const { orders, colocations } = situation.constraints;
   return [
-    ...orders.flatMap((order) =>
-      fromOrder(situation, isInsideOut(situation, order) ? { ...order, kind: 'optional' } : order),
-    ),
+    ...withoutOptionalWaits(situation.state, orders)
+      .flatMap((order) => fromOrder(situation, isInsideOut(situation, order) ? { ...order, kind: 'optional' } : order))
+      .flatMap((one) => sparingStateless(situation, one)),
     ...colocations.filter(({ dependent }) => dependent.isManaged).flatMap((one) => fromColocation(situation, one)),
   ];
 }

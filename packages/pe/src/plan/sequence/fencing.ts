@@ -1,6 +1,7 @@
 /** The order of fencing, unfencing and shutdown, among themselves and relative to resources. */
-import { topOf } from '../../observe/cluster-state.ts';
+import { type Instance, lineage, primitivesOf, topOf } from '../../observe/cluster-state.ts';
 import { awaitsFencingOf, requiresFencing } from '../decide/node-access.ts';
+import { followsState, isStateless, providersOf } from '../decide/stateless-orders.ts';
 import { awaitsUnfencing } from '../decide/unfencing.ts';
 import type { Steps } from '../steps/list-steps.ts';
 import type { NodeStep } from '../steps/step.ts';
@@ -40,6 +41,28 @@ export const fenceInPlaceOfStop: Rule = (sequencer, steps) => {
       if (task === 'stop' && (top !== instance || instance.isRemoved))
         sequencer.order([fence], sequencer.beginning(top, 'stop'), 'advisory');
     }
+  }
+};
+
+/** A stateless resource that restarts with a prerequisite on a lost node keeps serving until that node is fenced. */
+export const serveUntilFenced: Rule = (sequencer, steps, { dependencies, outcomeOf }) => {
+  const fencing = stepsFor(steps, 'fence').filter(({ node }) => node.kind === 'member' && !node.isOnline);
+  if (fencing.length === 0) return;
+  for (const dependency of dependencies.all.filter(followsState)) {
+    const providers = providersOf(dependency);
+    const awaited = fencing.filter(({ node }) => providers.includes(node));
+    if (awaited.length === 0) continue;
+    const affected = new Set<Instance>(dependency.then.filter(isStateless).flatMap(primitivesOf));
+    for (const instance of affected)
+      for (const { then } of lineage(instance).flatMap((one) => dependencies.after.start.get(one) ?? []))
+        for (const dependent of then.filter(isStateless).flatMap(primitivesOf)) affected.add(dependent);
+    const stops = [...affected]
+      .flatMap((instance) => steps.of(instance, 'stop'))
+      .filter(({ instance, isImplied }) => {
+        const cause = outcomeOf(instance).stop?.cause.type;
+        return isImplied !== true && (cause === 'follows' || cause === 'lacks');
+      });
+    sequencer.order(awaited, stops, 'advisory');
   }
 };
 

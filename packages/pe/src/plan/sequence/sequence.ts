@@ -20,6 +20,7 @@ import {
   fenceInPlaceOfStop,
   orderNodes,
   orderUnfencing,
+  serveUntilFenced,
 } from './fencing.ts';
 import {
   powerOffBeforeActivating,
@@ -57,6 +58,7 @@ const rules: readonly Rule[] = [
   probeBeforeInterrupting,
   orderNodes,
   fenceInPlaceOfStop,
+  serveUntilFenced,
   fenceBeforeActivating,
   fenceConnectedNodes,
   orderUnfencing,
