@@ -1,4 +1,4 @@
-import { allPrimitives, clusterOption, unconditionalValues } from '@systole/cib';
+import { allPrimitives, clusterOption, recoveryClass, unconditionalValues } from '@systole/cib';
 import type { AgentDescription } from '@systole/ra';
 import { describe, expect, test } from 'vitest';
 import { lint } from '@systole/diagnostics/lint/lint';
@@ -34,6 +34,16 @@ const words = (recipe: Recipe, isFull: boolean): readonly string[] =>
       ({ name, kind = 'name' }) => `${name}=${name === 'delay' ? '5s' : name.endsWith('_id') ? name : samples[kind]}`,
     );
 const named = (name: string): Recipe => recipes.find((recipe) => recipe.name === name) as Recipe;
+
+test.each(['application', 'compose', 'database', 'postgresql', 'redis', 'nfs', 'drbd'])(
+  'no resource of the %s recipe inherits allow-duplicates',
+  (name) => {
+    const text = fill(named(name), readParameters(named(name), words(named(name), false)));
+    const configuration = withRecipe(configured('rsc_defaults allow-duplicates=true'), name, text);
+    const classes = allPrimitives(configuration.resources).map(({ id }) => recoveryClass(configuration, id));
+    expect(new Set(classes)).toEqual(new Set(['exclusive']));
+  },
+);
 
 describe('the postgresql recipe', () => {
   const applied = (base: string, ...more: readonly string[]) => {

@@ -16,6 +16,7 @@ import {
   type ReplicaState,
   resourceIdOf,
   temporaryConstraint,
+  recoveryClass,
 } from '@systole/cib';
 import { isPlainPair, pairFencingAdvice } from '@systole/diagnostics/lint/pair';
 import { epoch } from '@systole/kernel';
@@ -30,6 +31,7 @@ type ConfigurationFacts = Pick<
   | 'antiColocations'
   | 'devicesFor'
   | 'hasOnlyStateless'
+  | 'recoveryClassOf'
   | 'pairAdvice'
   | 'keepsFencedOff'
   | 'leftovers'
@@ -59,6 +61,7 @@ export class ConfigurationReader {
         antiColocations: antiColocationsIn(state.cib.configuration),
         devicesFor: (target) => devices.filter(({ parameters }) => isFenceHost(parameters, target)).map(({ id }) => id),
         hasOnlyStateless: clusterRecoveryClass(state.cib.configuration) === 'stateless',
+        recoveryClassOf: (resource) => recoveryClass(state.cib.configuration, resource),
         ...(isPlainPair(state.cib.configuration, false)
           ? { pairAdvice: pairFencingAdvice(state.cib.configuration) }
           : {}),

@@ -113,7 +113,7 @@ export const resourceMeta = {
   'allow-duplicates': {
     type: boolean,
     default: 'false',
-    help: 'A second copy does no harm, so the resource starts without quorum or fencing. Never set it on anything that stores data',
+    help: 'A second copy does no harm, so the resource starts without quorum or fencing. Never set it on anything that stores data, or in rsc_defaults. Node checks imply it',
   },
   requires: {
     type: requires,

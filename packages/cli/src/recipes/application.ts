@@ -85,7 +85,7 @@ export const application: Recipe = {
   oneOf: ['command', 'unit'],
   text: `${addressLine}
 primitive {id}-server ${program}{unit? meta prevent-external-start=true}${supervision} op monitor interval=5s timeout=100s
-group {id}{ip? {id}-ip} {id}-server meta resource-stickiness=100`,
+group {id}{ip? {id}-ip} {id}-server meta resource-stickiness=100 allow-duplicates=false`,
 };
 
 export const compose: Recipe = {
@@ -103,5 +103,5 @@ export const compose: Recipe = {
   ],
   text: `${addressLine}
 primitive {id}-containers ocf:systole:compose params directory={directory}{engine? engine={engine}}${supervision} op monitor interval=5s timeout=60s
-group {id}{ip? {id}-ip} {id}-containers meta resource-stickiness=100`,
+group {id}{ip? {id}-ip} {id}-containers meta resource-stickiness=100 allow-duplicates=false`,
 };

@@ -19,6 +19,10 @@ const addressLines = `primitive {address_id} ocf:systole:vip \\
     params ip={ip}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}} \\
     op monitor interval=10s timeout=20s`;
 
+/** Two copies of the address of a database would split its writes, so it does not inherit `allow-duplicates`. */
+const primaryAddressLines = `${addressLines} \\
+    meta allow-duplicates=false`;
+
 const fileSystemOperations = 'op monitor interval=20s timeout=40s op start timeout=60s op stop timeout=60s';
 
 /** Older servers do not tell a client whether they are the primary, which automatic rejoin relies on. */
@@ -33,7 +37,7 @@ const postgresqlWithoutRejoin = `primitive {server_id} ocf:systole:pgsql \\
     op monitor interval=10s timeout=60s op monitor interval=9s role=Promoted timeout=60s
 clone {id} {server_id} meta promotable=true notify=true promoted-max=1 clone-max=2 migration-threshold=1 \\
     standby-files="/etc/postgresql/{version}/{cluster}/pg_hba.conf /etc/postgresql/{version}/{cluster}/conf.d"
-${addressLines}
+${primaryAddressLines}
 colocation {address_id}-with-primary inf: {address_id} {id}:Promoted
 order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false`;
 
@@ -68,8 +72,8 @@ export const postgresqlRecipe: Recipe = {
     op start timeout=60s op stop timeout=60s op promote timeout=1h op demote timeout=60s op notify timeout=60s \\
     op monitor interval=3s timeout=60s op monitor interval=2s role=Promoted timeout=60s
 clone {id} {server_id} meta promotable=true notify=true promoted-max=1 clone-max=2 priority=10 self-healing=true \\
-    standby-files=/etc/postgresql/{version}/{cluster}
-${addressLines}
+    allow-duplicates=false standby-files=/etc/postgresql/{version}/{cluster}
+${primaryAddressLines}
 colocation {address_id}-with-primary inf: {address_id} {id}:Promoted
 order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false
 property priority-fencing-delay=5s`,
@@ -109,8 +113,8 @@ const redis: Recipe = {
     meta standby-files={config} \\
     op start timeout=60s op stop timeout=120s op promote timeout=30s op demote timeout=60s op notify timeout=30s \\
     op monitor interval=3s timeout=30s op monitor interval=2s role=Promoted timeout=30s
-clone {id} {server_id} meta promotable=true notify=true promoted-max=1 interleave=true
-${addressLines}
+clone {id} {server_id} meta promotable=true notify=true promoted-max=1 interleave=true allow-duplicates=false
+${primaryAddressLines}
 colocation {address_id}-with-primary inf: {address_id} {id}:Promoted
 order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false`,
 };
@@ -142,7 +146,7 @@ primitive {id}-export ocf:heartbeat:exportfs \\
     params clientspec={clients} options=rw,no_root_squash directory="{directory}/data" fsid=0 \\
     op monitor interval=20s timeout=30s op start timeout=40s op stop timeout=120s
 ${addressLines}
-group {id} {id}-disk {id}-server {id}-export {address_id}`,
+group {id} {id}-disk {id}-server {id}-export {address_id} meta allow-duplicates=false`,
 };
 
 const drbd: Recipe = {
@@ -165,12 +169,12 @@ const drbd: Recipe = {
     op start timeout=240s op stop timeout=100s op promote timeout=90s op demote timeout=90s \\
     op monitor interval=20s role=Promoted timeout=40s \\
     op monitor interval=10s role=Unpromoted timeout=40s
-clone {clone_id} {resource}-copy meta promotable=true notify=true interleave=true clone-max=2
+clone {clone_id} {resource}-copy meta promotable=true notify=true interleave=true clone-max=2 allow-duplicates=false
 primitive {filesystem_id} ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} \\
     meta standby-files={directory} ${diskSpaceCheck} \\
     ${fileSystemOperations}
 ${addressLines}
-group {id} {filesystem_id} {address_id}
+group {id} {filesystem_id} {address_id} meta allow-duplicates=false
 colocation {id}-with-writer inf: {id} {clone_id}:Promoted
 order promote-then-{id} Mandatory: {clone_id}:promote {id}:start`,
 };

@@ -51,7 +51,7 @@ export const service: Level = {
     },
     {
       word: 'list',
-      summary: 'list the services with their addresses and nodes',
+      summary: 'list the services with their addresses, their nodes, and what a failover waits for',
       safety: 'read-only',
       arguments: [],
       run: async (context) => (await import('../commands/service/list.ts')).list(context),

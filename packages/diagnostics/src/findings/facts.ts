@@ -4,7 +4,7 @@
  */
 import type { FailureRow, Finding } from '@systole/api';
 import type { FencingAssessment } from '@systole/stonith';
-import type { Colocation } from '@systole/cib';
+import type { Colocation, RecoveryClass } from '@systole/cib';
 import type { AuthorOf } from './author.ts';
 
 export interface FindingFacts {
@@ -39,6 +39,7 @@ export interface FindingFacts {
   readonly devicesFor: (node: string) => readonly string[];
   /** All resources are stateless, so no recovery waits for fencing. */
   readonly hasOnlyStateless?: boolean;
+  readonly recoveryClassOf?: (resource: string) => RecoveryClass;
   /** The next step for two nodes without fence devices, unless an arbiter or a witness votes. */
   readonly pairAdvice?: string;
   /** `fencing-action` keeps fenced nodes off, so a remedy must not reboot them. */

@@ -2,6 +2,7 @@
 import type { StatusReport, StatusFinding } from '@systole/api';
 import { printable, sh } from '@systole/kernel';
 import { isBuiltVersion, version } from '@systole/kernel/version';
+import { isUnavailable, servicesOf } from '@systole/pe/services';
 import { machineFindings, outdatedDaemon, storageAdvice } from './machines.ts';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { endMaintenance, startAll, removeConstraint } from '@systole/language/edits/remedies';
@@ -77,7 +78,17 @@ export function collectFindings(
 
 const urgency: Readonly<Record<StatusFinding['level'], number>> = { error: 0, warning: 1, note: 2 };
 
-function quorumLoss(report: StatusReport, { quorumLostAt }: FindingFacts): readonly StatusFinding[] {
+/** Node checks are stateless too, but serve no clients. */
+function servesStateless(report: StatusReport, { recoveryClassOf }: FindingFacts): boolean {
+  const stateless = [...servicesOf(report).values()].filter(
+    ({ name, rows }) =>
+      recoveryClassOf?.(name) === 'stateless' && rows.some(({ agent }) => agent !== 'ocf:systole:check'),
+  );
+  return stateless.some(({ state }) => state === 'up') && !stateless.some(isUnavailable);
+}
+
+function quorumLoss(report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
+  const { quorumLostAt } = facts;
   const { quorate, quorum, dc, nodes } = report;
   const rest = { about: {}, cures: [] };
   if (quorate) {
@@ -91,7 +102,7 @@ function quorumLoss(report: StatusReport, { quorumLostAt }: FindingFacts): reado
       ...rest,
       code: 'quorum.lost',
       level: 'error',
-      text: `no quorum: ${reason}`,
+      text: `no quorum: ${reason}${servesStateless(report, facts) ? '; stateless services are still being served' : ''}`,
       ...(exclusion(report) ?? missingNodes(nodes)),
       ...(quorumLostAt === undefined ? {} : { since: quorumLostAt }),
     },

@@ -17,6 +17,7 @@ import { problemsOf } from '@systole/language/draft/checks';
 import { type Item, fromConfiguration, isOptions } from '@systole/language/model/items';
 import { connections } from './connections.ts';
 import { constraints } from './constraints.ts';
+import { unsafeDuplicates } from './duplicates.ts';
 import { outletViolations } from './fence-outlets.ts';
 import { conflictingPlugs, unconfirmedCycles } from './fence-parameters.ts';
 import { addedFindings, type Finding } from './finding.ts';
@@ -24,6 +25,7 @@ import { isPlainPair, pairFencingAdvice, watchdogInPair } from './pair.ts';
 import { grace } from './grace.ts';
 import { scriptChecks } from './ipvs.ts';
 import { probes } from './probes.ts';
+import { noLongerStateless, recoveryWaits } from './recovery.ts';
 import { configuredChecks, unusedChecks } from './health-checks.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { configurationViolations } from './rules.ts';
@@ -73,6 +75,8 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
       ? []
       : fencing(items, fenceDevicesIn(configuration.resources), pairAdvice)),
     ...watchdogInPair(configuration, facts.hasDevice),
+    ...unsafeDuplicates(configuration),
+    ...recoveryWaits(configuration),
     ...unfencedWait(configuration, facts),
     ...grace(configuration),
     ...unconfirmedCycles(configuration),
@@ -150,5 +154,6 @@ export function newFindings(
   now: number,
   facts: LintFacts = {},
 ): readonly Finding[] {
-  return worstFirst(addedFindings(traps(before, now, facts), traps(after, now, facts)));
+  const added = addedFindings(traps(before, now, facts), traps(after, now, facts));
+  return worstFirst([...noLongerStateless(before, after), ...added]);
 }

@@ -1,5 +1,6 @@
 /** Findings about quorum, nodes, resources and fencing. */
 import type { FencingRow, StatusReport } from '@systole/api';
+import type { RecoveryClass } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { type Departure, noFacts } from '../../src/findings/facts.ts';
 import { formatStatusFinding } from '../../src/findings/format.ts';
@@ -61,6 +62,22 @@ describe('the status', () => {
       advice: expect.stringContaining('systemctl start corosync'),
     });
     expect(second?.code).toBe('quorum.lost');
+  });
+
+  test('says first that stateless services are being served without quorum', () => {
+    const row = { id: 'ip', rsc: 'ip', role: 'Started', nodes: ['n1'], managed: true, failed: false, flags: [] };
+    const first = (recovery: RecoveryClass, more = {}): string | undefined =>
+      collectFindings(report({ quorate: false, resources: [{ ...row, ...more }] }), now, {
+        ...noFacts,
+        recoveryClassOf: () => recovery,
+      })[0]?.text;
+    expect(first('stateless')).toMatch(/^no quorum: .*; stateless services are still being served$/);
+    for (const text of [
+      first('exclusive'),
+      first('stateless', { role: 'Stopped', nodes: [] }),
+      first('stateless', { agent: 'ocf:systole:check' }),
+    ])
+      expect(text).toMatch(/^no quorum: (?!.*served)/);
   });
 
   test('reports an unreliable watchdog if nothing else can fence that node', () => {

@@ -44,6 +44,7 @@ export class Output {
   readonly #lines: string[] = [];
   readonly #ids: Set<string>;
   readonly #nodes: readonly string[];
+  #hasPromotable = false;
 
   /** @param nodes The nodes whose files are imported. Empty if the files apply to any node. */
   constructor(nodes: readonly string[]) {
@@ -87,6 +88,7 @@ export class Output {
   /** Adds a primitive that runs on each node in `parameters`. @returns the id of its clone. */
   cloned(id: string, agent: string, parameters: NodeParameters, kind?: 'promotable' | 'role-check'): string {
     const isPromotable = kind === 'promotable';
+    this.#hasPromotable ||= isPromotable;
     const monitors = isPromotable
       ? ['op monitor interval=10s role=Promoted', 'op monitor interval=11s role=Unpromoted']
       : ['op monitor interval=10s'];
@@ -107,8 +109,11 @@ export class Output {
   }
 
   finish(): string {
-    this.section('These resources tolerate a split brain. Remove this property if the cluster also runs others.');
-    this.statement('property fencing-enabled=false');
+    // A promotable clone is not stateless, so it would not start without a fence device.
+    if (this.#hasPromotable) {
+      this.section('The role scripts need either fencing or this property. Remove it if the cluster has fencing.');
+      this.statement('property fencing-enabled=false');
+    }
     return `${this.#lines.join('\n')}\n`;
   }
 }

@@ -228,3 +228,8 @@ test.each([
   const file = `vrrp_script chk {\nscript "${command}"\n}\n${instance('track_script {\nchk\n}')}`;
   expect(imported({ a: file }).configuration.includes('role-check=true')).toBe(isRoleCheck);
 });
+
+test('an import disables fencing only for its role scripts, which are not stateless', () => {
+  expect(imported({ a: instance() }).configuration).not.toContain('fencing-enabled');
+  expect(imported({ a: instance('notify /bin/true') }).configuration).toContain('property fencing-enabled=false');
+});

@@ -6,6 +6,7 @@ import {
   clusterOption,
   type Configuration,
   emptyConfiguration,
+  recoveryClass,
   unconditionalValues,
 } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
@@ -118,12 +119,15 @@ async function surveyNodes(context: Context, { target, ip, options }: NewService
 }
 
 /** Whether the service exists as `wanted` defines it. @throws SystoleError if something else has its name. */
-function isDefinedAs(current: Configuration, wanted: Configuration, name: string): boolean {
+export function isDefinedAs(current: Configuration, wanted: Configuration, name: string): boolean {
   const draft = new Draft(current);
   const items = fromConfiguration(wanted);
   const found = items.flatMap(({ id }) => draft.find(id) ?? []);
   if (found[0] === undefined) return false;
   if (printItems(found) === printItems(items)) return true;
+  // Releases up to 0.6.0 did not write the attribute, which matters only if the service inherits another value.
+  const isExclusive = items.every(({ id }) => recoveryClass(current, id) === 'exclusive');
+  if (isExclusive && printItems(found) === printItems(items).replace(' allow-duplicates=false', '')) return true;
   const taken = draft.find(name)?.id ?? found[0].id;
   throw refused(
     `${taken} already exists with other settings. Choose another name, edit it (${sh`systole configure edit ${taken}`}), or remove it first (${sh`systole service remove ${name}`})`,

@@ -1,6 +1,7 @@
 /** `systole service list`, and the summary of one service. */
 import type { StatusReport } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
+import { describeFailover } from '@systole/diagnostics/text/recovery';
 import { printableValues } from '@systole/kernel';
 import { isKnownToRun } from '@systole/pe/services';
 import { type ServiceParts, servicesOfConfiguration } from '@systole/procedures/service-parts';
@@ -50,16 +51,22 @@ export function describeService({ service, isCloned, addresses, activeNode, node
 
 export async function list(context: Context): Promise<void> {
   const [{ configuration }, report] = await Promise.all([context.client.cib(), context.client.status()]);
-  const rows = servicesOfConfiguration(configuration).map((parts) => serviceRow(parts, report));
-  const lines = printableValues(rows).map(({ service, addresses, activeNode = 'no node', nodes, failingNodes }) => [
-    service,
-    addresses.length === 0 ? '-' : `${addresses.join(', ')} on ${activeNode}`,
-    nodes.map((node) => (failingNodes.includes(node) ? `${node} (unhealthy)` : node)).join(', ') || 'not running',
-  ]);
+  const rows = servicesOfConfiguration(configuration).map((parts) => ({
+    ...serviceRow(parts, report),
+    failover: describeFailover(configuration, parts.tops),
+  }));
+  const lines = printableValues(rows).map(
+    ({ service, addresses, activeNode = 'no node', nodes, failingNodes, failover }) => [
+      service,
+      addresses.length === 0 ? '-' : `${addresses.join(', ')} on ${activeNode}`,
+      nodes.map((node) => (failingNodes.includes(node) ? `${node} (unhealthy)` : node)).join(', ') || 'not running',
+      `${failover.waitsFor ?? 'nothing'} (${failover.reason})`,
+    ],
+  );
   context.answer(
     rows,
     rows.length === 0
       ? 'no services; add one with: systole service add'
-      : table([['Service', 'Address', 'Running on'], ...lines]),
+      : table([['Service', 'Address', 'Running on', 'Failover waits for'], ...lines]),
   );
 }

@@ -1,6 +1,8 @@
 import type { Installation } from '@systole/api';
+import { recoveryClass } from '@systole/cib';
 import { lint } from '@systole/diagnostics/lint/lint';
 import { describe, expect, test } from 'vitest';
+import { isDefinedAs } from '../../../src/commands/service/add.ts';
 import { definitionOf, differingConfiguration } from '../../../src/commands/service/definition.ts';
 import { loopbackOnly, preflight, type SurveyedNode } from '../../../src/commands/service/preflight.ts';
 import { readNewService } from '../../../src/commands/service/request.ts';
@@ -98,6 +100,24 @@ describe('the checks of the nodes', () => {
 });
 
 describe('the generated configuration', () => {
+  const defaults = 'rsc_defaults allow-duplicates=true\n';
+
+  test.each(['a --command run --ip 10.0.0.100', 'a --compose /srv/a'])(
+    'does not inherit allow-duplicates: %s',
+    (line) => {
+      const configuration = configured(defaults + definitionOf(service(line), [node('n1')]));
+      const classes = ['a', 'a-ip', 'a-server', 'a-containers'].map((id) => recoveryClass(configuration, id));
+      expect(new Set(classes)).toEqual(new Set(['exclusive']));
+    },
+  );
+
+  test('equals that of release 0.6.0, unless that one inherits allow-duplicates', () => {
+    const text = definitionOf(shop, [node('n1')]);
+    const released = text.replace(' allow-duplicates=false', '');
+    expect(isDefinedAs(configured(released), configured(text), 'shop')).toBe(true);
+    expect(() => isDefinedAs(configured(defaults + released), configured(text), 'shop')).toThrow('other settings');
+  });
+
   test.each([
     'a --unit report.timer',
     'a --unit nginx --ip 10.0.0.100 --stateless',
