@@ -1,6 +1,6 @@
 /**
  * Measures the policy engine: `npm run bench -- pe [--quick] [--rows] [--cases web:16x1000:node-failed,…] [--alone]
- * [--runs N] [--versus] [--release COMMIT]`.
+ * [--runs N] [--versus] [--release COMMIT] [--bad-states [--cases all-unhealthy,…] [--sizes 100,1000] [--nodes 3]]`.
  *
  * Times are CPU milliseconds including garbage collection, because the host may be shared. The engine runs in a thread
  * with the same heap limits as in the daemon. The benchmark prints:
@@ -10,10 +10,12 @@
  *   - for every generator profile, the time from parsed input to transition and of a whole process,
  *     as ratios to the installed `crm_simulate` on the same file;
  *   - the growth exponent (t ~ size^exponent) in resources and in nodes;
+ *   - the time in bad states, such as all services unhealthy, and its growth (`pe/bad-states.ts`); `--bad-states` prints
+ *     only this, and fails if the growth is not about linear, or if the peer is faster from 1,000 resources on;
  *   - the whole scheduler suite in one process;
  *   - the startup time, from source and built.
  *
- * A full run takes about eight minutes. `--quick` takes about forty seconds and omits the first two items;
+ * A full run takes about fifteen minutes. `--quick` takes about forty seconds and omits the first two items;
  * `--rows` prints only the rows, in about two minutes. `--alone` omits Pacemaker. Whole processes use the output of `npm run build`.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -26,6 +28,7 @@ import { policyHeap } from '../../packages/daemon/src/host/runtime/settings.ts';
 import { median } from '../lab/figures.ts';
 import { releasedEngine } from '../support/released-engine.ts';
 import { shared } from '../support/repository.ts';
+import { measureBadStates } from './pe/bad-states.ts';
 import { type Case, fileFor, hasGenerator, nameOf, readCase } from './pe/cases.ts';
 import {
   at,
@@ -78,7 +81,10 @@ export async function run(args: readonly string[]): Promise<void> {
   const worker = new Worker(new URL(import.meta.url), { workerData: { args }, resourceLimits: policyHeap });
   await new Promise<void>((resolve, reject) => {
     worker.once('error', reject);
-    worker.once('exit', () => resolve());
+    worker.once('exit', (code) => {
+      if (code !== 0) process.exitCode = code;
+      resolve();
+    });
   });
 }
 
@@ -90,6 +96,9 @@ function measure(args: readonly string[]): void {
       rows: { type: 'boolean', default: false },
       versus: { type: 'boolean', default: false },
       release: { type: 'string', default: releasedEngine },
+      'bad-states': { type: 'boolean', default: false },
+      sizes: { type: 'string' },
+      nodes: { type: 'string' },
       cases: { type: 'string' },
       runs: { type: 'string', default: '5' },
       alone: { type: 'boolean', default: false },
@@ -105,7 +114,8 @@ function measure(args: readonly string[]): void {
   };
   try {
     describeConditions(plan);
-    if (values.rows) measureRows(plan);
+    if (values['bad-states']) process.exitCode = Number(!measureBadStates(plan, values));
+    else if (values.rows) measureRows(plan);
     else if (values.versus) measureRelease(plan, values.cases?.split(',') ?? releaseCases);
     else if (values.cases === undefined) everything(plan);
     else compare(plan, 'the requested cases', values.cases.split(',').map(readCase));
@@ -125,6 +135,7 @@ function everything(plan: Plan): void {
     profiles.flatMap((profile) => states.map((state): Case => ({ profile, nodes: 16, resources, state }))),
   );
   measureGrowth(plan);
+  measureBadStates(plan, plan.isQuick ? { sizes: '100,300', nodes: '3' } : {});
   measureSuite(plan);
   measureStart(plan);
 }

@@ -6,12 +6,11 @@ import { readConstraints } from './constraints/read-constraints.ts';
 import type { Constraints } from './constraints/relations.ts';
 import type { Transition, TransitionSettings } from './graph/transition.ts';
 import { planWithHealing } from './healing/heal.ts';
-import { cloneOf, type ClusterState, type Message, type Recheck } from './observe/cluster-state.ts';
+import { cloneOf, type ClusterState, type Instance, type Message, type Recheck } from './observe/cluster-state.ts';
 import { readClusterState, type ReadOptions } from './observe/read-cluster-state.ts';
 import { changesMachine } from './observe/links.ts';
 import type { Placement } from './placement/placement.ts';
-import { type Plan, planTransition } from './plan/plan.ts';
-import { situationOf } from './plan/decide/situation.ts';
+import type { Plan } from './plan/plan.ts';
 
 export interface ScheduleOptions extends ReadOptions {
   /** For predictions, which must not count on a node where a self-healing resource has recently failed. */
@@ -26,6 +25,8 @@ export interface Decision {
   readonly placement: Placement;
   readonly plan: Plan;
   readonly messages: readonly Message[];
+  /** The top-level resources that might still be recovered, because their trials were postponed to a later run. */
+  readonly unfinished: readonly Instance[];
   /** The earliest time at which the same CIB may lead to another decision. */
   readonly recheck: Recheck | undefined;
 }
@@ -34,13 +35,11 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
   const state = readClusterState(cib, options);
   const constraints = readConstraints(state);
   const mayBeMasked = options.mayBeMasked === true;
-  const { plan, recheck: retry } = planWithHealing(
-    state,
-    constraints,
-    (placement, forgotten = []) =>
-      planTransition(situationOf({ state, constraints, placement, forgotten, mayBeMasked })),
-    options.omitsRetries !== true,
-  );
+  const {
+    plan,
+    unfinished,
+    recheck: retry,
+  } = planWithHealing({ state, constraints, mayBeMasked }, options.omitsRetries !== true);
   const other = earliestRecheck(state, constraints);
   const recheck = (retry?.at ?? Infinity) < (other?.at ?? Infinity) ? retry : other;
   const isProvisional = state.primitives.some(changesMachine);
@@ -56,9 +55,20 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
     constraints,
     placement: plan.placement,
     plan,
-    messages: [state, constraints, plan].flatMap(({ messages }) => messages),
+    messages: [...state.messages, ...constraints.messages, ...plan.messages, ...warningsAbout(unfinished)],
+    unfinished,
     recheck,
   };
+}
+
+const namesMax = 5;
+
+function warningsAbout(unfinished: readonly Instance[]): readonly Message[] {
+  if (unfinished.length === 0) return [];
+  const names = unfinished.slice(0, namesMax).map(({ id }) => id);
+  const more = unfinished.length > namesMax ? ` and ${unfinished.length - namesMax} more` : '';
+  const text = `the recovery search for ${names.join(', ')}${more} reached its work limit and continues in the next run`;
+  return [{ level: 'warning', text }];
 }
 
 function earliestRecheck({ recheck, now }: ClusterState, { recheckBy }: Constraints): Recheck | undefined {

@@ -7,6 +7,8 @@ export interface Adjustments {
   readonly uprooted: ReadonlySet<Instance>;
 }
 
+export const noAdjustments: Adjustments = { restrictions: [], uprooted: new Set() };
+
 /** Nodes that are withheld from a resource. */
 export interface Restriction {
   /** A configured id, so that it covers all instances of a clone. */

@@ -13,7 +13,7 @@ import type { Place } from './placement.ts';
 import type { ScoreSheet } from './score-sheet.ts';
 import type { TicketLoss } from './ticket-loss.ts';
 
-interface Slot {
+export interface Slot {
   readonly node: Node;
   isAvailable: boolean;
   /** The number of primitives placed on the node. */
@@ -21,6 +21,15 @@ interface Slot {
   /** How many of them are connections to remote nodes. */
   connections: number;
   readonly free: Map<string, number>;
+}
+
+/** For a trial that places only some resources: what the others have already taken and decided. */
+export interface Occupancy {
+  readonly loss: TicketLoss;
+  /** The places of the other connections and of their machines. */
+  readonly places: readonly Place[];
+  /** Accounts for the other resources in a node's empty slot. */
+  readonly fill: (slot: Slot) => void;
 }
 
 /** The outcome for a clone or bundle as a whole. */
@@ -49,7 +58,7 @@ export class Board {
   readonly #lacksFencing: boolean;
   #available: readonly Node[] | undefined;
 
-  constructor({ nodes, instances, options }: ClusterState, loss: TicketLoss) {
+  constructor({ nodes, instances, options }: ClusterState, loss: TicketLoss, occupancy?: Occupancy) {
     // Until its connection has a place, a node that has never reported may still have to be fenced.
     const hasReported = ({ kind, status }: Node): boolean =>
       !options.isFencingEnabled || (kind === 'remote' ? status?.inCluster : status) !== undefined;
@@ -65,6 +74,9 @@ export class Board {
       connections: 0,
       free: new Map(node.utilization),
     }));
+    if (occupancy === undefined) return;
+    this.slots.forEach(occupancy.fill);
+    for (const place of occupancy.places) this.places[place.instance.index] = place;
   }
 
   slot(node: Node): Slot {

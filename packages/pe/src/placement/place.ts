@@ -1,7 +1,7 @@
 /** The placement stage: gives every primitive a node and a role. */
 import type { Constraints } from '../constraints/relations.ts';
 import type { BundleInstance, CloneInstance, ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
-import { Board } from './board.ts';
+import { Board, type Occupancy } from './board.ts';
 import type { Context } from './context.ts';
 import { withSkippedDependents } from './dependents.ts';
 import { placeInstances } from './instances.ts';
@@ -13,18 +13,20 @@ import { promoteInstances } from './promotion.ts';
 import { type Adjustments, restrictionsOn } from './adjustments.ts';
 import { isAllowed, mayProbe } from './scope.ts';
 import { placementSequence, type Unit } from './sequence.ts';
-import { ticketLoss } from './ticket-loss.ts';
+import { type TicketLoss, ticketLoss } from './ticket-loss.ts';
+
+/** What self-healing changes in the input of placement. */
+export type Conditions = Pick<Context, 'backoffs' | 'isHealing' | 'assumedFailure'>;
 
 export function place(
   state: ClusterState,
   constraints: Constraints,
-  backoffs: Context['backoffs'],
-  isHealing: boolean,
+  { backoffs, isHealing, assumedFailure }: Conditions,
   adjustments: Adjustments,
-  assumedFailure?: Context['assumedFailure'],
+  occupancy?: Occupancy,
 ): Placement {
-  const loss = ticketLoss(constraints);
-  const board = new Board(state, loss);
+  const loss = occupancy?.loss ?? ticketLoss(constraints);
+  const board = new Board(state, loss, occupancy);
   const links = new Links(state, constraints.colocations);
   const restrictions = Map.groupBy(adjustments.restrictions, ({ resource }) => resource);
   const inputs = { state, constraints, board, backoffs, assumedFailure, restrictions };
@@ -33,14 +35,16 @@ export function place(
   const wishes =
     uprooted.size + restrictions.size === 0 ? ownScores : preferences({ ...inputs, restrictions: new Map(), uprooted });
   const context: Context = { links, isHealing, ownScores, wishes, ...inputs };
-  for (const { unit, isReady } of placementSequence(context)) {
+  const turns = placementSequence(context);
+  for (const { unit, isReady } of turns) {
     if (isReady) placeUnit(context, unit);
     else if (unit.kind === 'primitive') board.waiting.set(unit, { followed: 0, hasHeard: false, scores: wishes(unit) });
   }
   return {
     ...loss,
     places: board.places,
-    scoresOf: displayedScores(context, new Board(state, loss)),
+    sequence: turns.filter(({ isReady }) => isReady).map(({ unit }) => unit),
+    scoresOf: displayedScores(context, loss),
     ownScores: wishes,
     links,
     nodes: board.slots,
@@ -57,16 +61,17 @@ export function place(
 }
 
 /** Dependents are heard on an empty board, because their final scores merely reflect their primary's choice. */
-const displayedScores =
-  (context: Context, empty: Board): Placement['scoresOf'] =>
-  (instance) => {
+function displayedScores(context: Context, loss: TicketLoss): Placement['scoresOf'] {
+  let empty: Board | undefined;
+  return (instance) => {
     const { board, ownScores } = context;
     const chosen = board.placeOf(instance);
     if (chosen === undefined) return board.collectives.get(instance)?.scores ?? ownScores(instance);
     return board.hasHeardDependents[instance.index] === true
       ? chosen.scores
-      : withSkippedDependents({ ...context, board: empty }, chosen);
+      : withSkippedDependents({ ...context, board: (empty ??= new Board(context.state, loss)) }, chosen);
   };
+}
 
 function placeUnit(context: Context, unit: Unit): void {
   if (unit.kind === 'primitive') placePrimitive(context, unit);

@@ -24,6 +24,8 @@ interface NodeUse {
 export interface Placement {
   /** By `instance.index`. Only primitives have a place. */
   readonly places: readonly (Place | undefined)[];
+  /** The primitives, clones and bundles in the order in which they chose their nodes. */
+  readonly sequence: readonly Instance[];
   /** By `node.index`. */
   readonly nodes: readonly NodeUse[];
   /** For the instances of promotable clones that have a node. A negative score rules out promotion. */

@@ -91,7 +91,7 @@ export function chooseNode(context: Context, instance: PrimitiveInstance, { scor
   // Without any positive score, spreading the load matters more than staying. Unique instances exist to be spread.
   const prefersToStay =
     current !== undefined &&
-    (top > 0 || (context.isHealing && instance.isSelfHealing) || staysDespiteConnections(context, current, tied)) &&
+    (top > 0 || context.isHealing || staysDespiteConnections(context, current, tied)) &&
     !(instance.isUnique && cloneOf(instance) !== undefined);
   const favourites = [
     instance.isConnection ? instance.migration?.target : undefined,

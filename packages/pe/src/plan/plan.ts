@@ -1,9 +1,9 @@
-/** The planning stage: decides what happens to each instance and node, lists the steps, and orders them. */
+/** The planning stage: lists and orders the steps that follow from the decisions about each instance and node. */
 import type { Transition } from '../graph/transition.ts';
 import type { Message } from '../observe/cluster-state.ts';
 import { actionsOf } from './actions.ts';
-import { decide, type Outcomes } from './decide/outcomes.ts';
-import type { Situation } from './decide/situation.ts';
+import { decide, type Decisions, type Outcomes } from './decide/outcomes.ts';
+import { situationOf } from './decide/situation.ts';
 import { pendingDependents } from './pending.ts';
 import { sequence } from './sequence/sequence.ts';
 import { listSteps } from './steps/list-steps.ts';
@@ -16,14 +16,15 @@ export interface Plan extends Outcomes {
   readonly messages: readonly Message[];
 }
 
-export function planTransition(situation: Situation): Plan {
-  const decisions = decide(situation);
+export function planTransition(decisions: Decisions): Plan {
+  const { state, constraints, placement, forgotten, mayBeMasked, unmigratable: known = [] } = decisions;
+  const situation = situationOf({ state, constraints, placement, forgotten, mayBeMasked, unmigratable: known });
   const listed = listSteps(decisions);
   const { steps, orderings, messages, disordered } = sequence(decisions, listed);
   // A live migration starts before it stops. If the orders do not allow that, the resource stops and starts instead.
   const unmigratable = disordered.flatMap((step) => (step.task === 'migrate_to' ? step.instance : []));
   if (unmigratable.length > 0)
-    return planTransition({ ...situation, unmigratable: [...(situation.unmigratable ?? []), ...unmigratable] });
+    return planTransition(decide({ ...situation, unmigratable: [...known, ...unmigratable] }));
   const actions = actionsOf(decisions, listed, steps);
   const pending = pendingDependents(decisions, listed, steps);
   const { accessOf, outcomeOf } = decisions;

@@ -20,11 +20,11 @@ import {
   rivalsOf,
   seatLimit,
   seatsOf,
-  type Service,
-  servicesOf,
+  type Goal,
+  goalsOf,
   type Support,
   supportOf,
-} from './services.ts';
+} from './goals.ts';
 import { refusalOf } from './supply.ts';
 
 /** The resource whose nodes are chosen when the instance is placed. */
@@ -74,7 +74,7 @@ export function uprootedIn(plan: Outcomes): readonly PrimitiveInstance[] {
 }
 
 /**
- * Brings a service's support together on one node, by withholding one of the places of each part that is elsewhere.
+ * Brings a goal's support together on one node, by withholding one of the places of each part that is elsewhere.
  * Returns nothing if a part may not go there, or if placement has already had that choice.
  */
 export function gatheringOn(plan: Outcomes, support: readonly Support[], node: Node): readonly Restriction[] {
@@ -98,35 +98,50 @@ export function gatheringOn(plan: Outcomes, support: readonly Support[], node: N
   return [...restrictions, ...rivalsOf(plan, support).flatMap((rival) => staying(plan, rival, reason) ?? [])];
 }
 
-const confinement = (plan: Outcomes, service: Service, kept: readonly Node[], reason: string): Restriction => ({
-  resource: subjectOf(service.instance).configId,
-  isForPromotion: service.isPromoted,
+export const confinement = (plan: Outcomes, goal: Goal, kept: readonly Node[], reason: string): Restriction => ({
+  resource: subjectOf(goal.instance).configId,
+  isForPromotion: goal.isPromoted,
   nodes: hostsIn(plan).filter((node) => !kept.includes(node)),
   reason,
 });
 
-/** Keeps a service where it runs now, unless it has to leave, or the operator has sent it elsewhere. */
-function staying(plan: Outcomes, service: Service, reason: string): Restriction | undefined {
-  const { instance } = service;
-  const homes = homesOf(service);
+/** Confines the primitives to the nodes and roles that the plan gives them. Those without a node remain free. */
+export function asPlanned(plan: Outcomes, primitives: readonly PrimitiveInstance[]): readonly Restriction[] {
+  const reason = 'it keeps its place while other resources are recovered';
+  return [...Map.groupBy(primitives, ({ configId }) => configId)].flatMap(([resource, copies]) => {
+    const except = (kept: readonly Node[], isForPromotion: boolean): readonly Restriction[] =>
+      kept.length === 0
+        ? []
+        : [{ resource, isForPromotion, nodes: plan.state.nodes.filter((node) => !kept.includes(node)), reason }];
+    const seats = copies.flatMap((copy) => plan.targetOf(copy) ?? []);
+    const promoted = copies.filter((copy) => plan.roleOf(copy) === 'Promoted');
+    const promotedSeats = promoted.flatMap((copy) => hostOf(plan, copy, 'start') ?? []);
+    return [...except(seats, false), ...except(promotedSeats, true)];
+  });
+}
+
+/** Keeps a goal where it runs now, unless it has to leave, or the operator has sent it elsewhere. */
+function staying(plan: Outcomes, goal: Goal, reason: string): Restriction | undefined {
+  const { instance } = goal;
+  const homes = homesOf(goal);
   const isSentAway = inherited(plan.constraints.locationsOf, instance).some(({ scores }) =>
     scores.some(({ node, score }) => score >= INFINITY && !homes.includes(node)),
   );
-  const isComplete = homes.length >= Math.max(1, seatsOf(plan, service).length);
+  const isComplete = homes.length >= Math.max(1, seatsOf(plan, goal).length);
   if (isSentAway || !isComplete || !homes.every((node) => mayStayOn(plan, instance, node))) return undefined;
-  return confinement(plan, service, homes, reason);
+  return confinement(plan, goal, homes, reason);
 }
 
-/** Keeps the resources where they are, for the sake of a service. Returns nothing if the plan moves none of them. */
+/** Keeps the resources where they are, for the sake of a goal. Returns nothing if the plan moves none of them. */
 export function standstillOf(
   plan: Outcomes,
   resources: Iterable<Instance>,
-  { instance }: Service,
+  { instance }: Goal,
 ): readonly Restriction[] {
   const reason = `${instance.configId} could not keep running otherwise`;
-  const held = servicesOf([...resources].flatMap(primitivesOf)).flatMap((service) => {
-    const restriction = staying(plan, service, reason);
-    const moves = seatsOf(plan, service).some((seat) => restriction?.nodes.includes(seat));
+  const held = goalsOf([...resources].flatMap(primitivesOf)).flatMap((goal) => {
+    const restriction = staying(plan, goal, reason);
+    const moves = seatsOf(plan, goal).some((seat) => restriction?.nodes.includes(seat));
     return restriction === undefined ? [] : [{ restriction, moves }];
   });
   return held.some(({ moves }) => moves) ? held.map(({ restriction }) => restriction) : [];

@@ -3,6 +3,7 @@ import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-s
 import type { Cause } from '../plan/decide/cause.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
 import { isActivation } from '../plan/decide/verbs.ts';
+import { type Goal, goalsOf } from './goals.ts';
 
 /** The missing prerequisite of a start or promotion. Other obstacles, such as a pending probe, pass by themselves. */
 export function refusalOf(plan: Outcomes, instance: PrimitiveInstance, verb: 'start' | 'promote'): Cause | undefined {
@@ -19,35 +20,50 @@ export const willBePromoted = (plan: Outcomes, instance: PrimitiveInstance): boo
   plan.roleOf(instance) === 'Promoted' && refusalOf(plan, instance, 'promote') === undefined;
 
 /** A primitive, or its promoted role, whichever instances provide it. */
-export const serviceKey = ({ configId }: PrimitiveInstance, isPromoted: boolean): string =>
+export const goalKey = ({ configId }: PrimitiveInstance, isPromoted: boolean): string =>
   isPromoted ? `${configId} promoted` : configId;
 
-/** By how many copies each service is provided. */
+export const keyOf = ({ instance, isPromoted }: Goal): string => goalKey(instance, isPromoted);
+
+/** How many copies a plan provides for each goal. */
 export type Supply = ReadonlyMap<string, number>;
 
+const supplies = new WeakMap<Outcomes, Supply>();
+
 export function supplyOf(plan: Outcomes): Supply {
+  const known = supplies.get(plan);
+  if (known !== undefined) return known;
   const supply = new Map<string, number>();
   const add = (key: string): unknown => supply.set(key, (supply.get(key) ?? 0) + 1);
   for (const instance of plan.state.primitives) {
     if (plannedNode(plan, instance) === undefined) continue;
-    add(serviceKey(instance, false));
-    if (willBePromoted(plan, instance)) add(serviceKey(instance, true));
+    add(goalKey(instance, false));
+    if (willBePromoted(plan, instance)) add(goalKey(instance, true));
   }
+  supplies.set(plan, supply);
   return supply;
 }
 
-export const copiesOf = (plan: Outcomes, instance: PrimitiveInstance): number =>
-  supplyOf(plan).get(serviceKey(instance, false)) ?? 0;
+/** The goals for which the plan provides no copy. */
+export function missingGoals(plan: Outcomes): readonly Goal[] {
+  const { primitives, options } = plan.state;
+  const supply = supplyOf(plan);
+  const missing = options.stopsAll ? [] : primitives.filter((one) => !supply.has(goalKey(one, one.isPromotable)));
+  return goalsOf(missing).filter((goal) => !supply.has(keyOf(goal)));
+}
 
-/** The services that have a copy now. */
-export const runningServices = ({ primitives }: ClusterState): ReadonlySet<string> =>
+export const copiesOf = (plan: Outcomes, instance: PrimitiveInstance): number =>
+  supplyOf(plan).get(goalKey(instance, false)) ?? 0;
+
+/** The goals that have a copy now. */
+export const runningGoals = ({ primitives }: ClusterState): ReadonlySet<string> =>
   new Set(
     primitives
       .filter(({ copies }) => copies.length > 0)
-      .flatMap((one) => [serviceKey(one, false), serviceKey(one, one.role === 'Promoted')]),
+      .flatMap((one) => [goalKey(one, false), goalKey(one, one.role === 'Promoted')]),
   );
 
-/** The services of which `one` has more copies than `other`. */
+/** The goals of which `one` has more copies than `other`. */
 export const excess = (one: Supply, other: Supply): readonly string[] =>
   [...one].flatMap(([key, copies]) => (copies > (other.get(key) ?? 0) ? key : []));
 

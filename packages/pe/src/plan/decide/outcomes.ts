@@ -13,7 +13,7 @@ import { findObstacles } from './obstacles.ts';
 import { findRenames, type Rename, renameDependency } from './renames.ts';
 import type { Situation } from './situation.ts';
 import { nodesToUnfence } from './unfencing.ts';
-import { findUnknowns, type Unknowns } from './unknowns.ts';
+import { findUnknowns } from './unknowns.ts';
 
 /** An operation that is needed. It runs unless it has an obstacle. */
 export interface Verdict {
@@ -45,13 +45,27 @@ export interface Decisions extends Survey, Outcomes {
 
 export const runs = (verdict: Verdict | undefined): boolean => verdict !== undefined && verdict.obstacle === undefined;
 
-export function decide(situation: Situation): Decisions {
+/** For a trial that covers only some resources: the decisions about nodes that depend on the others. */
+export interface Surroundings {
+  /** Undefined for the remote and guest nodes whose connections are part of the trial. */
+  readonly accessOf: (node: Node) => Access | undefined;
+  readonly unfencing: Survey['unfencing'];
+}
+
+export function decide(situation: Situation, surroundings?: Surroundings): Decisions {
   const unknowns = findUnknowns(situation);
-  const accessOf = nodeAccess(situation, unknowns);
-  const draft = decideWith(situation, unknowns, accessOf);
-  const revised = situation.state.nodes.map((node) => revisedAccess(draft, node));
+  const ownAccess = nodeAccess(situation, unknowns);
+  const accessOf: AccessOf = (node) => surroundings?.accessOf(node) ?? ownAccess(node);
+  const decideBy = (access: AccessOf): Decisions => {
+    const unfencing = surroundings?.unfencing ?? nodesToUnfence(situation, access, unknowns);
+    return decideWith(situation, { accessOf: access, unknowns, unfencing, ...situation });
+  };
+  const draft = decideBy(accessOf);
+  const revised = situation.state.nodes.map((node) =>
+    surroundings?.accessOf(node) === undefined ? revisedAccess(draft, node) : undefined,
+  );
   if (revised.every((access) => access === undefined)) return draft;
-  return decideWith(situation, unknowns, (node) => revised[node.index] ?? accessOf(node));
+  return decideBy((node) => revised[node.index] ?? accessOf(node));
 }
 
 /** A guest is fenced by the stop of its machine, and whether that happens is known only from the outcomes. */
@@ -65,8 +79,7 @@ function revisedAccess({ accessOf, outcomeOf }: Decisions, node: Node): Access |
   return isStranded ? { type: 'fenced', reason: 'it is not connected, and its machine must stop' } : undefined;
 }
 
-function decideWith(situation: Situation, unknowns: Unknowns, accessOf: AccessOf): Decisions {
-  const survey: Survey = { accessOf, unknowns, unfencing: nodesToUnfence(situation, accessOf, unknowns), ...situation };
+function decideWith(situation: Situation, survey: Survey): Decisions {
   const intents = new Map<Instance, Intent>();
   for (const instance of situation.state.primitives) intents.set(instance, intentOf(survey, instance));
   const renames = findRenames(situation);
@@ -77,17 +90,15 @@ function decideWith(situation: Situation, unknowns: Unknowns, accessOf: AccessOf
   ]);
   const obstacles = findObstacles(survey, intents.values());
   const consequences = deriveConsequences({ situation, intents, obstacles, dependencies });
-  const outcomes = situation.state.instances.map((instance) => {
-    const intent = intents.get(instance);
-    return intent && conclude(situation, intent, consequences);
-  });
+  const outcomes = new Map<Instance, Outcome>();
+  for (const [instance, intent] of intents) outcomes.set(instance, conclude(situation, intent, consequences));
   return { dependencies, renames, outcomeOf: lookupIn(outcomes), ...survey };
 }
 
 const lookupIn =
-  (outcomes: readonly (Outcome | undefined)[]): Decisions['outcomeOf'] =>
-  ({ index }) => {
-    const outcome = outcomes[index];
+  (outcomes: ReadonlyMap<Instance, Outcome>): Decisions['outcomeOf'] =>
+  (instance) => {
+    const outcome = outcomes.get(instance);
     invariant(outcome !== undefined, 'every primitive has an outcome');
     return outcome;
   };

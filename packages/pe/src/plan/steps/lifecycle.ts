@@ -5,7 +5,7 @@ import { describeCause } from '../decide/cause.ts';
 import { type Decisions, type Outcome, type Outcomes, runs, type Verdict } from '../decide/outcomes.ts';
 import type { ResourceStep, Task } from './step.ts';
 
-export function lifecycleSteps(decisions: Decisions, outcome: Outcome): readonly ResourceStep[] {
+export function lifecycleSteps(decisions: Outcomes, outcome: Outcome): readonly ResourceStep[] {
   return leavingSteps(decisions, outcome).concat(arrivingSteps(decisions, outcome));
 }
 
@@ -16,7 +16,7 @@ export const runsOn = (outcomes: Outcomes, verdict: Verdict | undefined, node: N
 const canStopOn = (outcomes: Outcomes, node: Node): boolean =>
   outcomes.accessOf(node).type === 'fenced' || isReachable(outcomes, node);
 
-function leavingSteps(decisions: Decisions, outcome: Outcome): readonly ResourceStep[] {
+function leavingSteps(decisions: Outcomes, outcome: Outcome): readonly ResourceStep[] {
   const { instance, demote, stop, survivesOn } = outcome;
   const steps: ResourceStep[] = [];
   const add = (task: Task, node: Node, reason: string): void => {
@@ -46,7 +46,7 @@ function whyLeaving({ target, start }: Outcome, { cause }: Verdict, node: Node):
   return movesTo === undefined ? describeCause(start?.obstacle ?? cause) : `it moves to ${movesTo}`;
 }
 
-function arrivingSteps({ accessOf, manages }: Decisions, outcome: Outcome): readonly ResourceStep[] {
+function arrivingSteps({ accessOf, manages }: Outcomes, outcome: Outcome): readonly ResourceStep[] {
   const { instance, target, migratesFrom, survivesOn, start, promote } = outcome;
   if (target === undefined) return [];
   const steps: ResourceStep[] = [];

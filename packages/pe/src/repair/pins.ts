@@ -1,0 +1,74 @@
+/**
+ * The cluster cannot stop or move a resource that is unmanaged or in maintenance, so it must not take away what that
+ * resource relies on. A prerequisite still leaves if it has failed, if it may not stay, or if the operator moves it.
+ */
+import { temporaryConstraint } from '@systole/cib';
+import type { Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import type { Restriction } from '../placement/adjustments.ts';
+import { inherited } from '../placement/scope.ts';
+import { hostOf } from '../plan/decide/configured-dependencies.ts';
+import type { Outcomes } from '../plan/decide/outcomes.ts';
+import { type Goal, homesOf, instancesOf, mayStayOn, seatsOf } from './goals.ts';
+import { prerequisitesOf } from './prerequisites.ts';
+import { confinement } from './proposals.ts';
+import { keyOf, plannedNode, willBePromoted } from './supply.ts';
+
+export interface Pin {
+  readonly goal: Goal;
+  readonly restriction: Restriction;
+}
+
+export function pinsIn(plan: Outcomes): readonly Pin[] {
+  const { primitives } = plan.state;
+  const unmanaged = primitives.filter(
+    ({ isManaged, isRemoved, activeNodes }) => !isManaged && !isRemoved && activeNodes.some(isUp),
+  );
+  if (unmanaged.length === 0 || !primitives.some(plan.manages)) return [];
+  const needed = new Map<string, { readonly goal: Goal; readonly by: PrimitiveInstance }>();
+  const add = (goal: Goal, by: PrimitiveInstance): void => {
+    if (!needed.has(keyOf(goal))) needed.set(keyOf(goal), { goal, by });
+  };
+  for (const instance of unmanaged) add({ instance, isPromoted: instance.role === 'Promoted' }, instance);
+  for (const { goal, by } of needed.values()) for (const one of reliedOnBy(plan, goal)) add(one, by);
+  return [...needed.values()]
+    .filter(({ goal }) => mayStay(plan, goal))
+    .map(({ goal, by }) => {
+      const reason = `${by.configId} depends on it and is ${by.isMaintenance ? 'in maintenance' : 'unmanaged'}`;
+      return { goal, restriction: confinement(plan, goal, homesOf(goal), reason) };
+    });
+}
+
+/** Whether the plan leaves the pinned goal running on all its current nodes. */
+export function isKeptIn(plan: Outcomes, { goal }: Pin): boolean {
+  const nodes = instancesOf(goal)
+    .filter((one) => plannedNode(plan, one) !== undefined && (!goal.isPromoted || willBePromoted(plan, one)))
+    .map((one) => hostOf(plan, one, 'start'));
+  return homesOf(goal).every((node) => nodes.includes(node));
+}
+
+const isUp = ({ isOnline, isUnclean }: Node): boolean => isOnline && !isUnclean;
+
+/** A resource that runs apart from one of its primaries relies on nothing, so that the primary can still join it. */
+function reliedOnBy(plan: Outcomes, goal: Goal): readonly Goal[] {
+  const homes = homesOf(goal);
+  const running = prerequisitesOf(plan, goal).filter((one) => one.neededFor !== 'start' && homesOf(one).length > 0);
+  const isApart = running.some((one) => one.neededFor === 'node' && !homesOf(one).some((node) => homes.includes(node)));
+  return isApart ? [] : running;
+}
+
+function mayStay(plan: Outcomes, goal: Goal): boolean {
+  const homes = homesOf(goal);
+  const copies = instancesOf(goal).filter((one) => (goal.isPromoted ? one.role === 'Promoted' : one.copies.length > 0));
+  const isMoved = inherited(plan.constraints.locationsOf, goal.instance).some(
+    ({ constraintId, scores }) =>
+      temporaryConstraint(constraintId) !== undefined &&
+      scores.some(({ node, score }) => score > 0 && !homes.includes(node)),
+  );
+  return (
+    !isMoved &&
+    copies.some(plan.manages) &&
+    copies.every((one) => !one.isFailed && one.activeNodes.length === 1 && one.targetRole !== 'Stopped') &&
+    homes.length >= seatsOf(plan, goal).length &&
+    homes.every((node) => mayStayOn(plan, goal.instance.replica?.container ?? goal.instance, node))
+  );
+}
