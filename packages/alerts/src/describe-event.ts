@@ -6,7 +6,7 @@ import {
   replicaOfAlert,
   resilienceAttribute,
 } from '@systole/crm';
-import { describeOutcome } from '@systole/kernel';
+import { declaredDown, describeOutcome, isOnlyByWatchdog } from '@systole/kernel';
 import { maskValue, parseReplication } from '@systole/cib';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
@@ -35,7 +35,8 @@ export function describeEvent(event: NotifiableEvent): string {
         ? `${node} is a member`
         : `${node} ${event.state === 'left' ? 'has left' : 'is lost'}`;
     case 'fencing': {
-      const { action, state, reason } = event.fencing;
+      const { action, state, reason, devices } = event.fencing;
+      if (state === 'ok' && isOnlyByWatchdog(devices)) return `${node} was ${declaredDown}`;
       return state === 'ok' ? `${node} was fenced (${action})` : `fencing of ${node} (${action}) failed: ${reason}`;
     }
     case 'resource': {

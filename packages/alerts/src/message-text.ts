@@ -4,7 +4,16 @@
  */
 import { diskHealthAttribute, leadsToFencing, notedCause, procedureAttribute, resilienceAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
-import { confirmedManually, defined, describeOutcome, printable, sh, withAdvice } from '@systole/kernel';
+import {
+  confirmedManually,
+  declaredDown,
+  defined,
+  describeOutcome,
+  isOnlyByWatchdog,
+  printable,
+  sh,
+  withAdvice,
+} from '@systole/kernel';
 import type { AlertsOptions } from './context.ts';
 import { describeEvent, replicaChange } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
@@ -178,11 +187,12 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf }: MessageC
       const because = cause === undefined ? '' : `, because ${cause}`;
       if (state === 'ok') {
         const by = devices.length === 0 ? '' : ` by ${devices.join(', ')}`;
+        const what = isOnlyByWatchdog(devices) ? declaredDown : `fenced (${action})${by}`;
         return {
           level: 'warning',
           text: devices.includes(confirmedManually)
             ? `an operator confirmed that ${node} is down`
-            : `${node} was fenced (${action})${by}${because}`,
+            : `${node} was ${what}${because}`,
           advice: 'if it does not rejoin, check its console, then run systole cluster start on it',
         };
       }

@@ -30,4 +30,5 @@ export * from './shell-quote.ts';
 export * from './step-context.ts';
 export * from './time-zone.ts';
 export * from './timer-table.ts';
+export { declaredDown, isOnlyByWatchdog, watchdogDevice } from './watchdog-fencing.ts';
 export { confirmedManually } from './manual-confirmation.ts';

@@ -5,7 +5,7 @@
 import { resourceIdOf } from '@systole/cib';
 import { silenceOf } from '@systole/diagnostics/history/logged-outages';
 import type { Departure, FindingFacts } from '@systole/diagnostics/findings/facts';
-import { confirmedManually, defined } from '@systole/kernel';
+import { confirmedManually, declaredDown, defined, isOnlyByWatchdog } from '@systole/kernel';
 import type { EventRow, FailureRow } from '@systole/api';
 
 /** Maximum number of resources tracked. The least recently updated are evicted. */
@@ -84,9 +84,10 @@ export class ChangeTimes {
         const since = this.#departures.get(node)?.at ?? at;
         const devices = Array.isArray(fields['devices']) ? fields['devices'].map(String) : [];
         const by = devices.length === 0 ? '' : ` by ${devices.join(', ')}`;
+        const what = isOnlyByWatchdog(devices) ? declaredDown : `fenced${by}`;
         this.#departures.set(node, {
           at: since,
-          text: devices.includes(confirmedManually) ? 'an operator confirmed that it is down' : `it was fenced${by}`,
+          text: devices.includes(confirmedManually) ? 'an operator confirmed that it is down' : `it was ${what}`,
         });
         break;
       }

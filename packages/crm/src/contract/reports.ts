@@ -1,6 +1,6 @@
 /** Events for the log and the timeline, each with a human-readable text and structured fields. */
 import { type Cib, formatVersion, isForcedStop, isReloadRecord } from '@systole/cib';
-import { confirmedManually, describeOutcome, type Report } from '@systole/kernel';
+import { confirmedManually, declaredDown, describeOutcome, isOnlyByWatchdog, type Report } from '@systole/kernel';
 import type { DepartedMember } from './contract.ts';
 import type { ChangeMessage, Fenced, ResultMessage } from './messages.ts';
 
@@ -97,7 +97,9 @@ export function nodeFenced({ target, action, devices, executor }: Fenced): Repor
   const what = action === 'on' ? 'powered on or unfenced' : `fenced (${action})`;
   const text = devices.includes(confirmedManually)
     ? `an operator confirmed that ${target} is down`
-    : `${target} was ${what}${by}${executor === undefined ? '' : ` from ${executor}`}`;
+    : isOnlyByWatchdog(devices)
+      ? `${target} was ${declaredDown}`
+      : `${target} was ${what}${by}${executor === undefined ? '' : ` from ${executor}`}`;
   return report('warn', 'node.fenced', text, { node: target, action, devices });
 }
 

@@ -1,6 +1,14 @@
 /** Findings about fencing that is pending, has failed or has recently completed. */
 import type { FencingRow, NodeRow, StatusReport, StatusFinding } from '@systole/api';
-import { causeAfterFencing, confirmedManually, deviceOfAttempt, lostNodeCause, sh } from '@systole/kernel';
+import {
+  causeAfterFencing,
+  confirmedManually,
+  declaredDown,
+  deviceOfAttempt,
+  isOnlyByWatchdog,
+  lostNodeCause,
+  sh,
+} from '@systole/kernel';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { certainlyOff, fenceAgain, fenceNow, forgetFencing, testDevice } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
@@ -172,7 +180,7 @@ export function fencingFindings(report: StatusReport, now: number, facts: Findin
       }
       if (setbacks.length === 0 && (cause === undefined || startedAt < now - causeRetentionMs)) return [];
       if (setbacks.length === 0) {
-        const text = `${target} was fenced (${action})`;
+        const text = `${target} was ${isOnlyByWatchdog(devices) ? declaredDown : `fenced (${action})`}`;
         return [
           {
             ...rest,
@@ -192,7 +200,7 @@ export function fencingFindings(report: StatusReport, now: number, facts: Findin
           level: 'warning',
           text: devices.includes(confirmedManually)
             ? `an operator confirmed that ${target} is down`
-            : `${target} was fenced by ${devices.join(', ')}`,
+            : `${target} was ${isOnlyByWatchdog(devices) ? declaredDown : `fenced by ${devices.join(', ')}`}`,
           cause: `${cause === undefined ? '' : `${cause}; `}after failed attempts: ${setbacks.join('; ')}`,
           advice: 'repair the failed device; the next fencing operation may depend on it',
           cures: [...(failed === undefined ? [] : [testDevice(failed)]), forgetFencing(target)],

@@ -1,4 +1,5 @@
 /** Findings about nodes that have rebooted without a shutdown, which are shown like a recent fencing. */
+import { isOnlyByWatchdog } from '@systole/kernel';
 import type { StatusFinding, StatusReport, UncleanReboot } from '@systole/api';
 import { forgetFencing } from '@systole/language/edits/remedies';
 import { causeRetentionMs } from './fencing.ts';
@@ -10,8 +11,8 @@ export const uncleanRebootFindings = ({ nodes, fencing }: StatusReport, now: num
   nodes.flatMap(({ name, uncleanReboot: reboot }): readonly StatusFinding[] => {
     if (reboot === undefined || reboot.at < now - causeRetentionMs) return [];
     const wasFenced = fencing.some(
-      ({ target, action, state, startedAt, endedAt = startedAt }) =>
-        target === name && action !== 'on' && state === 'ok' && endedAt >= reboot.at,
+      ({ target, action, state, devices, startedAt, endedAt = startedAt }) =>
+        target === name && action !== 'on' && state === 'ok' && !isOnlyByWatchdog(devices) && endedAt >= reboot.at,
     );
     if (wasFenced && reboot.cause === undefined) return [];
     return [

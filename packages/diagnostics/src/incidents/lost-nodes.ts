@@ -1,5 +1,5 @@
 /** One incident for each node that is missing or being fenced, with its services and the progress of its fencing. */
-import { diagnosticText, withoutRepeatedAttempts } from '@systole/kernel';
+import { diagnosticText, isOnlyByWatchdog, withoutRepeatedAttempts } from '@systole/kernel';
 import type { Incident, NodeRow, StatusFinding } from '@systole/api';
 import { certainlyOff } from '@systole/language/edits/remedies';
 import { isKnownAlive } from '../findings/fencing.ts';
@@ -37,6 +37,8 @@ function offline(
   const summary = summaryOf([absence]);
   const [remedy] = summary.remedies;
   const hosts = distinct(services.all.flatMap(({ runsOn, isFenceDevice }) => (isFenceDevice ? [] : runsOn)));
+  const { devices = [] } =
+    situation.report.fencing.find(({ target, state }) => target === name && state === 'ok') ?? {};
   const isFine = hosts.length > 0 && !services.all.some(isOutage);
   return {
     ...summary,
@@ -49,7 +51,7 @@ function offline(
       ...(hasFailed ? [diagnosticText(result)] : []),
       ...(staysOff === undefined ? [] : [diagnosticText(staysOff)]),
       ...(!hasFailed && staysOff === undefined && result?.cause !== undefined
-        ? [`It was fenced because ${result.cause}.`]
+        ? [`It was ${isOnlyByWatchdog(devices) ? 'declared down' : 'fenced'} because ${result.cause}.`]
         : []),
     ],
     next: instruction(

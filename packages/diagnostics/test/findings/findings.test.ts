@@ -142,6 +142,12 @@ describe('the status', () => {
     );
   });
 
+  test('claims no reboot after watchdog fencing', () => {
+    const text = output({ fencing: [fencing({ state: 'ok', endedAt: now - 60_000, devices: ['watchdog'] })] });
+    expect(text).toMatch(/note: n2 was declared down after the watchdog fencing timeout/);
+    expect(text).not.toMatch(/reboot|was fenced/);
+  });
+
   test('names the attempts that failed before a device fenced the node', () => {
     const done = fencing({ state: 'ok', endedAt: now - 60_000, devices: ['p2'], setbacks: ['p1: no answer'] });
     expect(output({ fencing: [done] })).toMatch(

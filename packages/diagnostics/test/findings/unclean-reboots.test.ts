@@ -33,3 +33,7 @@ test('a fencing explains the reboot, unless it was earlier or the node has recor
   expect(causes({ at }, [fencedAt(at - 1000)])).toHaveLength(1);
   expect(causes({ at, cause: 'its watchdog reset it' }, [fencedAt(at + 1000)])).toEqual(['its watchdog reset it']);
 });
+
+test('watchdog fencing claims no reboot, so the reboot is reported by itself', () => {
+  expect(causes({ at }, [{ ...fencedAt(at + 1000), devices: ['watchdog'] }])).toHaveLength(1);
+});

@@ -6,7 +6,7 @@ import type { FencingRecords } from './records.ts';
 export const listLengthMax = 500;
 
 /** The pseudo-device that represents the target's own watchdog in a fencing level. */
-export const watchdogDevice = 'watchdog';
+export { watchdogDevice } from '@systole/kernel';
 
 /** Asks which devices a peer can use against a target. Every peer answers, even if it has none. */
 export interface Query {

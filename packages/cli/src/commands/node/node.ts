@@ -1,6 +1,6 @@
 /** `systole node`: node status, standby, maintenance and fencing. */
 import type { NodeRow } from '@systole/api';
-import { SystoleError } from '@systole/kernel';
+import { declaredDown, isOnlyByWatchdog, SystoleError } from '@systole/kernel';
 import { factsOf, namedNodes, noNode } from '@systole/language/edits/operation';
 import { table } from '../../render/table.ts';
 import { changeConfiguration, type Edit } from '../../shell/change.ts';
@@ -150,7 +150,7 @@ export async function fence(context: Context, args: readonly string[]): Promise<
   if (action !== 'on' && !(await confirmDeparture(context, target, 'fence', prompt))) return;
   const done = await context.client.fence({ target, action: action as 'reboot' | 'off' | 'on' });
   await waitIfAsked(context);
-  const result = action === 'on' ? 'powered on' : 'fenced';
+  const result = action === 'on' ? 'powered on' : isOnlyByWatchdog(done.devices) ? declaredDown : 'fenced';
   context.answer(done, `${target} was ${result}${done.reason === '' ? '' : `: ${done.reason}`}`);
 }
 

@@ -1,7 +1,7 @@
 /** `systole stonith`: lists and tests fence devices, and shows fencing levels and history. */
 import type { FencingMeans, WeakPoint } from '@systole/api';
 import { fenceDevicesIn } from '@systole/cib';
-import { confirmedManually, sh, SystoleError } from '@systole/kernel';
+import { confirmedManually, isOnlyByWatchdog, sh, SystoleError } from '@systole/kernel';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 import { table } from '../../render/table.ts';
@@ -18,7 +18,7 @@ export async function showFencing(context: Context): Promise<void> {
       : table(
           rows.map((row) => [
             formatTime(row.startedAt),
-            row.action,
+            row.state === 'ok' && isOnlyByWatchdog(row.devices) ? 'declared down' : row.action,
             row.target,
             row.outcome === 'refused' ? 'skipped' : row.state, // cancelled, or a duplicate of another request
             row.devices.includes(confirmedManually) ? 'manual confirmation' : row.devices.join(', '),
