@@ -3,6 +3,7 @@
  * agents.
  */
 import { readFileSync, statSync } from 'node:fs';
+import type { StatusReport } from '@systole/api';
 import { formatDiagnostic } from '@systole/kernel';
 import { allPrimitives, type Configuration, emptyCib, emptyConfiguration } from '@systole/cib';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
@@ -10,6 +11,7 @@ import type { Finding } from '@systole/diagnostics/lint/finding';
 import { missingGrace } from '@systole/diagnostics/lint/grace';
 import { lint } from '@systole/diagnostics/lint/lint';
 import type { QuorumFacts } from '@systole/diagnostics/lint/split';
+import { slowStops, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
 import { lintDrbd } from '@systole/diagnostics/lint/storage';
 import type { Context } from '../shell/context.ts';
 import { drbdSettings } from '../host/drbd-settings.ts';
@@ -58,6 +60,7 @@ async function liveFindings(context: Context, configuration: Configuration): Pro
   const ids = new Set(allPrimitives(configuration.resources).map(({ id }) => id));
   const hazards = await clusterHazards({ ...emptyCib, configuration }, report);
   return [
+    ...(await stopFindings(context, configuration, report)),
     ...(report.troubles ?? [])
       .filter(({ code }) => code === 'configuration.size')
       .map(({ text, advice = '' }) => ({ level: 'warning', text, advice }) as const),
@@ -65,6 +68,20 @@ async function liveFindings(context: Context, configuration: Configuration): Pro
       .filter(({ resource }) => ids.has(resource))
       .map(({ resource, text, advice }) => ({ level: 'warning', id: resource, text, advice }) as const),
   ];
+}
+
+/** Warns about stops that were too slow for the watchdog. Without such evidence, only notes the limit. */
+async function stopFindings(
+  context: Context,
+  configuration: Configuration,
+  report: StatusReport,
+): Promise<readonly Finding[]> {
+  const limit = stopLimit(configuration, report);
+  if (limit === undefined) return [];
+  const slow = slowStops({ ...(await context.client.cib()), configuration }, limit);
+  const note = slow.length === 0 ? stopLimitNote(configuration, limit, () => true) : undefined;
+  if (note !== undefined) context.remark(`note: ${note}`);
+  return slow;
 }
 
 /**

@@ -10,7 +10,8 @@ import {
   unconditionalValues,
 } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
-import { defined, sh, SystoleError } from '@systole/kernel';
+import { slowStop, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
+import { defined, formatDiagnostic, sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { fromConfiguration } from '@systole/language/model/items';
@@ -69,6 +70,7 @@ export async function add(given: Context, args: readonly string[]): Promise<void
   refuseDuplicates(cib.configuration, service);
   const after = { ...cib, configuration: fitted(cib.configuration, name, text) };
   await check(context, service, cib, nodes, unchecked);
+  await remarkOnStopLimit(context, service, after.configuration);
   // The daemon would refuse the same, but only after the running copies have been stopped.
   await admitLocally(cib, after, overrideOf(context));
 
@@ -168,6 +170,20 @@ async function check(
     throw refused(`cannot add ${target.name}; nothing was changed:${indented(problems)}`, { problems });
   for (const text of [...problems, ...warnings]) context.remark(`warning: ${text}`);
   warnOfLocalData(context, service, nodes);
+}
+
+/** An explicit `--stop-timeout` is evidence that the service needs that long. A unit's timeout is usually systemd's default. */
+async function remarkOnStopLimit(
+  context: Context,
+  { target: { name }, options, stopTimeoutMs = 0 }: NewService,
+  configuration: Configuration,
+): Promise<void> {
+  const limit = options.stateless === true ? undefined : stopLimit(configuration, await context.client.status());
+  if (limit === undefined) return;
+  const slow = slowStop(name, stopTimeoutMs, 'may take', limit);
+  const note = stopLimitNote(configuration, limit, (id) => id === name);
+  if (slow !== undefined) context.remark(formatDiagnostic(slow));
+  else if (note !== undefined) context.remark(`note: ${note}`);
 }
 
 async function fencingProblems(
