@@ -201,9 +201,16 @@ class Driver {
       countdownS: quick.watchdogS,
       disks: watch,
       // A single node with services: only its disks allow it to feed the watchdog.
-      node: { mayFeedWatchdog: true, isWatchdogReliedOn: false, isQuorumExclusive: false, isBeingFenced: false },
+      node: {
+        mayFeedWatchdog: true,
+        isWatchdogReliedOn: false,
+        watchdogFencingMs: 0,
+        isQuorumExclusive: false,
+        isBeingFenced: false,
+      },
       isQuorumHeldNow: () => false,
       nowMs: monotonicMs,
+      overdue: (reason) => expect.fail(reason),
       die: () => void resetMachine(action, this.#trigger),
       problem: (error) => expect.fail(String(error)),
     });

@@ -45,6 +45,9 @@ const others = (node: ReturnType<typeof createNode>): Omit<SimNode, 'step'> => (
   get mayFeedWatchdog() {
     return node.mayFeedWatchdog;
   },
+  get watchdogFencingMs() {
+    return node.watchdogFencingMs;
+  },
   get isWatchdogReliedOn() {
     return node.isWatchdogReliedOn;
   },

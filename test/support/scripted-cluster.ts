@@ -174,7 +174,7 @@ export class ScriptedCluster {
     return this;
   }
 
-  boot(name: string): this {
+  boot(name: string, { isWatchdogMissing = false } = {}): this {
     const machine = this.#machine(name);
     machine.boots += 1;
     machine.node = createNode({
@@ -194,7 +194,8 @@ export class ScriptedCluster {
         quorum: {},
         places: standardPlaces({ ra: '/ra', stonith: '/stonith' }),
         probesAtOnce: 8,
-        watchdogMs: this.#watchdogMs,
+        watchdogMs: isWatchdogMissing ? 0 : this.#watchdogMs,
+        isWatchdogMissing,
       },
       ports: {
         random: seededRandom(100 * machine.boots + this.#machines.indexOf(machine)),

@@ -61,6 +61,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'node.superseded': 'The cluster was restored from a backup without this machine, so it is kept out.',
   'node.unclean': 'A node may still be running resources, and must be fenced before they are recovered.',
   'node.watchdog': 'A node cannot be fenced by watchdog, because it has none or its timeout is too long.',
+  'node.watchdogMissing': "A node's configured watchdog device does not exist, so it runs only stateless services.",
   'peer.duplicateName': "Another machine uses this node's name.",
   'peer.oneWay': "A peer's packets arrive, but it does not receive or accept this node's. Check its firewall.",
   'peer.otherCluster': 'A peer is configured with a different cluster name.',
@@ -74,6 +75,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'procedure.running': 'A node is being added, replaced, removed or rebooted. No other procedure can start meanwhile.',
   'procedure.stalled': 'A step of a procedure is overdue, usually because its command was interrupted.',
   'quorum.arbiter': 'The arbiter is not voting or cannot save its vote, so the loss of a node may stop the cluster.',
+  'quorum.ending':
+    'Nodes that are shutting down will take quorum with them, and wait until the other nodes have stopped their services.',
   'quorum.lost': 'This partition has no quorum.',
   'quorum.setting': 'A quorum setting is risky.',
   'quorum.witness': 'A witness is unreachable or has failed its check, so the loss of a node may stop the cluster.',

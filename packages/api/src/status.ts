@@ -43,6 +43,11 @@ export interface StatusReport {
   readonly fencing: readonly FencingRow[];
   /** Fail counts above 0. */
   readonly failures: readonly FailureRow[];
+  /** Nodes that are shutting down will take quorum with them, and wait until these resources have stopped. */
+  readonly quorumEnding?: {
+    readonly leaving: readonly string[];
+    readonly stops: readonly { readonly resource: string; readonly node: string }[];
+  };
   /** The self-fencing state of the reporting node. Absent if it has neither a watchdog nor fencing disks. */
   readonly selfFencing?: SelfFencingReport;
   /**
@@ -177,6 +182,8 @@ export interface AlertFailureRow {
 export interface SelfFencingReport {
   /** `countdownS` is the watchdog's timeout in seconds, if the driver reports it. */
   readonly watchdog?: { readonly device: string; readonly countdownS?: number };
+  /** Why the configured watchdog device is missing. The node then runs only stateless resources. */
+  readonly watchdogProblem?: string;
   readonly disks: readonly DiskRow[];
 }
 
@@ -259,6 +266,8 @@ export interface NodeRow {
   readonly uncleanReboot?: UncleanReboot;
   /** Why the node's watchdog is unreliable although `fencing-watchdog-timeout` depends on it. */
   readonly watchdogProblem?: string;
+  /** The node's configured watchdog device does not exist, so it runs only stateless resources. */
+  readonly isWatchdogMissing?: true;
   /** Remaining quarantine of a running node that was lost too often. */
   readonly keptOutMs?: number;
   /** Set if the node is running in a quorate partition that currently refuses to admit the reporting node. */

@@ -58,6 +58,7 @@ export { dateUnits, valueLengthMax } from './model/attributes.ts';
 export { parseBoolean } from './model/boolean.ts';
 export { type Cib, withQuorum } from './model/cib.ts';
 export * from './model/member-state.ts';
+export { asFencedCopy, isFencedCopy } from './model/fenced-copy.ts';
 export { failCountName, healingNotes, lastFailureName, quickFailuresMax } from './model/failure-attributes.ts';
 export { resourceIdOf } from './model/instance-name.ts';
 export type {

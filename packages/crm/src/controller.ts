@@ -7,7 +7,14 @@
  * - `member/local-executor.ts` executes the DC's commands.
  * - `dc/dc-loop.ts` and `dc/dc-transitions.ts` plan and run transitions while this node is the DC.
  */
-import { type Cib, clusterOption, copiedMachineAttribute, Replica, requestsClusterStop } from '@systole/cib';
+import {
+  type Cib,
+  clusterOption,
+  copiedMachineAttribute,
+  Replica,
+  requestsClusterStop,
+  statelessOnlyAttribute,
+} from '@systole/cib';
 import {
   byCodeUnit,
   type Instant,
@@ -23,6 +30,7 @@ import {
   checksFenceDevices,
   checksStandbys,
   knowsBundles,
+  knowsStatelessOnly,
   changesQuorumOnline,
   reportsDirectors,
   reportsOutages,
@@ -57,6 +65,8 @@ import { MessageQueue, queuedMessagesMax } from './replication/message-queue.ts'
 import type { View } from './replication/view.ts';
 import { departureEvents } from './status/alert-events.ts';
 import { isJoined } from './status/node-state.ts';
+import { owesReset } from './status/outlived-fencing.ts';
+import { describeQuorumEnding, type QuorumEnding, quorumEnding } from './status/quorum-ending.ts';
 
 /** A snapshot of the controller's state, for status output and tests. */
 export interface ControllerState {
@@ -90,6 +100,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   readonly #grace: FencingGrace;
   /** Quorum has been lost, and `no-quorum-policy=fence` has not been evaluated yet. */
   #isResetDue = false;
+  /** This node was declared fenced while it kept running resources. It must be reset, and never joins again. */
+  #isResetOverdue = false;
+  /** Whether the log already says that shutdowns are waiting for resources on other members. */
+  #hasReportedWait = false;
   readonly #gracefulLeave: GracefulLeave;
   /** Members of the last view that did not move to the next one together with this node, even if they are back now. */
   #parted: readonly string[] = [];
@@ -107,6 +121,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       quorum: () => this.#quorum.state,
       isSuperseded: () => this.#quorum.isSuperseded,
       ignoresQuorum: () => this.ignoresQuorum,
+      isQuorumEnding: () => this.quorumEnding !== undefined,
       quorumReason: () => this.#quorum.reason,
       isQuorumHeldNow: () => this.#quorum.isHeldNow,
       isAgreed: () => this.#agreement.isReached,
@@ -135,6 +150,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#readiness = new PlanningReadiness(options);
     this.#localState = new LocalNodeState(options.self, options.incarnation, options.watchdogMs);
     if (options.isCopiedMachine === true) this.#localState.keepAttributes({ [copiedMachineAttribute]: 'true' });
+    if (options.isWatchdogMissing === true)
+      this.#localState.keepAttributes({ [statelessOnlyAttribute]: 'no-watchdog' });
     this.#quorum = new LocalQuorum(options);
     this.#gracefulLeave = new GracefulLeave(options, this.#localState, this.#context);
     this.#agreement = new Agreement({
@@ -144,6 +161,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       messageQueue: this.#messageQueue,
       localState: this.#localState,
       replaced: (before, after) => {
+        this.#isResetOverdue ||= owesReset(before.cib, after.cib, options);
         this.#grace.permits.revoke();
         this.#requests.replaced(before, after);
         this.#remotes.cibChanged(before.cib, after.cib);
@@ -262,6 +280,15 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     return this.#grace.periods;
   }
 
+  /** Set while the members that are shutting down are needed for quorum, and losing it would reset another member. */
+  get quorumEnding(): QuorumEnding | undefined {
+    const { haveQuorum } = this.#options;
+    const { view, isReached } = this.#agreement;
+    if (haveQuorum === undefined || view === undefined || !isReached || this.#quorum.state !== 'held') return undefined;
+    const ending = quorumEnding(this.cib, { members: view.members.map(({ name }) => name), haveQuorum });
+    return ending !== undefined && this.#agreement.commonFeatureSet >= knowsStatelessOnly ? ending : undefined;
+  }
+
   /** Whether all members support sharing which alerts were delivered. */
   get sharesAlerts(): boolean {
     return this.#agreement.commonFeatureSet >= sharesAlerts;
@@ -327,6 +354,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     for (const reason of this.#grace.takeEnded()) this.#loop.statusChanged(reason);
     this.#applyNoQuorumPolicy();
     this.#loop.takeTransitionEnd();
+    this.#reportWaitingShutdowns();
     return effects;
   }
 
@@ -465,6 +493,12 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   }
 
   #agreed(view: View): void {
+    if (this.#isResetOverdue) {
+      const reason = 'the other nodes declared it down while it was still running services, as after a suspension';
+      this.#report('error', 'node.resets', `${this.#options.self} resets itself, because ${reason}`);
+      this.#context.emit({ type: 'resetSelf', reason, isOverdue: true });
+      return;
+    }
     const dc = this.#agreement.reached(view);
     this.#context.emit({ type: 'integrated', number: view.number, dc });
     this.#agreement.confirm();
@@ -485,6 +519,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#requests.agreed();
     this.#remotes.registerAfterUpgrade(dc);
     this.#loop.take({ type: 'agreed', dc });
+    // An earlier release would keep ordering starts that this node must refuse.
+    if (this.#options.isWatchdogMissing === true && this.#agreement.commonFeatureSet < knowsStatelessOnly)
+      this.#shutDown(
+        'its watchdog device is missing, and members of an earlier release cannot limit it to stateless resources',
+      );
   }
 
   /** Buffers attributes that are set before this node can join; they are sent with the join. Returns true if it did. */
@@ -589,6 +628,15 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (this.#agreement.view === undefined) this.#gracefulLeave.awaitFirstView();
     if (!this.#agreement.isReached) return; // the request is sent once the view has a DC
     this.#gracefulLeave.ask();
+  }
+
+  #reportWaitingShutdowns(): void {
+    if (!this.#agreement.isReached || this.#quorum.state === 'uncertain') return;
+    const ending = this.quorumEnding;
+    const isWaiting = ending !== undefined && ending.stops.length > 0;
+    if (isWaiting && !this.#hasReportedWait)
+      this.#report('warn', 'quorum.ending', describeQuorumEnding(ending), { leaving: ending.leaving });
+    this.#hasReportedWait = isWaiting;
   }
 
   // ---- helpers ----------------------------------------------------------------------------------------------------

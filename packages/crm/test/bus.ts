@@ -6,6 +6,7 @@ import { type Cib, cibDigest, type ReplicaState } from '@systole/cib';
 import { epoch, instant, type Report, seededRandom } from '@systole/kernel';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { type Answer, Controller, type CrmEffect, type CrmInput, type DepartedMember } from '../src/index.ts';
+import type { CrmOptions } from '../src/contract/contract.ts';
 import type { ControllerMessage } from '../src/contract/messages.ts';
 
 export type Effect<Type extends CrmEffect['type']> = Extract<CrmEffect, { type: Type }>;
@@ -38,7 +39,11 @@ export class Bus {
   readonly #came = new Map<string, number>();
 
   /** Starts a node, optionally with a saved CIB. */
-  add(name: string, saved?: { readonly state: ReplicaState; readonly lineage: number }): void {
+  add(
+    name: string,
+    saved?: { readonly state: ReplicaState; readonly lineage: number },
+    options: Partial<CrmOptions> = {},
+  ): void {
     this.#incarnation += 1;
     const controller = new Controller({
       self: name,
@@ -48,6 +53,7 @@ export class Bus {
       wallClock: () => epoch(1_700_000_000_000 + this.now),
       ...(saved === undefined ? {} : { saved }),
       now: instant(this.now),
+      ...options,
     });
     this.nodes.set(name, { name, incarnation: this.#incarnation, controller, effects: [] });
     this.#came.delete(name);

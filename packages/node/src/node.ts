@@ -64,7 +64,7 @@ import { RemoteNodesRequirement } from './routing/remote-nodes-requirement.ts';
 import { RequestRouter } from './routing/request-router.ts';
 import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
 import { StartedConfigurations } from './routing/started-configurations.ts';
-import { departureProblem } from './quorum/departure.ts';
+import { departureProblem, haveQuorum } from './quorum/departure.ts';
 import { ProcedureSupervisor, supervisorId } from './routing/procedure-supervisor.ts';
 import { OperationFinisher } from './routing/operation-finisher.ts';
 
@@ -162,6 +162,9 @@ export class ClusterNode {
       timeZone,
       isQuorumHeldNow: () => this.#engine.isQuorumHeldNow(),
       ...(configuration.watchdogMs === undefined ? {} : { watchdogMs: configuration.watchdogMs }),
+      isWatchdogMissing: configuration.isWatchdogMissing === true,
+      haveQuorum: (members) =>
+        haveQuorum(members, { settings: this.quorumSettings, status: this.messagingStatus(this.#lastStep) }),
       isCopiedMachine: saved.isFromElsewhere === true,
       ...(cib === undefined && saved.hasLostCib !== true
         ? {}
@@ -457,6 +460,11 @@ export class ClusterNode {
       this.#runsAny((id) => recoveryClass(cib.configuration, id) !== 'stateless') &&
       this.#cleanDepartures.isWatchdogReliedOn(cib)
     );
+  }
+
+  /** How long the other nodes wait before they assume that the watchdog has reset this machine; 0 if they never do. */
+  get watchdogFencingMs(): number {
+    return this.#fencerRouter.watchdogFencingMs;
   }
 
   /** Whether no resource is running or starting here. */

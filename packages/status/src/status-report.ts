@@ -213,6 +213,7 @@ export function statusReport(
       withheldFencing: withheld,
       changesRefused: refused,
       gaveWay: lost,
+      quorumEnding: node.controller.quorumEnding,
       procedure: cib.status.procedure,
       moving,
     }),

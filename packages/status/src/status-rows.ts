@@ -19,6 +19,7 @@ export const nodeRows = (
       ...row,
       ...defined({ machine }),
       ...(row.standby === true && node?.isStandbyByFailure === true ? { standbyByFailure: true } : {}),
+      ...(node?.statelessOnly === 'no-watchdog' && { isWatchdogMissing: true as const }),
       ...problems(row.name),
       isDc: row.name === dc,
     };

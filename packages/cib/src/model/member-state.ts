@@ -15,3 +15,17 @@ export function reportedWatchdogMs({ other }: NodeState): number | undefined {
   const text = other?.[watchdogKey];
   return text === undefined ? undefined : Number(text);
 }
+
+/** A transient attribute of a member that may run only stateless resources. Its value is a `StatelessOnlyCause`. */
+export const statelessOnlyAttribute = 'systole-stateless-only';
+
+/**
+ * - `no-watchdog`: the node's configured watchdog device does not exist. The node sets this when it joins.
+ * - `quorum-ending`: members that are shutting down will take quorum with them. The DC adds this to the policy engine's input.
+ */
+export type StatelessOnlyCause = 'no-watchdog' | 'quorum-ending';
+
+export function statelessOnlyCause(attributes: ReadonlyMap<string, string>): StatelessOnlyCause | undefined {
+  const value = attributes.get(statelessOnlyAttribute);
+  return value === 'no-watchdog' || value === 'quorum-ending' ? value : undefined;
+}

@@ -234,8 +234,8 @@ export type CrmEffect =
       readonly operation: string;
       readonly intervalMs: number;
     }
-  /** Reset this machine immediately, as `no-quorum-policy=fence` requires. */
-  | { readonly type: 'resetSelf'; readonly reason: string }
+  /** Reset this machine immediately. With `isOverdue`, the other nodes already assume that it has happened. */
+  | { readonly type: 'resetSelf'; readonly reason: string; readonly isOverdue?: true }
   | { readonly type: 'markFailed'; readonly resource: string }
   /** Another node has been instructed to migrate a resource to this one. */
   | { readonly type: 'expectArrival'; readonly request: Extract<CrmEffect, { type: 'execute' }> }
@@ -354,6 +354,10 @@ export interface CrmOptions {
   };
   /** This node's watchdog timeout. 0 if it has no watchdog; absent if unknown. */
   readonly watchdogMs?: number;
+  /** The configured watchdog device does not exist, so this node may run only stateless resources. */
+  readonly isWatchdogMissing?: boolean;
+  /** Whether these members would have quorum by themselves. If absent, no shutdown waits for other members. */
+  readonly haveQuorum?: (members: readonly string[]) => boolean;
   /** The node's disk was last used by another machine. */
   readonly isCopiedMachine?: boolean;
   readonly now: Instant;

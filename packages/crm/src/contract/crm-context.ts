@@ -13,6 +13,8 @@ export interface CrmContext extends StepContext<CrmEffect> {
   readonly quorumReason: () => string;
   /** Whether quorum is held at this instant, as opposed to at the last `quorum` input. */
   readonly isQuorumHeldNow: () => boolean;
+  /** Whether the members that are shutting down will take quorum with them (`status/quorum-ending.ts`). */
+  readonly isQuorumEnding: () => boolean;
   /** Whether a cluster that was restored from a backup has replaced this one. */
   readonly isSuperseded: () => boolean;
   /** Whether this node may act without quorum, because of `no-quorum-policy=ignore`. */

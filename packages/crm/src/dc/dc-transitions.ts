@@ -15,6 +15,7 @@ import type { Fenced } from '../contract/messages.ts';
 import type { FencingGrace, PlannedAbsence } from '../member/fencing-grace.ts';
 import type { UnfencedMigrations } from './unfenced-migrations.ts';
 import { isLost, nodeId, nodeState } from '../status/node-state.ts';
+import { withQuorumEnding } from '../status/quorum-ending.ts';
 import { ActionDispatcher } from './action-dispatcher.ts';
 import { Backoff } from './backoff.ts';
 import { ConcurrentChanges } from './concurrent-changes.ts';
@@ -197,7 +198,8 @@ export class DcTransitions {
     this.changes.runStarted();
     this.#scheduleId += 1;
     const postpones = this.#isLimited || this.#absent.length > 0;
-    const marked = postpones ? withPostponement(about, this.#options.self) : about;
+    const limited = this.#context.isQuorumEnding() ? withQuorumEnding(about) : about;
+    const marked = postpones ? withPostponement(limited, this.#options.self) : limited;
     const known = policyInput(withConstraints(marked, this.#recoveryBans), about.header.hasQuorum === true);
     const cib = this.#context.isSuperseded() ? withEverythingStopped(known) : known;
     this.#context.emit({ type: 'schedule', scheduleId: this.#scheduleId, cib, at: this.#options.wallClock() });

@@ -10,7 +10,9 @@ import type { CrmOptions } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { report } from '../contract/reports.ts';
 import type { LocalNodeState } from './local-node-state.ts';
+import { mayRun } from '../status/may-run.ts';
 import { nodeState, transientAttributes } from '../status/node-state.ts';
+import { mayReceive } from '../status/open-migrations.ts';
 
 export const escalationTimer = 'crm.escalation';
 
@@ -79,8 +81,21 @@ export class GracefulLeave {
   }
 
   escalate(): void {
+    // A node that waits only for the stops of other members has no reason to get itself fenced.
+    if (this.#context.isQuorumEnding() && this.#runsNothing()) {
+      const text = 'leaving although other nodes are still stopping resources: shutdown-escalation has expired';
+      this.#context.emit(report('error', 'node.leftBehind', text));
+      return this.go('timed out waiting for the resources of other nodes to stop', true);
+    }
     const text = 'leaving although resources may still be running on this node: shutdown-escalation has expired';
     this.#context.emit(report('error', 'node.leftBehind', text));
     this.go('timed out waiting for its resources to stop', false);
+  }
+
+  #runsNothing(): boolean {
+    const cib = this.#context.cib();
+    const { self } = this.#options;
+    const isIdle = nodeState(cib, self)?.history.some(mayRun) === false;
+    return this.#localState.isMember(cib) && isIdle && !mayReceive(cib, self, () => true);
   }
 }

@@ -9,7 +9,9 @@ import type { CrmOptions, RemoteCommand } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { repeatsMigrations } from '../contract/feature-set.ts';
 import type { Perform } from '../contract/messages.ts';
+import { agentName } from '../contract/transition-action.ts';
 import { isAnyNodeLost } from '../status/conflicting-starts.ts';
+import { runsNothing } from '../status/may-run.ts';
 import { nodeState } from '../status/node-state.ts';
 import { mayActivate } from '../status/operations.ts';
 import { holderOf, remoteTerm } from '../status/remote-nodes.ts';
@@ -102,8 +104,19 @@ export class LocalExecutor {
     } else if (order.type !== 'leave') this.run(to, order);
   }
 
+  /**
+   * Nodes that have not seen this run of the daemon still trust its watchdog, so it must never run anything that depends
+   * on that. The policy engine plans no such start, unless the node's attribute has been deleted.
+   */
+  #refusalWithoutWatchdog({ action }: Perform): string | undefined {
+    if (this.#deps.options.isWatchdogMissing !== true || !mayActivate(action.operation)) return undefined;
+    const isStateless = recoveryClass(this.#context.cib().configuration, action.resource ?? '') === 'stateless';
+    return isStateless || runsNothing(agentName(action) ?? {}) ? undefined : 'its watchdog device is missing';
+  }
+
   #performHere(message: Perform): void {
-    const order = parseCommand(message, this.refusalOf(message.action.operation, message.action.resource ?? ''));
+    const { operation, resource = '' } = message.action;
+    const order = parseCommand(message, this.#refusalWithoutWatchdog(message) ?? this.refusalOf(operation, resource));
     if (order.type === 'leave') this.#deps.gracefulLeave.go('its resources are stopped', true);
     else if (order.type === 'refused') this.#context.post(order);
     else {

@@ -8,6 +8,7 @@
 import type { Cib, ResourceHistory } from '@systole/cib';
 import type { Join, Begun } from '../contract/messages.ts';
 import { isJoined, nodeState, transientAttributes } from '../status/node-state.ts';
+import { withFencedCopies } from '../status/outlived-fencing.ts';
 
 export class LocalNodeState {
   readonly #self: string;
@@ -76,7 +77,7 @@ export class LocalNodeState {
     return {
       type: 'join',
       incarnation: this.#incarnation,
-      history,
+      history: withFencedCopies(cib, this.#self, history),
       attributes,
       ...(begunAlone.length === 0 ? {} : { begunAlone }),
       ...(this.#watchdogMs === undefined ? {} : { watchdogMs: this.#watchdogMs }),

@@ -66,7 +66,7 @@ interface DaemonParts extends AgentHostParts {
   readonly saveKeys: (ring: KeyRing) => Promise<void>;
   /** Opens the links to remote nodes. */
   readonly dialer: RemoteDialer;
-  readonly resetSelf: (reason: string) => void;
+  readonly resetSelf: (reason: string, isOverdue: boolean) => void;
   /** Collects and packs this machine's reply to a cluster query. */
   readonly collect: (question: ClusterQuery) => Promise<string>;
   readonly policy: PolicySetup;
@@ -331,7 +331,7 @@ export class Daemon {
         break;
       }
       case 'resetSelf':
-        this.#parts.resetSelf(effect.reason);
+        this.#parts.resetSelf(effect.reason, effect.isOverdue === true);
         break;
       case 'stop':
         this.#stopped?.(effect);

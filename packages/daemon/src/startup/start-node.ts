@@ -1,6 +1,7 @@
 /** Second phase of startup: starts the messaging thread, creates the node and connects it to the host. No traffic flows yet. */
 import { readlinkSync } from 'node:fs';
 import process from 'node:process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { defined, localTimeZone, SystoleError } from '@systole/kernel';
 import { emptyCib } from '@systole/cib';
 import { type ClusterKey, cryptoSeal } from '@systole/messaging';
@@ -52,6 +53,9 @@ import { allNames, createNode, messagingSetup, restored } from '@systole/node';
 import { quorumDeviceOptions } from '../host/quorum-device/quorum-settings.ts';
 import type { Storage } from './open-storage.ts';
 
+/** How long an overdue reset waits for its cause to reach the disk. A second copy is running meanwhile. */
+const resetRecordMaxMs = 100;
+
 export interface Startup {
   /** Path of the configuration file. */
   readonly path: string;
@@ -85,14 +89,22 @@ export async function startNode(
   const availabilityProblem = (err: Error): void =>
     log.error({ event: 'availability.failed', err }, 'cannot update the availability record');
   const availabilityFile = await AvailabilityFile.open(configuration.state, availabilityProblem);
-  await loadWatchdogModule(configuration);
+  const watchdogProblem = await loadWatchdogModule(configuration);
+  if (watchdogProblem !== undefined)
+    log.error({ event: 'watchdog.missing' }, `this node runs only stateless resources: ${watchdogProblem}`);
+  const resetOverdue = (reason: string): void => {
+    history.expectReset(`it reset itself, because ${reason}`);
+    void Promise.race([history.run.written, sleep(resetRecordMaxMs)]).then(() => resetSelf(reason, log, true));
+  };
   const selfFencing = await SelfFencing.prepare({
     node: self,
-    ...defined({ watchdog: configuration.watchdog, watchdogS: configuration.watchdogS, disks: configuration.disks }),
+    ...defined(watchdogProblem === undefined ? { watchdog: configuration.watchdog } : { watchdogProblem }),
+    ...defined({ watchdogS: configuration.watchdogS, disks: configuration.disks }),
     hasBooted,
     run: configuration.run,
     store,
     log,
+    resetOverdue,
     expectReset: (cause) => history.expectReset(cause),
     leave: (reason) => later.daemon?.give({ type: 'shutDown', reason }),
     fail: (reason) => later.daemon?.fail(reason),
@@ -161,7 +173,11 @@ export async function startNode(
     log,
   });
   const node = createNode({
-    configuration: { ...nodeConfiguration, shared: networkFile.shared },
+    configuration: {
+      ...nodeConfiguration,
+      shared: networkFile.shared,
+      ...(watchdogProblem !== undefined && { watchdogMs: 0, isWatchdogMissing: true }),
+    },
     ports: {
       random: strongRandom,
       seal: cryptoSeal,
@@ -247,7 +263,7 @@ export async function startNode(
     networkFile,
     dialer,
     readSecrets,
-    resetSelf: (reason) => resetSelf(reason, log),
+    resetSelf: (reason, isOverdue) => (isOverdue ? resetOverdue(reason) : resetSelf(reason, log)),
     helpers: places.helpers,
     policy: {
       node: self,

@@ -16,7 +16,13 @@ import { outdatedFindings } from './outdated-copies.ts';
 import { listed, groupNames } from './names.ts';
 import { networkFindings } from './network.ts';
 import { settingsFindings } from './settings.ts';
-import { nameFindings, nodeFindings, watchdogFindings } from './nodes.ts';
+import {
+  missingWatchdogFindings,
+  nameFindings,
+  nodeFindings,
+  quorumEndingFindings,
+  watchdogFindings,
+} from './nodes.ts';
 import { procedureFindings } from './procedure.ts';
 import { replicaFindings } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
@@ -48,9 +54,11 @@ export function collectFindings(
     ...changeFindings(report),
     ...multipleActiveFindings(report),
     ...quorumFindings(report),
+    ...quorumEndingFindings(report),
     ...modeFindings(report, facts),
     ...report.nodes.flatMap((node) => [...nameFindings(node), ...nodeFindings(node, report, facts)]),
     ...watchdogFindings(report, facts),
+    ...missingWatchdogFindings(report, facts),
     ...machineFindings(report),
     ...resourceFindings(report, facts),
     ...interruptionFindings(report, now, facts),

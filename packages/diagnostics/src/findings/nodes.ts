@@ -160,7 +160,8 @@ export function nameFindings({ name, claimedFrom }: NodeRow): readonly StatusFin
  */
 export function watchdogFindings({ nodes }: StatusReport, { devicesFor }: FindingFacts): readonly StatusFinding[] {
   const bare = nodes.filter(
-    ({ name, watchdogProblem }) => watchdogProblem !== undefined && devicesFor(name).length === 0,
+    ({ name, watchdogProblem, isWatchdogMissing }) =>
+      watchdogProblem !== undefined && isWatchdogMissing !== true && devicesFor(name).length === 0,
   );
   return [...Map.groupBy(bare, ({ watchdogProblem }) => watchdogProblem)].map(([problem, rows]): StatusFinding => {
     const names = rows.map(({ name }) => name);
@@ -174,4 +175,38 @@ export function watchdogFindings({ nodes }: StatusReport, { devicesFor }: Findin
       cures: [],
     };
   });
+}
+
+export const missingWatchdogFindings = (report: StatusReport, { devicesFor }: FindingFacts): readonly StatusFinding[] =>
+  report.nodes
+    .filter(({ isWatchdogMissing }) => isWatchdogMissing === true)
+    .map(({ name, watchdogProblem }) => {
+      const isUnfenceable = watchdogProblem !== undefined && devicesFor(name).length === 0;
+      return {
+        code: 'node.watchdogMissing',
+        level: 'warning',
+        text: `${name} has no watchdog device, so it runs only stateless services${isUnfenceable ? ' and cannot be fenced' : ''}`,
+        ...defined({ cause: name === report.node ? report.selfFencing?.watchdogProblem : undefined }),
+        advice: `on ${name}, load the watchdog driver (such as: modprobe softdog), then run: systole cluster restart`,
+        about: { node: name },
+        cures: [],
+      };
+    });
+
+/** Explains why services stop although nothing has failed, and why a shutdown takes long. */
+export function quorumEndingFindings({ quorumEnding }: StatusReport): readonly StatusFinding[] {
+  if (quorumEnding === undefined || quorumEnding.stops.length === 0) return [];
+  const { leaving, stops } = quorumEnding;
+  const stopping = listed(stops.map(({ resource, node }) => `${resource} on ${node}`));
+  return [
+    {
+      code: 'quorum.ending',
+      level: 'warning',
+      text: `the shutdown of ${listed(leaving.toSorted())} is waiting for ${stopping} to stop`,
+      cause: 'the cluster will lose quorum, and a node that still runs services then is reset',
+      advice: 'the services start again when enough nodes are back; to avoid this, use: systole node reboot',
+      about: {},
+      cures: [],
+    },
+  ];
 }

@@ -189,7 +189,7 @@ export type NodeEffect =
   /** The CIB has changed, so anything derived from it must be refreshed. */
   | { readonly type: 'cibChanged'; readonly cib: Cib; readonly isConfiguration: boolean }
   /** Resets the machine immediately, without saving or stopping anything (self-fencing). */
-  | { readonly type: 'resetSelf'; readonly reason: string }
+  | { readonly type: 'resetSelf'; readonly reason: string; readonly isOverdue?: true }
   /**
    * The node has stopped; exit code 0 means gracefully. If `needsWatchdog` is set, services may still be running and
    * peers may assume that this machine has reset, so the watchdog must stay armed.

@@ -40,6 +40,8 @@ export interface NodeConfiguration {
   readonly probesAtOnce: number;
   /** The timeout of this node's watchdog. 0 if it has none; absent if unknown. */
   readonly watchdogMs?: number;
+  /** The configured watchdog device does not exist, so this node may run only stateless resources. */
+  readonly isWatchdogMissing?: boolean;
   /**
    * Set when Corosync is the transport: how long a lost node may still consider itself quorate while Corosync is
    * stalled. If absent, that time is under a second, or follows from `timing`.

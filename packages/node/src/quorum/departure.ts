@@ -31,14 +31,21 @@ export interface Votes {
   readonly status: Pick<EngineStatus, 'memory' | 'deviceLeaseMs' | 'hasOldLease'>;
 }
 
+/** A witness is asked only once its vote is needed. */
+const countsOnDevice = ({ settings, status }: Pick<Votes, 'settings' | 'status'>): boolean =>
+  settings.device?.kind === 'arbiter' ? status.deviceLeaseMs > 0 : status.hasOldLease !== true;
+
+/** Whether these members would have quorum by themselves, with the current votes. */
+export const haveQuorum = (members: readonly string[], votes: Pick<Votes, 'settings' | 'status'>): boolean =>
+  enoughVotes(members.map(nodeIdOf), votes.status.memory, [], countsOnDevice(votes), quorumRules(votes.settings));
+
 /** Whether the members that stay would have to give up their resources without this one. */
 export function isNeededForQuorum(node: string, { members, cib, fencing, settings, status }: Votes): boolean {
   if (!members.includes(node) || runsWithoutQuorum(cib, members)) return false;
   const others = stayingMembers(cib, members, fencing)
     .filter((name) => name !== node)
     .map(nodeIdOf);
-  // A witness is asked only once its vote is needed.
-  const hasDeviceVote = settings.device?.kind === 'arbiter' ? status.deviceLeaseMs > 0 : status.hasOldLease !== true;
+  const hasDeviceVote = countsOnDevice({ settings, status });
   // The votes follow a change of the settings only after a while, and the node may be gone by then.
   const { memory } = status;
   const configured = new Map(Object.entries(settings.votes ?? {}).map(([name, votes]) => [nodeIdOf(name), votes]));

@@ -8,6 +8,9 @@
  * A node with fencing disks must also have read them recently, because peers assume that a reset message was obeyed
  * even if the node never saw it. As in sbd, the one exception is quorum that no other partition can have. Only this
  * partition can then fence the node, so it keeps feeding until that is requested.
+ *
+ * A software watchdog stands still while its virtual machine is suspended. A node that finds its watchdog unfed for as
+ * long as the others wait has outlived its fencing, and resets itself instead of feeding it.
  */
 
 /** Interval between checks. It must be well below the shortest watchdog timeout, which is one second. */
@@ -22,6 +25,8 @@ export interface WatchdogFeederParts {
     readonly mayFeedWatchdog: boolean;
     /** Whether peers may assume that this machine has reset once it falls silent. */
     readonly isWatchdogReliedOn: boolean;
+    /** How long peers wait before they assume that; 0 if they never do. */
+    readonly watchdogFencingMs: number;
     /** Whether no other partition can have quorum at the same time. */
     readonly isQuorumExclusive: boolean;
     /** Whether the node's own partition has requested its fencing. */
@@ -29,6 +34,10 @@ export interface WatchdogFeederParts {
   };
   readonly isQuorumHeldNow: () => boolean;
   readonly nowMs: () => number;
+  /** A clock that also counts the time in which the machine was asleep. Default: `nowMs`. */
+  readonly uptimeMs?: () => number;
+  /** Resets the machine, because the watchdog should have done so already. */
+  readonly overdue: (reason: string) => void;
   /** Resets the machine. Used if there is no watchdog. */
   readonly die: (reason: string) => void;
   readonly problem: (error: unknown) => void;
@@ -40,6 +49,7 @@ export class WatchdogFeeder {
   readonly #parts: WatchdogFeederParts;
   #quorumAtMs: number;
   #reachableAtMs: number;
+  #fedAtMs: number;
   #isWithheld = false;
   #obstacle: string | undefined;
 
@@ -47,6 +57,7 @@ export class WatchdogFeeder {
     this.#parts = parts;
     this.#quorumAtMs = parts.nowMs();
     this.#reachableAtMs = parts.nowMs();
+    this.#fedAtMs = this.#uptimeMs();
   }
 
   /** Stops feeding permanently, so that the machine resets. */
@@ -58,6 +69,8 @@ export class WatchdogFeeder {
   feedIfAllowed(): void {
     const { watchdog, disks, node, nowMs, countdownS } = this.#parts;
     const now = nowMs();
+    const uptimeMs = this.#uptimeMs();
+    this.#resetIfOverdue(uptimeMs - this.#fedAtMs);
     const isHeld = this.#parts.isQuorumHeldNow();
     if (isHeld) this.#quorumAtMs = now;
     const isSpared = (): boolean => isHeld && node.isQuorumExclusive && !node.isBeingFenced;
@@ -84,11 +97,28 @@ export class WatchdogFeeder {
     if (obstacle !== this.#obstacle) this.#parts.starving?.(obstacle);
     this.#obstacle = obstacle;
     if (isQuorumLacking || !isWithinReach) return;
+    this.#fedAtMs = uptimeMs;
     try {
       watchdog?.feed();
     } catch (error) {
       this.#parts.problem(error);
     }
+  }
+
+  #uptimeMs(): number {
+    return (this.#parts.uptimeMs ?? this.#parts.nowMs)();
+  }
+
+  #resetIfOverdue(unfedMs: number): void {
+    const { watchdog, node, countdownS, overdue } = this.#parts;
+    if (watchdog === undefined || this.#isWithheld || unfedMs <= countdownS * 1000) return;
+    const waitMs = node.watchdogFencingMs;
+    if (waitMs === 0 || unfedMs < waitMs || !node.isWatchdogReliedOn) return;
+    this.withhold();
+    overdue(
+      `it was suspended, so its watchdog was not fed for ${Math.round(unfedMs / 1000)} s, ` +
+        `and the other nodes take over its services after ${Math.round(waitMs / 1000)} s`,
+    );
   }
 
   /** Disarms the watchdog only after a graceful departure. Otherwise peers rely on the reset. */

@@ -4,7 +4,7 @@
  */
 import { type Cib, clusterOption, emptyCib } from '@systole/cib';
 import { clusterAuthor } from '@systole/crm';
-import { defined, type Epoch, unreachable } from '@systole/kernel';
+import { declaredDown, defined, type Epoch, isOnlyByWatchdog, unreachable } from '@systole/kernel';
 import type { FencingEvent, FencingRecords, StonithEffect } from '@systole/stonith';
 import { fenceDevices, fencerNodes, fencerOptions, sameFencing, wantsOwnWatchdogTime } from './fencer-settings.ts';
 import type { NodeContext } from './node-context.ts';
@@ -51,6 +51,12 @@ export class FencerRouter {
 
   get isTwoNode(): boolean {
     return this.#options.isTwoNode;
+  }
+
+  /** The wait for a lost member's watchdog; 0 if watchdog fencing is disabled, or if there is no other member. */
+  get watchdogFencingMs(): number {
+    const members = this.#cib.configuration.nodes.filter(({ type = 'member' }) => type === 'member');
+    return members.length < 2 ? 0 : fencerOptions(this.#cib, this.#options).watchdogTimeoutMs;
   }
 
   /** Follows the quorum decision, because two-node mode starts and ends as the cluster shrinks and grows. */
@@ -161,9 +167,11 @@ export class FencerRouter {
         const isBad = event.state === 'failed' && !isCancelled;
         const level = isBad ? 'error' : setbacks.length > 0 ? 'warn' : 'info';
         const before = setbacks.length === 0 ? '' : `; failed attempts before: ${setbacks.join('; ')}`;
-        const end = isCancelled ? event.reason : event.state;
+        const isAssumed = event.state === 'ok' && isOnlyByWatchdog(event.devices);
+        const action = isAssumed ? '' : ` (${event.action})`;
+        const end = isAssumed ? declaredDown : isCancelled ? event.reason : event.state;
         const requester = event.client === 'te' ? 'the cluster' : event.client;
-        const text = `fencing of ${event.target} (${event.action}) requested by ${requester} on ${event.originator}: ${end}${before}`;
+        const text = `fencing of ${event.target}${action} requested by ${requester} on ${event.originator}: ${end}${before}`;
         report('stonith', level, isCancelled ? 'fencing.refused' : `fencing.${event.state}`, text, { ...event });
         break;
       }

@@ -9,6 +9,9 @@ class Scene {
   isExclusive = true;
   isBeingFenced = false;
   isReachable = true;
+  fencingMs = 0;
+  sleptMs = 0;
+  readonly overdue: string[] = [];
   fed = 0;
   disarmed = 0;
   readonly deaths: string[] = [];
@@ -39,6 +42,9 @@ class Scene {
         get isWatchdogReliedOn() {
           return scene().isWatchdogReliedOn;
         },
+        get watchdogFencingMs() {
+          return scene().fencingMs;
+        },
         get isQuorumExclusive() {
           return scene().isExclusive;
         },
@@ -48,6 +54,8 @@ class Scene {
       },
       isQuorumHeldNow: () => this.isHeld,
       nowMs: () => this.nowMs,
+      uptimeMs: () => this.nowMs + this.sleptMs,
+      overdue: (reason) => this.overdue.push(reason),
       die: (reason) => this.deaths.push(reason),
       starving: (reason) => this.reasons.push(reason),
       problem: (error) => this.problems.push(error),
@@ -164,4 +172,40 @@ test('reports once why feeding has stopped, and when it resumes', () => {
     expect(scene.feeds(250)).toBe(mayFeed);
   }
   expect(scene.reasons).toEqual(['it had no quorum and had not stopped its services', undefined]);
+});
+
+describe('a machine whose watchdog stood still', () => {
+  const fenced = (): Scene => Object.assign(scene(), { fencingMs: 12_000 });
+
+  test('resets itself once if it was suspended for as long as the others wait, even if it believes to have quorum', () => {
+    const one = fenced();
+    expect([one.feeds(11_999), one.feeds(12_000), one.feeds(250)]).toEqual([true, false, false]);
+    expect(one.overdue).toEqual([
+      'it was suspended, so its watchdog was not fed for 12 s, and the other nodes take over its services after 12 s',
+    ]);
+  });
+
+  test('counts the time without quorum before the suspension', () => {
+    const one = Object.assign(fenced(), { mayFeed: false });
+    one.feeds(4000);
+    expect(one.overdue).toEqual([]);
+    one.feeds(8000);
+    expect(one.overdue).toHaveLength(1);
+  });
+
+  test('counts sleep, in which the monotonic clock stops', () => {
+    const one = Object.assign(fenced(), { sleptMs: 60_000 });
+    expect(one.feeds(250)).toBe(false);
+    expect(one.overdue).toHaveLength(1);
+  });
+
+  test.for([{ isWatchdogReliedOn: false }, { fencingMs: 0 }])(
+    'keeps running if nobody relies on a reset: %o',
+    (facts) => {
+      const one = fenced();
+      Object.assign(one, facts);
+      expect(one.feeds(60_000)).toBe(true);
+      expect(one.overdue).toEqual([]);
+    },
+  );
 });

@@ -1,5 +1,13 @@
 /** The result of the observation stage: which nodes and resource instances exist, and what state they are in. */
-import type { AgentName, PolicyInput, NodeState, OperationRecord, ResourceHistory, RuleContext } from '@systole/cib';
+import type {
+  AgentName,
+  PolicyInput,
+  NodeState,
+  OperationRecord,
+  ResourceHistory,
+  RuleContext,
+  StatelessOnlyCause,
+} from '@systole/cib';
 import type {
   CloneSettings,
   ConfiguredOperation,
@@ -103,6 +111,8 @@ export interface Node {
   readonly wasInMaintenance: boolean;
   /** The node has requested a shutdown, or its connection is going to be stopped. */
   readonly isShutdown: boolean;
+  /** Why the node may run only stateless resources. */
+  readonly statelessOnly: StatelessOnlyCause | undefined;
   readonly isExpectedUp: boolean;
   /** False for a remote node with `resource-discovery-enabled=false`. */
   readonly allowsProbes: boolean;

@@ -1,5 +1,12 @@
 /** Lists the nodes with their attributes. Remote and guest nodes are offline until their connections are observed. */
-import { addScores, type ConfiguredNode, mergeSets, type NodeState, parseScore } from '@systole/cib';
+import {
+  addScores,
+  type ConfiguredNode,
+  mergeSets,
+  type NodeState,
+  parseScore,
+  statelessOnlyCause,
+} from '@systole/cib';
 import { by, byCodeUnit, inTurn } from '@systole/kernel';
 import type { Options } from '../configuration/options.ts';
 import { readUtilization } from '../configuration/primitives.ts';
@@ -87,6 +94,7 @@ function readNode(setting: Setting, configured: ConfiguredNode, index: number, s
     isMaintenance: isTrue(attributes.get('maintenance')),
     wasInMaintenance: isSet(status?.inMaintenance),
     isShutdown,
+    statelessOnly: statelessOnlyCause(attributes),
     isExpectedUp: kind === 'member' && status?.expected === 'member' && !isShutdown,
     // Without fencing, only a probe can show that a remote node does not run something.
     allowsProbes: discovers || kind === 'member' || (kind === 'remote' && !options.isFencingEnabled),

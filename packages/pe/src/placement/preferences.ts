@@ -1,5 +1,12 @@
 /** The scores that a resource has by itself, regardless of where other resources are placed. */
-import { describeLinkProblem, INFINITY, isAddressAgent, linkProblemPrefix, parseLinkProblem } from '@systole/cib';
+import {
+  describeLinkProblem,
+  INFINITY,
+  isAddressAgent,
+  linkProblemPrefix,
+  parseLinkProblem,
+  type StatelessOnlyCause,
+} from '@systole/cib';
 import type { Constraints } from '../constraints/relations.ts';
 import {
   cloneOf,
@@ -49,7 +56,13 @@ const rulesForAll: readonly Rule<Instance>[] = [
   selfHealing,
   repairs,
 ];
-const rulesForPrimitives: readonly Rule<PrimitiveInstance>[] = [stickiness, promotability, nodeKinds, shutdownLock];
+const rulesForPrimitives: readonly Rule<PrimitiveInstance>[] = [
+  stickiness,
+  promotability,
+  nodeKinds,
+  statelessOnly,
+  shutdownLock,
+];
 
 /** Returns a function that computes each resource's scores once. */
 export function preferences(inputs: Inputs): (instance: Instance) => ScoreSheet {
@@ -206,6 +219,22 @@ function nodeKinds(scores: ScoreSheet, instance: PrimitiveInstance): ScoreSheet 
   const home = enclosingNode(instance);
   if (home === undefined) return scores;
   return scores.banning({ type: 'status', reason: `it must run inside ${home.name}` }, (node) => node !== home);
+}
+
+const statelessOnlyReasons: Readonly<Record<StatelessOnlyCause, string>> = {
+  'no-watchdog': 'the watchdog device of the node is missing, so it runs only stateless resources',
+  'quorum-ending': 'nodes that are shutting down will take quorum with them',
+};
+
+function statelessOnly(given: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
+  const { isManaged, recoveryClass, isFenceDevice, isConnection } = instance;
+  if (!isManaged || recoveryClass === 'stateless' || isFenceDevice || isConnection) return given;
+  let scores = given;
+  for (const node of state.nodes) {
+    if (node.statelessOnly !== undefined)
+      scores = scores.plusOn(node, { type: 'status', reason: statelessOnlyReasons[node.statelessOnly] }, -INFINITY);
+  }
+  return scores;
 }
 
 function shutdownLock(scores: ScoreSheet, { lock }: PrimitiveInstance): ScoreSheet {

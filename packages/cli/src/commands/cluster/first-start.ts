@@ -55,7 +55,6 @@ export async function startNewNode<Result>(
   finish: () => Promise<Result>,
 ): Promise<Result> {
   const { watchdogS } = token;
-  if (watchdogS !== undefined) checkDisarmable(watchdogDeviceOf(values));
   const before = new Set(
     directories.flatMap((directory) => [...(existsSync(directory) ? [directory] : []), ...entriesOf(directory)]),
   );
@@ -66,6 +65,7 @@ export async function startNewNode<Result>(
   for (const signal of otherInterrupts) process.on(signal, interrupt);
   try {
     await writeNodeFiles(context, token, values);
+    if (watchdogS !== undefined) checkDisarmable(watchdogDeviceOf(values));
     const notes = [...preflight(true), ...(await networkNotes(token, values, false))];
     for (const note of notes) context.remark(`note: ${note}`);
     mayBeEnabled = true;

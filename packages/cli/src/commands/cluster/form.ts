@@ -4,6 +4,7 @@
  */
 import { defined, SystoleError } from '@systole/kernel';
 import { setProperty } from '@systole/language/edits/edits';
+import { detectPlatform } from '../../host/platform.ts';
 import { changeConfiguration } from '../../shell/change.ts';
 import { type Context, DEFAULT_CONFIG } from '../../shell/context.ts';
 import { ignoreRequestError, UsageError } from '../../shell/failure.ts';
@@ -18,7 +19,7 @@ import { dial, type Invitation, readInvitation } from './invitation.ts';
 import { addressOfInterface, readToken, shortHostName, type Token } from './join-token.ts';
 import { withLocalAddress } from './local-address.ts';
 import { type NodeValues, writeNodeFiles } from './node-files.ts';
-import { watchdogTimeouts } from './watchdog-setup.ts';
+import { suspensionNotes, watchdogTimeouts } from './watchdog-setup.ts';
 
 /** A running daemon needs about a second to join. */
 const joinTimeoutMs = 20_000;
@@ -72,6 +73,7 @@ export async function startCluster(
           ...(token.graceMs === undefined || token.graceMs === 0
             ? []
             : [`That allows for pauses of a virtual machine of up to ${token.graceMs / 1000} s (--fencing-grace).`]),
+          ...suspensionNotes(detectPlatform() !== undefined || (token.graceMs ?? 0) > 0),
         ]),
   ];
   context.answer(

@@ -1,4 +1,5 @@
 /** The timeouts that `cluster init --watchdog` chooses, and the checks of a new node's watchdog. */
+import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { StatusReport } from '@systole/api';
@@ -27,10 +28,25 @@ export function watchdogTimeouts(graceMs = 0): WatchdogTimeouts {
 export const resetWarning = (watchdogS: number): string =>
   `The watchdog lets Systole reset this machine: after ${watchdogS} s, if it hangs, or loses quorum and cannot stop its services.`;
 
+/** Emulated hardware watchdogs stand still too, so this applies to every watchdog inside a virtual machine. */
+export const suspensionNotes = (isVirtual: boolean): readonly string[] =>
+  isVirtual
+    ? [
+        'The watchdog stands still while a virtual machine is suspended. After a longer pause, the node resets itself when it resumes,',
+        'but its services run twice for a moment. Fencing through the hypervisor prevents that (docs/reference/guarantees.md).',
+      ]
+    : [];
+
 const otherDevice = 'choose another with --watchdog-device';
 
-/** Must be called before the daemon starts, because stopping it again would reset the machine. */
+const modprobeTimeoutMs = 30_000;
+
+/**
+ * Must be called before the daemon starts, because stopping it again would reset the machine. A driver publishes the flag
+ * only once it is loaded, which does not arm it. If it cannot be loaded, `checkArmed` reports the daemon's explanation.
+ */
 export function checkDisarmable(device: string): void {
+  if (!existsSync(device)) spawnSync('modprobe', ['--', 'softdog'], { stdio: 'ignore', timeout: modprobeTimeoutMs });
   const flag = `/sys/class/watchdog/${basename(device).replace(/^watchdog$/u, 'watchdog0')}/nowayout`;
   if (existsSync(flag) && readFileSync(flag, 'utf8').trim() === '1')
     throw new SystoleError(
@@ -41,6 +57,7 @@ export function checkDisarmable(device: string): void {
 
 /** A driver may round the timeout up or ignore it. The other nodes would then take over too early. */
 export function checkArmed({ selfFencing }: StatusReport, watchdogS: number): void {
+  if (selfFencing?.watchdogProblem !== undefined) throw new SystoleError('refused', selfFencing.watchdogProblem);
   const { device = 'the watchdog', countdownS } = selfFencing?.watchdog ?? {};
   if (countdownS !== undefined && countdownS <= watchdogS) return;
   const problem =

@@ -2,12 +2,13 @@
  * Self-fencing. Feeds the machine's watchdog for as long as the node may keep running, and watches the shared disks
  * through which others can fence it. `docs/how-to/fencing.md` describes the setup.
  */
+import { uptime } from 'node:os';
 import process from 'node:process';
 import type { SelfFencingReport } from '@systole/api';
-import { SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import type { WatcherNote } from '@systole/stonith';
 import type { DiskSettings } from '../../configuration/configuration.ts';
-import { resetMachine, sysrqTrigger } from '@systole/linux/system/machine-reset';
+import { forceReboot, resetMachine, sysrqTrigger } from '@systole/linux/system/machine-reset';
 import { watchdogAttribute } from '@systole/linux/system/watchdog-status';
 import { type WatchdogNote, WatchdogNotes, type NoteStore } from '../disk/watchdog-notes.ts';
 import { remedyFor, revokeNotes } from '../disk/revoke-notes.ts';
@@ -29,6 +30,8 @@ interface SelfFencingSettings {
   readonly node: string;
   readonly watchdog?: string;
   readonly watchdogS?: number;
+  /** Why the configured watchdog is not available. `watchdog` is then absent. */
+  readonly watchdogProblem?: string;
   readonly disks?: DiskSettings;
   readonly hasBooted: boolean;
   /** The run directory. */
@@ -42,6 +45,8 @@ interface SelfFencingSettings {
   readonly log: Logger;
   /** Reports why this machine is about to reset, or that it no longer is. */
   readonly expectReset?: (cause: string | undefined) => void;
+  /** Resets this machine, because the other nodes assume that its watchdog has done so. */
+  readonly resetOverdue: (reason: string) => void;
   /** Leaves the cluster gracefully, as requested by a message on a disk. */
   readonly leave: (reason: string) => void;
   /** Stops without leaving, because this machine is about to be reset. */
@@ -152,6 +157,8 @@ export class SelfFencing {
       node,
       isQuorumHeldNow,
       nowMs: monotonicMs,
+      uptimeMs: () => 1000 * uptime(),
+      overdue: this.#settings.resetOverdue,
       die: (reason) => {
         log.fatal({ event: 'node.reset' }, `${reason}: this machine is going down`);
         const problem = resetMachine(disks?.timeoutAction ?? 'reset', this.#settings.trigger);
@@ -235,12 +242,13 @@ export class SelfFencing {
   }
 
   report(): SelfFencingReport {
-    const { watchdog } = this.#settings;
+    const { watchdog, watchdogProblem } = this.#settings;
     const countdownS = this.#watchdog?.countdownS;
     return {
       ...(watchdog === undefined
         ? {}
         : { watchdog: { device: watchdog, ...(countdownS === undefined ? {} : { countdownS }) } }),
+      ...defined({ watchdogProblem }),
       disks: this.#disks?.report() ?? [],
     };
   }
@@ -287,10 +295,14 @@ function exchanged(inherited: readonly WatchdogNote[], disk: string, uuid: strin
   );
 }
 
-/** Resets the machine, because peers are fencing this node and will assume that it has reset. */
-export function resetSelf(reason: string, log: Logger): void {
+/**
+ * Resets the machine, because peers are fencing this node and will assume that it has reset. With `isOverdue` they
+ * already do, so there is no time to wait for the watchdog if sysrq has no effect.
+ */
+export function resetSelf(reason: string, log: Logger, isOverdue = false): void {
   log.fatal({ event: 'node.reset' }, `resetting this machine: ${reason}`);
-  const problem = resetMachine('reset');
+  const bySysrq = resetMachine('reset');
+  const problem = isOverdue ? forceReboot() : bySysrq;
   if (problem !== undefined) {
     log.fatal({ event: 'node.reset' }, `${problem}; waiting for the watchdog to reset the machine`);
   }

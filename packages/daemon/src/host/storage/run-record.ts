@@ -2,7 +2,7 @@
  * Records whether the daemon is running, and why its machine may be about to reset. If the record of a running daemon is found
  * after a boot, the machine went down without a shutdown.
  *
- * Nothing waits for a write, so a hung disk delays neither the watchdog nor a reset.
+ * The watchdog never waits for a write, so a hung disk cannot prevent a reset.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -56,6 +56,11 @@ export class RunRecord {
 
   get uncleanReboot(): UncleanReboot | undefined {
     return this.#stored.uncleanReboot;
+  }
+
+  /** Resolves once all changes so far are on disk. */
+  get written(): Promise<void> {
+    return this.#writing;
   }
 
   begin(): void {

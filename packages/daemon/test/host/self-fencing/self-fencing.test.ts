@@ -97,11 +97,18 @@ class Machine {
       },
       trigger: this.trigger,
       log: { info: say, warn: say, error: say, fatal: say } as unknown as Logger,
+      resetOverdue: (reason) => void this.said.push(`resets: ${reason}`),
       leave: (reason) => void this.said.push(`leaves: ${reason}`),
       fail: (reason) => void this.said.push(`fails: ${reason}`),
     });
     runs.push(run);
-    const node = { mayFeedWatchdog: true, isWatchdogReliedOn: false, isQuorumExclusive: true, isBeingFenced: false };
+    const node = {
+      mayFeedWatchdog: true,
+      isWatchdogReliedOn: false,
+      watchdogFencingMs: 0,
+      isQuorumExclusive: true,
+      isBeingFenced: false,
+    };
     await run.begin(node, () => true);
     return run;
   }

@@ -2,7 +2,7 @@
 import { type Action, copiedMachineAttribute } from '@systole/cib';
 import type { Copy, Node, PrimitiveInstance } from '../../observe/cluster-state.ts';
 import { definitionChange, hasOtherAgent, historyOn } from '../../operations/changes.ts';
-import { servingNode } from '../../observe/serving-copy.ts';
+import { hasFencedCopy, servingNode } from '../../observe/serving-copy.ts';
 import type { Cause } from './cause.ts';
 import { type AccessOf, requiresFencing } from './node-access.ts';
 import { runningDigests } from './renames.ts';
@@ -66,7 +66,8 @@ function changeOfActive(survey: Survey, intent: Intent, target: Node): Partial<I
     const healthy = copies.find(
       ({ node, failure }, index) => node === target && failure === undefined && typeof defects[index] !== 'object',
     );
-    const survivor = instance.multipleActive === 'stop_unexpected' ? healthy : undefined;
+    const maySurvive = instance.multipleActive === 'stop_unexpected' && !hasFencedCopy(instance.histories, target);
+    const survivor = maySurvive ? healthy : undefined;
     const needsReload = survivor !== undefined && defects[copies.indexOf(survivor)] === 'reload';
     const hasStrays = survivor !== undefined && survivor.node === servingNode(instance.histories);
     return { ...restart({ type: 'duplicate' }), survivor, hasStrays, needsReload };

@@ -33,7 +33,7 @@ import {
 } from './probes.ts';
 import { orderConnections } from './remote-nodes.ts';
 import { type Rule, Sequencer } from './sequencer.ts';
-import { stopBeforeQuorumLoss, stopBeforeShutdown } from './shutdown.ts';
+import { stopBeforeQuorumLoss, stopBeforeReset, stopBeforeShutdown } from './shutdown.ts';
 import { orderCleanups, orderLifecycle, orderMonitors, orderParts, orderPhases } from './within-resources.ts';
 
 const rules: readonly Rule[] = [
@@ -64,6 +64,7 @@ const rules: readonly Rule[] = [
   orderUnfencing,
   stopBeforeShutdown,
   stopBeforeQuorumLoss,
+  stopBeforeReset,
 ];
 
 export interface Sequence {

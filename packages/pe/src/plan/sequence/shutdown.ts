@@ -34,3 +34,13 @@ export const stopBeforeQuorumLoss: Rule = (sequencer, steps, { state }) => {
 
 const hasVote = ({ status }: Node): boolean =>
   isSet(status?.inCluster) && status?.other?.[presumedOnline] === undefined;
+
+/** Members that take quorum with them stay until the others have stopped the resources for which they would be reset. */
+export const stopBeforeReset: Rule = (sequencer, steps) => {
+  const shutdowns = shutdownsOf(steps);
+  if (shutdowns.length === 0) return;
+  const stops = steps.ofResources.filter(
+    (step) => step.task === 'stop' && isReal(step) && step.node.statelessOnly === 'quorum-ending',
+  );
+  sequencer.order(stops, shutdowns, 'advisory');
+};

@@ -19,6 +19,8 @@ import type { DeviceConnection } from '../quorum-device/device-connection.ts';
 export interface SimNode {
   step(input: NodeInput, now: Instant): readonly NodeEffect[];
   wakeAt(): Instant;
+  /** Default: 0. */
+  readonly watchdogFencingMs?: number;
   /** Default: false. */
   isHeartbeatPrepared?(now: Instant): boolean;
   /** The status that a quorum device connection reads. Needed only in clusters with a device. */
@@ -152,6 +154,10 @@ export class DaemonRun {
 
   get mayFeedWatchdog(): boolean {
     return !this.isOver && this.#node.mayFeedWatchdog !== false;
+  }
+
+  get watchdogFencingMs(): number {
+    return this.#node.watchdogFencingMs ?? 0;
   }
 
   get isWatchdogReliedOn(): boolean {

@@ -70,6 +70,7 @@ export class SelfFencing {
       node,
       isQuorumHeldNow,
       nowMs: () => machine.monotonic(),
+      overdue: (why) => resetMachine('reset', `resets itself: ${why}`),
       die: (why) => resetMachine('reset', why),
       problem: (error) => {
         throw error;
