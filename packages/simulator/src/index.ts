@@ -17,3 +17,4 @@ export { deployPlan } from './plan/deploys.ts';
 export { hotStandbyPlan, hotStandbyResources } from './plan/hot-standby.ts';
 export { failingApplicationsPlan, failingChecksPlan } from './plan/failing-applications.ts';
 export { rebootPlan } from './plan/reboots.ts';
+export { watchdogFaultPlan } from './plan/watchdog-faults.ts';

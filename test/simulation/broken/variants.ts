@@ -43,7 +43,42 @@ const inFailovers = (took: number): Pick<Variant, 'first' | 'seeds' | 'took' | '
   with: ['--failovers'],
 });
 
+const inWatchdogFaults = (took: number): Pick<Variant, 'first' | 'seeds' | 'took' | 'with'> => ({
+  first: 1,
+  seeds: 40,
+  took,
+  with: ['--watchdog-faults'],
+});
+
 export const variants: readonly Variant[] = [
+  {
+    name: 'watchdog: a suspended node does not check its clock',
+    file: 'node/src/quorum/watchdog-feeder.ts',
+    find: 'if (waitMs === 0 || unfedMs < waitMs',
+    replace: 'if (true || unfedMs < waitMs',
+    ...inWatchdogFaults(19),
+  },
+  {
+    name: 'watchdog: a node that was declared down rejoins without a reset',
+    file: 'crm/src/controller.ts',
+    find: 'owesReset(before.cib, after.cib, options)',
+    replace: 'false',
+    ...inWatchdogFaults(5),
+  },
+  {
+    name: 'watchdog: each departing node counts on the vote of the other',
+    file: 'crm/src/status/quorum-ending.ts',
+    find: 'haveQuorum(staying))',
+    replace: 'haveQuorum(members.slice(1)))',
+    ...inWatchdogFaults(4),
+  },
+  {
+    name: 'watchdog: a shutdown that costs quorum does not wait for the stops',
+    file: 'pe/src/plan/sequence/shutdown.ts',
+    find: "step.node.statelessOnly === 'quorum-ending'",
+    replace: 'false',
+    ...inWatchdogFaults(2),
+  },
   {
     name: 'fencing: a level succeeds with its first device',
     file: 'stonith/src/fencing/requests.ts',

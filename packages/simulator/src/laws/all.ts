@@ -43,6 +43,8 @@ import { fencingEndsWhenOff, miswiredDeviceIsExposed, rebootIsCompleted } from '
 import { changesAreDurable } from './configuration/s6-durable-changes.ts';
 import { cibsAreIdentical } from './configuration/s6-identical-cibs.ts';
 import { dampensAttributes, recoversDespiteAttributes } from './resources/s60-attributes.ts';
+import { departureLaws } from './fencing/s53-departures.ts';
+import { allowingSuspensions, successorsStay } from './fencing/s54-suspensions.ts';
 import { fencedMeansOff, fencingNeedsQuorum } from './fencing/s7-fencing.ts';
 import { followsNoQuorumPolicy } from './membership/s9-policy.ts';
 import { selfHealingLaws } from './liveness/l7-self-healing.ts';
@@ -65,7 +67,10 @@ export const safetyLaws = (settings: ClusterSettings): readonly Law[] =>
 
 const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   noException(),
-  withoutDuplicates(settings, settings.fencing ? exclusive(settings) : exclusiveWithoutFencing(settings)),
+  withoutDuplicates(
+    settings,
+    settings.fencing ? allowingSuspensions(exclusive(settings)) : exclusiveWithoutFencing(settings),
+  ),
   withoutDuplicates(settings, quorumToStart()),
   withoutDuplicates(settings, oneQuorum(settings)),
   ...oncePerPartition(settings),
@@ -80,10 +85,12 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   order(),
   cibsAreIdentical(),
   fencingNeedsQuorum(),
-  withoutDuplicates(settings, fencedMeansOff()),
+  withoutDuplicates(settings, allowingSuspensions(fencedMeansOff())),
   fencingEndsWhenOff(),
   rebootIsCompleted(),
-  withoutDuplicates(settings, followsNoQuorumPolicy(settings)),
+  ...departureLaws(settings),
+  successorsStay(),
+  withoutDuplicates(settings, allowingSuspensions(followsNoQuorumPolicy(settings))),
   oneDc(),
   bounds(),
   corruptionIsDetected(),

@@ -68,6 +68,11 @@ export type Fault =
   | { readonly kind: 'powerAll'; readonly forMs: number; readonly stallMs?: number }
   | { readonly kind: 'pause'; readonly node: number; readonly forMs: number }
   /**
+   * A pause in which the watchdog stands still too, as `softdog` does in a suspended virtual machine. With `stopsClock`,
+   * so does the monotonic clock, and the machine cannot tell that time has passed.
+   */
+  | { readonly kind: 'suspend'; readonly node: number; readonly forMs: number; readonly stopsClock: boolean }
+  /**
    * The DC's machine freezes during a transition and is still partitioned when it resumes, like a virtual machine that
    * is moved to another host.
    */

@@ -102,6 +102,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   power: Type.Object({ node, forMs: ms }),
   powerAll: Type.Object({ forMs: ms, stallMs: Type.Optional(ms) }),
   pause: Type.Object({ node, forMs: ms }),
+  suspend: Type.Object({ node, forMs: ms, stopsClock: Type.Boolean() }),
   stun: Type.Object({ leadMs: ms, cutMs: ms, forMs: ms }),
   leave: Type.Object({ node, forMs: ms }),
   copy: Type.Object({ node, forMs: ms }),

@@ -63,13 +63,19 @@ export const variations = [
     text: 'applications warm up, hang, and share a dependency that fails',
   },
   { flag: 'failovers', limit: 'isFailover', text: 'every plan is one short failover with a complication' },
+  {
+    flag: 'watchdog-faults',
+    limit: 'hasWatchdogFaults',
+    text: 'a machine is suspended with its watchdog, or graceful shutdowns cost quorum',
+  },
   { flag: 'situations', limit: 'hasSituation', text: 'every cluster meets a situation that needs a safety mechanism' },
   { flag: 'loss-drill', limit: 'hasLossDrill', text: 'every run tests a prediction of the resilience analysis' },
 ] as const;
 
 /**
  * Each variation is enabled by its `limit`. `careless` excludes all other variations. The plans of `power-faults`,
- * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `deploys` and `failovers` ignore all other limits. `copies` and `devices` need several
+ * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `deploys`, `watchdog-faults` and `failovers`
+ * ignore all other limits. `copies` and `devices` need several
  * nodes, and `situations` a cluster of a fixed size.
  */
 export interface PlanLimits extends Readonly<Partial<Record<(typeof variations)[number]['limit'], boolean>>> {
@@ -97,6 +103,7 @@ const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], 
   'health-checks': 0,
   'hot-standby': 0,
   deploys: 0,
+  'watchdog-faults': 0,
   'stop-all': 0.08,
   mistakes: 0.08,
   unfenced: 0.08,

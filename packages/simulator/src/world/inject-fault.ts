@@ -80,6 +80,10 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'pause':
       pause(fault.node, fault.forMs);
       break;
+    case 'suspend':
+      if (machines.isOn(fault.node)) machines.get(fault.node).suspend(fault.forMs, fault.stopsClock);
+      for (const guest of guests.on(fault.node)) pause(guest, fault.forMs);
+      break;
     case 'stun': {
       const node = daemons.dc;
       if (node === undefined) break;

@@ -186,12 +186,16 @@ export class MachineControl {
   }
 
   /**
-   * Runs the machine's hardware watchdog, which keeps counting during a pause. A running daemon feeds it if the node
-   * allows that.
+   * Runs the machine's watchdog, which keeps counting during a pause, but not during a suspension. A running daemon feeds
+   * it if the node allows that.
    */
   #watch(machine: Machine, boots: number, fedAt: number): void {
     if (machine.power !== 'on' || machine.boots !== boots) return;
     const { events, isWatchdogQuiet } = this.#parts;
+    if (machine.isSuspended) {
+      events.after(WATCH_EVERY_MS, () => this.#watch(machine, boots, fedAt + WATCH_EVERY_MS));
+      return;
+    }
     const feeds = !machine.isPaused && isWatchdogQuiet(machine.id);
     if (!feeds && events.now - Math.max(fedAt, machine.watchdog.fedByKernelAt) >= WATCHDOG_MS) {
       this.reset(machine.id, 'watchdog timeout');

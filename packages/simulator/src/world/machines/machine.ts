@@ -79,6 +79,9 @@ export class Machine {
   #pausedUntil = 0;
   /** The total duration of all pauses up to `#pausedUntil`. */
   #pausedMs = 0;
+  #suspendedUntil = 0;
+  /** The last period in which the monotonic clock stood still. */
+  #clockStop = { from: 0, until: 0 };
   /** Drift of the monotonic clock in parts per million; positive if it runs fast. */
   #ppm = 0;
   #wallStep = 0;
@@ -102,7 +105,8 @@ export class Machine {
    * Milliseconds since the last boot by the machine's own clock. It starts at 1000, so that zero is always in the past.
    */
   monotonic(trueTime = this.#events.now): number {
-    const since = trueTime - this.#bootedAt;
+    const { from, until } = this.#clockStop;
+    const since = trueTime - this.#bootedAt - (trueTime > from ? Math.min(trueTime, until) - from : 0);
     return 1000 + since + Math.floor((since * this.#ppm) / 1_000_000);
   }
 
@@ -115,6 +119,7 @@ export class Machine {
     if (at > NEVER_MS) return Infinity;
     const since = at - 1000;
     let time = this.#bootedAt + Math.floor(since / (1 + this.#ppm / 1_000_000));
+    if (time > this.#clockStop.from) time += this.#clockStop.until - this.#clockStop.from;
     while (this.monotonic(time) < at) time += 1;
     return time;
   }
@@ -148,6 +153,8 @@ export class Machine {
     this.#bootedAt = this.#events.now;
     this.#ppm = this.nextPpm;
     this.#pausedUntil = 0;
+    this.#suspendedUntil = 0;
+    this.#clockStop = { from: 0, until: 0 };
   }
 
   powerOff(): void {
@@ -169,6 +176,21 @@ export class Machine {
     });
   }
 
+  /** A pause that the watchdog does not count. */
+  suspend(durationMs: number, stopsClock: boolean): void {
+    if (this.isPaused) return;
+    const { now } = this.#events;
+    this.pause(durationMs);
+    this.#suspendedUntil = now + durationMs;
+    if (!stopsClock) return;
+    this.#bootedAt += this.#clockStop.until - this.#clockStop.from;
+    this.#clockStop = { from: now, until: now + durationMs };
+  }
+
+  get isSuspended(): boolean {
+    return this.#suspendedUntil > this.#events.now;
+  }
+
   get isPaused(): boolean {
     return this.#pausedUntil > this.#events.now;
   }
@@ -185,6 +207,8 @@ export class Machine {
   resume(): void {
     this.#pausedMs -= this.#pauseLeftMs();
     this.#pausedUntil = this.#events.now;
+    this.#suspendedUntil = 0;
+    this.#clockStop.until = Math.min(this.#clockStop.until, this.#events.now);
     for (const run of this.#whenAwake.splice(0)) run();
   }
 
