@@ -30,10 +30,6 @@ set_status() {
 	if [ "$1" = "$self" ]; then own_status=$2; else peer_status=$2; fi
 }
 
-is_current() {
-	case $1 in LATEST | 'STREAMING|SYNC' | FORCED) ;; *) return 1 ;; esac
-}
-
 # set_score NODE [SCORE]
 set_score() {
 	if [ -n "${2:-}" ]; then
@@ -136,20 +132,24 @@ is_status_reliable() {
 # Sets `obstacle` if this node must not be promoted.
 is_eligible() {
 	if is_marked rewinding || is_marked rewound; then
-		obstacle='the data is incomplete, because a rewind has not finished'
+		data_state=rewinding
 	elif ! has_usable_data; then
-		obstacle="$data has no database"
-	elif [ "$own_status" = FORCED ]; then
-		return 0
-	elif ! is_current "$own_status"; then
-		obstacle='it may lack acknowledged transactions'
+		data_state=missing
 	elif has_flag replaced; then
-		obstacle="$data was replaced outside the cluster"
-	elif ! is_status_reliable; then
-		obstacle="$peer has not been seen since this node started, and may have newer data"
+		data_state=replaced
 	else
-		return 0
+		data_state=intact
 	fi
+	is_status_reliable && reliability=reliable || reliability=unreliable
+	decide_eligibility "$own_status" $data_state $reliability
+	case $verdict in
+	eligible) return 0 ;;
+	rewinding) obstacle='the data is incomplete, because a rewind has not finished' ;;
+	missing) obstacle="$data has no database" ;;
+	stale) obstacle='it may lack acknowledged transactions' ;;
+	replaced) obstacle="$data was replaced outside the cluster" ;;
+	unreliable) obstacle="$peer has not been seen since this node started, and may have newer data" ;;
+	esac
 	return 1
 }
 
@@ -175,10 +175,17 @@ is_held() {
 
 # Whether everything that was acknowledged here is also on the primary, or has been given up by an operator.
 may_overwrite() {
-	read_statuses && [ "$peer_status" = LATEST ] || return
-	[ "$own_status" != REJOIN ] || return 0
-	[ "$own_status" = DISCONNECT ] && ! is_marked sole || return
-	! has_files || { read_record && [ "${record%:*}" = "$primary_id" ]; }
+	read_statuses || return
+	is_marked sole && copy=sole || copy=shared
+	if ! has_files; then
+		files=none
+	elif read_record && [ "${record%:*}" = "$primary_id" ]; then
+		files=known
+	else
+		files=foreign
+	fi
+	decide_overwrite "$own_status" "$peer_status" $copy $files
+	[ "$verdict" = overwrite ]
 }
 
 has_files() {

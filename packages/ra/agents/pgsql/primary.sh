@@ -107,17 +107,15 @@ supervise_standby() {
 	elif has_flag sync && ! is_streaming; then
 		wait_until 1 has_reconnected
 	fi
-	expected_names=-
-	! has_flag sync || expected_names="\"$peer\""
-	if [ "$standby_names" != "$expected_names" ]; then
-		run_alone
-	elif ! has_flag sync && is_current "$peer_status"; then
-		run_alone
-	elif ! is_streaming; then
-		! has_flag sync || run_alone
-	elif [ "$peer_status" = DISCONNECT ]; then
-		admit_peer || return 0
-	fi
+	mode=alone expected_names=-
+	! has_flag sync || mode=sync expected_names="\"$peer\""
+	[ "$standby_names" = "$expected_names" ] && setting=expected || setting=unexpected
+	is_streaming && stream=streaming || stream=absent
+	decide_supervision "$peer_status" $mode $setting $stream
+	case $verdict in
+	run-alone) run_alone ;;
+	admit) admit_peer || return 0 ;;
+	esac
 }
 
 # pg_rewind on the other node cannot see the new timeline before its first checkpoint.

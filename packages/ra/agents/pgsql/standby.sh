@@ -134,15 +134,14 @@ elect_first_primary() {
 	own_end=$(position "$own_end")
 	crm_attribute -N "$self" -l reboot -n "$name-candidate" -v "$system_id:$own_end" &&
 		rival=$(attribute "$peer" reboot "$name-candidate") || return
-	if [ "$rival" = none ]; then
-		report_replication catching-up '' "waiting for $peer, to choose the first primary"
-	elif [ "$system_id" = empty ]; then
-		report_broken "$data has no database"
-	elif [ "${rival%:*}" != "$system_id" ] && [ "${rival%:*}" != empty ]; then
-		report_broken "$self and $peer have different databases; run \"systole postgresql promote\" on the node whose data you want to keep"
-	elif [ "$own_end" -gt "${rival#*:}" ] || [ "$own_end $self" = "${rival#*:} $first_node" ]; then
-		reset_record && set_status "$self" LATEST && update_score
-	fi
+	[ "$self" = "$first_node" ] && order=first || order=second
+	decide_election "$system_id:$own_end" "$rival" $order
+	case $verdict in
+	wait) report_replication catching-up '' "waiting for $peer, to choose the first primary" ;;
+	missing) report_broken "$data has no database" ;;
+	different) report_broken "$self and $peer have different databases; run \"systole postgresql promote\" on the node whose data you want to keep" ;;
+	win) reset_record && set_status "$self" LATEST && update_score ;;
+	esac
 }
 
 # Starts the server of an offline instance. If that fails, the next monitor reports it.
