@@ -51,7 +51,7 @@ const ownProgram = (packages: string, name: string): string =>
   ['src', 'bin'].map((directory) => join(packages, 'daemon', directory, `${name}.js`)).find(existsSync) ?? '';
 
 /** Creates the directory in which agents keep state that must not survive a reboot. They expect it to exist. */
-function agentStateDirectory(): string {
+export function agentStateDirectory(): string {
   const directory = process.env['HA_RSCTMP'] ?? '/run/resource-agents';
   try {
     mkdirSync(directory, { recursive: true });

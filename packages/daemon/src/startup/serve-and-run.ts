@@ -11,7 +11,7 @@ import { AddressTracker } from '../host/addresses/address-tracker.ts';
 import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
 import { failureDateCheck } from '../host/failure-dates.ts';
-import { runtimesIn } from '../host/agent-places.ts';
+import { agentStateDirectory, runtimesIn } from '../host/agent-places.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
 import { runWhileNeeded } from '../host/periodic-check.ts';
 import { procedureReporter } from '../host/procedure-reporter.ts';
@@ -19,6 +19,7 @@ import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
 import { UnitSupervisor } from '../host/readiness/unit-supervisor.ts';
 import { ReplicaReporter } from '../host/replica-reporter.ts';
 import { alertCheck, ResilienceReporter } from '../host/resilience-reporter.ts';
+import { QuorumOverrideRecorder } from '../host/quorum-override.ts';
 import { periodicStandbyCheck } from '../http/request/standby-checks.ts';
 import { Identity } from '../http/request/caller-identity.ts';
 import { readKeys } from '../configuration/key-file.ts';
@@ -85,6 +86,13 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     if (site === undefined) leave();
     else void site.whenPinned().then(leave);
   };
+  const overrides = new QuorumOverrideRecorder({
+    agentState: agentStateDirectory(),
+    hasQuorum: () => node.controller.state.quorum === 'held',
+    generation: () => node.messagingStatus(daemon.now()).memory.base.generation,
+    onError: (error) => log.warn({ event: 'record.failed', err: error }, 'could not record the quorum override for agents'),
+  });
+  daemon.afterTurn(() => overrides.afterTurn());
   const backend: Backend = {
     get cluster() {
       return networkFile.clusterName;
@@ -102,6 +110,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       if (isClusterStop) await site?.whenPinned();
       if (request.type === 'cleanFencingHistory')
         await Promise.all(rebootDismissals(node.cib, request.target).map((one) => daemon.request(one)));
+      overrides.beforeRequest(request);
       return daemon.request(request);
     },
     events: daemon.events,
