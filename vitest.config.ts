@@ -51,7 +51,7 @@ const slow = [
   'packages/quorum/test/witness{,-release}.test.ts',
   'packages/quorum/test/{model,sites}.test.ts',
   'packages/ra/contract/{addresses,command}.test.ts',
-  'packages/ra/contract/{pgsql,pgsql-swap,shells,templates}.test.ts',
+  'packages/ra/contract/{pgsql,pgsql-administration,pgsql-swap,shells,templates}.test.ts',
   'packages/ra/test/ipvs/table-writer.test.ts',
   'packages/stonith/contract/families.test.ts',
   'packages/stonith/test/fencer.property.ts',

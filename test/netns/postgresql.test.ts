@@ -77,8 +77,7 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
     const promotions = (): number =>
       pair.lab.log.filter((line) => line.event === 'operation.done' && line['operation'] === 'promote').length;
 
-    // The agent tries this login, which Debian's default rules allow. It must have seen it succeed.
-    await editRules('$a host all all 127.0.0.1/32 trust');
+    // The agent must have seen rules that admit clients.
     for (const node of pair.lab.nodes) {
       const flag = join(dirname(await pair.sql(node, 'SHOW config_file')), 'accepting');
       await pair.sh(node, `until [ -e ${flag} ]; do sleep 1; done`);

@@ -90,7 +90,8 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     agentState: agentStateDirectory(),
     hasQuorum: () => node.controller.state.quorum === 'held',
     generation: () => node.messagingStatus(daemon.now()).memory.base.generation,
-    onError: (error) => log.warn({ event: 'record.failed', err: error }, 'could not record the quorum override for agents'),
+    onError: (error) =>
+      log.warn({ event: 'record.failed', err: error }, 'could not record the quorum override for agents'),
   });
   daemon.afterTurn(() => overrides.afterTurn());
   const backend: Backend = {

@@ -22,6 +22,10 @@ fail() {
 	return "$OCF_ERR_GENERIC"
 }
 
+start_or_await_promotion() {
+	if may_resume && is_config_valid; then set_flag offline; else start_server; fi
+}
+
 agent_start() {
 	agent_validate || return
 	read_statuses || fail "cannot read the replication status from the cluster" || return
@@ -29,7 +33,7 @@ agent_start() {
 	if ! has_flag offline && ! is_running; then
 		if ! has_usable_data || [ "$own_status" = REJOIN ]; then
 			set_flag offline
-		elif ! { check_record && start_server; }; then
+		elif ! { check_record && start_or_await_promotion; }; then
 			set_score "$self"
 			abandon_rewind || fail "the server did not start: $(exit_cause FATAL)" || return
 			set_flag offline
@@ -42,9 +46,10 @@ agent_start() {
 
 # The promotion score stays, so that a primary that is restarted in place is promoted again.
 agent_stop() {
-	stop_jobs follow barrier checkpoint && stop_server || fail "cannot kill the processes of the server" || return
-	! has_usable_data || update_record
-	clear_flag offline promoted copy-after accepting rejecting
+	stop_jobs follow barrier checkpoint report && stop_server || fail "cannot kill the processes of the server" || return
+	! has_usable_data || { update_record && remember_tablespaces; }
+	clear_flag offline promoted copy-after accepting rejecting resume-wait limits
+	withdraw_report
 	report_replication ''
 	withdraw_attribute candidate
 	withdraw_attribute checkpoint
@@ -61,17 +66,18 @@ tend_standby() {
 	[ "$own_status" != 'STREAMING|SYNC' ] || clear_flag hung copy-after
 	if is_eligible; then
 		offer_promotion
-		report_replication in-sync
-		has_flag offline || { [ "$own_status" = 'STREAMING|SYNC' ] && ! is_marked following; } || return 0
+		report_replication "${replay_state:-in-sync}" "${replay_lag:-}" "${replay_cause:-}"
+		has_flag offline || ${needs_repair:-false} || { [ "$own_status" = 'STREAMING|SYNC' ] && ! is_marked following; } || return 0
 	else
 		set_score "$self"
+		[ "$verdict $own_status" != 'unreliable STREAMING|SYNC' ] || publish_checkpoint
 	fi
 	[ "$action" = monitor ] && is_probe && return
 	start_job follow
 }
 
 monitor_standby() {
-	check_server "SELECT count(*) FROM pg_replication_slots WHERE slot_name = '$slot'"
+	check_server "SELECT $replay_columns, EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '$slot')"
 	health=$?
 	if [ $health = 2 ] && ! has_flag offline; then
 		fail "$(disk_problem || echo "$problem")"
@@ -79,11 +85,17 @@ monitor_standby() {
 	fi
 	if [ $health = 0 ] && ! has_flag offline; then
 		unmark rewound
-		check_tcp_login
+		has_slot=${row##* }
+		# shellcheck disable=SC2086 # one argument for each column
+		read_replay_row $row
+		judge_replay
+		! cause=$(missing_tablespace) || replay_state=broken replay_cause=$cause
+		! { needs_restart || [ "$activity" = delayed ]; } || needs_repair=true
+		check_admission
 	fi
 	if read_statuses; then
 		# The slot from this server's time as the primary would retain WAL.
-		[ "$health $row $own_status" != '0 1 STREAMING|SYNC' ] || drop_slot
+		[ "${has_slot:-} $own_status" != 't STREAMING|SYNC' ] || drop_slot
 		tend_standby
 	fi
 	cause=$(degradation) || return "$OCF_SUCCESS"
@@ -114,7 +126,7 @@ monitor_primary() {
 		reason "the server was started or promoted outside the cluster"
 		return "$OCF_FAILED_PROMOTED"
 	fi
-	[ $health != 0 ] || check_tcp_login
+	[ $health != 0 ] || { check_admission && record_confirmed; }
 	if read_statuses; then
 		# The running primary has every acknowledged transaction, whatever has been written to its status.
 		[ "$own_status" = LATEST ] || { exclude_peer && set_status "$self" LATEST; }
@@ -123,12 +135,14 @@ monitor_primary() {
 		[ $health != 0 ] || is_probe || supervise_standby ||
 			health=1 problem="commits are waiting until $peer responds or has been fenced"
 	fi
+	[ $health != 0 ] || ! is_strict || is_streaming || health=1 problem="commits are waiting for $peer, because strict_sync is set"
 	cause=$(degradation) || { [ $health != 0 ] && cause=$problem; } || return "$OCF_RUNNING_PROMOTED"
 	if is_failing_clients; then unavailable "$cause"; else reason "$cause"; fi
 	return "$OCF_DEGRADED_PROMOTED"
 }
 
 agent_monitor() {
+	request_report
 	if ! has_flag offline && is_running; then
 		if is_standby; then monitor_standby; else monitor_primary; fi
 	elif has_flag offline || { ! is_probe && abandon_rewind && set_flag offline; }; then
@@ -142,27 +156,41 @@ agent_monitor() {
 	fi
 }
 
+# Everything that can fail comes before the other node is excluded, so that it can still be promoted instead. Sets `obstacle`.
+prepare_promotion() {
+	clear_flag offline hung
+	if is_running; then
+		finish_replay
+	elif may_resume; then
+		resume_server || { set_flag no-resume && obstacle="the server did not start: $(exit_cause FATAL)" && return 1; }
+	else
+		start_server || { obstacle="the server did not start: $(exit_cause FATAL)" && return 1; }
+		finish_replay
+	fi
+}
+
 agent_promote() {
 	! { has_flag promoted && is_running && ! is_standby; } || return "$OCF_SUCCESS"
 	stop_jobs follow && read_statuses || fail "cannot read the replication status from the cluster" || return
-	if has_usable_data && ! is_running; then
-		check_record && start_server || fail "the server did not start: $(exit_cause FATAL)" || return
-	fi
+	# The job may have been restarting the standby.
+	! is_running || [ "$server_status" != stopping ] || stop_server
+	is_running || ! has_usable_data || check_record || fail "cannot update the markers in $disk_dir" || return
 	! is_behind_standby || set_status "$self" DISCONNECT || fail "cannot record that $peer has newer data" || return
-	if ! is_eligible; then
+	if ! is_eligible || ! prepare_promotion; then
 		set_score "$self"
 		fail "$self cannot be promoted, because $obstacle"
 		return
 	fi
-	clear_flag offline hung
+	# The slot keeps the WAL that the other node needs for a rewind. If the server refuses connections, the monitor creates it.
+	create_slot 2>/dev/null &
 	wait_until 30 exclude_peer || fail "cannot confirm that $peer will not be promoted too" || return
-	reset_record && unmark following && mark sole && set_status "$self" LATEST && clear_flag sync && reload_settings ||
+	reset_record && unmark following overridden && mark sole && set_status "$self" LATEST && clear_flag sync && reload_settings ||
 		fail "cannot record the promotion: $(full_disk "$disk_dir" || echo "see the cluster's log")" || return
 	discard_incoming
-	# The slot keeps the WAL that the other node needs for a rewind. If the server refuses connections, the monitor creates it.
-	create_slot 2>/dev/null
+	wait
 	set_flag promoted
 	promote_server || fail "the promotion failed: $(exit_cause FATAL)" || return
+	! is_marked restoring || { unmark restoring && reload_settings; }
 	start_job checkpoint
 	offer_promotion
 	report_replication ''
@@ -185,7 +213,9 @@ agent_demote() {
 		! read_statuses || update_score
 	elif $was_running; then
 		set_flag offline
-		is_listed "$self" "${OCF_RESKEY_CRM_meta_notify_stop_uname:-}" || start_job follow
+		! is_listed "$self" "${OCF_RESKEY_CRM_meta_notify_stop_uname:-}" || return "$OCF_SUCCESS"
+		! is_listed "$peer" "${OCF_RESKEY_CRM_meta_notify_promote_uname:-}" || set_flag no-resume
+		start_job follow
 	fi
 	return "$OCF_SUCCESS"
 }
@@ -206,6 +236,11 @@ agent_notify() {
 	return "$OCF_SUCCESS"
 }
 
+# Applies strict_sync.
+agent_reload_agent() {
+	! has_flag promoted || ! is_running || reload_settings || fail "cannot write $settings"
+}
+
 # Prints why this node cannot have an instance. A server that runs here anyway belongs to someone else.
 unsuitability() {
 	if [ -n "$peer" ] && ! is_listed "$self" "$OCF_RESKEY_node_list"; then
@@ -222,7 +257,7 @@ unsuitability() {
 
 action=$1
 case $action in
-start | stop | status | monitor | restart | promote | demote | notify | follow | barrier | checkpoint)
+start | stop | status | monitor | restart | promote | demote | notify | reload-agent | follow | barrier | checkpoint | report)
 	read_owner
 	if cause=$(unsuitability); then
 		[ "$action" != stop ] || exit "$OCF_SUCCESS"
@@ -232,4 +267,4 @@ start | stop | status | monitor | restart | promote | demote | notify | follow |
 	[ -d "$run_dir" ] || install -d -m 755 "$run_dir" || exit "$OCF_ERR_GENERIC"
 	;;
 esac
-run "$action" 'promote demote notify follow barrier checkpoint'
+run "$action" 'promote demote notify reload-agent follow barrier checkpoint report'

@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2209 # some verdicts are also the names of commands
 # The agent's decisions, as tables. Each function maps facts to `verdict`, and reads and changes nothing else. The first matching row wins.
 # The other files gather the facts and act on the verdict. STATUS is a value of the attribute that eligibility.sh describes.
 
@@ -58,5 +58,130 @@ decide_election() {
 		if [ "${1#*:}" -gt "${2#*:}" ] || [ "${1#*:},$3" = "${2#*:},first" ]; then verdict=win; else verdict=lose; fi
 		;;
 	*) verdict=different ;;
+	esac
+}
+
+# decide_reliability CONTACT QUORUM COPY: whether this node's status can be outdated.
+#   CONTACT  met or unseen: whether the other node has been a member since this daemon started
+#   QUORUM   exclusive (it proves that the CIB is the newest), doubtful, or overridden by an operator
+decide_reliability() {
+	case $1,$2,$3 in
+	*,sole) verdict=reliable ;;
+	*,overridden,*) verdict=unreliable ;;
+	met,* | *,exclusive,*) verdict=reliable ;;
+	*) verdict=unreliable ;;
+	esac
+}
+
+# decide_startup STATUS ELIGIBILITY SHUTDOWN: whether a stopped server recovers as a standby, or resumes as the primary once it is promoted.
+#   ELIGIBILITY  the verdict of decide_eligibility
+#   SHUTDOWN     clean if it was last shut down gracefully as a primary, otherwise other
+decide_startup() {
+	case $1,$2,$3 in
+	LATEST,eligible,clean | FORCED,eligible,clean) verdict=resume ;;
+	*) verdict=standby ;;
+	esac
+}
+
+# decide_limit CONFIGURED REQUIRED RUNNING: judges a standby's value of a setting that must be at least the primary's. Sets `limit` too.
+decide_limit() {
+	limit=$(($1 > $2 ? $1 : $2))
+	if [ "$3" -lt "$2" ]; then verdict=too-low; elif [ "$3" -gt $limit ]; then verdict=too-high; else verdict=right; fi
+}
+
+# decide_replay ACTIVITY BACKLOG: whether a standby that has every transaction could also serve them.
+#   ACTIVITY  of the process that replays the WAL: idle, busy, paused, delayed, or blocked by a query
+#   BACKLOG   WAL that is received but not replayed: none, recent, old or stalled
+decide_replay() {
+	case $1,$2 in
+	paused,*) verdict=paused ;;
+	*,none | *,recent) verdict=in-sync ;;
+	blocked,*) verdict=blocked ;;
+	*,stalled) verdict=stuck ;;
+	*) verdict=behind ;;
+	esac
+}
+
+# decide_promotion SETTINGS ACTIVITY BACKLOG ATTEMPT: the next step before a standby is promoted.
+#   SETTINGS  right; restore (an operator's recovery target applies); or wrong (a leftover target, or a limit that is too low)
+#   ATTEMPT   first or restarted
+decide_promotion() {
+	case $1,$2,$3,$4 in
+	restore,*) verdict=promote ;;
+	wrong,*) verdict=restart ;;
+	*,none,*) verdict=promote ;;
+	*,paused,*) verdict=unpause ;;
+	*,delayed,*) verdict=reload ;;
+	*,blocked,*) verdict=cancel-queries ;;
+	*,idle,stalled,first) verdict=restart ;;
+	*,idle,stalled,*) verdict=refuse ;;
+	*) verdict=wait ;;
+	esac
+}
+
+# decide_preservation STATUS EVIDENCE ROOM: what is kept before a rewind or a swap that the records allow.
+#   EVIDENCE  What the data itself shows:
+#               contained  The primary has every transaction that is here.
+#               uncertain  The WAL after the fork has commits, which may or may not have been acknowledged.
+#               lost       The primary lacks something that was acknowledged.
+#               unknown    The data cannot be compared with the primary's.
+#   ROOM      the most that can be kept: data, wal or nothing
+decide_preservation() {
+	case $1,$2,$3 in
+	*,contained,*) verdict=discard ;;
+	REJOIN,*,data) verdict=keep-data ;;
+	REJOIN,uncertain,wal | REJOIN,lost,wal) verdict=keep-wal ;;
+	REJOIN,*) verdict=discard ;;
+	*,lost,*) verdict=hold ;;
+	*,uncertain,data | *,uncertain,wal) verdict=keep-wal ;;
+	*,unknown,data) verdict=keep-data ;;
+	*) verdict=no-room ;;
+	esac
+}
+
+# decide_evidence HISTORY COMMIT_END CONFIRMED: what the WAL shows. Positions are numbers.
+#   HISTORY     shared if the WAL from the fork to its end could be read; branched if it continues on timelines of its own; otherwise unknown
+#   COMMIT_END  the end of the first commit after the fork, or none
+#   CONFIRMED   a position that the standby had flushed while this node was the primary, or 0
+decide_evidence() {
+	case $1,$2 in
+	shared,none) verdict=contained ;;
+	shared,*) if [ "$2" -le "$3" ]; then verdict=lost; else verdict=uncertain; fi ;;
+	branched,*) verdict=uncertain ;;
+	*) verdict=unknown ;;
+	esac
+}
+
+# decide_fork OWN PRIMARY: finds the last position that two histories share, as TIMELINE:POSITION, or none.
+# A history has one such word for the end of each timeline, with the position as a number.
+decide_fork() {
+	verdict=none other_ends="$2 "
+	for own_fork in $1; do
+		other_fork=${other_ends%% *} other_ends=${other_ends#* }
+		[ "${own_fork%:*}" = "${other_fork%:*}" ] || break
+		if [ "${own_fork#*:}" -lt "${other_fork#*:}" ]; then verdict=$own_fork; else verdict=$other_fork; fi
+		[ "$own_fork" = "$other_fork" ] || break
+	done
+}
+
+hex8='[0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F]'
+segment_pattern=$hex8$hex8$hex8
+
+# decide_ownership KIND NAME: whether an entry of a directory is this server's own, or foreign. Only its own are ever replaced.
+#   KIND  data, wal, or for a tablespace location the name of this server's subdirectory. pg_wal is a directory of its own
+decide_ownership() {
+	verdict=own
+	# shellcheck disable=SC2254 # the variables are patterns
+	case $1/$2 in
+	data/PG_VERSION | data/base | data/global | data/pg_commit_ts | data/pg_dynshmem | data/pg_logical | data/pg_multixact) ;;
+	data/pg_notify | data/pg_replslot | data/pg_serial | data/pg_snapshots | data/pg_stat | data/pg_stat_tmp | data/pg_subtrans) ;;
+	data/pg_tblspc | data/pg_twophase | data/pg_xact | data/postmaster.pid | data/postmaster.opts | data/current_logfiles) ;;
+	data/postgresql.conf | data/postgresql.auto.conf | data/pg_hba.conf | data/pg_ident.conf) ;;
+	data/backup_label | data/backup_label.old | data/backup_manifest | data/tablespace_map | data/tablespace_map.old) ;;
+	data/standby.signal | data/recovery.signal | data/promote) ;;
+	wal/$segment_pattern | wal/$segment_pattern.partial | wal/$segment_pattern.$hex8.backup | wal/$hex8.history) ;;
+	wal/archive_status | wal/summaries | wal/xlogtemp.* | wal/RECOVERYXLOG | wal/RECOVERYHISTORY) ;;
+	PG_*/"$1") ;;
+	*) verdict=foreign ;;
 	esac
 }

@@ -64,7 +64,7 @@ store_record() {
 
 # Accepts the present data as this node's copy.
 reset_record() {
-	read_control_file && store_record 0 && sync "$disk_dir" && clear_flag replaced
+	read_control_file && rm -f "$disk_dir/confirmed" && store_record 0 && sync "$disk_dir" && clear_flag replaced
 }
 
 matches_record() {
@@ -86,16 +86,30 @@ update_record() {
 	fi
 }
 
+is_recorded_data() {
+	if read_record; then
+		read_control_file && matches_record
+	else
+		# The resource had rep_mode until now, and ocf:heartbeat:pgsql maintains the same status.
+		[ -e "$wrapper_dir/rep_mode.conf" ]
+	fi
+}
+
+# A promotion by an earlier release leaves recovery.signal behind, so that file alone does not show a restore.
+is_new_restore() {
+	if [ -e "$data/recovery.signal" ] && ! is_standby; then
+		has_flag replaced || [ -e "$data/backup_label" ]
+	else
+		has_flag replaced && [ -e "$data/backup_label" ]
+	fi
+}
+
 # Call it before each start.
 check_record() {
 	clear_flag replaced
-	if read_record; then
-		read_control_file && matches_record && return
-	elif [ -e "$wrapper_dir/rep_mode.conf" ]; then
-		# The resource had rep_mode until now, and ocf:heartbeat:pgsql maintains the same status.
-		return 0
-	fi
-	distrust_data
+	is_recorded_data || distrust_data || return
+	if is_new_restore; then mark restoring; else is_standby || unmark restoring; fi || return
+	! is_marked restoring || distrust_data
 }
 
 latest_checkpoint() {
@@ -121,12 +135,43 @@ is_two_node_mode() {
 	case $(corosync-quorumtool -s) in *2Node* | '') ;; *) return 1 ;; esac
 }
 
-# In two-node mode, a node that was started alone with `quorum proceed` may have missed its own removal.
-is_status_reliable() {
+# is_newer FILE OTHER: whether the file exists, and the other is older or does not exist.
+is_newer() {
 	# shellcheck disable=SC3013 # dash, bash and BusyBox have -nt
-	[ "$run_dir/met-peer" -nt "${SYSTOLE_SOCKET:-/run/systole/systole.sock}" ] && return
-	case " $(crm_node -p) " in *" $peer "*) set_flag met-peer && return ;; esac
-	is_marked sole || ! is_two_node_mode
+	[ "$1" -nt "$2" ] || { [ -e "$1" ] && [ ! -e "$2" ]; }
+}
+
+has_met_peer() {
+	is_newer "$run_dir/met-peer" "${SYSTOLE_SOCKET:-/run/systole/systole.sock}" && return
+	case " $(crm_node -p) " in *" $peer "*) set_flag met-peer ;; *) return 1 ;; esac
+}
+
+has_exclusive_quorum() {
+	case $(corosync-quorumtool -s) in *2Node*) return 1 ;; *Flags:*Quorate*) ;; *) return 1 ;; esac
+}
+
+# The daemon touches this file after `quorum proceed` and `quorum force`.
+is_override_new() {
+	is_newer "$state_dir/quorum-overridden" "$run_dir/override-seen"
+}
+
+# The other node's instance has started. If it has newer data, its higher score or its later checkpoint now decides.
+has_peer_confirmed() {
+	[ "$(attribute "$peer" reboot "master-$name" || echo none)" != none ] ||
+		{ [ "$own_status" = LATEST ] && is_number "$(attribute "$peer" reboot "$name-checkpoint")"; }
+}
+
+# After an override, the CIB may lack this node's removal, even once the other node is back.
+is_status_reliable() {
+	! is_override_new || { mark overridden && set_flag override-seen; } || return
+	! is_marked overridden || { is_current "$own_status" && ! has_peer_confirmed; } || unmark overridden
+	has_met_peer && contact=met || contact=unseen
+	quorum=doubtful
+	[ "$contact" = met ] || ! has_exclusive_quorum || quorum=exclusive
+	! is_marked overridden || quorum=overridden
+	is_marked sole && copy=sole || copy=shared
+	decide_reliability "$contact" $quorum "$copy"
+	[ "$verdict" = reliable ]
 }
 
 # Sets `obstacle` if this node must not be promoted.
@@ -141,21 +186,35 @@ is_eligible() {
 		data_state=intact
 	fi
 	is_status_reliable && reliability=reliable || reliability=unreliable
-	decide_eligibility "$own_status" $data_state $reliability
+	decide_eligibility "$own_status" $data_state "$reliability"
 	case $verdict in
 	eligible) return 0 ;;
 	rewinding) obstacle='the data is incomplete, because a rewind has not finished' ;;
 	missing) obstacle="$data has no database" ;;
 	stale) obstacle='it may lack acknowledged transactions' ;;
 	replaced) obstacle="$data was replaced outside the cluster" ;;
-	unreliable) obstacle="$peer has not been seen since this node started, and may have newer data" ;;
+	unreliable)
+		obstacle="quorum was overridden, and $peer may have newer data"
+		[ "${contact:-}" != unseen ] || obstacle="$peer has not been seen since this node started, and may have newer data"
+		;;
 	esac
 	return 1
 }
 
+# Whether the stopped server may start directly as the primary. Recovery would empty its unlogged tables, and could not lower its limits.
+may_resume() {
+	shutdown=other
+	has_flag no-resume || is_marked restoring || [ -e "$data/backup_label" ] ||
+		[ "$(control_value 'Database cluster state')" != 'shut down' ] || shutdown=clean
+	verdict=unchecked
+	[ "$shutdown" = other ] || is_eligible
+	decide_startup "$own_status" "$verdict" $shutdown
+	[ "$verdict" = resume ]
+}
+
 # Publishes the promotion score of an eligible node.
 offer_promotion() {
-	if has_flag hung || impairment >/dev/null; then
+	if has_flag hung || [ "${replay_state:-}" = broken ] || impairment >/dev/null; then
 		set_score "$self" $last_resort_score
 	elif [ "$own_status" = 'STREAMING|SYNC' ]; then
 		set_score "$self" $standby_score
@@ -184,7 +243,7 @@ may_overwrite() {
 	else
 		files=foreign
 	fi
-	decide_overwrite "$own_status" "$peer_status" $copy $files
+	decide_overwrite "$own_status" "$peer_status" "$copy" "$files"
 	[ "$verdict" = overwrite ]
 }
 

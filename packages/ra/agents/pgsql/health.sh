@@ -64,7 +64,7 @@ check_slow_server() {
 
 check_refusing_server() {
 	problem=$(client_error "$run_dir/error")
-	# A replication connection does not count towards max_connections.
+	# As in sql_if_full.
 	row=$(sql 3 "$1" replication=database 2>/dev/null) && return
 	as_owner "$bin/pg_isready" -q -t 10 -h "${OCF_RESKEY_socketdir:-$socket_dir}" -p "$port" -d postgres
 	case $? in
@@ -82,16 +82,23 @@ check_refusing_server() {
 	return 1
 }
 
-# try_login HOST: prints the error of a login without a password.
-try_login() {
-	run_sql 3 "host=$1 port=$port user=$replication_user dbname=postgres sslmode=disable passfile=/nonexistent application_name=systole" SELECT 2>&1
-}
+# Whether any rule admits clients from the network, and no earlier rule rejects all of them. There is no row if the file is not loaded.
+admission_query="WITH rule AS (SELECT row_number() OVER () AS place, * FROM pg_hba_file_rules)
+	SELECT EXISTS (SELECT FROM rule a WHERE type LIKE 'host%' AND auth_method <> 'reject' AND database <> '{replication}'
+		AND address NOT IN ('127.0.0.1', '::1', 'localhost') AND NOT EXISTS (SELECT FROM rule r
+			WHERE r.place < a.place AND r.auth_method = 'reject' AND r.type IN ('host', a.type)
+			AND (r.database @> '{all}' OR r.database @> a.database) AND (r.user_name @> '{all}' OR r.user_name @> a.user_name)
+			AND CASE WHEN r.address = 'all' THEN true WHEN r.netmask IS NULL THEN r.address = a.address
+				WHEN a.netmask IS NULL THEN r.netmask = '0.0.0.0' WHEN family(r.netmask::inet) <> family(a.netmask::inet) THEN false
+				ELSE r.netmask::inet <= a.netmask::inet AND a.address::inet & r.netmask::inet = r.address::inet & r.netmask::inet END))
+	WHERE NOT EXISTS (SELECT FROM rule WHERE error IS NOT NULL)
+		AND (pg_stat_file(current_setting('hba_file'))).modification <= pg_conf_load_time()"
 
-# Notices a pg_hba.conf that has begun to reject clients. Rules that have always excluded this login are not a fault.
-check_tcp_login() {
-	case $(try_login 127.0.0.1) in
-	*pg_hba.conf*) ! has_flag accepting || set_flag rejecting ;;
-	'' | *'no password supplied'*)
+# Notices a pg_hba.conf that has begun to reject all clients. The agent does not know which logins are meant to work, so it tries none.
+check_admission() {
+	case $(sql 3 "$admission_query" 2>/dev/null) in
+	f) ! has_flag accepting || set_flag rejecting ;;
+	t)
 		clear_flag rejecting
 		has_flag accepting || set_flag accepting
 		;;
@@ -100,7 +107,8 @@ check_tcp_login() {
 
 # Prints why a running server is of little use to clients, so that the other one is preferred.
 impairment() {
-	disk_problem || { has_flag rejecting && echo "pg_hba.conf has begun to reject TCP logins, such as $replication_user from 127.0.0.1"; }
+	disk_problem || { has_flag rejecting && echo 'pg_hba.conf has begun to reject all clients from the network'; } ||
+		{ is_standby && missing_tablespace; }
 }
 
 # Prints why a running server is degraded.
@@ -115,10 +123,10 @@ degradation() {
 # Whether a degraded primary is failing its clients. Rules that only exclude local logins, such as the monitor's, do not affect them.
 is_failing_clients() {
 	[ -z "$problem" ] || $is_only_local || return 0
-	disk_problem >/dev/null || { has_flag rejecting && try_login "$OCF_RESKEY_master_ip" | grep -q pg_hba.conf; }
+	disk_problem >/dev/null || has_flag rejecting
 }
 
 # client_error FILE: prints the cause in the error output of a PostgreSQL client.
 client_error() {
-	{ grep -m 1 -E 'error: |ERROR: |fatal: ' "$1" || echo 'timed out'; } | sed -E 's/.*(FATAL|ERROR): +//; s/^[a-z_]+: (error|fatal): //' | cut -c 1-200
+	{ grep -m 1 -E 'error: |ERROR: |fatal: ' "$1" || tail -n 1 "$1" | grep . || echo 'timed out'; } | sed -E 's/.*(FATAL|ERROR): +//; s/^[a-z_]+: (error|fatal): //' | cut -c 1-200
 }

@@ -6,14 +6,17 @@
 standby_silence_s=5
 # WAL that cannot be flushed for this long means that the disk is hung.
 wal_stall_s=30
+# A new standby that has more WAL than this to replay reports for itself when it is in sync.
+replay_lag_bytes=16777216
 
 primary_query="SELECT current_setting('config_file') = '$settings', nullif(replace(current_setting('synchronous_standby_names'), ' ', ''), ''),
 	pg_current_wal_flush_lsn(), EXISTS (SELECT FROM pg_stat_activity WHERE wait_event IN ('WALWrite', 'WALSync')),
-	s.slot_name IS NOT NULL AND s.wal_status IS DISTINCT FROM 'lost', s.active_pid, r.state, r.sync_state, r.flush_lsn, extract(epoch FROM r.reply_time)
+	s.slot_name IS NOT NULL AND s.wal_status IS DISTINCT FROM 'lost', s.active_pid, r.state, r.sync_state, r.flush_lsn, extract(epoch FROM r.reply_time),
+	r.flush_lsn - r.replay_lsn < $replay_lag_bytes
 	FROM (SELECT) AS one LEFT JOIN pg_replication_slots s ON s.slot_name = '$slot' LEFT JOIN pg_stat_replication r ON r.pid = s.active_pid"
 
 read_primary_row() {
-	read -r has_own_settings standby_names wal_end is_flushing has_slot sender sender_state sync_state standby_end replied_at <<END
+	read -r has_own_settings standby_names wal_end is_flushing has_slot sender sender_state sync_state standby_end replied_at is_replaying <<END
 $row
 END
 }
@@ -59,9 +62,18 @@ exclude_peer() {
 	is_peer_bound && read_statuses && ! is_current "$peer_status"
 }
 
+is_strict() {
+	is_true "${OCF_RESKEY_strict_sync:-}"
+}
+
+is_waiting_for_standby() {
+	has_flag sync || is_strict
+}
+
+# With strict_sync, commits keep waiting. The standby is excluded all the same, so that it can be rebuilt, and the parameter changed at any time.
 run_alone() {
 	exclude_peer && mark sole && stop_jobs barrier || return
-	! has_flag sync || note "commits no longer wait for $peer"
+	! has_flag sync || is_strict || note "commits no longer wait for $peer"
 	clear_flag sync
 	reload_settings
 }
@@ -85,7 +97,7 @@ admit_peer() {
 	stop_jobs barrier
 	# Only its own monitor knows whether it deserves more. Two impaired servers would otherwise take turns without end.
 	set_score "$peer" $last_resort_score
-	report_replication in-sync '' '' "$peer"
+	[ "$is_replaying" != t ] || report_replication in-sync '' '' "$peer"
 	note "$peer is a synchronous standby, and may be promoted"
 }
 
@@ -95,6 +107,13 @@ is_streaming() {
 
 has_reconnected() {
 	query_primary && is_streaming
+}
+
+# Records how far the synchronous standby has flushed. If a later primary lacks a commit before that position, it has lost data.
+record_confirmed() {
+	[ "$sync_state" = sync ] && [ "$standby_end" != - ] || return 0
+	confirmed=$(position "$standby_end")
+	[ "$(readlink "$disk_dir/confirmed")" = "$confirmed" ] || ln -sfn "$confirmed" "$disk_dir/confirmed"
 }
 
 # Acts on the row of `primary_query`.
@@ -108,10 +127,11 @@ supervise_standby() {
 		wait_until 1 has_reconnected
 	fi
 	mode=alone expected_names=-
-	! has_flag sync || mode=sync expected_names="\"$peer\""
+	! has_flag sync || mode=sync
+	! is_waiting_for_standby || expected_names="\"$peer\""
 	[ "$standby_names" = "$expected_names" ] && setting=expected || setting=unexpected
 	is_streaming && stream=streaming || stream=absent
-	decide_supervision "$peer_status" $mode $setting $stream
+	decide_supervision "$peer_status" $mode "$setting" "$stream"
 	case $verdict in
 	run-alone) run_alone ;;
 	admit) admit_peer || return 0 ;;
@@ -139,6 +159,7 @@ promote_server() {
 	done
 	until wait_until 1 has_left_recovery; do
 		is_running && ! is_recovery_hung || return
+		! query_replay || [ "$activity" != blocked ] || cancel_queries
 		# The monitor reports why it cannot log in.
 		is_standby || [ -n "$(startup_process)" ] || break
 	done

@@ -1,13 +1,17 @@
 # shellcheck shell=sh
 # Replaces data that cannot follow the primary, with pg_rewind or a new copy. A power cut at any point is recovered by the next job.
 
-# A copy is made inside each directory that it replaces, which may be a mount point. Its name shows how far the swap has come.
-incoming=.systole-incoming arriving=.systole-arriving
-
 refuse_overwrite() {
 	! is_current "$own_status" || return 1
 	report_held "$self cannot follow the primary, and may have transactions that $peer lacks"
 	return 1
+}
+
+# may_replace LOCATIONS: whether the records and the layout allow replacing the data with data that has these tablespaces.
+may_replace() {
+	may_overwrite || refuse_overwrite || return
+	! disk_problem >/dev/null || { report_broken && return 1; }
+	! cause=$(layout_problem "$1") || { report_broken "cannot replace the data, because $cause" && return 1; }
 }
 
 # Succeeds if the primary's control file shows its current timeline, or if the rewind will fail anyway.
@@ -17,17 +21,33 @@ is_source_ready() {
 }
 
 run_rewind() {
-	as_owner "$bin/pg_rewind" --no-ensure-shutdown -D "$data" --source-server="$primary dbname=postgres" "$@" >"$run_dir/rebuild" 2>&1
+	as_owner "$bin/pg_rewind" --no-ensure-shutdown -D "$rewind_target" --source-server="$primary dbname=postgres" "$@" >"$run_dir/rebuild" 2>&1
+}
+
+# The dry run leaves the data intact if a rewind is impossible.
+rewind_files() {
+	rewind_target=$data
+	{ discard_incoming && record_keeping; } 2>"$run_dir/rebuild" || return
+	! has_foreign_files || { rewind_target=$data/$incoming && mark rewinding && isolate_data; } 2>"$run_dir/rebuild" || return
+	if run_rewind --dry-run && may_overwrite; then
+		mark rewinding && run_rewind && swap_files 2>"$run_dir/rebuild"
+	else
+		swap_files && unmark rewinding
+		return 1
+	fi
 }
 
 rewind() {
 	# pg_rewind assumes that timelines with the same number are the same.
-	if [ $((0x${own_timeline:-0})) = "$primary_timeline" ]; then
+	if [ "$own_timeline" = "$primary_timeline" ]; then
 		copy_primary 'its timeline has diverged under the same number'
 		return
 	fi
-	may_overwrite || refuse_overwrite || return
-	! disk_problem >/dev/null || { report_broken && return 1; }
+	may_replace "$(tablespace_locations)" && preserve 1 || return
+	if $keeps_data; then
+		copy_primary 'its WAL does not show what a rewind would discard'
+		return
+	fi
 	report_replication catching-up '' "rewinding to the timeline of $peer"
 	wait_until 5 is_source_ready || return
 	note "rewinding to the timeline of $peer"
@@ -35,8 +55,7 @@ rewind() {
 	sql 0 CHECKPOINT
 	clear_flag hung
 	set_flag offline && stop_server 600 || return
-	# The dry run leaves the data intact if a rewind is impossible.
-	if run_rewind --dry-run && may_overwrite && mark rewinding && run_rewind; then
+	if rewind_files; then
 		adopt_data && mark rewound && unmark rewinding && go_online
 	else
 		copy_primary "pg_rewind failed: $(client_error "$run_dir/rebuild")"
@@ -51,72 +70,67 @@ abandon_rewind() {
 
 adopt_data() {
 	withdraw_attribute checkpoint
-	as_owner touch "$data/standby.signal" && sync "$data" && reset_record && mark following
+	# The primary archives its own files.
+	as_owner find "$data/pg_wal/archive_status" -name '*.ready' -delete
+	as_owner touch "$data/standby.signal" && sync "$data" && unmark restoring && reset_record && mark following
 }
 
-# Prints the directories outside the data directory that belong to the primary's tablespaces.
+# Prints the locations of the primary's tablespaces.
 tablespaces() {
-	# Without a normal connection, pg_basebackup reports any tablespace that is in its way.
+	# Without a normal connection, pg_basebackup reports any new tablespace that is in its way.
 	run_sql 10 "$primary dbname=postgres" "SELECT pg_tablespace_location(oid) FROM pg_tablespace
-		WHERE pg_tablespace_location(oid) LIKE '/%'" 2>/dev/null
+		WHERE pg_tablespace_location(oid) LIKE '/%'" 2>/dev/null || tablespace_locations
 }
 
-# linked_directories DIRECTORY: prints the targets of its links to the WAL and the tablespaces.
-linked_directories() {
-	for link in "$1/pg_wal" "$1"/pg_tblspc/*; do
-		[ ! -L "$link" ] || readlink "$link"
-	done
-}
-
-discard_incoming() {
-	[ -e "$data/$incoming" ] || return 0
-	linked_directories "$data/$incoming" | while read -r directory; do
-		as_owner rm -rf "${directory%"/$incoming"}/$incoming"
-	done
-	as_owner rm -rf "$data/$incoming"
-}
-
-run_base_backup() {
+# make_copy LOCATIONS: copies the primary's data, and verifies every file and the WAL against the manifest.
+make_copy() {
 	[ -d "$data" ] || install -d -o "$owner" -g "$owner_gid" -m 700 "$data" || return
-	discard_incoming || return
-	set --
-	if [ -L "$data/pg_wal" ]; then
-		directory=$(realpath "$data/pg_wal") && as_owner rm -rf "$directory/$incoming" || return
-		set -- --waldir="$directory/$incoming"
-	fi
+	exists "$data/pg_wal" || as_owner mkdir -m 700 "$data/pg_wal" || return
+	discard_incoming && directory=$(realpath -e "$data/pg_wal") || return
+	locations=$1
+	set -- --waldir="$directory/$incoming"
 	while read -r directory; do
 		[ -n "$directory" ] || continue
-		as_owner rm -rf "$directory/$incoming" || return
+		as_owner rm -rf "$directory/$incoming" "$directory/$arriving" || return
 		set -- "$@" --tablespace-mapping="$directory=$directory/$incoming"
 	done <<END
-$(tablespaces)
+$locations
 END
-	as_owner "$bin/pg_basebackup" -w -d "$primary" -D "$data/$incoming" --checkpoint=fast --wal-method=stream --no-manifest "$@"
+	as_owner "$bin/pg_basebackup" -w -d "$primary" -D "$data/$incoming" --checkpoint=fast --wal-method=stream "$@" &&
+		as_owner "$bin/pg_verifybackup" -q "$data/$incoming" && as_owner rm "$data/$incoming/backup_manifest"
 }
 
 # copy_primary REASON: the old data stays, and its server keeps running, until the copy is complete.
 copy_primary() {
-	may_overwrite || refuse_overwrite || return
-	! disk_problem >/dev/null || { report_broken && return 1; }
+	primary_locations=$(tablespaces)
+	may_replace "$primary_locations" || return
 	read_clock
 	began_ms=$now_ms
 	if read -r retry_ms last_failure 2>/dev/null <"$run_dir/copy-after" && [ "$now_ms" -lt "$retry_ms" ]; then
 		report_broken "$last_failure"
 		return 1
 	fi
+	discard_incoming && preserve 1 || return
 	note "copying the data from $peer, because $1"
 	report_replication catching-up '' "copying the data from $peer, because $1"
-	if run_base_backup >"$run_dir/rebuild" 2>&1; then
-		postpone_copy 30 "a new copy does not stream from $peer; see $logfile"
-		may_overwrite && set_flag offline && stop_server && mark replacing && swap_in_copy && go_online
+	if ! make_copy "$primary_locations" >"$run_dir/rebuild" 2>&1; then
+		abandon_copy 3 "cannot copy the data from $peer: $(client_error "$run_dir/rebuild")"
+	# The copy may be larger than the old data.
+	elif $keeps_data && ! has_room_for_data 0 && ! preserve 0; then
+		abandon_copy 600 "there is too little free disk space for both the old data and the copy from $peer"
 	else
-		failure="cannot copy the data from $peer: $(client_error "$run_dir/rebuild")"
-		note "$failure"
-		discard_incoming
-		postpone_copy 3 "$failure"
-		report_broken "$failure"
-		return 1
+		postpone_copy 30 "a new copy does not stream from $peer; see $logfile"
+		may_overwrite && set_flag offline && stop_server && record_keeping && mark replacing && swap_in_copy && go_online
 	fi
+}
+
+# abandon_copy SECONDS CAUSE
+abandon_copy() {
+	note "$2"
+	discard_incoming
+	postpone_copy "$1" "$2"
+	report_broken "$2"
+	return 1
 }
 
 # postpone_copy SECONDS CAUSE: copies that do not help load the primary for at most half of the time.
@@ -125,27 +139,14 @@ postpone_copy() {
 	echo "$((2 * now_ms - began_ms + $1 * 1000)) $2" >"$run_dir/copy-after"
 }
 
-# swap_directory DIRECTORY: replaces its contents with those of the copy inside it. It continues where it was interrupted.
-swap_directory() {
-	if [ -d "$1/$incoming" ]; then
-		as_owner find "$1/" -mindepth 1 -maxdepth 1 ! -name "$incoming" ! -name lost+found -exec rm -rf {} + &&
-			sync "$1" && as_owner mv "$1/$incoming" "$1/$arriving" && sync "$1" || return
-	fi
-	[ -d "$1/$arriving" ] || return 0
-	as_owner rm -rf "$1/$arriving/lost+found" &&
-		as_owner find "$1/$arriving" -mindepth 1 -maxdepth 1 -exec mv -t "$1" {} + &&
-		sync "$1" && as_owner rmdir "$1/$arriving" && sync "$1"
+complete_swap() {
+	swap_files && finish_keeping && as_owner chmod u=rwx,g-w,o= "$data" && ! missing_tablespace >&2 && adopt_data
 }
 
 swap_in_copy() {
-	set_flag offline && swap_directory "$data" || return
-	for link in "$data/pg_wal" "$data"/pg_tblspc/*; do
-		target=$(readlink "$link")
-		directory=${target%"/$incoming"}
-		[ "$directory" != "$target" ] || continue
-		swap_directory "$directory" && as_owner ln -sfn "$directory" "$link" && sync "${link%/*}" || return
-	done
-	as_owner chmod u=rwx,g-w,o= "$data" && adopt_data && unmark sole rewound rewinding && read_statuses || return
+	set_flag offline || return
+	complete_swap 2>"$run_dir/rebuild" || { report_failure 'cannot put the new copy in place' && return 1; }
+	unmark sole rewound rewinding && read_statuses || return
 	[ "$own_status" != REJOIN ] || set_status "$self" DISCONNECT || return
 	unmark replacing && note "the new copy is in place"
 }

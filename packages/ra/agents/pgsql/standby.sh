@@ -5,6 +5,8 @@
 # A standby that is behind a reachable primary and receives nothing for this long needs WAL that is gone. Until it accepts
 # connections, its progress is visible only in whole segments.
 stream_stall_s=15 segment_stall_s=30
+# A former primary that is not promoted within this time starts as a standby, so that it can be read.
+resume_wait_s=60
 
 report_broken() {
 	report_replication broken '' "$(disk_problem || echo "$*")"
@@ -12,6 +14,13 @@ report_broken() {
 
 report_held() {
 	report_replication broken '' "$1; save what you need from it, then run \"systole postgresql rejoin\" on $self"
+}
+
+# report_failure TEXT: adds the last error that a step has written to $run_dir/rebuild.
+report_failure() {
+	last_line "$run_dir/rebuild"
+	is_unchanged failure "$1: $last" 0 || note "$1: $last"
+	report_broken "$1: $last"
 }
 
 ask_primary() {
@@ -57,24 +66,6 @@ read_progress() {
 	progress=${progress:-$(grep -saoE '[0-9A-F]{24}' "/proc/$(startup_process)/cmdline")}
 }
 
-# Converts a timeline history to words of the form TIMELINE:END.
-forks() {
-	sed 's/^[0-9A-F]*\.history //' | awk '/^[0-9]/ { printf " %s:%s", $1, $2 }'
-}
-
-# is_ancestor POSITION: returns 0 if the primary's history contains this server's, 1 if it does not, and 2 if that is unknown.
-is_ancestor() {
-	newest=$(find "$data/pg_wal/" -maxdepth 1 -name '????????????????????????' | sort | tail -n 1)
-	newest=${newest##*/}
-	[ -n "$newest" ] || return 1
-	own_timeline=${newest%????????????????} own_history='' primary_history=''
-	[ ! -e "$data/pg_wal/$own_timeline.history" ] || own_history=$(forks <"$data/pg_wal/$own_timeline.history")
-	[ "$primary_timeline" = 1 ] || primary_history=$(ask_primary "TIMELINE_HISTORY $primary_timeline") || return 2
-	primary_history="$(echo "$primary_history" | forks) $primary_timeline:$primary_end"
-	fork=${primary_history#"$own_history $((0x$own_timeline)):"}
-	[ "$fork" != "$primary_history" ] && [ "$(position "$1")" -le "$(position "${fork%% *}")" ]
-}
-
 # Lets the server stream if its data has not diverged, and rewinds it otherwise.
 attach() {
 	if ! wait_until 3 has_replayed; then
@@ -86,7 +77,7 @@ attach() {
 	fi
 	is_ancestor "$own_end"
 	case $? in
-	0) mark following && reload_settings ;;
+	0) rescue_unarchived_wal && mark following && reload_settings ;;
 	1) rewind ;;
 	*) return 1 ;;
 	esac
@@ -135,7 +126,7 @@ elect_first_primary() {
 	crm_attribute -N "$self" -l reboot -n "$name-candidate" -v "$system_id:$own_end" &&
 		rival=$(attribute "$peer" reboot "$name-candidate") || return
 	[ "$self" = "$first_node" ] && order=first || order=second
-	decide_election "$system_id:$own_end" "$rival" $order
+	decide_election "$system_id:$own_end" "$rival" "$order"
 	case $verdict in
 	wait) report_replication catching-up '' "waiting for $peer, to choose the first primary" ;;
 	missing) report_broken "$data has no database" ;;
@@ -151,11 +142,18 @@ go_online() {
 	! has_usable_data || clear_flag offline
 }
 
+# A primary that was shut down gracefully stays stopped for a while, because it is usually promoted again.
+is_awaiting_promotion() {
+	has_flag offline && may_resume && ! is_unchanged resume-wait '' "$resume_wait_s"
+}
+
 agent_follow() {
 	enter_cgroup
 	! is_marked replacing || swap_in_copy || return
 	read_statuses || return
+	! is_awaiting_promotion || return 0
 	! has_flag offline || ! has_usable_data || [ "$own_status" = REJOIN ] || go_online
+	repair_replay
 	if [ "$own_status $peer_status" = 'none none' ]; then
 		elect_first_primary
 	elif is_held; then
@@ -180,7 +178,7 @@ follow_primary() {
 		report_held "$data holds another database than the primary's"
 	elif is_running; then
 		# The primary checks the data again before it admits the node.
-		! has_flag replaced || ! read_record || reset_record || return
+		unmark restoring && { ! has_flag replaced || ! read_record || reset_record; } || return
 		is_marked following || attach || return
 		watch_stream
 	fi

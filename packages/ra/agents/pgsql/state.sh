@@ -7,14 +7,17 @@
 #   rewinding  pg_rewind has begun to change the data, which is unusable until it finishes.
 #   rewound    pg_rewind has finished, but the server has not reached a consistent state yet.
 #   replacing  A complete copy is being swapped in.
+#   restoring  An operator has restored a backup, whose recovery target applies until it is promoted or follows the primary.
+#   overridden An operator has overridden quorum, and the other node has not confirmed this node's status since.
 # Flags in $run_dir last until the next boot:
 #   offline    The instance counts as started, but its server is deliberately not running.
 #   sync       Commits wait for the standby.
 #   hung       The primary has stopped responding, so the standby is preferred.
-#   accepting  pg_hba.conf has allowed a TCP login since the start.
+#   accepting  pg_hba.conf has admitted network clients since the start.
 #   rejecting  It no longer does.
 #   bad-config The server runs with its previous settings, because postgresql.conf has an error.
 #   replaced   The data is not what this agent last saw here.
+#   no-resume  The next start is that of a standby, even after a graceful shutdown.
 #   promoted   The cluster, not an operator, has promoted the running server.
 
 disk_dir=/var/lib/pgsql/systole-$name

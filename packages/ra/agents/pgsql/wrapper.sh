@@ -104,6 +104,10 @@ agent_promote() {
 
 # The standard agent's validation edits postgresql.conf, so it must not run for a configuration that is only being checked.
 agent_validate() {
+	if is_true "${OCF_RESKEY_strict_sync:-}"; then
+		reason "strict_sync does not work with rep_mode; run \"systole postgresql setup\" on the primary first"
+		return $OCF_ERR_CONFIGURED
+	fi
 	case ${OCF_RESKEY_rep_mode:-} in sync | async) return $OCF_SUCCESS ;; esac
 	reason "rep_mode must be sync or async, or not set"
 	return $OCF_ERR_CONFIGURED
@@ -122,5 +126,6 @@ start | stop | monitor)
 esac
 case $1 in
 start | monitor | promote) run "$1" promote ;;
+reload-agent) exit $OCF_SUCCESS ;;
 *) exec "$standard" "$@" ;;
 esac

@@ -82,7 +82,13 @@ check(
 
 check(
   'overwriting',
-  { own: statuses, other: statuses, sole: yesNo, cluster: ['up', 'silent'], stored: ['nothing', 'unrecorded', '1', '2'] },
+  {
+    own: statuses,
+    other: statuses,
+    sole: yesNo,
+    cluster: ['up', 'silent'],
+    stored: ['nothing', 'unrecorded', '1', '2'],
+  },
   `primary_id=1
   has_files() { [ $stored != nothing ]; }
   read_record() { record=$stored:0; [ $stored = 1 ] || [ $stored = 2 ]; }
@@ -93,7 +99,7 @@ check(
       must: (one) => one.own === 'REJOIN',
       defects: [
         ['*,sole,*) verdict=refuse ;;', ''],
-        ['is_marked sole && copy=sole', 'is_marked sole && copy=shared'],
+        ['"$peer_status" "$copy"', '"$peer_status" shared'],
       ],
     },
     'data is overwritten only if the cluster confirms that the other node has superseded it': {
@@ -135,12 +141,12 @@ check(
   query_primary() { :; }
   has_passed_barrier() { [ $caught_up = yes ] && effect barrier; }
   is_peer_bound() { [ $cluster != split ]; }
-  date() { :; }
   read_statuses && supervise_standby`,
   {
     'the standby is excluded before commits stop waiting for it': {
       when: (one) => one.effects.includes('-sync'),
-      must: (one) => !isCurrent(lastPeerStatus({ ...one, effects: one.effects.slice(0, one.effects.indexOf('-sync')) })),
+      must: (one) =>
+        !isCurrent(lastPeerStatus({ ...one, effects: one.effects.slice(0, one.effects.indexOf('-sync')) })),
       defects: [
         ['exclude_peer && mark sole', 'mark sole'],
         ['! is_marked sole || is_current "$peer_status" || return 0', '! is_marked sole || return 0'],
@@ -168,7 +174,8 @@ check(
       ],
     },
     'a standby does not stay current while commits do not wait for it': {
-      when: (one) => one.cluster === 'up' && isCurrent(one.other) && (one.sync === 'no' || one.standby_names !== '"n2"'),
+      when: (one) =>
+        one.cluster === 'up' && isCurrent(one.other) && (one.sync === 'no' || one.standby_names !== '"n2"'),
       must: (one) => lastPeerStatus(one) === 'DISCONNECT',
       defects: [
         ['*,unexpected,*) verdict=run-alone ;;', ''],
@@ -179,6 +186,21 @@ check(
       when: (one) => one.cluster === 'up' && one.sync === 'yes' && one.sender_state === '-',
       must: (one) => one.effects.slice(-2).join() === '-sync,reload',
       defects: [["LATEST | 'STREAMING|SYNC' | FORCED) ;;", "LATEST | 'STREAMING|SYNC' | FORCED | DISCONNECT) ;;"]],
+    },
+  },
+);
+
+check(
+  'strict_sync',
+  { OCF_RESKEY_strict_sync: ['true', 'false'], sync: yesNo, sole: yesNo },
+  `own=LATEST other=DISCONNECT cluster=up
+  is_peer_bound() { :; }
+  run_alone; is_waiting_for_standby`,
+  {
+    'commits keep waiting for a standby that is gone': {
+      when: () => true,
+      must: (one) => one.succeeds === (one.OCF_RESKEY_strict_sync === 'true'),
+      defects: [['has_flag sync || is_strict\n', 'has_flag sync\n']],
     },
   },
 );
@@ -209,6 +231,241 @@ check(
       when: ({ own, rival }) => own[0] === '1' && rival[0] === '1',
       must: ({ verdict, effects }) => [verdict, ...effects].toSorted().join() === 'lose,win',
       defects: [['"${1#*:}" -gt', '"${1#*:}" -ge']],
+    },
+  },
+);
+
+check(
+  'the reliability of a status',
+  {
+    own_status: ['LATEST', 'STREAMING|SYNC'],
+    sole: yesNo,
+    overridden: yesNo,
+    new_override: yesNo,
+    met: yesNo,
+    exclusive: yesNo,
+    confirmed: yesNo,
+  },
+  `is_override_new() { [ $new_override = yes ]; }
+  has_met_peer() { [ $met = yes ]; }
+  has_exclusive_quorum() { [ $exclusive = yes ]; }
+  has_peer_confirmed() { [ $confirmed = yes ]; }
+  is_status_reliable`,
+  {
+    'after an override of any kind of quorum, only a sole copy is trusted until the other node confirms': {
+      when: (one) => (one.overridden === 'yes' || one.new_override === 'yes') && one.confirmed === 'no',
+      must: (one) => one.succeeds === (one.sole === 'yes'),
+      defects: [
+        ['*,overridden,*) verdict=unreliable ;;', ''],
+        ['mark overridden && ', ''],
+      ],
+    },
+    'a node that has not met the other one needs a quorum that proves its CIB': {
+      when: (one) => one.met === 'no' && one.exclusive === 'no' && one.sole === 'no',
+      must: fails,
+      defects: [['quorum=doubtful', 'quorum=exclusive']],
+    },
+    'an override stops counting once the other node confirms': {
+      when: (one) => one.confirmed === 'yes' && (one.met === 'yes' || one.exclusive === 'yes'),
+      must: succeeds,
+      defects: [['|| unmark overridden', '']],
+    },
+  },
+);
+
+check(
+  'starting without recovery',
+  { status: statuses, eligibility: ['eligible', 'replaced', 'unreliable', 'stale'], shutdown: ['clean', 'other'] },
+  'decide_startup "$status" $eligibility $shutdown',
+  {
+    'only the eligible last primary continues its timeline, after a graceful shutdown': {
+      when: () => true,
+      must: ({ status, eligibility, shutdown, verdict }) =>
+        (verdict === 'resume') ===
+        (['LATEST', 'FORCED'].includes(status) && eligibility === 'eligible' && shutdown === 'clean'),
+      defects: [
+        ['LATEST,eligible,clean', '*,eligible,clean'],
+        ['FORCED,eligible,clean', 'FORCED,eligible,*'],
+      ],
+    },
+  },
+);
+
+const limits = ['50', '100', '200'] as const;
+
+check(
+  "a standby's limits",
+  { configured: limits, required: limits, running: limits },
+  'decide_limit $configured $required $running; effect $limit',
+  {
+    "it starts with at least the primary's value, and restarts only if that has changed": {
+      when: (one) => Number(one.running) >= Number(one.configured),
+      must: ({ configured, required, running, verdict, effects }) => {
+        const limit = String(Math.max(Number(configured), Number(required)));
+        return effects[0] === limit && (verdict === 'right') === (running === limit);
+      },
+      defects: [['$1 > $2 ? $1 : $2', '$1']],
+    },
+  },
+);
+
+const activities = ['idle', 'busy', 'paused', 'delayed', 'blocked'] as const;
+
+check(
+  'judging replay',
+  { activity: activities, backlog: ['none', 'recent', 'old', 'stalled'] },
+  'decide_replay $activity $backlog',
+  {
+    'a standby is in sync unless its replay is paused, stuck or behind': {
+      when: () => true,
+      must: ({ activity, backlog, verdict }) =>
+        (verdict === 'in-sync') === (activity !== 'paused' && ['none', 'recent'].includes(backlog)),
+      defects: [
+        ['paused,*) verdict=paused ;;', ''],
+        ['*) verdict=behind', '*) verdict=in-sync'],
+      ],
+    },
+  },
+);
+
+check(
+  'finishing replay',
+  {
+    settings: ['right', 'restore', 'wrong'],
+    activity: activities,
+    backlog: ['none', 'recent', 'stalled'],
+    attempt: ['first', 'restarted'],
+  },
+  'decide_promotion $settings $activity $backlog $attempt',
+  {
+    'a promotion reaches the end of the received WAL, unless an operator is restoring a backup': {
+      when: verdictIs('promote'),
+      must: (one) => one.settings === 'restore' || (one.settings === 'right' && one.backlog === 'none'),
+      defects: [['*,none,*) verdict=promote', '*,none,* | *,paused,*) verdict=promote']],
+    },
+    'replay is never resumed at a recovery target, which would end recovery there': {
+      when: (one) => one.settings !== 'right',
+      must: (one) => one.verdict !== 'unpause',
+      defects: [['wrong,*) verdict=restart ;;', '']],
+    },
+    'a promotion does not wait for a pause, a delay or a query': {
+      when: verdictIs('wait'),
+      must: (one) => ['idle', 'busy'].includes(one.activity),
+      defects: [['*,blocked,*) verdict=cancel-queries ;;', '']],
+    },
+    'a standby is given up only after a restart has not helped': {
+      when: verdictIs('refuse'),
+      must: (one) => one.attempt === 'restarted' && one.backlog === 'stalled',
+      defects: [['*,idle,stalled,first) verdict=restart ;;', '']],
+    },
+  },
+);
+
+check(
+  'keeping data',
+  {
+    status: ['DISCONNECT', 'REJOIN'],
+    history: ['shared', 'branched', 'unknown'],
+    commit: ['none', '100', '300'],
+    confirmed: ['0', '200'],
+    room: ['data', 'wal', 'nothing'],
+  },
+  'decide_evidence $history $commit $confirmed; decide_preservation $status $verdict $room',
+  {
+    'nothing is discarded without proof, unless an operator has asked for it and it does not fit': {
+      when: verdictIs('discard'),
+      must: (one) =>
+        (one.history === 'shared' && one.commit === 'none') || (one.status === 'REJOIN' && one.room !== 'data'),
+      defects: [
+        ['*) verdict=no-room', '*) verdict=discard'],
+        ['branched,*) verdict=uncertain', 'branched,*) verdict=contained'],
+        ['REJOIN,*,data) verdict=keep-data ;;', ''],
+      ],
+    },
+    'a confirmed commit that the primary lacks waits for an operator': {
+      when: (one) => one.status !== 'REJOIN' && [one.history, one.commit, one.confirmed].join() === 'shared,100,200',
+      must: verdictIs('hold'),
+      defects: [['*,lost,*) verdict=hold', '*,lost,*) verdict=keep-wal']],
+    },
+    'only what fits is kept, and WAL is enough only if its fork is known': {
+      when: verdictIs('keep-data', 'keep-wal'),
+      must: (one) =>
+        one.verdict === 'keep-data' ? one.room === 'data' : one.room !== 'nothing' && one.history !== 'unknown',
+      defects: [
+        ['*,unknown,data)', '*,unknown,*)'],
+        ['*,uncertain,data | *,uncertain,wal)', '*,data | *,wal)'],
+      ],
+    },
+    'a commit that was in progress does not keep a node from rejoining': {
+      when: (one) => one.history === 'shared' && one.commit === '300' && one.room !== 'nothing',
+      must: verdictIs('keep-wal', 'keep-data'),
+      defects: [['[ "$2" -le "$3" ]', '[ "$3" != 0 ]']],
+    },
+  },
+);
+
+const histories = [
+  '1:50',
+  '1:90',
+  '1:50 2:70',
+  '1:50 2:90',
+  '1:60 2:90',
+  '1:50 3:90',
+  '1:50 2:70 3:90',
+  '3:90',
+] as const;
+
+/** The timeline that each position from 1 to the end of a history belongs to, with that timeline's start. */
+const positionsOf = (history: string): readonly string[] =>
+  history.split(' ').reduce<readonly string[]>((earlier, word) => {
+    const [timeline, end] = word.split(':').map(Number) as [number, number];
+    return [...earlier, ...Array.from({ length: end - earlier.length }, () => `${timeline}:${earlier.length}`)];
+  }, []);
+
+check('finding the fork', { own: histories, primary: histories }, 'decide_fork "$own" "$primary"', {
+  'it is the last position that both histories have on the same timeline': {
+    when: () => true,
+    must: ({ own, primary, verdict }) => {
+      const [ours, theirs] = [positionsOf(own), positionsOf(primary)];
+      const shared = ours.findLastIndex((timeline, index) => timeline === theirs[index]);
+      return verdict === (shared < 0 ? 'none' : `${ours[shared]?.split(':')[0]}:${shared + 1}`);
+    },
+    defects: [
+      ['[ "$own_fork" = "$other_fork" ] || break', ''],
+      ['then verdict=$own_fork', 'then verdict=$other_fork'],
+    ],
+  },
+});
+
+const segment = '000000010000000A000000FF';
+const ownEntries = ['data/base', `wal/${segment}`, 'wal/00000002.history', 'PG_15_2/PG_15_2'];
+
+check(
+  'ownership',
+  {
+    kind: ['data', 'wal', 'PG_15_2'],
+    entry: [
+      'base',
+      segment,
+      `${segment}.gz`,
+      '00000002.history',
+      'PG_15_2',
+      'PG_14_1',
+      'pg_backups',
+      'log',
+      'lost+found',
+    ],
+  },
+  'decide_ownership $kind $entry',
+  {
+    "only this server's own files are replaced": {
+      when: () => true,
+      must: ({ kind, entry, verdict }) => (verdict === 'own') === ownEntries.includes(`${kind}/${entry}`),
+      defects: [
+        ['PG_*/"$1")', 'PG_*/PG_*)'],
+        ['data/pg_notify', 'data/pg_*'],
+        ['wal/$segment_pattern.partial', 'wal/$segment_pattern.*'],
+      ],
     },
   },
 );

@@ -25,6 +25,8 @@ crm_attribute() {
   case $2,$6 in n2,*-data-status) other=$8; effect "peer=$8" ;; esac
 }
 wait_until() { shift; "$@"; }
+is_true() { [ "$1" = true ]; }
+date() { :; }
 note() { :; }
 report_replication() { :; }
 start_job() { :; }
@@ -50,7 +52,7 @@ export function walk<Facts extends Domain>(source: string, facts: Facts, script:
     return `${assignments.join(' ')} verdict=- effects=; subject; echo "$? $verdict$effects"`;
   });
   const input = [source, fakes, `subject() {\n${script}\n}`, ...calls].join('\n');
-  const lines = execFileSync('sh', ['-c', 'eval "$(cat)"'], { input, encoding: 'utf8' }).trimEnd().split('\n');
+  const lines = execFileSync('sh', ['-s'], { input, encoding: 'utf8' }).trimEnd().split('\n');
   if (lines.length !== combinations.length) throw new Error(`unexpected output: ${lines.slice(0, 3).join('\n')}`);
   return lines.map((line, index) => {
     const [status, verdict, ...effects] = line.split(' ');

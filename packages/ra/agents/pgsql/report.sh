@@ -1,0 +1,100 @@
+# shellcheck shell=sh
+# The background job that publishes what an administrator should know, as the node attributes PRIMITIVE-NAME. They decide nothing.
+#   pending-restart  The settings that change at the next restart, and server_version if the program has been replaced.
+#   settings         NAME=VALUE for the configured settings that should be equal on both nodes.
+#   logical-slots    Their names. They do not survive a failover.
+#   archive-failing  A description of the WAL that is waiting.
+#   kept             BYTES:PATH[:PATH...] for the directories with kept data.
+
+report_interval_s=5
+# A file that has waited this long shows an archive that hangs, or fails in a way that the server does not count.
+archive_delay_s=120
+
+request_report() {
+	is_probe || ! is_unchanged report-due '' $report_interval_s || { clear_flag report-due && start_job report; }
+}
+
+# publish NAME VALUE: an empty value withdraws the attribute.
+publish() {
+	if [ -n "$2" ]; then
+		set_flag "published-$1" && attrd_updater -n "$name-$1" -U "$2"
+	elif has_flag "published-$1"; then
+		withdraw_attribute "$1" && clear_flag "published-$1"
+	fi
+}
+
+# Kept data is still there.
+withdraw_report() {
+	for attribute_name in pending-restart settings logical-slots archive-failing; do publish $attribute_name ''; done
+}
+
+# Reading pg_file_settings updates pending_restart in this session, so changes count before a reload too.
+# A standby that the agent has given a higher limit than configured would get it again.
+pending_restart() {
+	sql 10 "DO 'BEGIN PERFORM FROM pg_file_settings; END'; SELECT name FROM pg_settings
+		WHERE CASE WHEN position(' ' || name || '=' IN ' $1') = 0 THEN pending_restart AND name NOT LIKE 'recovery_target%'
+			WHEN vartype = 'integer' AND pg_is_in_recovery() THEN substring(' $1' FROM ' ' || name || '=(\\w+)')::int > setting::int
+			ELSE substring(' $1' FROM ' ' || name || '=(\\w+)') <> setting END ORDER BY name" || return
+	case $(readlink "/proc/$postmaster/exe" || as_owner readlink "/proc/$postmaster/exe") in *' (deleted)') echo server_version ;; esac
+}
+
+# The file `configured` has a digest of the server's files, and then the values, which are read again only if that changes.
+# shellcheck disable=SC2046,SC2086 # one argument for each name and value
+report_settings() {
+	digest=$(sql 10 "SELECT md5(string_agg(concat(name, '=', setting), ' ' ORDER BY seqno)) FROM pg_file_settings") || return
+	if ! read -r previous_digest 2>/dev/null <"$run_dir/configured" || [ "$previous_digest" != "$digest" ]; then
+		# The monitor reports files that have an error.
+		{ echo "$digest" && configured_values $limit_names wal_level; } >"$run_dir/configured.new" || return
+		mv "$run_dir/configured.new" "$run_dir/configured"
+	fi
+	set -- $(sed 1d "$run_dir/configured")
+	[ $# = 6 ] || return
+	configured=$(for setting in $limit_names wal_level; do echo "$setting=$1" && shift; done | LC_ALL=C sort | xargs)
+	publish settings "$configured"
+	pending=$(pending_restart "$configured") && publish pending-restart "$(echo "$pending" | xargs)"
+}
+
+report_archive() {
+	archive_spool
+	waiting=$spooled
+	[ -z "$waiting" ] || has_flag archive-failed || [ -z "$(configured_values archive_command)" ] || waiting=''
+	if is_running && ! is_standby; then
+		waiting="$waiting $(sql 10 "SELECT replace(name, '.ready', '') FROM pg_ls_archive_statusdir()
+			WHERE name LIKE '%.ready' AND current_setting('archive_mode') <> 'off' AND (
+				(SELECT last_failed_time > coalesce(last_archived_time, '-infinity') FROM pg_stat_archiver) OR
+				(SELECT min(modification) FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready') < now() - interval '$archive_delay_s s')
+			ORDER BY name")" || return
+	fi
+	# shellcheck disable=SC2086 # one argument for each file
+	set -- $waiting
+	case $# in
+	0) publish archive-failing '' ;;
+	1) publish archive-failing "the WAL file $1 is waiting" ;;
+	*) publish archive-failing "$# WAL files are waiting, the oldest is $1" ;;
+	esac
+}
+
+# The size is measured again only if the directories have changed.
+report_kept() {
+	! is_marked replacing || return 0
+	directories=$(kept_directories)
+	[ -n "$directories" ] || { publish kept ''; return; }
+	contents=$(echo "$directories" | xargs -d '\n' -I {} find {} -maxdepth 2 | cksum | tr ' ' -)
+	if ! read -r measured kept_kib 2>/dev/null <"$run_dir/kept-size" || [ "$measured" != "$contents" ]; then
+		kept_kib=$(echo "$directories" | size_kib)
+		echo "$contents $kept_kib" >"$run_dir/kept-size"
+	fi
+	publish kept "$((kept_kib * 1024)):$(echo "$directories" | paste -sd :)"
+}
+
+agent_report() {
+	enter_cgroup
+	if ! has_flag offline && is_running; then
+		remember_tablespaces
+		report_settings
+		slots=$(sql 10 "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1") &&
+			publish logical-slots "$(echo "$slots" | xargs)"
+	fi
+	report_archive
+	report_kept
+}
