@@ -139,6 +139,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'resource.twice': 'A resource was active on several nodes.',
   'run.failed': 'A file in the run directory could not be written.',
   'schedule.failed': 'The policy engine crashed or exceeded its deadline.',
+  'schedule.outdated': 'The cluster state keeps changing faster than the policy engine runs, which delays recovery.',
   'settings.outdated': 'This node cannot save the newer cluster settings of another member in its configuration file.',
   'settings.updated': 'This node missed a change of the cluster settings, and has updated its configuration file.',
   'supervisor.failed': 'The daemon could not notify systemd.',

@@ -18,12 +18,16 @@ export interface Verdict {
   readonly usable: 'all' | 'fencing' | 'nothing';
   /** The attributes that keep changing. Set only if nothing else changed during the run. */
   readonly volatile?: readonly string[];
+  /** Status changes have kept the DC from acting for many runs. Set at intervals, for as long as that lasts. */
+  readonly isStarved?: true;
 }
 
 /** How many results in a row may be discarded. This is enough for the burst of writes from one round of operations. */
 const attributeDiscardsMax = 2;
 /** The same for other changes, which are more likely to affect the plan. */
 const discardsMax = 5;
+/** After this many results in a row that were outdated by the status, the DC reports that it cannot keep up. */
+export const starvedRuns = 50;
 /** Limits memory and the size of the `settled` message if clients keep inventing attribute names. */
 const trackedAttributesMax = 1000;
 
@@ -57,6 +61,8 @@ export class ConcurrentChanges {
     this.#count();
     const { any, other } = this.#streaks;
     if (other > 0 && other <= discardsMax) return { isCurrent: false, usable: 'nothing' };
+    if (this.#kinds.has('status') && other % starvedRuns === 0)
+      return { isCurrent: false, usable: 'fencing', isStarved: true };
     if (this.#kinds.has('status') || any <= attributeDiscardsMax) return { isCurrent: false, usable: 'fencing' };
     const isVolatile = (key: string): boolean => (this.#runsByKey.get(key) ?? 0) > attributeDiscardsMax;
     if (other > 0 || !this.#keys.values().every(isVolatile)) return { isCurrent: false, usable: 'all' };

@@ -6,7 +6,7 @@ import type { Transition, TransitionAction } from '@systole/pe';
 import { elapsed, type Instant, later, start, stateName, step, unreachable } from '@systole/kernel';
 import { membershipCause } from './transition-history.ts';
 import type { CrmInput, CrmOptions } from '../contract/contract.ts';
-import type { CibChange, Verdict } from './concurrent-changes.ts';
+import { type CibChange, starvedRuns, type Verdict } from './concurrent-changes.ts';
 import { type ControllerEvent, controllerMachine } from './controller.machine.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import type { DcTransitions } from './dc-transitions.ts';
@@ -274,8 +274,12 @@ export class DcLoop {
   }
 
   /** Uses as much of the plan as the verdict allows, and asks the policy engine about the changes that it missed. */
-  #useStalePlan(plan: Transition, { usable, volatile }: Verdict): void {
-    const { dc } = this.#parts;
+  #useStalePlan(plan: Transition, { usable, volatile, isStarved }: Verdict): void {
+    const { context, dc } = this.#parts;
+    if (isStarved === true) {
+      const text = `recovery is delayed: the cluster state changed during each of the last ${starvedRuns} policy engine runs`;
+      context.emit(report('warn', 'schedule.outdated', text));
+    }
     const reason = 'a change during planning';
     if (usable === 'all' && this.#delay.delayOf(plan) === undefined && plan.actions.length > 0) {
       this.take({ type: 'staleAccepted' });
