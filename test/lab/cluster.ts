@@ -64,6 +64,7 @@ export interface NodeStatus {
     readonly role: string;
     readonly nodes: readonly string[];
   }[];
+  readonly degraded?: readonly { readonly healthCheck?: string }[];
   readonly transition: { readonly state: string };
 }
 
