@@ -50,6 +50,7 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
       ...plan.graph,
       ...(isProvisional && { isProvisional }),
       ...(needsFollowUp && { needsFollowUp }),
+      ...(unfinished.length > 0 && { unfinished: unfinished.map(({ id }) => id) }),
     },
     clusterState: state,
     constraints,

@@ -1,9 +1,14 @@
 /** What the status reports when fencing is withheld or the policy engine fails. */
 import { type Cib, emptyCib, fencingFailuresAttribute, formatFencingFailures } from '@systole/cib';
-import { epoch } from '@systole/kernel';
+import { epoch, instant } from '@systole/kernel';
 import { expect, test } from 'vitest';
 import { composeMessage } from '../../alerts/src/message-text.ts';
-import { policyMessages, policyProblemAttribute } from '../src/policy-problems.ts';
+import {
+  policyMessages,
+  policyProblemAttribute,
+  UnfinishedSearch,
+  unfinishedSearchAttribute,
+} from '../src/policy-problems.ts';
 
 const withAttribute = (name: string, value: string): Cib => ({
   ...emptyCib,
@@ -19,6 +24,16 @@ test('status reports the failing policy engine of the DC, and not that of a form
     },
   ]);
   expect(policyMessages(cib, 'n2')).toEqual([]);
+});
+
+test('status reports a recovery search that stays unfinished for 30 seconds, until it finishes', () => {
+  const search = new UnfinishedSearch();
+  const note = (seconds: number, ...ids: readonly string[]) => search.note(ids, instant(seconds * 1000));
+  expect([note(0, 'a'), note(25), note(30, 'a'), note(55, 'a')]).toEqual([undefined, undefined, undefined, undefined]);
+  expect([note(60, 'a', 'b'), note(65, 'c'), note(90, 'c'), note(95)]).toEqual(['a, b', 'a, b', 'c', undefined]);
+  expect(policyMessages(withAttribute(unfinishedSearchAttribute, 'a, b'), 'n1')).toEqual([
+    { level: 'warning', text: expect.stringContaining('recovery of a, b is delayed') as string },
+  ]);
 });
 
 test('an alert says that a resource is blocked and why its node is not fenced', () => {

@@ -31,7 +31,12 @@ import type { RecordStore } from './storage/record-store.ts';
 import type { MessagingClient } from './messaging/messaging-client.ts';
 import type { NetworkFile } from './messaging/network-changes.ts';
 import type { RemoteDialer } from './remote/remote-dialer.ts';
-import { policyProblemAttribute, policyProblemOf } from '@systole/status/policy-problems';
+import {
+  policyAttributeOf,
+  policyProblemAttribute,
+  UnfinishedSearch,
+  unfinishedSearchAttribute,
+} from '@systole/status/policy-problems';
 import { Policy } from './policy/policy.ts';
 import type { InputNotStored, PolicySetup } from './policy/policy-protocol.ts';
 import { needsWarmUp } from './policy/warm-up.ts';
@@ -113,10 +118,14 @@ export class Daemon {
   constructor(parts: DaemonParts) {
     this.#parts = parts;
     this.#alarm = new Alarm(() => this.#schedule());
+    const search = new UnfinishedSearch();
     this.#policy = new Policy({
       answered: ({ scheduleId, outcome }) => {
         this.give({ type: 'scheduled', scheduleId, outcome });
-        this.#publishPolicyProblem(outcome.type === 'failed' ? outcome.message.split('\n')[0] : undefined);
+        const isFailed = outcome.type === 'failed';
+        this.#publishPolicyState(policyProblemAttribute, isFailed ? outcome.message.split('\n')[0] : undefined);
+        const unfinished = isFailed ? [] : (outcome.transition.unfinished ?? []);
+        this.#publishPolicyState(unfinishedSearchAttribute, search.note(unfinished, parts.clock.now()));
       },
       notStored: (notStored) => this.#inputNotStored(notStored),
       setup: parts.policy,
@@ -407,12 +416,12 @@ export class Daemon {
     }
   }
 
-  /** Publishes the policy engine's error, or its recovery, in a private attribute for `status`. */
-  #publishPolicyProblem(problem: string | undefined): void {
+  /** Publishes a problem of the policy engine, or its end, in a private attribute for `status`. */
+  #publishPolicyState(attribute: string, problem: string | undefined): void {
     const { cib, self } = this.node;
-    if (problem === policyProblemOf(cib, self)) return;
+    if (problem === policyAttributeOf(cib, self, attribute)) return;
     // If this fails, the next decision tries again.
-    const values = { [policyProblemAttribute]: problem ?? null };
+    const values = { [attribute]: problem ?? null };
     void this.request({ type: 'setAttributes', node: self, values, isPrivate: true });
   }
 

@@ -15,6 +15,8 @@ export interface Transition {
   readonly isProvisional?: true;
   /** The results of this transition decide which hot standby instances are serving, which calls for another plan. */
   readonly needsFollowUp?: true;
+  /** The resources for which the recovery search reached its work limit. `recheckBy` asks for another run. */
+  readonly unfinished?: readonly string[];
 }
 
 /** An operation that was already in flight when the transition was planned, and the actions that must wait for it. */

@@ -17,6 +17,9 @@ import { Healer, type Ledger } from './healer.ts';
 import { backoffsIn, requestsIn } from './options.ts';
 import { withStartLimits } from './start-limits.ts';
 
+/** The pause before an unfinished search continues. Such runs are the longest, and a failover may have to wait for one. */
+const continuationSeconds = 5;
+
 interface Healed {
   readonly plan: Plan;
   readonly unfinished: Solution['unfinished'];
@@ -54,7 +57,7 @@ export function planWithHealing(problem: Problem, retriesRecent: boolean): Heale
     },
     finalConditions: () => ({ ...conditions, backoffs: ledger.obeyed }),
   });
-  if (unfinished.length > 0) deadlines.recheckIn(postponementSeconds, 'the recovery search is unfinished');
+  if (unfinished.length > 0) deadlines.recheckIn(continuationSeconds, 'the recovery search is unfinished');
   let plan = planTransition(decisions);
   if (roots.length === 0) return { plan, unfinished, recheck: deadlines.recheck };
 

@@ -22,7 +22,7 @@ import { asPlanned } from '../repair/proposals.ts';
 import { repair, type Repaired } from '../repair/repair.ts';
 import type { ConnectedSet } from '../repair/search.ts';
 import type { Subset } from '../repair/subsets.ts';
-import { gainOf, keyOf, missingGoals } from '../repair/supply.ts';
+import { gainOf, keyOf, missingGoals, plannedNode } from '../repair/supply.ts';
 import { backoffsIn, type Option } from './options.ts';
 
 /** Limits the trials of a whole set, in primitives times nodes. */
@@ -60,7 +60,7 @@ export class Trials {
   /** The backoffs that the plan obeys. All sets share it. */
   readonly #obeyed: Set<FailureBackoff>;
   #current: Repaired;
-  #lowestPriority: number | undefined;
+  #weakestClaim: number | undefined;
   /** For the top-level resources that have changed since the set was last planned, the latest plan that covers them. */
   readonly #recent = new Map<Instance, Outcomes>();
 
@@ -127,6 +127,7 @@ export class Trials {
 
   #use(repaired: Repaired): void {
     this.#current = repaired;
+    this.#weakestClaim = undefined;
     this.#recent.clear();
     this.#set.subsets.reserve(repaired.plan);
   }
@@ -174,10 +175,14 @@ export class Trials {
     return { subset: this.#set, affected: this.#set.state.roots, planWith, isConclusive: true };
   }
 
-  /** A stopped resource takes capacity only from one with a lower priority. */
+  /** A stopped resource takes capacity only from one that has a lower priority, or that cannot use its place. */
   #mayClaimCapacity({ activeNodes, priority }: Instance): boolean {
-    this.#lowestPriority ??= this.#set.state.roots.reduce((least, one) => Math.min(least, one.priority), Infinity);
-    return activeNodes.length > 0 || priority > this.#lowestPriority;
+    const { plan } = this.#current;
+    this.#weakestClaim ??= plan.state.primitives
+      .filter((one) => one.utilization.size > 0 && plan.targetOf(one) !== undefined)
+      .map((one) => (plannedNode(plan, one) === undefined ? -Infinity : topOf(one, true).priority))
+      .reduce((a, b) => Math.min(a, b), Infinity);
+    return activeNodes.length > 0 || priority > this.#weakestClaim;
   }
 
   #neighborhoodOf(root: Instance): Range | undefined {

@@ -2,7 +2,7 @@
 import { explain } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { explainResource } from '../../../diagnostics/src/decision/explain.ts';
-import { next, running } from '../support/running.ts';
+import { basics, next, running } from '../support/running.ts';
 import type { Scenario } from '../support/scenario.ts';
 
 const primitive = (id: string, more = ''): string => `primitive ${id} ocf:test:${id} ${more}`;
@@ -177,4 +177,49 @@ test('a service that loses its place for lack of a primary is not stopped before
   const probe = plan.actions.find((action) => /^monitor db\S* n1$/u.test(action)) ?? 'no probe';
   expect(plan.changes).toContain('start batch n3');
   expect(plan.isBefore(probe, 'stop app n3')).toBe(true);
+});
+
+describe('a resource that the cluster may not touch', () => {
+  const onPrimary = (id: string): string =>
+    `${primitive(`${id}1`)}\n${primitive(`${id}2`)}\ngroup ${id} ${id}1 ${id}2\n` +
+    `colocation ${id}-with inf: ${id} dbs:Promoted\norder ${id}-after Mandatory: dbs:promote ${id}:start`;
+  const without = (id: string, setting: string): Scenario => {
+    const script = [clone('db', 'promotable=true'), onPrimary('site'), onPrimary('store')].join('\n');
+    return withDatabase(onPrimary('site'), onPrimary('store')).replace(
+      basics + script.replace(`group ${id} ${id}1 ${id}2`, `$& meta ${setting}`),
+    );
+  };
+
+  test.each([
+    ['store', 'site', 'maintenance=true'],
+    ['site', 'store', 'maintenance=true'],
+    ['store', 'site', 'is-managed=false'],
+    ['site', 'store', 'is-managed=false'],
+  ])('pins the primary under %s, although %s must stop for that: %s', (pinned, other, setting) => {
+    const cluster = without(pinned, setting).configure(`location away ${other}2 -inf: n1`);
+    expect(next(cluster).changes).toEqual([`stop ${other}2 n1`]);
+    expect(next(without(pinned, 'priority=0').configure(`location away ${other}2 -inf: n1`)).changes).toContain(
+      'start store2 n2',
+    );
+  });
+
+  test('pins the prerequisites of its prerequisites, also through orders', () => {
+    const script = (meta: string): string =>
+      [primitive('disk'), primitive('db'), primitive('app', meta), primitive('web'), 'colocation c inf: web disk']
+        .concat('order first Mandatory: disk db', 'order second Mandatory: db app')
+        .join('\n');
+    const cluster = idle(script(''), 'location home disk 1: n1');
+    expect(
+      next(cluster.replace(`${basics}${script('meta maintenance=true')}\nlocation no web -inf: n1`)).changes,
+    ).toEqual(['stop web n1']);
+  });
+
+  test.each([
+    ['the operator bans the promoted role', 'location no dbs role=Promoted -inf: n1'],
+    ['the operator bans the clone', 'location no dbs -inf: n1'],
+  ])('does not leave the clone without a primary if %s', (_name, constraint) => {
+    expect(next(without('store', 'maintenance=true').configure(constraint)).changes.join()).toMatch(
+      /promote db:\d n2/u,
+    );
+  });
 });
