@@ -164,7 +164,7 @@ export const badStates = {
       at % 2 === 0 ? cluster.addUnhealthy(id, node) : cluster.add(id, {}).order('queue', id),
     );
   },
-  /** Every other stack has failed on both its nodes, so that all its trials are in vain. */
+  /** Every other stack has failed on both its nodes, so that none of its trials can succeed. */
   'failed-stacks': (cluster, count) =>
     each(cluster, count / 4, (id, home, at) => {
       const peer = (home + 1) % cluster.nodes.length;
