@@ -218,6 +218,14 @@ function dependencyOf({ id, with: primary, follows }: ResourceSettings): Configu
   ];
 }
 
+function tieOf({ id, tie }: ResourceSettings): Configuration['constraints'] {
+  if (tie === undefined) return [];
+  const { kind, other } = tie;
+  if (kind === 'avoids') return [{ kind: 'colocation', id: `${id}-tie`, score: -10, dependent: id, primary: other }];
+  const [first, then] = kind === 'prefersBefore' ? [id, other] : [other, id];
+  return [{ kind: 'order', id: `${id}-tie`, first, then, orderKind: kind === 'startsAfter' ? 'Mandatory' : 'Optional' }];
+}
+
 /** The configuration that the operator loads once the cluster has formed. */
 export function configurationFor(settings: ClusterSettings, before: Configuration): Configuration {
   const { resources, remotes = 0, fencing, watchdog = false, fenceDevices = 2, fenceDelay, noQuorumPolicy } = settings;
@@ -256,7 +264,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     ),
     fencingLevels: levelsFor(settings),
     alerts: settings.alerts === true ? [people] : [],
-    constraints: resources.flatMap((one) => [...preferenceOf(one), ...dependencyOf(one)]),
+    constraints: resources.flatMap((one) => [...preferenceOf(one), ...dependencyOf(one), ...tieOf(one)]),
   };
 }
 

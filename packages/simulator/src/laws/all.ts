@@ -32,7 +32,7 @@ import { clusterStopsCleanly } from './procedures/s39-cluster-stop.ts';
 import { oneOperationPerResource } from './resources/s45-one-operation.ts';
 import { sparesBootingNodes } from './fencing/s46-booting-nodes.ts';
 import { chain } from './membership/s4-chain.ts';
-import { oncePerPartition, withoutDuplicates } from './resources/s40-duplicates.ts';
+import { oncePerPartition, withoutDuplicates, withoutStateless } from './resources/s40-duplicates.ts';
 import { commandsAreHarmless } from './procedures/s41-careless-commands.ts';
 import { configurationStaysValid } from './configuration/s48-valid-configurations.ts';
 import { neededNodesServe } from './liveness/l8-needed-nodes.ts';
@@ -85,7 +85,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   order(),
   cibsAreIdentical(),
   fencingNeedsQuorum(),
-  withoutDuplicates(settings, allowingSuspensions(fencedMeansOff())),
+  withoutStateless(settings, allowingSuspensions(fencedMeansOff())),
   fencingEndsWhenOff(),
   rebootIsCompleted(),
   ...departureLaws(settings),

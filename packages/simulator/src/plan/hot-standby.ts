@@ -6,6 +6,7 @@ import { between, pick, share } from '../determinism/random-choices.ts';
 import { type Fault, nodeFault } from './fault.ts';
 import { type FaultPlan, withEntries } from './fault-plan.ts';
 import { type ClusterSettings, plainSettings, type ResourceSettings, startupMs } from './settings.ts';
+import { withTies } from './ties.ts';
 
 const FAULTS_MS = 90_000;
 
@@ -50,7 +51,7 @@ function faultFor(seed: number, nodes: number, index: number): Fault {
 }
 
 export function hotStandbyPlan(seed: number): FaultPlan {
-  const settings = settingsFor(seed);
+  const settings = withTies(settingsFor(seed), seed);
   const entries = Array.from({ length: between(1, 5, seed, 'standbyFaults') }, (_, index) => ({
     at: startupMs(settings) + between(10_000, FAULTS_MS * 0.7, seed, 'standbyFaultAt', index),
     fault: faultFor(seed, settings.nodes, index),

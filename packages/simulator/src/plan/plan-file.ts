@@ -235,6 +235,9 @@ const settingsShape = Type.Object({
         migrates: flag,
         follows: Type.Optional(id),
         allowsDuplicates: flag,
+        tie: Type.Optional(
+          Type.Object({ kind: oneOf('startsAfter', 'prefersAfter', 'prefersBefore', 'avoids'), other: id }, closed),
+        ),
         guest: Type.Optional(Type.Integer({ minimum: 36, maximum: 39 })),
         replicas: Type.Optional(Type.Integer({ minimum: 1, maximum: 32 })),
       },

@@ -22,6 +22,11 @@ export interface ResourceSettings {
   readonly follows?: string;
   /** The resource has `allow-duplicates`. Such a clone also has `hot-standby`. */
   readonly allowsDuplicates?: boolean;
+  /**
+   * A constraint with another resource that leaves this one stateless: a mandatory order after it, an optional order in
+   * either direction, or a finite anti-colocation.
+   */
+  readonly tie?: { readonly kind: 'startsAfter' | 'prefersAfter' | 'prefersBefore' | 'avoids'; readonly other: string };
   /** The machine number, from 36, of the guest node that this resource runs. */
   readonly guest?: number;
   /** For the clone or promotable clone named `bundle`, the number of containers that its instances run in. */

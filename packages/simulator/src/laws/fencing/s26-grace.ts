@@ -3,14 +3,15 @@
  * powered off is recovered without waiting.
  *
  * Premature fencing is checked in every run. The other two parts are checked only while no other fault can explain a
- * stop or a delay. A resource with `allow-duplicates` has no grace period: it starts on another node immediately.
+ * stop or a delay. A stateless resource has no grace period: it starts on another node immediately. The instances of a
+ * clone have nowhere to go, so they are not exempt.
  */
 import { type Cib, hasGraceSetting, type NodeState } from '@systole/cib';
 import type { Fault } from '../../plan/fault.ts';
 import { type ClusterSettings, hasWatchdogs } from '../../plan/settings.ts';
 import { WATCHDOG_MS } from '../../world/machines/machine-control.ts';
 import { isRemoteMachine } from '../../world/machines/machine-names.ts';
-import { idsWithDuplicates, isInstanceOf } from '../shared/duplicates.ts';
+import { isInstanceOf, statelessIds } from '../shared/duplicates.ts';
 import type { Law } from '../shared/law.ts';
 
 const id = 'S26';
@@ -91,7 +92,7 @@ function fitsIntoGrace(fault: Fault, settings: ClusterSettings): boolean {
 function pauseRestartsNothing(settings: ClusterSettings): Law {
   let state: 'starting' | 'settled' | 'paused' | 'disturbed' = 'starting';
   let hasService = false;
-  const withDuplicates = idsWithDuplicates(settings);
+  const movable = statelessIds(settings).filter((one) => settings.resources.some((resource) => resource.id === one));
   return {
     id,
     statement: 'a pause within the grace period stops, restarts and fences nothing',
@@ -106,7 +107,7 @@ function pauseRestartsNothing(settings: ClusterSettings): Law {
         if (hasService && effect?.type === 'report' && effect.event === 'cluster.settled') state = 'settled';
       }
       if (state !== 'paused') return undefined;
-      if (event.type === 'service' && !isInstanceOf(withDuplicates, event.instance))
+      if (event.type === 'service' && !isInstanceOf(movable, event.instance))
         return `${event.instance} on ${world.nameOf(event.machine)} is ${event.after} after a pause within the grace period`;
       return event.type === 'power' && !event.isOn
         ? `${world.nameOf(event.machine)} is switched off after a pause within the grace period: ${event.why}`

@@ -1,9 +1,9 @@
 /**
- * S40: a resource with `allow-duplicates` runs exactly once in every partition, with or without quorum. This replaces the
+ * S40: a stateless resource runs exactly once in every partition, with or without quorum. This replaces the
  * laws that forbid a second copy, or running without quorum, which `withoutDuplicates` hides the resource from.
  */
 import { type ClusterSettings, hasOutsideMachines } from '../../plan/settings.ts';
-import { idsWithDuplicates, isInstanceOf } from '../shared/duplicates.ts';
+import { idsWithDuplicates, isInstanceOf, statelessIds } from '../shared/duplicates.ts';
 import { LastReports, tagText } from '../shared/last-reports.ts';
 import { type Law } from '../shared/law.ts';
 
@@ -22,8 +22,11 @@ const cleanFaults: ReadonlySet<string> = new Set([
   'dnsDown',
 ]);
 
-export function withoutDuplicates(settings: ClusterSettings, law: Law): Law {
-  const ids = idsWithDuplicates(settings);
+export const withoutDuplicates = (settings: ClusterSettings, law: Law): Law => without(idsWithDuplicates(settings), law);
+
+export const withoutStateless = (settings: ClusterSettings, law: Law): Law => without(statelessIds(settings), law);
+
+function without(ids: readonly string[], law: Law): Law {
   if (ids.length === 0) return law;
   return {
     ...law,
@@ -35,7 +38,7 @@ export function withoutDuplicates(settings: ClusterSettings, law: Law): Law {
 }
 
 export function oncePerPartition(settings: ClusterSettings): readonly Law[] {
-  const ids = idsWithDuplicates(settings);
+  const ids = statelessIds(settings);
   // A copy on a remote or guest node belongs to no partition. S73 covers hot standby clones and their addresses.
   const hasStandby = settings.resources.some(({ follows }) => follows !== undefined);
   if (ids.length === 0 || hasOutsideMachines(settings) || hasStandby) return [];
