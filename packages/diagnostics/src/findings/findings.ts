@@ -2,7 +2,6 @@
 import type { StatusReport, StatusFinding } from '@systole/api';
 import { printable, sh } from '@systole/kernel';
 import { isBuiltVersion, version } from '@systole/kernel/version';
-import { isUnavailable, servicesOf } from '@systole/pe/services';
 import { machineFindings, outdatedDaemon, storageAdvice } from './machines.ts';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { endMaintenance, startAll, removeConstraint } from '@systole/language/edits/remedies';
@@ -28,6 +27,7 @@ import { replicaFindings } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
 import { quorumDeviceFindings } from './quorum-device.ts';
+import { servesStateless } from './stateless-services.ts';
 import { uncleanRebootFindings } from './unclean-reboots.ts';
 import { preventionAdvice } from './unit-hazards.ts';
 import { startingNotes, waitingNotes } from './waiting-actions.ts';
@@ -85,15 +85,6 @@ export function collectFindings(
 }
 
 const urgency: Readonly<Record<StatusFinding['level'], number>> = { error: 0, warning: 1, note: 2 };
-
-/** Node checks are stateless too, but serve no clients. */
-function servesStateless(report: StatusReport, { recoveryClassOf }: FindingFacts): boolean {
-  const stateless = [...servicesOf(report).values()].filter(
-    ({ name, rows }) =>
-      recoveryClassOf?.(name) === 'stateless' && rows.some(({ agent }) => agent !== 'ocf:systole:check'),
-  );
-  return stateless.some(({ state }) => state === 'up') && !stateless.some(isUnavailable);
-}
 
 function quorumLoss(report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
   const { quorumLostAt } = facts;

@@ -1,6 +1,7 @@
 /** A partition without quorum is one incident, however many nodes are missing and services are stopped. */
 import { diagnosticText } from '@systole/kernel';
 import type { Incident } from '@systole/api';
+import { servesStateless } from '../findings/stateless-services.ts';
 import { are, instruction, inWords } from './phrases.ts';
 import { isOutage, namesOf } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
@@ -25,9 +26,10 @@ export function lostQuorum(situation: Situation): readonly Incident[] {
   const advice = isCutOff
     ? `run systole status on ${missing[0]}. Do not override quorum unless ${are(missing)} powered off.`
     : (specific ?? causes[0] ?? lost).advice;
+  const isServing = servesStateless(situation.report, situation.facts);
   const impact =
     down.length === 0
-      ? 'No failed service will be recovered.'
+      ? `No ${isServing ? 'other' : 'failed'} service will be recovered.`
       : `${are(down)} not running here${missing.length === 0 ? '' : `, but may be on ${inWords(missing)}`}.`;
   return [
     {
@@ -36,7 +38,9 @@ export function lostQuorum(situation: Situation): readonly Incident[] {
       level: down.length === 0 ? 'error' : 'down',
       title: `${node} has no quorum`,
       reason: why === undefined ? quorum.reason : `${why} (${quorum.reason})`,
-      details: [...(causes.length > 0 && down.length === 0 ? [] : [impact]), ...causes.map(diagnosticText)],
+      details: [
+        ...(isServing ? ['Stateless services are still being served.'] : []),
+        ...(causes.length > 0 && down.length === 0 ? [] : [impact]), ...causes.map(diagnosticText)],
       ...(advice === undefined ? {} : { next: instruction(advice) }),
       resources: down,
       nodes: [node, ...missing],

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { type Departure, noFacts } from '../../src/findings/facts.ts';
 import { formatStatusFinding } from '../../src/findings/format.ts';
 import { collectFindings } from '../../src/findings/findings.ts';
+import { incidentsOf } from '../../src/incidents/incidents.ts';
 import { node, report } from '../status-report.ts';
 
 const now = Date.parse('2026-06-01T12:00:00Z');
@@ -72,6 +73,9 @@ describe('the status', () => {
         recoveryClassOf: () => recovery,
       })[0]?.text;
     expect(first('stateless')).toMatch(/^no quorum: .*; stateless services are still being served$/);
+    const alone = report({ quorate: false, resources: [row] });
+    const [incident] = incidentsOf(alone, now, { ...noFacts, recoveryClassOf: () => 'stateless' });
+    expect(incident?.details[0]).toBe('Stateless services are still being served.');
     for (const text of [
       first('exclusive'),
       first('stateless', { role: 'Stopped', nodes: [] }),
