@@ -1,5 +1,5 @@
 /** The intended differences from the latest release. `packages/pe/DIFFERENCES.md` describes them under the same names. */
-import type { Decision } from '@systole/pe';
+import { type Decision, lacksFencing } from '@systole/pe';
 import type { Difference } from './compare.ts';
 
 interface Comparison extends Difference {
@@ -13,10 +13,25 @@ const disruptsUpgrade = ({ aspect, details }: Difference): boolean =>
 
 type Test = (comparison: Comparison) => boolean;
 
-/** Only these changes may interrupt an idle cluster. */
-const corrections: Readonly<Record<string, Test>> = {};
+/** Release 0.6.0 has the field `isStateless` in place of the recovery class. */
+const hasNewStateless: Test = ({ before, after }) =>
+  after.clusterState.primitives.some(
+    ({ id, recoveryClass }) =>
+      recoveryClass === 'stateless' &&
+      Reflect.get(before.clusterState.instanceById.get(id) ?? {}, 'isStateless') === false,
+  );
 
-const others: Readonly<Record<string, Test>> = {};
+/** Only these changes may interrupt an idle cluster. */
+const corrections: Readonly<Record<string, Test>> = {
+  'More resources are managed without a fence device': (one) =>
+    lacksFencing(one.after.clusterState.options) && hasNewStateless(one),
+};
+
+const others: Readonly<Record<string, Test>> = {
+  'More resources are stateless': hasNewStateless,
+  'Operations record that a resource is stateless': ({ aspect, details }) =>
+    aspect === 'inputs' && details.every((line) => line.endsWith('meta.stateless=true')),
+};
 
 export const intendedKinds = Object.keys({ ...corrections, ...others });
 
