@@ -223,7 +223,9 @@ function tieOf({ id, tie }: ResourceSettings): Configuration['constraints'] {
   const { kind, other } = tie;
   if (kind === 'avoids') return [{ kind: 'colocation', id: `${id}-tie`, score: -10, dependent: id, primary: other }];
   const [first, then] = kind === 'prefersBefore' ? [id, other] : [other, id];
-  return [{ kind: 'order', id: `${id}-tie`, first, then, orderKind: kind === 'startsAfter' ? 'Mandatory' : 'Optional' }];
+  return [
+    { kind: 'order', id: `${id}-tie`, first, then, orderKind: kind === 'startsAfter' ? 'Mandatory' : 'Optional' },
+  ];
 }
 
 /** The configuration that the operator loads once the cluster has formed. */

@@ -31,7 +31,9 @@ export function shrink(plan: FaultPlan, fails: Fails, { runsMax, isLate }: Shrin
   if (last !== undefined) keep({ ...best, faultsMs: Math.min(best.faultsMs, last.at + 5000) });
   withoutEntries(() => best, keep);
   for (const resource of [...best.settings.resources].toReversed()) {
-    const resources = best.settings.resources.filter((each) => each !== resource && each.with !== resource.id && each.tie?.other !== resource.id);
+    const resources = best.settings.resources.filter(
+      (each) => each !== resource && each.with !== resource.id && each.tie?.other !== resource.id,
+    );
     if (resources.length > 0) keep({ ...best, settings: { ...best.settings, resources } });
   }
   if (best.settings.links > 1) keep({ ...best, settings: { ...best.settings, links: 1 } });

@@ -22,7 +22,8 @@ const cleanFaults: ReadonlySet<string> = new Set([
   'dnsDown',
 ]);
 
-export const withoutDuplicates = (settings: ClusterSettings, law: Law): Law => without(idsWithDuplicates(settings), law);
+export const withoutDuplicates = (settings: ClusterSettings, law: Law): Law =>
+  without(idsWithDuplicates(settings), law);
 
 export const withoutStateless = (settings: ClusterSettings, law: Law): Law => without(statelessIds(settings), law);
 
