@@ -58,5 +58,15 @@ describe('hot standby', skipIf(notHere, needs('python3').unmet), () => {
     await cluster.boot('n2');
     await lab.settled(['n1', 'n2']);
     expect(await cluster.runsOn('address')).toBe('n1');
+
+    // The pair cannot start the database, but that ends neither the service nor its failover.
+    await lab.systole('n1', 'configure', 'primitive', 'db', 'ocf:systole:dummy', 'op', 'monitor', 'interval=10s');
+    await lab.systole('n1', 'configure', 'order', 'db-first', 'Mandatory:', 'db', 'web');
+    await lab.settled(['n1', 'n2']);
+    await lab.machine('n1').run('sh', '-c', 'kill -9 "$(cat /run/flaky.pid)"');
+    await servedBy('n2');
+
+    await lab.systole('n1', '--force', 'configure', 'delete', 'address');
+    await expect.poll(() => lab.machine('n2').run('ip', '-o', 'address'), patiently).not.toContain(`${address}/`);
   }, 300_000);
 });

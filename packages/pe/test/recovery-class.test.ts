@@ -1,9 +1,9 @@
 /** What stateless resources wait for, beside a database that waits for fencing and quorum. */
 import { postponesActions, statelessName } from '@systole/cib';
-import { applyTransition, inject } from '@systole/pe';
+import { applyTransition, inject, observedRows } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { schedule } from './support/checked.ts';
-import { next, running } from './support/running.ts';
+import { execute, next, running } from './support/running.ts';
 import { Scenario } from './support/scenario.ts';
 
 const standby = `
@@ -103,6 +103,15 @@ test('a node check keeps running on the last node, and so does the address that 
     `${standby}primitive ready ocf:systole:check\nclone checks ready\norder o Mandatory: checks ip`,
   );
   expect(changes(cluster.inject({ nodesFailed: ['n2', 'n3'], hasQuorum: false }))).toEqual([]);
+});
+
+test.for(['', 'rsc_ticket t site: ip'])('the status does not count the copy on a lost node, with %j', (tie) => {
+  const cluster = running(standby)
+    .inject({ ticketsGranted: ['site'] })
+    .configure(tie)
+    .inject({ nodesFailed: ['n1'] });
+  const { clusterState } = execute(cluster, 'start ip n2').decide();
+  expect(observedRows(clusterState).find(({ id }) => id === 'ip')?.nodes).toEqual(['n2']);
 });
 
 describe('a removed resource, on a pair without fencing', () => {

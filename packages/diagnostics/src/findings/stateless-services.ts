@@ -8,7 +8,8 @@ const nodeChecks = /^ocf:(?:systole:check|pacemaker:ping|heartbeat:ethmonitor)$/
 
 export function servesStateless(report: StatusReport, { recoveryClassOf }: FindingFacts): boolean {
   const stateless = [...servicesOf(report).values()].filter(
-    ({ name, rows }) => recoveryClassOf?.(name) === 'stateless' && !rows.some(({ agent = '' }) => nodeChecks.test(agent)),
+    ({ name, rows }) =>
+      recoveryClassOf?.(name) === 'stateless' && !rows.some(({ agent = '' }) => nodeChecks.test(agent)),
   );
   return stateless.some(({ state }) => state === 'up') && !stateless.some(isUnavailable);
 }

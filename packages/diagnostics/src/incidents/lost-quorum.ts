@@ -40,7 +40,9 @@ export function lostQuorum(situation: Situation): readonly Incident[] {
       reason: why === undefined ? quorum.reason : `${why} (${quorum.reason})`,
       details: [
         ...(isServing ? ['Stateless services are still being served.'] : []),
-        ...(causes.length > 0 && down.length === 0 ? [] : [impact]), ...causes.map(diagnosticText)],
+        ...(causes.length > 0 && down.length === 0 ? [] : [impact]),
+        ...causes.map(diagnosticText),
+      ],
       ...(advice === undefined ? {} : { next: instruction(advice) }),
       resources: down,
       nodes: [node, ...missing],
