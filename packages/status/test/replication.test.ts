@@ -6,12 +6,13 @@ import { settled, strandedServices } from '@systole/diagnostics/decision/strande
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { type Injections, inject } from '@systole/pe';
 import { expect, test } from 'vitest';
 import { previewResilience } from '../src/resilience-preview.ts';
 import { analyzeLosses } from '../src/resilience/losses.ts';
 import { summarizeLosses } from '../src/resilience/summary.ts';
-import { edited, factsOf, present, replicated } from './resilience-support.ts';
+import { cluster, edited, fence, factsOf, present, replicated } from './resilience-support.ts';
 
 const statusOf = (cib: Cib): StatusReport =>
   ({
@@ -74,6 +75,31 @@ test.for([true, false])('no survival is claimed without a replica in sync (they 
 test('one replica that is in sync, or whose agent reports nothing, is enough', async () => {
   expect((await resilienceOf(replicated({ n2: 'broken', n3: 'in-sync' }))).state).toBe('resilient');
   expect((await resilienceOf(replicated({ n2: 'broken' }))).state).toBe('resilient');
+});
+
+test('no survival is claimed if a stale replica would be preferred to one that is in sync', async () => {
+  const cib = withAttributeUpdate(replicated({ n2: 'in-sync', n3: 'broken' }), { node: 'n3', values: { 'master-db': '7' } });
+  expect(await resilienceOf(cib)).toMatchObject({
+    summary: 'Would not survive the loss of n1: db would be promoted on n3, although the replica on n3 is broken',
+    fix: expect.stringContaining('repair the replication of db on n3') as string,
+  });
+});
+
+test.for([
+  ['a stale replica', 2, 'broken', ['db']],
+  ['a replica that is in sync', 2, 'in-sync', []],
+  ['no replica', 1, 'in-sync', []],
+] as const)('the loss of the primary of a bundle with %s is predicted', ([, replicas, report, stranded]) => {
+  let cib = cluster([
+    fence,
+    'primitive db ocf:heartbeat:Stateful op monitor interval=10s',
+    `bundle box podman image=db replicas=${replicas} promoted-max=1 network control-port=3121 primitive db`,
+  ]);
+  cib = withAttributeUpdate(cib, { node: 'box-0', values: { 'master-db': '10' } });
+  if (replicas > 1) cib = withAttributeUpdate(cib, { node: 'box-1', values: { 'master-db': '5', 'replication-db': report } });
+  cib = settled(cib, present);
+  const [host = ''] = statusOf(cib).resources.find(({ role }) => role === 'Promoted')?.nodes ?? [];
+  expect(strandedServices(cib, host, present).resources).toEqual(stranded);
 });
 
 test('a missing primary is explained by its stale replicas, in one incident', () => {

@@ -1,5 +1,5 @@
 /** Predicts which running services the policy engine could not recover after the loss of a node. */
-import { type Cib, type Location, policyInput } from '@systole/cib';
+import { type Cib, type Location, type NodeState, policyInput, resourceIdOf } from '@systole/cib';
 import { defined, invariant } from '@systole/kernel';
 import {
   applyTransition,
@@ -11,11 +11,13 @@ import {
   schedule,
   servicesIn,
 } from '@systole/pe';
+import { isKnownToRun, type Service } from '@systole/pe/services';
+import { isOutOfSync, type Replica, replicasIn } from '../findings/replicas.ts';
 import { checkTestedBy, nodeChecks, withPassingChecks } from './node-checks.ts';
 import type { Present } from './plan.ts';
 
 export interface StrandedServices {
-  /** Resources that would run nowhere, or would be left without a promoted instance. */
+  /** Resources that would run nowhere, or would be left without a promoted instance that has the current data. */
   readonly resources: readonly string[];
   /** For the first few of them. */
   readonly causes: readonly StrandedCause[];
@@ -29,6 +31,8 @@ export interface StrandedCause {
   readonly resource: string;
   /** Instances would still run, but none would be promoted. */
   readonly isUnpromoted: boolean;
+  /** The replica that would be promoted although it is out of sync. */
+  readonly staleSuccessor?: Replica;
   /** Conditions that prevent its recovery on any node. */
   readonly held: readonly string[];
   readonly obstacles: readonly Obstacle[];
@@ -53,6 +57,7 @@ export const noneStranded: StrandedServices = { resources: [], causes: [] };
 const transitionsMax = 4;
 const causesMax = 10;
 const banScore = -1_000_000;
+const scorePrefix = 'master-';
 
 /** Assumes that quorum holds and that fencing succeeds; the caller checks both. */
 export function strandedServices(given: Cib, lostNode: string, present: Present): StrandedServices {
@@ -73,12 +78,19 @@ export function strandedServices(given: Cib, lostNode: string, present: Present)
 }
 
 function strandedIn(state: ClusterState, lostNode: string, present: Present): StrandedServices {
-  const { cib } = state;
   // A remote node's connection has the node's name, and is not a service that could run elsewhere.
   let services = servicesIn(state);
   const before = [...services.values()]
     .filter((one) => one.state === 'up' && !one.isFenceDevice && one.name !== lostNode)
     .map(({ name }) => name);
+  const stale = replicasIn([...services.values()].flatMap(({ rows }) => rows)).filter(isOutOfSync);
+  const staleSuccessorOf = (name: string): Replica | undefined =>
+    stale.find(({ resource, node }) => resource === name && services.get(name)?.servers.includes(node));
+  const isServed = (name: string): boolean =>
+    services
+      .get(name)
+      ?.servers.some((server) => server !== lostNode && !stale.some((one) => one.resource === name && one.node === server)) === true;
+  const cib = withoutGuestScores(state, services, lostNode);
   const isMember = state.nodeByName.get(lostNode)?.kind === 'member';
   const failed = inject(
     isMember ? cib : withBans(cib, [{ node: lostNode }]),
@@ -92,7 +104,7 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
     for (let [after, round] = [failed.value, 0]; round < transitionsMax; round++) {
       const next = afterTransition(after, when);
       services = servicesIn(readClusterState(policyInput(next, 'recorded'), when));
-      missing = before.filter((name) => services.get(name)?.servers.some((node) => node !== lostNode) !== true);
+      missing = before.filter((name) => !isServed(name));
       if (missing.length === 0 || next === after) break;
       after = next;
     }
@@ -110,19 +122,48 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
   );
   if (resources.length === 0) return { ...noneStranded, ...retried };
   const decision = schedule(policyInput(failed.value, 'recorded'), later);
+  const isUnpromoted = (name: string): boolean =>
+    services.get(name)?.state === 'no-primary' || staleSuccessorOf(name) !== undefined;
   // A bundle is placed through its containers, so they have the cause.
   resources = resources.flatMap((name) => {
-    const { rows = [], state: after } = services.get(name) ?? {};
+    const { rows = [] } = services.get(name) ?? {};
     const parts =
-      after === 'no-primary' ? [] : rows.flatMap((row) => (row.parts === undefined ? [] : [...row.parts, row.id]));
+      isUnpromoted(name) ? [] : rows.flatMap((row) => (row.parts === undefined ? [] : [...row.parts, row.id]));
     return parts.length === 0 ? [name] : [...parts, ...(rows[0]?.inside === undefined ? [] : [name])];
   });
   const causes = resources.slice(0, causesMax).map((resource) => ({
     resource,
-    isUnpromoted: services.get(resource)?.state === 'no-primary',
+    isUnpromoted: isUnpromoted(resource),
+    ...defined({ staleSuccessor: staleSuccessorOf(resource) }),
     ...causeOf(decision, resource, lostNode),
   }));
   return { resources, causes, ...retried };
+}
+
+/**
+ * Fencing erases the attributes of the guests on a lost node, so a surviving replica is promoted before their instances have a
+ * score again. An instance without a rival is assumed to publish the same score after its restart.
+ */
+function withoutGuestScores({ cib, nodes }: ClusterState, services: ReadonlyMap<string, Service>, lostNode: string): Cib {
+  const guests = new Set(
+    nodes
+      .filter(({ connection }) => connection?.launcher?.activeNodes.some(({ name }) => name === lostNode))
+      .map(({ name }) => name),
+  );
+  if (guests.size === 0) return cib;
+  const survives = (row: Service['rows'][number]): boolean =>
+    isKnownToRun(row) && row.nodes.some((node) => node !== lostNode && !guests.has(node));
+  const isErased = (name: string): boolean =>
+    name.startsWith(scorePrefix) && services.get(resourceIdOf(name.slice(scorePrefix.length)))?.rows.some(survives) === true;
+  const erased = (node: NodeState): NodeState => ({
+    ...node,
+    transientAttributes: node.transientAttributes.map((set) => ({
+      ...set,
+      pairs: set.pairs.filter(({ name = '' }) => !isErased(name)),
+    })),
+  });
+  const states = cib.status.nodes.map((node) => (guests.has(node.name ?? node.id) ? erased(node) : node));
+  return { ...cib, status: { ...cib.status, nodes: states } };
 }
 
 /** If a resource has also failed on the node where it now works, the cause was not in the nodes, and has ended. */
@@ -178,12 +219,11 @@ function afterTransition(cib: Cib, when: Planning): Cib {
 /** A ban without a resource applies to all resources. */
 export function withBans(
   cib: Cib,
-  bans: readonly (Pick<Location, 'resource' | 'role'> & { readonly node: string })[],
+  bans: readonly (Pick<Location, 'resource'> & { readonly node: string })[],
 ): Cib {
-  const added = bans.map(({ node, resource, role }): Location => ({
+  const added = bans.map(({ node, resource }): Location => ({
     kind: 'location',
-    id: `resilience-${resource ?? 'all'}-on-${node}${role === undefined ? '' : `-${role}`}`,
-    ...defined({ role }),
+    id: `resilience-${resource ?? 'all'}-on-${node}`,
     ...(resource === undefined ? { pattern: '.*' } : { resource }),
     node,
     score: banScore,

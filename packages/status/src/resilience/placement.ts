@@ -7,15 +7,12 @@ import {
   type StrandedServices,
   withBans,
 } from '@systole/diagnostics/decision/stranded-services';
-import { describeReplicas, isOutOfSync, replicaAdvice, staleReplicas } from '@systole/diagnostics/findings/replicas';
+import { describeReplicas, replicaAdvice, staleReplicas } from '@systole/diagnostics/findings/replicas';
 import { sh } from '@systole/kernel';
 import { listed, type LossFacts, namesListedMax } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';
 
-/**
- * Bans resources from the nodes that lack their software, and stale replicas from promotion, whatever their score. Probes are disabled,
- * because the caller may have removed their results.
- */
+/** Bans resources from the nodes that lack their software. Probes are disabled, because the caller may have removed their results. */
 export function predictionInput({ cib, report }: LossFacts, missing: readonly Missing[]): Cib {
   const running = new Set(
     report.resources
@@ -28,15 +25,7 @@ export function predictionInput({ cib, report }: LossFacts, missing: readonly Mi
   const byId = new Map(
     bans.map(({ node, resource, bundle = resource }) => [`${node} ${bundle}`, { node, resource: bundle }]),
   );
-  const stale = new Map(
-    report.resources
-      .filter(isOutOfSync)
-      .map(({ id, within: resource = id, nodes: [node = ''] }) => [
-        `${node} ${resource}`,
-        { node, resource, role: 'Promoted' as const },
-      ]),
-  );
-  const { configuration, ...rest } = withBans(cib, [...byId.values(), ...stale.values()]);
+  const { configuration, ...rest } = withBans(cib, [...byId.values()]);
   const name = 'enable-startup-probes';
   const options = [
     ...configuration.options.map((set) => ({ ...set, pairs: set.pairs.filter((pair) => pair.name !== name) })),
@@ -74,10 +63,14 @@ export function placementProblems(
     const stale = staleReplicas(facts.report.resources, first.cause.resource, [lost]).slice(0, namesListedMax);
     let why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
     if (stale.length > 0) why = `, because ${describeReplicas(stale)}`;
-    const outcome = first.cause.isUnpromoted ? 'promoted on another node' : 'recovered';
+    const { isUnpromoted, staleSuccessor } = first.cause;
+    const outcome =
+      staleSuccessor !== undefined && stale.length === 0
+        ? `would be promoted on ${staleSuccessor.node}, although ${describeReplicas([staleSuccessor])}`
+        : `could not be ${isUnpromoted ? 'promoted on another node' : 'recovered'}${why}`;
     return {
       kind: 'placement',
-      text: `${listed(affected)} could not be ${outcome}${why}`,
+      text: `${listed(affected)} ${outcome}`,
       fix: first.fix,
       resources: affected,
     };
@@ -123,7 +116,7 @@ function fixFor(facts: LossFacts, lost: string, cause: StrandedCause, absent: re
   const { resource, obstacles, isUnpromoted } = cause;
   const unmanaged = unmanagedFix(facts, lost, resource);
   if (unmanaged !== undefined) return unmanaged;
-  const [stale] = staleReplicas(facts.report.resources, resource, [lost]);
+  const [stale = cause.staleSuccessor] = staleReplicas(facts.report.resources, resource, [lost]);
   if (stale !== undefined) return replicaAdvice(stale);
   const [first] = absent;
   if (first?.failedCheck !== undefined) return first.failedCheck.fix;
