@@ -78,7 +78,7 @@ export async function run(args: readonly string[]): Promise<void> {
   const monitor = new ResilienceMonitor({
     sources: {
       node,
-      answers,
+      predict: (query, given, when) => answers.ask(query, given, when, ''),
       now: () => instant(Math.round(performance.now())),
       wall: () => present.now,
       timeZone: present.timeZone,

@@ -11,6 +11,7 @@ import type { StatusReport } from '@systole/api';
 import { emptyCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import type { CommandContext } from '../../packages/compat/src/call/command-context.ts';
+import { planHere } from '../../packages/compat/src/planning-jobs.ts';
 import { runAgentCommand } from '../../packages/compat/src/run.ts';
 import { missingPacemaker } from '../lab/pacemaker.ts';
 import { skipIf } from '../support/needs.ts';
@@ -46,6 +47,7 @@ const nothing: CommandContext = {
   wall: Date.now(),
   status: () => ({ fencing: [] }) as unknown as StatusReport,
   clusterState: () => readClusterState(emptyCib, 0),
+  plan: planHere,
   untilIdle: () => Promise.resolve(true),
   request: () => Promise.resolve({ ok: false, code: 'refused', message: 'a file' }),
 };

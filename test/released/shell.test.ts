@@ -10,6 +10,7 @@ import { isLevel, type Command, type Level } from '../../packages/cli/src/interp
 import { root } from '../../packages/cli/src/tree/root.ts';
 import { runAgentCommand } from '../../packages/compat/src/run.ts';
 import { type CommandContext, exitCodes } from '../../packages/compat/src/call/command-context.ts';
+import { planHere } from '../../packages/compat/src/planning-jobs.ts';
 import { test } from 'vitest';
 import { filesBelow, read, root as repository } from '../support/repository.ts';
 import { expectKept, type Json } from './compare.ts';
@@ -79,6 +80,7 @@ const nothing: CommandContext = {
   wall: 0,
   status: () => ({}) as StatusReport,
   clusterState: () => readClusterState(emptyCib, 0),
+  plan: planHere,
   untilIdle: () => Promise.resolve(true),
   request: () => Promise.resolve({ ok: false, code: 'refused', message: 'x' }),
 };

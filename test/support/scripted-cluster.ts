@@ -2,6 +2,7 @@
  * A cluster of whole nodes in virtual time, configured in the shell's language and driven step by step by a test. Agents and
  * fence agents are functions, and every call of one is recorded.
  */
+import { predict } from '@systole/diagnostics/decision/stranded-services';
 import { Session } from '@systole/language/session';
 import { type Cib, diff } from '@systole/cib';
 import type { Answer } from '@systole/crm';
@@ -267,6 +268,8 @@ export class ScriptedCluster {
     if (effect.type === 'stop') machine.node = undefined;
     if (effect.type === 'resetSelf') this.powerOff(machine.name);
     if (effect.type === 'startProcess') this.#startProcess(machine, effect, effect.owner === 'alerts');
+    if (effect.type === 'predict')
+      this.#later(machine, 1, () => ({ type: 'predicted', cib: predict(effect.query, effect.cib, effect.present) }));
     if (effect.type === 'schedule') {
       const outcome = { type: 'transition', transition: schedule(effect.cib, { now: effect.at }).transition } as const;
       this.#later(machine, 1, () => ({ type: 'scheduled', scheduleId: effect.scheduleId, outcome }));

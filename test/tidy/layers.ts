@@ -78,7 +78,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'host/policy host/replica host/storage',
     'host/runtime',
   ],
-  diagnostics: ['questions incidents', 'admission decision findings history', 'lint', 'text'],
+  diagnostics: ['questions incidents', 'decision', 'admission findings history', 'lint', 'text'],
   language: ['edits', '.', 'draft', 'print', 'grammar', 'model', 'text'],
   linux: ['native', 'processes', 'system'],
   messaging: [
@@ -131,6 +131,15 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
   stonith: ['.', 'disk fencing', 'devices', 'contract'],
   takeover: ['import/keepalived import/ldirectord', 'import', '.'],
 };
+
+/**
+ * Placement and planning take an unbounded time, and a daemon whose main thread is blocked is declared lost. No chain of imports may
+ * lead from that thread's entry point to these files. Reading the cluster's state is linear, and allowed.
+ */
+export const mainThread = {
+  entry: 'packages/daemon/src/main.ts',
+  mustNotLoad: ['packages/pe/src/schedule.ts', 'packages/pe/src/placement/place.ts', 'packages/pe/src/plan/plan.ts'],
+} as const;
 
 /** Paths that may import Node.js modules. */
 export const mayTouchNode: readonly string[] = [

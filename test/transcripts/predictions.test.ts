@@ -28,7 +28,7 @@ function status(): ReturnType<typeof statusReport> {
   const sources = {
     cluster: 'test',
     node,
-    answers: { ask: () => Promise.reject(new Error('the status asks no questions')) },
+    predict: () => Promise.reject(new Error('the status needs no prediction')),
     now: () => instant(cluster.now),
     wall: () => at,
     timeZone: 'UTC',

@@ -4,6 +4,7 @@ import { applyChange, type Cib, emptyCib, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import { type Change, type ClusterState, summarize, resourceRows } from '@systole/pe';
 import type { CommandContext, LastChange } from '../src/call/command-context.ts';
+import { planHere } from '../src/planning-jobs.ts';
 import type { Membership } from '../../status/src/membership.ts';
 import { nodeRows } from '../../status/src/status-rows.ts';
 import type { NodeRequest } from '../../node/src/index.ts';
@@ -31,6 +32,7 @@ export class VirtualContext implements CommandContext {
   readonly timeZone = 'UTC';
   readonly isCurrent = true;
   readonly wall = now;
+  readonly plan = planHere;
   readonly requests: NodeRequest[] = [];
   lastChange?: () => LastChange | undefined;
   cib: Cib = {

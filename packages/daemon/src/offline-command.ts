@@ -10,6 +10,7 @@ import process from 'node:process';
 import { buffer } from 'node:stream/consumers';
 import { offlineContext } from '@systole/compat/call/offline-cib';
 import { exitCodes, failure } from '@systole/compat/call/command-context';
+import { planHere } from '@systole/compat/planning-jobs';
 import { encodeOutput, readCall, runAgentCommand } from '@systole/compat/run';
 import { fail, ok, type Result } from '@systole/kernel';
 import { localAgents } from './local-agents.ts';
@@ -31,6 +32,7 @@ const context = offlineContext({
   timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
   wall: Date.now(),
   readFile,
+  plan: planHere,
   aclUser: process.env['CIB_user'],
   agents: localAgents(join(import.meta.dirname, '..', '..')),
 });

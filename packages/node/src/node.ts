@@ -592,6 +592,9 @@ export class ClusterNode {
       case 'scheduled':
         if (!this.#operations.scheduled(input)) this.#work.push({ for: 'crm', input });
         break;
+      case 'predicted':
+        this.#supervisor.predicted(input.cib);
+        break;
       case 'request':
         this.#requests.take(input.requestId, input.request);
         break;

@@ -2,6 +2,7 @@
  * Several complete nodes on a virtual network, with disks that survive restarts. Runs the production code in virtual
  * time.
  */
+import { predict } from '@systole/diagnostics/decision/stranded-services';
 import type { Answer } from '@systole/crm';
 import { type Epoch, epoch, instant, type Instant, seededRandom } from '@systole/kernel';
 import { cryptoSeal, type KeyRing, protocolRange, type StateRecord, timingProfiles } from '@systole/messaging';
@@ -209,6 +210,9 @@ export class VirtualNodes {
       case 'saveKeys':
         machine.disk.keys = effect.ring;
         this.#later(machine, { type: 'saved', token: effect.token, isOk: true });
+        break;
+      case 'predict':
+        this.#later(machine, { type: 'predicted', cib: predict(effect.query, effect.cib, effect.present) });
         break;
       case 'schedule': {
         const { transition } = schedule(effect.cib, { now: effect.at });

@@ -1,9 +1,9 @@
 /** Verifies that services are up while a node is out of service, and rolls the procedure back if they are not. */
 import { type Cib, policyInput, type Procedure, resourceIdOf, withProcedure } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
-import { settled, settledWithRetries } from '@systole/diagnostics/decision/stranded-services';
 import { type ClusterState, isPrimitive, readClusterState, servicesIn } from '@systole/pe';
 import { isUnavailable, type Service } from '@systole/pe/services';
+import type { Predicting } from './prediction.ts';
 import { endStandby, failProcedure, mayEndStandby, withData } from './record.ts';
 
 export interface Snapshot {
@@ -67,7 +67,11 @@ function timeOutage({ isIdle, present }: Snapshot, procedure: Procedure, state: 
 }
 
 /** The lost services, once waiting is futile: the grace period is over, or a takeover has failed and no other is planned. */
-export function lastingOutage(snapshot: Snapshot, procedure: Procedure, state: ClusterState): readonly string[] {
+export function* lastingOutage(
+  snapshot: Snapshot,
+  procedure: Procedure,
+  state: ClusterState,
+): Predicting<readonly string[]> {
   const { cib, present, isIdle } = snapshot;
   const lost = lostServices(procedure, state);
   const services = servicesIn(state);
@@ -75,13 +79,20 @@ export function lastingOutage(snapshot: Snapshot, procedure: Procedure, state: C
   if (isIdle && present.now - Number(procedure.data?.['outageSince'] ?? Infinity) >= grace) return lost;
   const failed = failedTakeovers(procedure, state).filter((name) => lost.includes(name));
   if (failed.length === 0) return [];
-  const staysDown = lostServices(procedure, stateOf(settled(cib, present), present));
+  const settled = yield { query: { type: 'settle' }, cib, present };
+  const staysDown = settled === undefined ? [] : lostServices(procedure, stateOf(settled, present));
   return failed.some((name) => staysDown.includes(name)) ? staysDown : [];
 }
 
-/** Whether ending the procedure's standby may bring back one of these services. */
-export function wouldRecover({ cib, present }: Snapshot, procedure: Procedure, lost: readonly string[]): boolean {
-  const after = [...servicesIn(stateOf(settledWithRetries(endStandby(cib, procedure), present), present)).values()];
+/** Whether ending the procedure's standby may bring back one of these services. Without a prediction, it is worth trying. */
+export function* wouldRecover(
+  { cib, present }: Snapshot,
+  procedure: Procedure,
+  lost: readonly string[],
+): Predicting<boolean> {
+  const settled = yield { query: { type: 'settle', countsOnRetries: true }, cib: endStandby(cib, procedure), present };
+  if (settled === undefined) return true;
+  const after = [...servicesIn(stateOf(settled, present)).values()];
   // A replica's promotion score is known only once it runs.
   return after.some(
     ({ name, state, rows }) =>
@@ -93,15 +104,19 @@ export const describeOutage = (lost: readonly string[]): string =>
   `${lost.join(', ')} could not run on the other nodes`;
 
 /** The next change, if any. A lasting outage fails the procedure, and ends its standby if that helps. */
-export function rescueServices(snapshot: Snapshot, procedure: Procedure, state: ClusterState): Cib | undefined {
+export function* rescueServices(
+  snapshot: Snapshot,
+  procedure: Procedure,
+  state: ClusterState,
+): Predicting<Cib | undefined> {
   if (!mayEndStandby(procedure)) return undefined;
   const { cib } = snapshot;
-  const lost = lastingOutage(snapshot, procedure, state);
+  const lost = yield* lastingOutage(snapshot, procedure, state);
   if (lost.length === 0) {
     const timed = timeOutage(snapshot, procedure, state);
     return timed === procedure ? undefined : withProcedure(cib, timed);
   }
   const { failure = describeOutage(lost) } = procedure;
-  if (wouldRecover(snapshot, procedure, lost)) return endStandby(cib, { ...procedure, failure });
+  if (yield* wouldRecover(snapshot, procedure, lost)) return endStandby(cib, { ...procedure, failure });
   return procedure.failure === undefined ? failProcedure(cib, procedure, failure) : undefined;
 }

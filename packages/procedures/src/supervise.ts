@@ -1,5 +1,6 @@
 /** The daemon's part of the procedures that a command drives. The command may be killed, or go down with its machine. */
 import type { Cib, Procedure } from '@systole/cib';
+import type { Predicting } from './prediction.ts';
 import { isTemporary, mayEndStandby, released } from './record.ts';
 import { rescueServices, type Snapshot, stateOf } from './services.ts';
 
@@ -19,7 +20,7 @@ export const needsSupervision = (procedure: Procedure, self: string): boolean =>
     ((procedure.node === self && mayEndStandby(procedure)) || (procedure.holder === self && isTemporary(procedure))));
 
 /** The next change, if any. */
-export function supervise(snapshot: Snapshot, procedure: Procedure, self: Supervisor): Cib | undefined {
+export function* supervise(snapshot: Snapshot, procedure: Procedure, self: Supervisor): Predicting<Cib | undefined> {
   const { cib, present } = snapshot;
   const { node, holder, deadline = Infinity, data } = procedure;
   const state = stateOf(cib, present);
@@ -32,5 +33,5 @@ export function supervise(snapshot: Snapshot, procedure: Procedure, self: Superv
   const isAbandoned = self.startedAt > Number(data?.['leaving'] ?? Infinity) || present.now > deadline * 1000;
   if (isTemporary(procedure) && holder === self.node && isAbandoned && state.nodeByName.get(node)?.isOnline === true)
     return released(cib, procedure);
-  return node === self.node ? rescueServices(snapshot, procedure, state) : undefined;
+  return node === self.node ? yield* rescueServices(snapshot, procedure, state) : undefined;
 }

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { cluster, fence, present } from '../../status/test/resilience-support.ts';
 import { serviceNamed, servicesOfConfiguration } from '../src/service-parts.ts';
 import { supervise } from '../src/supervise.ts';
+import { decided } from './predictions.ts';
 
 const cib = cluster([
   fence,
@@ -39,7 +40,7 @@ test("an abandoned deploy's turn is released by its holder, or by any member if 
       present: { ...present, now: present.now + afterS * 1000 },
       isIdle: true,
     };
-    const next: Cib | undefined = supervise(snapshot, procedure, { node: self, startedAt: 0 });
+    const next: Cib | undefined = decided(supervise(snapshot, procedure, { node: self, startedAt: 0 }));
     return next !== undefined && next.status.procedure === undefined;
   };
   expect([isReleased('n1', 'n1', 20), isReleased('n1', 'n1', 40)]).toEqual([false, true]);

@@ -10,6 +10,7 @@ import type { Restart } from '../src/host.ts';
 import type { ClusterFacts } from '../src/obstacles.ts';
 import { finishPhase, phaseOf } from '../src/reboot/phases.ts';
 import { advanceReboot, factsNeeded, type MachineFacts } from '../src/reboot/reboot.ts';
+import { decided } from './predictions.ts';
 import { type RebootRequest, startReboot } from '../src/reboot/start.ts';
 import { failProcedure } from '../src/record.ts';
 import { stateOf } from '../src/services.ts';
@@ -100,9 +101,11 @@ class Rollout {
       this.now += 1000;
       const needed = this.procedure && factsNeeded(this.facts, this.procedure);
       const { loss, standbyProblems, ...facts } = this.facts;
-      const next = advanceReboot(
-        needed === 'absence' ? { ...facts, loss, standbyProblems } : facts,
-        this.machine && { ...this.machine, problems: needed === 'checks' ? standbyProblems : undefined },
+      const next = decided(
+        advanceReboot(
+          needed === 'absence' ? { ...facts, loss, standbyProblems } : facts,
+          this.machine && { ...this.machine, problems: needed === 'checks' ? standbyProblems : undefined },
+        ),
       );
       if (next !== undefined) this.commit(next);
     }

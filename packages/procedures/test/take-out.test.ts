@@ -10,6 +10,7 @@ import { Run } from '../src/run.ts';
 import { warnOfDeparture } from '../src/take-out.ts';
 import { downIn, stateOf } from '../src/services.ts';
 import { supervise } from '../src/supervise.ts';
+import { decided } from './predictions.ts';
 
 const startedAt = present.now / 1000;
 const drain: Procedure = {
@@ -28,7 +29,7 @@ const codesOf = (cib: Cib, facts: Partial<ClusterFacts>): readonly string[] =>
 
 function supervised(cib: Cib, afterMs: number, daemonStartedAt = 0): Cib {
   const snapshot = { cib, present: { ...present, now: present.now + afterMs }, isIdle: true };
-  return supervise(snapshot, cib.status.procedure ?? drain, { node: 'n1', startedAt: daemonStartedAt }) ?? cib;
+  return decided(supervise(snapshot, cib.status.procedure ?? drain, { node: 'n1', startedAt: daemonStartedAt })) ?? cib;
 }
 
 test.for([

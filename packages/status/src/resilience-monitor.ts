@@ -1,12 +1,10 @@
 /**
  * Runs the resilience analysis on demand and caches its result. It runs only while the cluster is idle or retrying, so it never
- * competes with a failover. A small cluster is analyzed in this thread, one node per turn of the event loop. A large one is analyzed in
- * the low-priority query process, with one bounded question per node.
+ * competes with a failover. The policy engine runs elsewhere, with one bounded query per node.
  */
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest, StatusReport } from '@systole/api';
 import { allPrimitives, applyChange, type Cib, clusterRecoveryClass, withQuorum } from '@systole/cib';
-import { noneStranded, settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
-import type { AnswerTo, Question } from '@systole/diagnostics/questions/answer-question';
+import { noneStranded, type Predicted, type Prediction } from '@systole/diagnostics/decision/prediction';
 import { defined, epoch, SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
 import { watchdogDevice } from '@systole/stonith';
@@ -28,19 +26,16 @@ import { summarizeLosses, unknownResilience, withDifferingFiles } from './resili
 import { publishedProblems, standbyProblems } from './standby/published-problems.ts';
 import type { StatusSources } from './status-sources.ts';
 
-const nextTurn = (): Promise<void> =>
-  new Promise((resolve) => {
-    setImmediate(resolve);
-  });
-
-/** Resources times nodes. Up to this size the policy engine needs a few tens of milliseconds for one loss. */
+/** Resources times nodes. Up to this size, the analysis is usually fast enough to repeat after each change, and to wait for. */
 const smallClusterMax = 300;
+/** How long the status waits for the analysis of a small cluster, from when that began. */
+const smallWaitMs = 2000;
 /** How long the result for a large cluster stays valid while only node attributes and operation records change. */
 const largeResultMs = 300_000;
-/** How long to wait after the query process has failed, so that polling clients cannot keep it busy. */
+/** How long to wait after a prediction has failed, so that polling clients cannot keep it busy. */
 const retryMs = 60_000;
-/** How long a command waits for the placement of a large cluster to be previewed. */
-const previewMs = 3000;
+/** How long a command waits for the placement of a large cluster to be previewed. A small one needs its limit only on an overloaded node. */
+const previewMs = { small: 10_000, large: 3000 };
 /** The part of that time that is reserved for checking whether a weak point is new. */
 const comparisonMs = 600;
 /** How long a request waits for fence devices that are being checked, from when that was first noticed. */
@@ -48,7 +43,7 @@ const fenceCheckWaitMs = { background: 3000, wait: 40_000 };
 const fenceCheckPollMs = 100;
 
 export interface ResilienceParts {
-  readonly sources: Pick<StatusSources, 'node' | 'answers' | 'now' | 'wall' | 'timeZone' | 'isQuorum'>;
+  readonly sources: Pick<StatusSources, 'node' | 'predict' | 'now' | 'wall' | 'timeZone' | 'isQuorum'>;
   readonly report: () => Promise<StatusReport>;
 }
 
@@ -56,6 +51,7 @@ interface Analysis {
   readonly key: string;
   readonly cib: Cib;
   readonly result: Promise<Resilience>;
+  readonly startedAt: number;
   validUntil: number;
   isDone: boolean;
 }
@@ -80,7 +76,7 @@ export class ResilienceMonitor {
     this.#parts = parts;
   }
 
-  /** `background`: do not wait for the placement of a large cluster. */
+  /** `background`: do not wait for the placement of a large cluster, and only briefly for that of a small one. */
   async current(mode: 'wait' | 'background'): Promise<Resilience> {
     const { report, pending } = await this.#awaitFenceChecks(fenceCheckWaitMs[mode]);
     const { cib } = this.#parts.sources.node;
@@ -149,7 +145,10 @@ export class ResilienceMonitor {
     const known = this.#analysis;
     const isFresh = known?.key === key && (isSmall(facts) ? known.cib === node.cib : now() < known.validUntil);
     const analysis = isFresh ? known : this.#start(key, facts);
-    if (analysis.isDone || isSmall(facts) || mode === 'wait') return await analysis.result;
+    if (analysis.isDone || mode === 'wait') return await analysis.result;
+    const waitMs = isSmall(facts) ? analysis.startedAt + smallWaitMs - now() : 0;
+    const result = await withinMs(waitMs, () => analysis.result);
+    if (result !== undefined) return result;
     // Quorum and fencing need no policy engine, so their weak points are known immediately.
     const partial = summarizeLosses(await analyzeLosses(facts, () => Promise.resolve(noneStranded)), risksOf(facts));
     return partial.state === 'degraded'
@@ -178,11 +177,10 @@ export class ResilienceMonitor {
     if (!report.quorate || report.nodes.some(({ unclean }) => unclean === true)) return { lowered: [] };
     const current = this.#factsOf(withoutEmptyProbes(this.#parts.sources.node.cib), report);
     const planned = this.#planned(current, request);
-    const planner = (limitMs: number): Planner =>
-      isSmall(current) && isSmall(planned) ? this.#plannerHere : this.#plannerWithin(limitMs);
+    const limitMs = isSmall(current) && isSmall(planned) ? previewMs.small : previewMs.large;
     const result = previewResilience(
       { request, current, planned, isIdle: report.transition.state === 'idle' },
-      { after: planner(previewMs - comparisonMs), before: planner(previewMs) },
+      { after: this.#plannerWithin(limitMs - comparisonMs), before: this.#plannerWithin(limitMs) },
     );
     this.#previews = Promise.allSettled([this.#previews, result]).then(() => undefined);
     return await result;
@@ -191,13 +189,9 @@ export class ResilienceMonitor {
   /** Where an operation would start or promote resources. Undefined if that cannot be computed in time. */
   async arrivals(request: ResiliencePreviewRequest): Promise<readonly Arrival[] | undefined> {
     const current = this.#factsOf(this.#parts.sources.node.cib, await this.#parts.report());
-    const planner = isSmall(current) ? this.#plannerHere : this.#plannerWithin(previewMs);
+    const planner = this.#plannerWithin(isSmall(current) ? previewMs.small : previewMs.large);
     const after = await planner.settle(this.#planned(current, request).cib);
     return after && arrivalsIn(current, after);
-  }
-
-  get #plannerHere(): Planner {
-    return { settle: (cib) => nextTurn().then(() => settled(cib, this.#present)), predict: this.#predictHere };
   }
 
   #plannerWithin(limitMs: number): Planner {
@@ -205,7 +199,7 @@ export class ResilienceMonitor {
     const deadline = now() + limitMs;
     return {
       settle: (cib) => withinMs(deadline - now(), () => this.#ask({ type: 'settle' }, cib)),
-      predict: (cib, lost) => withinMs(deadline - now(), () => this.#predictInBackground(cib, lost)),
+      predict: (cib, lost) => withinMs(deadline - now(), () => this.#ask({ type: 'nodeLoss', node: lost }, cib)),
     };
   }
 
@@ -231,10 +225,9 @@ export class ResilienceMonitor {
     let isOutdated = false;
     const predict: Predict = async (cib, lost) => {
       await this.#previews;
-      await nextTurn();
       isOutdated = this.#analysis !== analysis || !(node.controller.state.isSettled || node.isOnlyRecovering);
       if (isOutdated) throw new SystoleError('unavailable', 'the cluster changed during the analysis');
-      return await (isSmall(facts) ? this.#predictHere(cib, lost) : this.#predictInBackground(cib, lost));
+      return await this.#ask({ type: 'nodeLoss', node: lost }, cib);
     };
     const result = analyzeLosses({ ...facts, cib: withoutEmptyProbes(facts.cib) }, predict)
       .then((losses) => summarizeLosses(losses, risksOf(facts)))
@@ -244,25 +237,21 @@ export class ResilienceMonitor {
         return unknownResilience(error instanceof Error ? error.message : String(error));
       })
       .finally(() => (analysis.isDone = true));
-    const analysis: Analysis = { key, cib: node.cib, validUntil: now() + largeResultMs, result, isDone: false };
+    const analysis: Analysis = {
+      key,
+      cib: node.cib,
+      startedAt: now(),
+      validUntil: now() + largeResultMs,
+      result,
+      isDone: false,
+    };
     this.#analysis = analysis;
     return analysis;
   }
 
-  get #present(): { readonly now: number; readonly timeZone: string } {
-    const { wall, timeZone } = this.#parts.sources;
-    return { now: wall(), timeZone };
-  }
-
-  readonly #predictHere: Predict = async (cib, lost) => {
-    await nextTurn();
-    return strandedServices(cib, lost, this.#present);
-  };
-
-  readonly #predictInBackground: Predict = (cib, node) => this.#ask({ type: 'nodeLoss', node }, cib);
-
-  async #ask<Query extends Question>(question: Query, cib: Cib): Promise<AnswerTo<Query>> {
-    const outcome = await this.#parts.sources.answers.ask(question, cib, this.#present, '');
+  async #ask<Query extends Prediction>(query: Query, cib: Cib): Promise<Predicted<Query>> {
+    const { predict, wall, timeZone } = this.#parts.sources;
+    const outcome = await predict(query, cib, { now: wall(), timeZone });
     if (outcome.ok) return outcome.value;
     const tooSlow =
       'the analysis exceeded its time or memory limit; to check one node, run: systole simulate --live --node-fail NODE';
@@ -291,7 +280,7 @@ export class ResilienceMonitor {
   }
 }
 
-/** Resolves to undefined if the query process is late or fails. */
+/** Resolves to undefined if the prediction is late or fails. */
 async function withinMs<T>(limitMs: number, ask: () => Promise<T>): Promise<T | undefined> {
   if (limitMs <= 0) return undefined;
   const { promise: late, resolve } = Promise.withResolvers<undefined>();

@@ -1,7 +1,7 @@
 /** Compares the cluster's resilience before and after a planned operation. */
 import type { ResiliencePreview, ResiliencePreviewRequest } from '@systole/api';
 import { type Cib, resourceIdOf } from '@systole/cib';
-import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/prediction';
 import { soleCopiesLost } from '@systole/diagnostics/findings/replicas';
 import { readCib } from './status-report.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';

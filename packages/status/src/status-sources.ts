@@ -2,22 +2,20 @@
 import type { SelfFencingReport, SiteReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
-import type { AnswerTo, Question, QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
+import type { Predicted, Prediction } from '@systole/diagnostics/decision/prediction';
+import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import type { Instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
 
 export interface StatusSources {
   readonly cluster: string;
   readonly node: ClusterNode;
-  /** The low-priority process that runs the policy engine for queries. */
-  readonly answers: {
-    ask<Query extends Question>(
-      question: Query,
-      cib: Cib,
-      present: Present,
-      shell: string,
-    ): Promise<QuestionOutcome<AnswerTo<Query>>>;
-  };
+  /** Runs the policy engine outside the daemon's main thread. */
+  readonly predict: <Query extends Prediction>(
+    query: Query,
+    cib: Cib,
+    present: Present,
+  ) => Promise<QuestionOutcome<Predicted<Query>>>;
   readonly now: () => Instant;
   /** Milliseconds since the Unix epoch. */
   readonly wall: () => number;

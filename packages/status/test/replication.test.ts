@@ -78,7 +78,10 @@ test('one replica that is in sync, or whose agent reports nothing, is enough', a
 });
 
 test('no survival is claimed if a stale replica would be preferred to one that is in sync', async () => {
-  const cib = withAttributeUpdate(replicated({ n2: 'in-sync', n3: 'broken' }), { node: 'n3', values: { 'master-db': '7' } });
+  const cib = withAttributeUpdate(replicated({ n2: 'in-sync', n3: 'broken' }), {
+    node: 'n3',
+    values: { 'master-db': '7' },
+  });
   expect(await resilienceOf(cib)).toMatchObject({
     summary: 'Would not survive the loss of n1: db would be promoted on n3, although the replica on n3 is broken',
     fix: expect.stringContaining('repair the replication of db on n3') as string,
@@ -96,7 +99,8 @@ test.for([
     `bundle box podman image=db replicas=${replicas} promoted-max=1 network control-port=3121 primitive db`,
   ]);
   cib = withAttributeUpdate(cib, { node: 'box-0', values: { 'master-db': '10' } });
-  if (replicas > 1) cib = withAttributeUpdate(cib, { node: 'box-1', values: { 'master-db': '5', 'replication-db': report } });
+  if (replicas > 1)
+    cib = withAttributeUpdate(cib, { node: 'box-1', values: { 'master-db': '5', 'replication-db': report } });
   cib = settled(cib, present);
   const [host = ''] = statusOf(cib).resources.find(({ role }) => role === 'Promoted')?.nodes ?? [];
   expect(strandedServices(cib, host, present).resources).toEqual(stranded);

@@ -1,18 +1,18 @@
 import type { ResiliencePreviewRequest, StatusReport } from '@systole/api';
 import { type Cib, diff } from '@systole/cib';
-import { answerQuestion } from '@systole/diagnostics/questions/answer-question';
+import { predict } from '@systole/diagnostics/decision/stranded-services';
 import { instant } from '@systole/kernel';
 import type { ClusterNode } from '@systole/node';
 import { inject } from '@systole/pe';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ResilienceMonitor } from '../src/resilience-monitor.ts';
 import type { StatusSources } from '../src/status-sources.ts';
 import { cluster, edited, factsOf, fence, names, present, web } from './resilience-support.ts';
 
 const many = Array.from({ length: 101 }, (_, index) => `primitive r${index} ocf:heartbeat:Dummy`);
 
-/** Each question to the query process takes `questionMs` on the monitor's clock. */
-function monitorOf(cib: Cib, { questionMs = 0, fails = false, state = 'idle', quorum = 2 } = {}) {
+/** Each prediction takes `questionMs` on the monitor's clock. */
+function monitorOf(cib: Cib, { questionMs = 0, fails = false, hangs = false, state = 'idle', quorum = 2 } = {}) {
   const asked: string[] = [];
   const voters = [1, 2, 3].map((node) => ({ node, votes: 1 }));
   const memory = { base: { generation: 0, revision: 0, voters, deviceVotes: 0 }, lastQuorateMembers: [1, 2, 3] };
@@ -26,18 +26,18 @@ function monitorOf(cib: Cib, { questionMs = 0, fails = false, state = 'idle', qu
     messagingStatus: () => ({ peers: [], memory }),
     nodeName: (id: number) => names[id - 1],
   } as unknown as ClusterNode;
-  const ask: StatusSources['answers']['ask'] = (question, given) => {
-    asked.push(question.type);
-    const noAgents = { names: () => [], describe: () => undefined } as never;
+  const ask: StatusSources['predict'] = (query, given) => {
+    asked.push(query.type);
+    if (hangs) return Promise.withResolvers<never>().promise;
     return Promise.resolve(
-      fails ? { ok: false, code: 'timedOut', message: '' } : answerQuestion(question, given, present, noAgents),
+      fails ? { ok: false, code: 'timedOut', message: '' } : { ok: true, value: predict(query, given, present) },
     );
   };
   const { report } = factsOf(cib);
   const monitor = new ResilienceMonitor({
     sources: {
       node,
-      answers: { ask },
+      predict: ask,
       now: () => instant(asked.length * questionMs),
       wall: () => present.now,
       timeZone: 'UTC',
@@ -78,11 +78,21 @@ describe('the preview', () => {
   });
 });
 
+test('the status waits for the analysis of a small cluster, but not indefinitely', async () => {
+  const cib = cluster([fence, ...web]);
+  expect(await monitorOf(cib).monitor.current('background')).toMatchObject({ state: 'resilient' });
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const result = monitorOf(cib, { hangs: true }).monitor.current('background');
+  await vi.runAllTimersAsync();
+  expect((await result).summary).toContain('the analysis is still running');
+});
+
 describe('a large cluster', () => {
   const cib = cluster([fence, ...web, ...many]);
   const bans = change(cib, 'resource ban web n2', 'resource ban web n3');
 
-  test('is analyzed once, in the query process', async () => {
+  test('is analyzed once', async () => {
     const { monitor, asked } = monitorOf(cib);
     expect(await monitor.current('background')).toMatchObject({ state: 'unknown' });
     expect(await monitor.current('wait')).toMatchObject({ state: 'resilient' });
@@ -95,7 +105,7 @@ describe('a large cluster', () => {
     expect((await monitor.current('background')).summary).toContain('n3 cannot be fenced');
   });
 
-  test('is not analyzed again right after the query process has failed', async () => {
+  test('is not analyzed again right after a prediction has failed', async () => {
     const { monitor, asked } = monitorOf(cib, { fails: true });
     expect((await monitor.current('wait')).summary).toContain('exceeded its time or memory limit');
     await monitor.current('wait');

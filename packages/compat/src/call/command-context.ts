@@ -2,11 +2,13 @@
 import type { Override, StatusReport } from '@systole/api';
 import type { AttributeSet, Cib, Pair, XmlOutput } from '@systole/cib';
 import type { Answer } from '@systole/crm';
+import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import type { ErrorCode, Result } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import type { NodeRequest } from '@systole/node';
 import type { Membership } from '@systole/status/membership';
 import type { LocalAgents } from './local-agents.ts';
+import type { PlanningJob } from './planning.ts';
 
 export interface CommandContext {
   /** The name of the local node. */
@@ -46,10 +48,24 @@ export interface CommandContext {
   readonly lastChange?: () => LastChange | undefined;
   /** The unmasked CIB, for simulations on behalf of a remote node. It must not be shown to the caller. */
   readonly planningCib?: () => Cib;
+  /** Runs the policy engine, which the daemon does in another process. */
+  readonly plan: <Job extends PlanningJob>(job: Job) => Promise<QuestionOutcome<PlanningResult<Job>>>;
   readonly request: (request: NodeRequest) => Promise<Answer>;
   /** Resolves to true when the cluster is idle, or to false after the timeout. */
   readonly untilIdle: (timeoutMs: number, resource?: string) => Promise<boolean>;
 }
+
+export interface SimulationResult {
+  readonly output: CommandOutput;
+  /** The CIB that `--in-place` stores. */
+  readonly result?: Cib;
+}
+
+export type PlanningResult<Job extends PlanningJob> = {
+  simulate: SimulationResult;
+  /** By resource. */
+  reasons: ReadonlyMap<string, readonly string[]>;
+}[Job['type']];
 
 export interface LastChange {
   /** Seconds since the Unix epoch. */

@@ -67,7 +67,7 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
 
 /** The context of a command that runs without a daemon: an empty cluster, which the command replaces with its file. */
 export function offlineContext(
-  place: Pick<CommandContext, 'self' | 'timeZone' | 'wall' | 'readFile' | 'agents' | 'aclUser'>,
+  place: Pick<CommandContext, 'self' | 'timeZone' | 'wall' | 'readFile' | 'agents' | 'aclUser' | 'plan'>,
 ): CommandContext {
   return {
     ...place,

@@ -1,7 +1,8 @@
 /** `crm_resource --list`, `--list-raw`, `--locate` and `--why`. */
 import { parseBoolean, parseRole, type XmlOutput } from '@systole/cib';
-import { explain, type Instance, isActive, type Node, primitivesOf, schedule, topOf } from '@systole/pe';
-import { type CommandOutput, exitCodes, failure, success } from '../call/command-context.ts';
+import { ok } from '@systole/kernel';
+import { type Instance, isActive, type Node, primitivesOf, topOf } from '@systole/pe';
+import { type CommandOutput, exitCodes, failure, outputOf, success } from '../call/command-context.ts';
 import { element, textElement } from '../call/result-xml.ts';
 import { monitorFacts, scopeOf } from '../monitor/facts.ts';
 import { section } from '../monitor/list.ts';
@@ -68,7 +69,7 @@ function checkElement({ state }: ResourceCall, resource: Instance, node: Node | 
 }
 
 /** The text also has the policy engine's explanation for each resource that is not running. */
-export function why(call: ResourceCall): CommandOutput {
+export async function why(call: ResourceCall): Promise<CommandOutput> {
   const { context, state, resource, node } = call;
   const isRunning = (one: Instance): boolean =>
     (one === resource && call.name !== one.id ? (state.instancesByConfigId.get(one.configId) ?? []) : [one])
@@ -89,18 +90,23 @@ export function why(call: ResourceCall): CommandOutput {
     return { ...success(), xml: [element('reason', attributes, [checkElement(call, resource, node)])] };
   }
   const nameOf = (one: Instance): string => (one === resource ? call.name : one.id);
-  const decision = schedule(state.cib, { now: context.wall, timeZone: context.timeZone });
+  const resources = subjects.filter((one) => !isRunning(one)).map(({ configId }) => configId);
+  const job = {
+    type: 'reasons',
+    cib: state.cib,
+    resources,
+    node: node?.name,
+    now: context.wall,
+    timeZone: context.timeZone,
+  } as const;
+  const reasons = resources.length === 0 ? ok(new Map<string, readonly string[]>()) : await context.plan(job);
+  if (!reasons.ok) return outputOf(reasons);
   const where = node === undefined ? '' : ` on host ${node.name}`;
   return success(
-    ...subjects.flatMap((one) => {
-      if (isRunning(one)) return [`Resource ${nameOf(one)} is running${where}`];
-      const reasons = (explain(decision, one.configId, node?.name)?.instances ?? []).flatMap(
-        ({ sentence, held, nodes }) => [
-          ...(node === undefined ? [sentence] : nodes.map((each) => each.sentence)),
-          ...held,
-        ],
-      );
-      return [`Resource ${nameOf(one)} is not running${where}`, ...new Set(reasons)];
-    }),
+    ...subjects.flatMap((one) =>
+      isRunning(one)
+        ? [`Resource ${nameOf(one)} is running${where}`]
+        : [`Resource ${nameOf(one)} is not running${where}`, ...(reasons.value.get(one.configId) ?? [])],
+    ),
   );
 }

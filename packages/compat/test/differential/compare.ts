@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { type Element, exportCib, importCib, parseTree } from '@systole/cib';
 import { offlineContext } from '../../src/call/offline-cib.ts';
+import { planHere } from '../../src/planning-jobs.ts';
 import { runAgentCommand } from '../../src/run.ts';
 import type { Comparison, Outcome, Tool } from './tool.ts';
 
@@ -33,7 +34,7 @@ export function runPacemaker(directory: string, program: string, argv: readonly 
 }
 
 export async function runSystole(program: string, argv: readonly string[], cib: string): Promise<Outcome> {
-  const context = offlineContext({ self: hostname(), timeZone: 'UTC', wall: Date.now() });
+  const context = offlineContext({ self: hostname(), timeZone: 'UTC', wall: Date.now(), plan: planHere });
   const { code, out, errors, files } = await runAgentCommand(
     { program, instance: '', argv: ['--edit-cib-text', cib, ...argv] },
     context,

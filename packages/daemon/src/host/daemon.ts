@@ -8,8 +8,11 @@
  * check it in shared memory at the moment they are taken (`isQuorumHeldNow`).
  */
 import { setTimeout as setTimeoutAsync } from 'node:timers/promises';
-import { type Configuration, withQuorum } from '@systole/cib';
+import { type Cib, type Configuration, withQuorum } from '@systole/cib';
 import type { Answer } from '@systole/crm';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import type { Predicted, Prediction } from '@systole/diagnostics/decision/prediction';
+import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import { type Instant, unreachable } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
 import { targetOf } from '@systole/stonith';
@@ -37,6 +40,7 @@ import {
   UnfinishedSearch,
   unfinishedSearchAttribute,
 } from '@systole/status/policy-problems';
+import type { Answers } from './answers/answers.ts';
 import { Policy } from './policy/policy.ts';
 import type { InputNotStored, PolicySetup } from './policy/policy-protocol.ts';
 import { needsWarmUp } from './policy/warm-up.ts';
@@ -75,6 +79,7 @@ interface DaemonParts extends AgentHostParts {
   /** Collects and packs this machine's reply to a cluster query. */
   readonly collect: (question: ClusterQuery) => Promise<string>;
   readonly policy: PolicySetup;
+  readonly answers: Pick<Answers, 'ask'>;
   /** Undefined if the DLM is unavailable on this machine. */
   readonly kernelLocks: KernelLocks | undefined;
 }
@@ -218,6 +223,16 @@ export class Daemon {
     return answered;
   }
 
+  /** Uses the policy thread, which is already running, for a quick prediction, and the query process for any other. */
+  async predict<Query extends Prediction>(
+    query: Query,
+    cib: Cib,
+    present: Present,
+  ): Promise<QuestionOutcome<Predicted<Query>>> {
+    const value = await this.#policy.predict(query, cib, present);
+    return value === undefined ? await this.#parts.answers.ask(query, cib, present, '') : { ok: true, value };
+  }
+
   /** Calls `listener` after every turn, once all effects have been started. Returns a function that unsubscribes. */
   afterTurn(listener: () => void): () => void {
     this.#turnListeners.add(listener);
@@ -304,6 +319,11 @@ export class Daemon {
       case 'schedule':
         this.counters.transitionsPlanned += 1;
         this.#policy.ask({ type: 'ask', scheduleId: effect.scheduleId, cib: effect.cib, at: effect.at });
+        break;
+      case 'predict':
+        void this.predict(effect.query, effect.cib, effect.present).then((outcome) =>
+          this.give({ type: 'predicted', cib: outcome.ok ? outcome.value : undefined }),
+        );
         break;
       case 'keepInput':
         this.#policy.keep(effect);

@@ -20,7 +20,7 @@ const stepShare = 20;
 const recheckMs = 10_000;
 
 interface DriverParts {
-  readonly backend: Pick<Backend, 'node' | 'request' | 'wall' | 'timeZone' | 'status'>;
+  readonly backend: Pick<Backend, 'node' | 'request' | 'wall' | 'timeZone' | 'status' | 'predict'>;
   readonly ownChecks: () => Promise<StandbyReport>;
   readonly log: Logger;
 }
@@ -51,7 +51,7 @@ async function step(
   mayCheck: boolean,
   spent: (costMs: number) => void,
 ): Promise<void> {
-  const { node, wall, timeZone, request } = parts.backend;
+  const { node, wall, timeZone, request, predict } = parts.backend;
   const isOwn = procedure.node === node.self;
   const observe = (): ClusterFacts => ({
     cib: withQuorum(node.cib, true),
@@ -65,14 +65,23 @@ async function step(
   const needed = isOwn && mayCheck ? factsNeeded(observe(), procedure) : undefined;
   const problems = needed === 'checks' ? await freshProblems(parts) : undefined;
   const absence = needed === 'absence' ? await analyzeAbsence(parts) : {};
-  const {
-    status: { procedure: current },
-  } = node.cib;
+  const current = node.cib.status.procedure;
   if (current?.runId !== procedure.runId || current.step !== procedure.step) return;
   const begin = performance.now();
   const facts = { ...observe(), ...absence };
-  const next = advanceReboot(facts, isOwn ? { ...machine, problems } : undefined);
-  spent(performance.now() - begin);
+  const steps = advanceReboot(facts, isOwn ? { ...machine, problems } : undefined);
+  let result = steps.next();
+  let costMs = performance.now() - begin;
+  while (result.done !== true) {
+    const { query, cib, present } = result.value;
+    const settled = await predict(query, cib, present);
+    if (node.cib.status.procedure !== current) return;
+    const resumedAt = performance.now();
+    result = steps.next(settled.ok ? settled.value : undefined);
+    costMs += performance.now() - resumedAt;
+  }
+  spent(costMs);
+  const next = result.value;
   if (next === undefined) return;
   const after = next.status.procedure;
   // The command probes the node after its update, but cannot if it was killed.

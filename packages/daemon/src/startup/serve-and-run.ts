@@ -99,6 +99,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
       return networkFile.clusterName;
     },
     answers,
+    predict: (query, cib, present) => daemon.predict(query, cib, present),
     get status() {
       return status;
     },

@@ -233,6 +233,7 @@ export async function startNode(
   );
   const surveyor = new ServiceSurveyor(node.self, places);
   const tasks = new TaskRunner({ ...configuration, packages });
+  const answers = new Answers(places);
   const daemon = new Daemon({
     node,
     clock: systemClock,
@@ -272,6 +273,7 @@ export async function startNode(
       directory: inputDirectory(configuration.state),
       bounds: configuration.policyInputs,
     },
+    answers,
     launch,
     kernelLocks,
     kernelEvents: events,
@@ -307,7 +309,7 @@ export async function startNode(
     packages,
     daemon,
     consolePeers,
-    answers: new Answers(places),
+    answers,
     places,
     timeZone,
     messaging,

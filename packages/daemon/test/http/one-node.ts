@@ -1,4 +1,6 @@
 /** A one-node cluster in virtual time with the API on top. It makes real decisions but uses no sockets. */
+import { planHere } from '@systole/compat/planning-jobs';
+import { predict } from '@systole/diagnostics/decision/stranded-services';
 import { identitySeal } from '../../../messaging/test/harness/identity-seal.ts';
 import { createApp } from '../../src/http/app.ts';
 import { createConsoleApp } from '../../src/http/console-app.ts';
@@ -103,7 +105,9 @@ export class OneNode {
       get status() {
         return status;
       },
+      predict: (query, cib, present) => Promise.resolve({ ok: true, value: predict(query, cib, present) }),
       answers: {
+        askTool: planHere,
         ask: (question, cib, present) => Promise.resolve(answerQuestion(question, cib, present, agents)),
         askHistory: async (question, history, now) => {
           const value = answerTimelineQuestion(question, await new MemberHistory(history).upTo(now));
@@ -206,6 +210,9 @@ export class OneNode {
         const { transition } = schedule(effect.cib, { now: effect.at });
         const outcome = { type: 'transition', transition } as const;
         this.#carryOut(this.node.step({ type: 'scheduled', scheduleId: effect.scheduleId, outcome }, this.#instant()));
+      } else if (effect.type === 'predict') {
+        const cib = predict(effect.query, effect.cib, effect.present);
+        this.#carryOut(this.node.step({ type: 'predicted', cib }, this.#instant()));
       } else if (effect.type === 'answer') {
         this.#answers.get(effect.requestId)?.(effect.answer);
       } else if (effect.type === 'startProcess') {

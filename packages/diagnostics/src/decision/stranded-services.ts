@@ -1,5 +1,5 @@
 /** Predicts which running services the policy engine could not recover after the loss of a node. */
-import { type Cib, type Location, type NodeState, policyInput, resourceIdOf } from '@systole/cib';
+import { type Cib, type NodeState, policyInput, resourceIdOf } from '@systole/cib';
 import { defined, invariant } from '@systole/kernel';
 import {
   applyTransition,
@@ -15,49 +15,27 @@ import { isKnownToRun, type Service } from '@systole/pe/services';
 import { isOutOfSync, type Replica, replicasIn } from '../findings/replicas.ts';
 import { checkTestedBy, nodeChecks, withPassingChecks } from './node-checks.ts';
 import type { Present } from './plan.ts';
-
-export interface StrandedServices {
-  /** Resources that would run nowhere, or would be left without a promoted instance that has the current data. */
-  readonly resources: readonly string[];
-  /** For the first few of them. */
-  readonly causes: readonly StrandedCause[];
-  /** Resources that would be recovered only by a retry, on nodes where they have failed although they work on the lost one. */
-  readonly retried?: { readonly resources: readonly string[]; readonly nodes: readonly string[] };
-  /** Resources that follow a role check. The role moves if its node fails, but not if the node is drained. */
-  readonly followingRole?: { readonly check: string; readonly resources: readonly string[] };
-}
-
-export interface StrandedCause {
-  readonly resource: string;
-  /** Instances would still run, but none would be promoted. */
-  readonly isUnpromoted: boolean;
-  /** The replica that would be promoted although it is out of sync. */
-  readonly staleSuccessor?: Replica;
-  /** Conditions that prevent its recovery on any node. */
-  readonly held: readonly string[];
-  readonly obstacles: readonly Obstacle[];
-}
-
-/** Why one of the remaining nodes does not take a resource. */
-export interface Obstacle {
-  readonly node: string;
-  readonly text: string;
-  /** The source of the negative score, if there is one. */
-  readonly type?: string;
-  readonly constraint?: string;
-  /** The node check that the constraint tests. */
-  readonly check?: string;
-}
+import {
+  noneStranded,
+  type Obstacle,
+  type Predicted,
+  type Prediction,
+  type StrandedCause,
+  type StrandedServices,
+  withBans,
+} from './prediction.ts';
 
 type Planning = Parameters<typeof schedule>[1];
-
-export const noneStranded: StrandedServices = { resources: [], causes: [] };
 
 /** Guest nodes and bundles need a further transition after their connection has started. */
 const transitionsMax = 4;
 const causesMax = 10;
-const banScore = -1_000_000;
 const scorePrefix = 'master-';
+
+export function predict<Query extends Prediction>(query: Query, cib: Cib, present: Present): Predicted<Query> {
+  if (query.type === 'nodeLoss') return strandedServices(cib, query.node, present) as Predicted<Query>;
+  return (query.countsOnRetries === true ? settledWithRetries : settled)(cib, present) as Predicted<Query>;
+}
 
 /** Assumes that quorum holds and that fencing succeeds; the caller checks both. */
 export function strandedServices(given: Cib, lostNode: string, present: Present): StrandedServices {
@@ -89,7 +67,9 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
   const isServed = (name: string): boolean =>
     services
       .get(name)
-      ?.servers.some((server) => server !== lostNode && !stale.some((one) => one.resource === name && one.node === server)) === true;
+      ?.servers.some(
+        (server) => server !== lostNode && !stale.some((one) => one.resource === name && one.node === server),
+      ) === true;
   const cib = withoutGuestScores(state, services, lostNode);
   const isMember = state.nodeByName.get(lostNode)?.kind === 'member';
   const failed = inject(
@@ -127,8 +107,9 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
   // A bundle is placed through its containers, so they have the cause.
   resources = resources.flatMap((name) => {
     const { rows = [] } = services.get(name) ?? {};
-    const parts =
-      isUnpromoted(name) ? [] : rows.flatMap((row) => (row.parts === undefined ? [] : [...row.parts, row.id]));
+    const parts = isUnpromoted(name)
+      ? []
+      : rows.flatMap((row) => (row.parts === undefined ? [] : [...row.parts, row.id]));
     return parts.length === 0 ? [name] : [...parts, ...(rows[0]?.inside === undefined ? [] : [name])];
   });
   const causes = resources.slice(0, causesMax).map((resource) => ({
@@ -144,7 +125,11 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
  * Fencing erases the attributes of the guests on a lost node, so a surviving replica is promoted before their instances have a
  * score again. An instance without a rival is assumed to publish the same score after its restart.
  */
-function withoutGuestScores({ cib, nodes }: ClusterState, services: ReadonlyMap<string, Service>, lostNode: string): Cib {
+function withoutGuestScores(
+  { cib, nodes }: { readonly cib: Cib } & Pick<ClusterState, 'nodes'>,
+  services: ReadonlyMap<string, Service>,
+  lostNode: string,
+): Cib {
   const guests = new Set(
     nodes
       .filter(({ connection }) => connection?.launcher?.activeNodes.some(({ name }) => name === lostNode))
@@ -154,7 +139,8 @@ function withoutGuestScores({ cib, nodes }: ClusterState, services: ReadonlyMap<
   const survives = (row: Service['rows'][number]): boolean =>
     isKnownToRun(row) && row.nodes.some((node) => node !== lostNode && !guests.has(node));
   const isErased = (name: string): boolean =>
-    name.startsWith(scorePrefix) && services.get(resourceIdOf(name.slice(scorePrefix.length)))?.rows.some(survives) === true;
+    name.startsWith(scorePrefix) &&
+    services.get(resourceIdOf(name.slice(scorePrefix.length)))?.rows.some(survives) === true;
   const erased = (node: NodeState): NodeState => ({
     ...node,
     transientAttributes: node.transientAttributes.map((set) => ({
@@ -197,7 +183,7 @@ function whenRetriesAreDue({ primitives }: ClusterState, present: Present): Pres
 export const settled = (cib: Cib, present: Present): Cib => afterTransitions(cib, { ...present, omitsRetries: true });
 
 /** The same, if the retries on nodes where resources have failed succeed too. */
-export const settledWithRetries = (cib: Cib, present: Present): Cib =>
+const settledWithRetries = (cib: Cib, present: Present): Cib =>
   afterTransitions(cib, whenRetriesAreDue(readClusterState(policyInput(cib, 'recorded'), present), present));
 
 function afterTransitions(given: Cib, when: Planning): Cib {
@@ -214,23 +200,6 @@ function afterTransitions(given: Cib, when: Planning): Cib {
 function afterTransition(cib: Cib, when: Planning): Cib {
   const { transition, clusterState } = schedule(policyInput(cib, 'recorded'), when);
   return transition.actions.length === 0 ? cib : applyTransition(cib, transition, { at: clusterState.now }).cib;
-}
-
-/** A ban without a resource applies to all resources. */
-export function withBans(
-  cib: Cib,
-  bans: readonly (Pick<Location, 'resource'> & { readonly node: string })[],
-): Cib {
-  const added = bans.map(({ node, resource }): Location => ({
-    kind: 'location',
-    id: `resilience-${resource ?? 'all'}-on-${node}`,
-    ...(resource === undefined ? { pattern: '.*' } : { resource }),
-    node,
-    score: banScore,
-    rules: [],
-  }));
-  const { configuration } = cib;
-  return { ...cib, configuration: { ...configuration, constraints: [...configuration.constraints, ...added] } };
 }
 
 function causeOf(decision: Decision, resource: string, lostNode: string): Pick<StrandedCause, 'held' | 'obstacles'> {

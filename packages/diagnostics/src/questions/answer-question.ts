@@ -7,7 +7,8 @@ import { type AclUser, type Cib, type Configuration, secretsIn, withoutSecrets }
 import { defined, type ErrorCode, SystoleError } from '@systole/kernel';
 import type { Present } from '../decision/plan.ts';
 import { diffItems } from '../decision/diff.ts';
-import { settled, type StrandedServices, strandedServices } from '../decision/stranded-services.ts';
+import type { Prediction, StrandedServices } from '../decision/prediction.ts';
+import { predict } from '../decision/stranded-services.ts';
 import { why, type WhyQuestion } from '../decision/why.ts';
 import { FENCING, fromConfiguration, kindWords } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
@@ -31,8 +32,7 @@ export type Question =
     }
   | { readonly type: 'agents'; readonly name: string | undefined }
   | { readonly type: 'difference'; readonly before: Configuration; readonly after: Configuration }
-  | { readonly type: 'nodeLoss'; readonly node: string }
-  | { readonly type: 'settle' }
+  | Prediction
   | { readonly type: 'print' };
 
 interface Answers {
@@ -42,7 +42,6 @@ interface Answers {
   /** The diff, with secrets redacted. */
   readonly difference: string;
   readonly nodeLoss: StrandedServices;
-  /** The CIB after the cluster has done everything that is pending. */
   readonly settle: Cib;
   readonly print: ConfigurationText['items'];
 }
@@ -91,9 +90,8 @@ function answer(question: Question, cib: Cib, present: Present, agents: AgentCat
       return withoutSecrets(difference, [...secretsIn(before), ...secretsIn(after)]);
     }
     case 'nodeLoss':
-      return strandedServices(cib, question.node, present);
     case 'settle':
-      return settled(cib, present);
+      return predict(question, cib, present);
     case 'print': {
       const items = fromConfiguration(cib.configuration);
       const secrets = secretsIn(cib.configuration);

@@ -22,6 +22,7 @@ import type { Answer, ClientRequest, KeepInput, LastCommit, Rank, ScheduleOutcom
 import type { Epoch, KillProcess, ProcessEnded, ProcessGone, Report, StartProcess } from '@systole/kernel';
 import type { Hint, SavedResource, SecretsRead, StraySuspected, WatchResource } from '@systole/lrm';
 import type { Configuration, EngineEffect, EngineInput, KeyRing, StateRecord } from '@systole/messaging';
+import type { SettleRequest } from '@systole/procedures/prediction';
 import type { FencingEvent, FencingRecords } from '@systole/stonith';
 import type { RemoteLinkEffect, RemoteLinkInput } from '@systole/remote/remote-link';
 import type { KernelLocksEffect, LocksInput } from '@systole/dlm/contract';
@@ -51,6 +52,8 @@ export type NodeInput =
   | ProcessEnded
   | ProcessGone
   | { readonly type: 'scheduled'; readonly scheduleId: number; readonly outcome: ScheduleOutcome }
+  /** The reply to `predict`. `cib` is undefined if the prediction has failed. */
+  | { readonly type: 'predicted'; readonly cib: Cib | undefined }
   | SecretsRead
   | { readonly type: 'request'; readonly requestId: string; readonly request: NodeRequest }
   /** The packed reply to a `collect` effect. */
@@ -183,6 +186,8 @@ export type NodeEffect =
   | RemoteLinkEffect
   /** Runs the policy engine in another thread. Reply with `scheduled`; only the newest reply is used. */
   | { readonly type: 'schedule'; readonly scheduleId: number; readonly cib: Cib; readonly at: Epoch }
+  /** Runs the policy engine for a procedure, in another thread. Always reply with `predicted`; only one is pending at a time. */
+  | ({ readonly type: 'predict' } & SettleRequest)
   | KeepInput
   | { readonly type: 'answer'; readonly requestId: string; readonly answer: Answer }
   | (Report & { readonly subsystem: 'messaging' | 'crm' | 'lrm' | 'stonith' | 'node' })

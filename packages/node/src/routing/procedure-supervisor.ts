@@ -1,8 +1,9 @@
 /** Runs the daemon's part of the procedure that has the turn (`supervise.ts` in `procedures`), and commits its changes. */
-import { diff, type Procedure, withQuorum } from '@systole/cib';
+import { type Cib, diff, type Procedure, withQuorum } from '@systole/cib';
 import { clusterAuthor, type Controller } from '@systole/crm';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { turnObstacle } from '@systole/procedures/obstacles';
+import type { Predicting } from '@systole/procedures/prediction';
 import { needsSupervision, supervise, type Supervisor } from '@systole/procedures/supervise';
 import { isOnlyRetrying } from '@systole/procedures/retries';
 import type { NodeContext } from './node-context.ts';
@@ -13,6 +14,13 @@ const tickMs = 250;
 /** Each check reads the whole CIB. It is rarer in a busy cluster, and for a failed procedure, which may stay for days. */
 const slowTicks = 20;
 
+/** A check, and the state on which it is based. */
+interface Check {
+  readonly steps: Predicting<Cib | undefined>;
+  readonly cib: Cib;
+  readonly procedure: Procedure;
+}
+
 export class ProcedureSupervisor {
   readonly #self: Supervisor;
   readonly #crm: Controller;
@@ -20,6 +28,8 @@ export class ProcedureSupervisor {
   readonly #context: NodeContext;
   #isTimerSet = false;
   #ticks = 0;
+  /** The check that is waiting for a prediction. */
+  #waiting: Check | undefined;
 
   constructor(node: string, crm: Controller, present: () => Present, context: NodeContext) {
     this.#self = { node, startedAt: present().now };
@@ -30,9 +40,16 @@ export class ProcedureSupervisor {
 
   /** Called after each step. */
   check(): void {
-    if (this.#isTimerSet || this.#procedure === undefined) return;
+    if (this.#isTimerSet || this.#waiting !== undefined || this.#procedure === undefined) return;
     this.#isTimerSet = true;
     this.#context.startTimer(supervisorId, tickMs, () => this.#tick());
+  }
+
+  /** Resumes the waiting check, unless the procedure has changed or quorum was lost in the meantime. */
+  predicted(settled: Cib | undefined): void {
+    const check = this.#waiting;
+    this.#waiting = undefined;
+    if (check !== undefined && check.procedure === this.#procedure) this.#resume(check, settled);
   }
 
   get #procedure(): Procedure | undefined {
@@ -49,7 +66,18 @@ export class ProcedureSupervisor {
     const isIdle = this.#crm.state.isSettled || isOnlyRetrying(this.#crm.cib, this.#crm.remainingActions);
     if ((!isIdle || turnObstacle(procedure, present.now).code === 'stuck') && this.#ticks % slowTicks !== 0) return;
     const cib = withQuorum(this.#crm.cib, true);
-    const next = supervise({ cib, present, isIdle }, procedure, this.#self);
+    this.#resume({ steps: supervise({ cib, present, isIdle }, procedure, this.#self), cib, procedure }, undefined);
+  }
+
+  #resume(check: Check, settled: Cib | undefined): void {
+    const { steps, cib, procedure } = check;
+    const result = steps.next(settled);
+    if (result.done !== true) {
+      this.#waiting = check;
+      this.#context.emit({ type: 'predict', ...result.value });
+      return;
+    }
+    const next = result.value;
     if (next === undefined) return;
     const { step = 'finished', failure = step } = next.status.procedure ?? {};
     const command = `${procedure.command}: ${failure}`;

@@ -7,10 +7,10 @@
  */
 import type { StandbyProblem } from '@systole/api';
 import { type Cib, type Procedure, withProcedure } from '@systole/cib';
-import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { formatDuration } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { type ClusterFacts, firstOf, obstaclesTo } from '../obstacles.ts';
+import type { Predicting } from '../prediction.ts';
 import { beginStandby, endStandby, failProcedure, mayEndStandby, withData } from '../record.ts';
 import {
   failedTakeovers,
@@ -63,11 +63,11 @@ export function factsNeeded(
 }
 
 /** The next change, if any. The node's daemon calls it with `machine`, and the DC without. */
-export function advanceReboot(facts: ClusterFacts, machine?: MachineFacts): Cib | undefined {
+export function* advanceReboot(facts: ClusterFacts, machine?: MachineFacts): Predicting<Cib | undefined> {
   const { cib, present } = facts;
   const { procedure } = cib.status;
   if (procedure === undefined || phaseOf(procedure) === undefined) return undefined;
-  const next = machine && ownStep({ ...facts, procedure, state: stateOf(cib, present), machine });
+  const next = machine && (yield* ownStep({ ...facts, procedure, state: stateOf(cib, present), machine }));
   const isOverdue = procedure.failure === undefined && present.now > (procedure.deadline ?? Infinity) * 1000;
   return next ?? (isOverdue ? failProcedure(cib, procedure, describeTimeout(facts, procedure)) : undefined);
 }
@@ -80,18 +80,18 @@ function describeTimeout({ cib, present }: ClusterFacts, procedure: Procedure): 
   return `timed out after ${limit}${cause === undefined ? '' : `: ${cause}`}`;
 }
 
-function ownStep(reboot: Reboot): Cib | undefined {
+function* ownStep(reboot: Reboot): Predicting<Cib | undefined> {
   const { cib, isIdle, procedure, state, machine } = reboot;
   const { node, failure } = procedure;
   const { phase, bootId } = dataOf(procedure);
   if (state.nodeByName.get(node)?.isOnline !== true) return undefined;
-  if (failure !== undefined) return serveIfNeeded(reboot) ?? returnAfterFailure(reboot);
+  if (failure !== undefined) return (yield* serveIfNeeded(reboot)) ?? (yield* returnAfterFailure(reboot));
   const hasBooted = machine.bootId !== bootId;
   if (phase === 'rebooting') return hasBooted ? enter(reboot, 'checking') : undefined;
   if (phase !== 'checking' && phase !== 'syncing' && (hasBooted || !machine.isClientAlive))
     return failProcedure(cib, procedure, hasBooted ? `${node} rebooted unexpectedly` : 'the command was killed');
   if (phase === 'restarting') return undefined;
-  const served = serveIfNeeded(reboot);
+  const served = yield* serveIfNeeded(reboot);
   if (served !== undefined || !isIdle || phase === 'updating') return served;
   if (phase === 'checking') return afterChecks(reboot);
   return phase === 'syncing' ? afterSync(reboot) : afterDrain(reboot);
@@ -104,22 +104,23 @@ const enter = (
 ): Cib => withProcedure(cib, inPhase(withData(procedure, data), phase, present.now));
 
 /** Ends the standby if a service needs the node. That postpones the reboot, or stops it if the drain itself caused the outage. */
-function serveIfNeeded(reboot: Reboot): Cib | undefined {
+function* serveIfNeeded(reboot: Reboot): Predicting<Cib | undefined> {
   const { cib, isIdle, procedure, state, machine } = reboot;
   if (!mayEndStandby(procedure)) return undefined;
   const { phase, redundancy, isDrainedAgain } = dataOf(procedure);
-  const lost = lastingOutage(reboot, procedure, state);
+  const lost = yield* lastingOutage(reboot, procedure, state);
   const needing = [
-    ...(lost.length > 0 && wouldRecover(reboot, procedure, lost) ? lost : []),
+    ...(lost.length > 0 && (yield* wouldRecover(reboot, procedure, lost)) ? lost : []),
     ...(isIdle ? withoutReplica(redundancy, state) : []),
   ];
   const isUpdating = phase === 'updating' && procedure.failure === undefined;
-  if (needing.length === 0) return isUpdating && lost.length > 0 ? undefined : rescueServices(reboot, procedure, state);
+  if (needing.length === 0)
+    return isUpdating && lost.length > 0 ? undefined : yield* rescueServices(reboot, procedure, state);
   const isDraining = phase === 'draining' || (phase === 'updated' && isDrainedAgain !== undefined);
   const isNodeLoss = state.nodes.some(({ isOnline }) => !isOnline) && failedTakeovers(procedure, state).length === 0;
   // Draining again would repeat the outage. After a node loss, it is worth one more attempt.
   if (isDraining && lost.length > 0 && (!isNodeLoss || isDrainedAgain !== undefined))
-    return rescueServices(reboot, procedure, state);
+    return yield* rescueServices(reboot, procedure, state);
   // Half-installed software is about to work again, but a failed start would ban it. At other times, trying costs nothing.
   const passesChecks = machine.problems?.every(
     ({ kind, primitives }) => kind !== 'command' || !primitives.some((name) => needing.includes(name)),
@@ -130,17 +131,17 @@ function serveIfNeeded(reboot: Reboot): Cib | undefined {
 }
 
 /** The rollout stays stopped, so that a bad update reaches no other node. */
-function returnAfterFailure({ cib, present, procedure, machine }: Reboot): Cib | undefined {
+function* returnAfterFailure({ cib, present, procedure, machine }: Reboot): Predicting<Cib | undefined> {
   const { problems, bootId, isClientAlive } = machine;
   // An update that has timed out may still be running.
   const isBusy = isClientAlive && bootId === dataOf(procedure).bootId;
   if (!mayEndStandby(procedure) || isBusy || problems?.every(({ kind }) => kind !== 'command') !== true)
     return undefined;
   const online = endStandby(cib, withData(procedure, { leaving: undefined }));
+  if (problems.length === 0) return online;
   // If files differ, either node may have the right ones. So this one may be a standby, but must not take services back.
-  return problems.length > 0 && isServing(procedure.node, stateOf(settled(online, present), present))
-    ? undefined
-    : online;
+  const settled = yield { query: { type: 'settle' }, cib: online, present };
+  return settled === undefined || isServing(procedure.node, stateOf(settled, present)) ? undefined : online;
 }
 
 /** The node must be empty and every service up, both before the update and before the node goes down. */

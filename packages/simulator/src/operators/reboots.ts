@@ -4,8 +4,10 @@
  */
 import type { StandbyProblem } from '@systole/api';
 import { diff, type Procedure as Turn } from '@systole/cib';
+import { predict } from '@systole/diagnostics/decision/stranded-services';
 import { cancel } from '@systole/procedures/cancel';
 import type { Observation } from '@systole/procedures/host';
+import { withPredictions } from '@systole/procedures/prediction';
 import { rebootNode } from '@systole/procedures/reboot/command';
 import { advanceReboot, factsNeeded } from '@systole/procedures/reboot/reboot';
 import { factsOf } from '@systole/procedures/take-out';
@@ -93,7 +95,9 @@ export class Reboots {
     const facts = { ...factsOf(seen), standbyProblems, loss };
     const problems = needed === 'checks' ? standbyProblems.filter(({ node }) => node === machine.name) : undefined;
     const own = { bootId: String(machine.boots), isClientAlive: this.#isAlive(procedure.runId, machine), problems };
-    const next = advanceReboot(facts, isOwn ? own : undefined);
+    const next = withPredictions(advanceReboot(facts, isOwn ? own : undefined), ({ query, cib, present }) =>
+      predict(query, cib, present),
+    );
     if (next === undefined) return;
     const { step = 'finished', failure = step } = next.status.procedure ?? {};
     const command = `reboot of ${procedure.node}: ${failure}`;

@@ -1,7 +1,7 @@
 /** Works out the consequences of losing each node, link, fence device and arbiter. */
 import type { Loss, NodeRow } from '@systole/api';
 import { type Cib, clusterRecoveryClass } from '@systole/cib';
-import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/prediction';
 import { FencingCoverage } from './fencing-coverage.ts';
 import { listed, type LossFacts, membersIn } from './loss-facts.ts';
 import { type Missing, missingSoftware } from './missing-software.ts';

@@ -6,7 +6,7 @@ import {
   type StrandedCause,
   type StrandedServices,
   withBans,
-} from '@systole/diagnostics/decision/stranded-services';
+} from '@systole/diagnostics/decision/prediction';
 import { describeReplicas, replicaAdvice, staleReplicas } from '@systole/diagnostics/findings/replicas';
 import { sh } from '@systole/kernel';
 import { listed, type LossFacts, namesListedMax } from './loss-facts.ts';

@@ -1,5 +1,5 @@
 /**
- * The process that answers the console's expensive queries: those that need the policy engine or the history of all
+ * The process that answers expensive queries: those that need the policy engine or the history of all
  * nodes. It is a process instead of a thread, so that running out of memory kills only it. It has no socket, and caches
  * the last CIB and history that it received.
  */
@@ -7,6 +7,7 @@ import process from 'node:process';
 import { answerQuestion, type QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import { answerTimelineQuestion } from '@systole/diagnostics/questions/answer-timeline-question';
 import type { Cib } from '@systole/cib';
+import { runPlanningJob } from '@systole/compat/planning-jobs';
 import type { AgentPlaces } from '@systole/ra';
 import { setProcessName } from '@systole/linux/system/process-name';
 import { agentCatalog } from './agent-catalog.ts';
@@ -24,6 +25,7 @@ const post = (message: AnswerMessage): void => {
 };
 
 async function answer(message: QuestionMessage): Promise<QuestionOutcome> {
+  if ('job' in message) return { ok: true, value: runPlanningJob(message.job) };
   if ('timeline' in message) {
     const { timeline, history, ...now } = message;
     if (history !== undefined) knownHistory = new MemberHistory(history);

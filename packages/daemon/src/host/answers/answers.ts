@@ -11,6 +11,8 @@ import type { Present } from '@systole/diagnostics/decision/plan';
 import type { AnswerTo, Question, QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import type { TimelineAnswerTo, TimelineQuestion } from '@systole/diagnostics/questions/answer-timeline-question';
 import type { Cib } from '@systole/cib';
+import type { PlanningResult } from '@systole/compat/call/command-context';
+import type { PlanningJob } from '@systole/compat/call/planning';
 import type { AgentPlaces } from '@systole/ra';
 import { endProtection } from '@systole/linux/processes/oom-protection';
 import type { AnswerMessage, PackedHistory, QuestionMessage, HistoryContext } from './messages.ts';
@@ -19,6 +21,8 @@ const program = new URL('./answers-process.ts', import.meta.url);
 
 const memoryMaxMb = 768;
 const answerMs = 10_000;
+/** Scripts and agents rely on Pacemaker's tools, so those get as long as a decision of the DC. */
+const toolMs = 30_000;
 const waitingMax = 8;
 /** The process uses about 50 MB. It stays for an operator's next query, but not after the daemon's own analyses. */
 const operatorIdleMs = 5 * 60_000;
@@ -81,6 +85,15 @@ export class Answers {
     return outcome as QuestionOutcome<TimelineAnswerTo<Query>>;
   }
 
+  /** Runs the policy engine for one of Pacemaker's tools. */
+  async askTool<Job extends PlanningJob>(job: Job): Promise<QuestionOutcome<PlanningResult<Job>>> {
+    const outcome = (await this.#inTurn(() => ({ job }), '')) as QuestionOutcome<PlanningResult<Job>>;
+    if (outcome.ok || outcome.code !== 'timedOut') return outcome;
+    const message =
+      'the policy engine exceeded its time or memory limit; "systole simulate --live" and "systole explain" have none';
+    return { ...outcome, message };
+  }
+
   /**
    * Queues a query. `prepare` is called when the process is free, so that it can omit what the process has cached by
    * then.
@@ -139,7 +152,7 @@ export class Answers {
         const { id: of, outcome } = answer as AnswerMessage;
         if (of === id) end(outcome);
       };
-      const late = setTimeout(giveUp, answerMs);
+      const late = setTimeout(giveUp, 'job' in message ? toolMs : answerMs);
       child.on('message', newer);
       child.once('exit', giveUp);
       const begin = process.threadCpuUsage();

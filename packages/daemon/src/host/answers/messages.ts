@@ -4,6 +4,7 @@ import type { Question, QuestionOutcome } from '@systole/diagnostics/questions/a
 import type { MergedHistory, TimelineQuestion } from '@systole/diagnostics/questions/answer-timeline-question';
 import type { EventRow } from '@systole/api';
 import type { Cib } from '@systole/cib';
+import type { PlanningJob } from '@systole/compat/call/planning';
 import type { Part } from '@systole/node';
 
 /** The members' histories, still compressed. */
@@ -23,6 +24,7 @@ export interface HistoryContext extends Pick<MergedHistory, 'now' | 'resources'>
 /** If the CIB or the history is omitted, the process uses the last one that it received. */
 export type QuestionMessage = { readonly id: number } & (
   | { readonly question: Question; readonly present: Present; readonly cib?: Cib }
+  | { readonly job: PlanningJob }
   | ({ readonly timeline: TimelineQuestion; readonly history?: PackedHistory } & HistoryContext)
 );
 

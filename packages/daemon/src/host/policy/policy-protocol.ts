@@ -1,6 +1,8 @@
 /** The messages between the main thread and the policy thread. */
 import type { Cib } from '@systole/cib';
 import type { KeepInput, ScheduleOutcome } from '@systole/crm';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import type { Predicted, Prediction } from '@systole/diagnostics/decision/prediction';
 import type { Epoch } from '@systole/kernel';
 import type { Delta } from './delta.ts';
 import type { InputBounds } from './policy-inputs.ts';
@@ -17,8 +19,21 @@ export interface SentQuestion extends Omit<Question, 'cib'> {
   readonly delta: Delta;
 }
 
-/** A message to the thread: a scheduling request, or an instruction to store the last input. */
-export type PolicyInput = SentQuestion | KeepInput;
+export interface PredictionRequest {
+  readonly type: 'predict';
+  readonly query: Prediction;
+  readonly cib: Cib;
+  readonly present: Present;
+}
+
+/** `value` is undefined if the policy engine has thrown an error. */
+export interface PredictionAnswer {
+  readonly type: 'predicted';
+  readonly value: Predicted<Prediction> | undefined;
+}
+
+/** A message to the thread: a scheduling request, an instruction to store the last input, or a prediction. */
+export type PolicyInput = SentQuestion | KeepInput | PredictionRequest;
 
 /** The schedule id of a warm-up request, whose result is discarded. */
 export const warming = -1;
@@ -36,7 +51,7 @@ export interface InputNotStored {
   readonly problem: string;
 }
 
-export type PolicyOutput = PolicyAnswer | InputNotStored;
+export type PolicyOutput = PolicyAnswer | InputNotStored | PredictionAnswer;
 
 /** The thread's startup parameters. */
 export interface PolicySetup {

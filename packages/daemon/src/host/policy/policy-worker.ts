@@ -1,21 +1,30 @@
-/** The policy thread. Answers scheduling requests, and stores the inputs of the transitions that are executed. */
+/** The policy thread. Answers scheduling requests and quick predictions, and stores the inputs of the transitions that are executed. */
 import type { StoredInput } from '@systole/api';
 import { type Cib, policyInput } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
+import { predict } from '@systole/diagnostics/decision/stranded-services';
 import { schedule, type Transition, transitionDigest } from '@systole/pe';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { collectIfQuick, freeMemory } from '@systole/linux/system/free-memory';
 import { withDelta } from './delta.ts';
 import { InputStore } from './policy-inputs.ts';
-import { type PolicyInput, type PolicyOutput, type PolicySetup, type Question, warming } from './policy-protocol.ts';
+import {
+  type PolicyInput,
+  type PolicyOutput,
+  type PolicySetup,
+  type PredictionAnswer,
+  type PredictionRequest,
+  type Question,
+  warming,
+} from './policy-protocol.ts';
 import { warmUpInput } from './warm-up.ts';
 
 /** Time limit for a warm-up, so that a real request is not delayed. */
 const warmingMs = 150;
 const warmingRounds = 20;
 
-/** The delay after a warm-up. V8 shrinks the young generation only in a collection that follows a quiet period. */
+/** The delay after a warm-up or a prediction. V8 shrinks the young generation only in a collection that follows a quiet period. */
 const collectAfterMs = 5000;
 
 /** How long the input of a failover waits to be stored. On a machine with one CPU, that work would delay the first actions. */
@@ -44,6 +53,11 @@ port.on('message', (input: PolicyInput) => {
     void keep(input);
     return;
   }
+  if (input.type === 'predict') {
+    post({ type: 'predicted', value: predicted(input) });
+    collecting.refresh();
+    return;
+  }
   const { scheduleId, delta, at } = input;
   const cib = (received = withDelta(received, delta) as Cib);
   if (scheduleId === warming) warm(cib, at);
@@ -57,6 +71,14 @@ function warm(cib: Question['cib'], at: Question['at']): void {
   for (let round = 0; round < warmingRounds && performance.now() - begin < warmingMs; round++)
     outcomeOf({ type: 'ask', scheduleId: warming, cib: warmUpInput(cib, round), at });
   collecting.refresh();
+}
+
+function predicted({ query, cib, present }: PredictionRequest): PredictionAnswer['value'] {
+  try {
+    return predict(query, cib, present);
+  } catch {
+    return undefined; // the query process repeats the prediction, and reports the error
+  }
 }
 
 function outcomeOf(question: Question): Extract<PolicyOutput, { type: 'answer' }>['outcome'] {

@@ -8,10 +8,15 @@
  *
  * Each decision has a deadline. A thread that exceeds it is replaced, and the decision counts as failed.
  *
+ * While it has nothing to decide, the thread also makes the predictions of a small cluster. One that is slow, or that would
+ * delay a decision, is abandoned by replacing the thread.
+ *
  * Since the thread already has every input, it also stores those that led to a transition (`policy-inputs.ts`).
  */
-import type { Cib } from '@systole/cib';
+import { allPrimitives, type Cib } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import type { Predicted, Prediction } from '@systole/diagnostics/decision/prediction';
 import type { Epoch } from '@systole/kernel';
 import { Worker } from 'node:worker_threads';
 import { deltaOf } from './delta.ts';
@@ -20,6 +25,8 @@ import {
   type PolicyAnswer,
   type PolicyOutput,
   type PolicySetup,
+  type PredictionAnswer,
+  type PredictionRequest,
   type Question,
   type SentQuestion,
   warming,
@@ -33,6 +40,18 @@ const deadlineFactorMax = 4;
 /** The deadline is counted in steps, so that a pause of the whole daemon uses up only one. */
 const deadlineSteps = 30;
 
+/** Primitives times nodes. A larger prediction takes too long for this thread, and would enlarge its heap. */
+const predictionSizeMax = 300;
+/** How long a prediction may take, and how long it may delay a decision. The latter is about the cost of a new thread. */
+const predictionLimitsMs = { alone: 2000, beforeDecision: 100 };
+/** After a prediction has exceeded its own limit, the thread makes no other for this long. */
+const predictionPauseMs = 300_000;
+
+interface PendingPrediction {
+  readonly request: PredictionRequest;
+  readonly resolve: (value: PredictionAnswer['value']) => void;
+}
+
 interface PolicyParts {
   readonly answered: (answer: PolicyAnswer) => void;
   readonly notStored: (notStored: InputNotStored) => void;
@@ -40,6 +59,7 @@ interface PolicyParts {
   /** The thread's entry point. */
   readonly program?: URL;
   readonly deadlineMs?: number;
+  readonly predictionLimitsMs?: typeof predictionLimitsMs;
 }
 
 export class Policy {
@@ -53,6 +73,10 @@ export class Policy {
   #deadline: NodeJS.Timeout | undefined;
   /** The configuration that last missed its deadline, and the factor for its next attempt. */
   #slow: { readonly configuration: Cib['configuration']; readonly factor: number } | undefined;
+  readonly #predictions: PendingPrediction[] = [];
+  /** The prediction in progress, and the timers that abandon it. */
+  #predicting: (PendingPrediction & { readonly timers: NodeJS.Timeout[] }) | undefined;
+  #pausedUntil = 0;
 
   constructor(parts: PolicyParts) {
     this.#parts = parts;
@@ -60,8 +84,9 @@ export class Policy {
   }
 
   ask(question: Question): void {
-    if (this.#asked !== undefined) {
+    if (this.#asked !== undefined || this.#predicting !== undefined) {
       this.#waiting = question;
+      this.#predicting?.timers.push(setTimeout(() => this.#abandonPrediction(), this.#limitsMs.beforeDecision));
       return;
     }
     this.#asked = question;
@@ -74,7 +99,17 @@ export class Policy {
 
   /** Warms the engine up on this CIB, unless it is busy. */
   warm(cib: Cib, at: Epoch): void {
-    if (this.#asked === undefined) this.ask({ type: 'ask', scheduleId: warming, cib, at });
+    if (this.#isIdle) this.ask({ type: 'ask', scheduleId: warming, cib, at });
+  }
+
+  /** Resolves to undefined if the prediction must be made elsewhere. */
+  predict<Query extends Prediction>(query: Query, cib: Cib, present: Present): Promise<Predicted<Query> | undefined> {
+    if (cib.status.nodes.length * allPrimitives(cib.configuration.resources).length > predictionSizeMax)
+      return Promise.resolve(undefined);
+    const { promise, resolve } = Promise.withResolvers<PredictionAnswer['value']>();
+    this.#predictions.push({ request: { type: 'predict', query, cib, present }, resolve });
+    this.#continue();
+    return promise as Promise<Predicted<Query> | undefined>;
   }
 
   /** Stores the input of the last request, whose transition is being executed. Nothing waits for the write. */
@@ -90,6 +125,7 @@ export class Policy {
 
   async close(): Promise<void> {
     clearInterval(this.#deadline);
+    for (const timer of this.#predicting?.timers ?? []) clearTimeout(timer);
     this.#worker?.removeAllListeners();
     await this.#worker?.terminate();
   }
@@ -100,6 +136,7 @@ export class Policy {
     const worker = new Worker(program, { name: 'policy', resourceLimits: policyHeap, workerData: setup });
     worker.on('message', (output: PolicyOutput) => {
       if (output.type === 'answer') this.#take(output);
+      else if (output.type === 'predicted') this.#endPrediction(output.value);
       else notStored(output);
     });
     // A crash of the engine fails one request, not the node. The thread is restarted only by the next request: if it
@@ -128,14 +165,54 @@ export class Policy {
     this.#sent = undefined;
     const scheduleId = this.#asked?.scheduleId;
     if (scheduleId !== undefined) this.#take({ type: 'answer', scheduleId, outcome: { type: 'failed', message } });
+    else this.#endPrediction(undefined);
   }
 
   #take(answer: PolicyAnswer): void {
     clearInterval(this.#deadline);
     this.#asked = undefined;
-    const next = this.#waiting;
-    this.#waiting = undefined;
-    if (next !== undefined) this.ask(next);
+    this.#continue();
     if (answer.scheduleId !== warming) this.#parts.answered(answer);
+  }
+
+  get #isIdle(): boolean {
+    return this.#asked === undefined && this.#predicting === undefined;
+  }
+
+  get #limitsMs(): typeof predictionLimitsMs {
+    return this.#parts.predictionLimitsMs ?? predictionLimitsMs;
+  }
+
+  /** Starts the next request if the thread is free. Decisions come first. */
+  #continue(): void {
+    if (!this.#isIdle) return;
+    const question = this.#waiting;
+    this.#waiting = undefined;
+    if (question !== undefined) return this.ask(question);
+    if (this.#worker === undefined || performance.now() < this.#pausedUntil)
+      for (const { resolve } of this.#predictions.splice(0)) resolve(undefined);
+    const next = this.#predictions.shift();
+    if (next === undefined) return;
+    const tooSlow = (): void => {
+      this.#pausedUntil = performance.now() + predictionPauseMs;
+      this.#abandonPrediction();
+    };
+    this.#predicting = { ...next, timers: [setTimeout(tooSlow, this.#limitsMs.alone)] };
+    this.#worker?.postMessage(next.request);
+  }
+
+  /** The new thread starts immediately, so that it is ready for the next decision. */
+  #abandonPrediction(): void {
+    void this.#worker?.removeAllListeners('message').terminate();
+    this.#worker = this.#start();
+    this.#sent = undefined;
+    this.#endPrediction(undefined);
+  }
+
+  #endPrediction(value: PredictionAnswer['value']): void {
+    for (const timer of this.#predicting?.timers ?? []) clearTimeout(timer);
+    this.#predicting?.resolve(value);
+    this.#predicting = undefined;
+    this.#continue();
   }
 }

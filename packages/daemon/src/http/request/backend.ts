@@ -30,7 +30,7 @@ export interface Caller {
 
 export interface Backend extends StatusSources {
   /** Runs explanations, plans and history queries in a separate process. */
-  readonly answers: Pick<Answers, 'ask' | 'askHistory'>;
+  readonly answers: Pick<Answers, 'ask' | 'askHistory' | 'askTool'>;
   /** The status cache that all clients share. */
   readonly status: SharedStatus;
   readonly request: (request: NodeRequest) => Promise<Answer>;

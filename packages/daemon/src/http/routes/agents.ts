@@ -88,6 +88,7 @@ async function answered(
     membership: () => membershipOf(backend),
     untilIdle: (timeoutMs, resource) => untilIdle(backend, timeoutMs, signal, resource),
     planningCib,
+    plan: (job) => backend.answers.askTool(job),
     request,
   });
   const output = await withAdmissionWarnings(

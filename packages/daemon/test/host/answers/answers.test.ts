@@ -14,6 +14,9 @@ test('queries run sequentially in a separate process, with a bounded queue and a
   expect(codes.slice(9)).toEqual(['tooMany', 'tooMany', 'tooMany']);
   expect(codes.slice(0, 9).every((code) => code === 'notFound' || code === 'timedOut')).toBe(true);
   expect(codes).toContain('notFound');
+  const given = [{ name: 'run', spelling: '-R', value: undefined }];
+  const tool = await answers.askTool({ type: 'simulate', input: { cib: emptyCib, isLive: true }, given, ...present });
+  expect(tool).toMatchObject({ value: { output: { code: 0, out: expect.arrayContaining(['Transition Summary:']) } } });
 }, 120_000);
 
 test("the process exits soon after the daemon's own query, but stays for an operator", async () => {

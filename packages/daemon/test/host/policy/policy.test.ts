@@ -2,9 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Cib, emptyCib, importCib } from '@systole/cib';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { epoch } from '@systole/kernel';
 import { transitionDigest } from '@systole/pe';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Policy } from '../../../src/host/policy/policy.ts';
 import { inputBounds, listInputs, readInput } from '../../../src/host/policy/policy-inputs.ts';
 import type { InputNotStored, PolicyAnswer } from '../../../src/host/policy/policy-protocol.ts';
@@ -13,19 +14,22 @@ import { schedule } from '../../../../../test/support/engine.ts';
 
 const at = epoch(1_767_225_600_000);
 
+const unlimited = { alone: 600_000, beforeDecision: 600_000 };
+
 /** Creates a policy engine whose thread runs `code`, and collects its answers. */
-function policyRunning(code: string): { readonly policy: Policy; readonly answers: PolicyAnswer[] } {
+function policyRunning(code: string, limitsMs = unlimited): { readonly policy: Policy; readonly answers: PolicyAnswer[] } {
   const program = new URL(`data:text/javascript,${encodeURIComponent(code)}`);
-  return policyWith('/nowhere', program);
+  return policyWith('/nowhere', program, limitsMs);
 }
 
-function policyWith(directory: string, program?: URL) {
+function policyWith(directory: string, program?: URL, predictionLimitsMs = unlimited) {
   const answers: PolicyAnswer[] = [];
   const lost: InputNotStored[] = [];
   const policy = new Policy({
     answered: (answer) => answers.push(answer),
     notStored: (notStored) => lost.push(notStored),
     setup: { node: 'n1', release: '1.2.3', timeZone: 'UTC', directory, bounds: inputBounds },
+    predictionLimitsMs,
     ...(program === undefined ? {} : { program }),
   });
   return { policy, answers, lost };
@@ -242,4 +246,51 @@ test('a thread that misses the deadline is replaced, and the new one answers the
     vi.useRealTimers();
     await policy.close();
   }
+});
+
+const settle = { type: 'settle' } as const;
+const present = { now: at, timeZone: 'UTC' };
+
+test('the thread makes the predictions of a small cluster between its decisions, and none for a large one', async () => {
+  const { policy, answers } = policyWith('/nowhere');
+  onTestFinished(() => policy.close());
+  const cib = cibWithWork();
+  const first = policy.predict(settle, cib, present);
+  const second = policy.predict(settle, emptyCib, present);
+  policy.ask({ type: 'ask', scheduleId: 1, cib, at });
+  expect(await first).toEqual(settled(cib, present));
+  expect(await second).toEqual(emptyCib);
+  expect(answers.map(({ outcome }) => outcome.type)).toEqual(['transition']);
+  const resources = Array.from({ length: 151 }, () => cib.configuration.resources).flat();
+  const large = { ...cib, configuration: { ...cib.configuration, resources } };
+  expect(await policy.predict(settle, large, present)).toBeUndefined();
+});
+
+/** Never finishes a prediction. Its decisions report whether they have received a whole CIB. */
+const hangsInPredictions = `
+  import { parentPort } from 'node:worker_threads';
+  parentPort.on('message', ({ type, scheduleId, delta }) => {
+    while (type === 'predict');
+    const message = JSON.stringify(delta).includes('configuration') ? 'whole' : 'partial';
+    parentPort.postMessage({ type: 'answer', scheduleId, outcome: { type: 'failed', message } });
+  });`;
+
+test('a prediction that would delay a decision is abandoned', async () => {
+  const { policy, answers } = policyRunning(hangsInPredictions, { ...unlimited, beforeDecision: 1 });
+  onTestFinished(() => policy.close());
+  policy.ask({ type: 'ask', scheduleId: 1, cib: emptyCib, at });
+  await expect.poll(() => answers.length, { timeout: 25_000 }).toBe(1);
+  const prediction = policy.predict(settle, emptyCib, present);
+  policy.ask({ type: 'ask', scheduleId: 2, cib: emptyCib, at });
+  expect(await prediction).toBeUndefined();
+  await expect.poll(() => answers[1]?.outcome, { timeout: 25_000 }).toEqual({ type: 'failed', message: 'whole' });
+});
+
+test('after a slow prediction, the following ones are made elsewhere', async () => {
+  const limitsMs = { ...unlimited, alone: 1 };
+  const { policy } = policyRunning(hangsInPredictions, limitsMs);
+  onTestFinished(() => policy.close());
+  expect(await policy.predict(settle, emptyCib, present)).toBeUndefined();
+  limitsMs.alone = unlimited.alone;
+  expect(await policy.predict(settle, emptyCib, present)).toBeUndefined();
 });

@@ -2,6 +2,7 @@
  * Manages the daemons on all machines: starts them from their disks, wakes them, delivers their inputs, and executes
  * their effects in the simulated world.
  */
+import { predict } from '@systole/diagnostics/decision/stranded-services';
 import { type FileSettings, numberedLinks } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ScheduleOutcome } from '@systole/crm';
@@ -475,6 +476,9 @@ export class Daemons {
       case 'readSecrets':
         daemon.give({ type: 'secretsRead', id: effect.id, outcome: { type: 'read', values: {} } });
         break;
+      case 'predict':
+        this.#predict(machine, running, effect);
+        break;
       case 'schedule':
         this.#schedule(machine, running, effect);
         break;
@@ -572,6 +576,17 @@ export class Daemons {
       this.#disarmed.set(machine.id, selfFencing);
       selfFencing.end(exit);
     }
+  }
+
+  /** The delay includes the start of the query process. */
+  #predict(machine: Machine, { daemon }: Running, effect: Extract<NodeEffect, { type: 'predict' }>): void {
+    const { events, seed } = this.#parts;
+    const { query, cib, present } = effect;
+    events.after(between(2, 400, seed, 'predict', machine.id, present.now), () =>
+      machine.whenAwake(() => {
+        if (!daemon.isOver) daemon.give({ type: 'predicted', cib: predict(query, cib, present) });
+      }),
+    );
   }
 
   #schedule(machine: Machine, running: Running, effect: Extract<NodeEffect, { type: 'schedule' }>): void {
