@@ -2,7 +2,7 @@
 import { compareVersionTexts, digestOf, digestWithout, operationDigest, type OperationRecord } from '@systole/cib';
 import type { Context, RuleNode } from './context.ts';
 import type { PrimitiveDefinition } from './definition.ts';
-import { findOperation, resolveOperation } from './operations.ts';
+import { findOperation, type OperationName, resolveOperation } from './operations.ts';
 import { evaluate } from './parameters.ts';
 
 export type Parameters = Readonly<Record<string, string>>;
@@ -26,21 +26,37 @@ const isPassable = (name: string): boolean => !/^\d/.test(name);
 
 export const defaultSecrets: readonly string[] = ['passwd', 'password', 'user'];
 
+/** What the digest of an operation covers. `own` has the parameters that only this operation receives. */
+function inputsOf(
+  context: Context,
+  operation: OperationName,
+  { definition, node, parameters: common }: Omit<Comparison, 'mayBeMasked'>,
+): { own: Parameters | undefined; parameters: Parameters; recurring: { readonly timeoutMs: number } | undefined } {
+  const sets = findOperation(definition, operation)?.source.parameters ?? [];
+  const own = sets.length === 0 ? undefined : Object.fromEntries(evaluate(context, [sets], node));
+  const parameters = own === undefined ? common : { ...own, ...common };
+  const recurring = operation.intervalMs > 0 ? resolveOperation(context, definition, operation, node) : undefined;
+  return { own, parameters, recurring };
+}
+
+/** The digest that the operation would record if it ran now. */
+export function currentDigest(context: Context, operation: OperationName, comparison: Omit<Comparison, 'mayBeMasked'>): string {
+  const { parameters, recurring } = inputsOf(context, operation, comparison);
+  return operationDigest(parameters, recurring);
+}
+
 /** What it takes to apply the current parameters; undefined if the operation already ran with them. */
 export function changeSince(
   context: Context,
   record: OperationRecord,
-  { definition, node, parameters: common, mayBeMasked }: Comparison,
+  comparison: Comparison,
 ): 'reload' | 'restart' | undefined {
   const operation = { name: record.operation, intervalMs: record.intervalMs };
-  const sets = findOperation(definition, operation)?.source.parameters ?? [];
-  const own = sets.length === 0 ? undefined : Object.fromEntries(evaluate(context, [sets], node));
-  const parameters = own === undefined ? common : { ...own, ...common };
-  const recurring = record.intervalMs > 0 ? resolveOperation(context, definition, operation, node) : undefined;
+  const { own, parameters, recurring } = inputsOf(context, operation, comparison);
   if (record.digest === operationDigest(parameters, recurring)) return undefined;
   // Our executor hashes only what it passes on.
   if (record.digest === operationDigest(passable(parameters), recurring)) return undefined;
-  if (mayBeMasked && matchesWithoutSecrets(record, parameters, recurring)) return undefined;
+  if (comparison.mayBeMasked && matchesWithoutSecrets(record, parameters, recurring)) return undefined;
   // A reload does not receive the parameters of other operations.
   if (record.restartDigest === undefined || Object.keys(own ?? {}).length > 0) return 'restart';
   const fixed = new Set(record.forceRestart?.split(' ') ?? Object.keys(parameters));

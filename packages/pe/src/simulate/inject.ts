@@ -12,8 +12,10 @@ import {
   withQuorum,
 } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
-import type { ClusterState, Node } from '../observe/cluster-state.ts';
+import { currentDigest } from '../configuration/digests.ts';
+import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { readClusterState } from '../observe/read-cluster-state.ts';
+import { resourceParameters } from '../operations/agent-action.ts';
 import { StatusDraft } from './status-draft.ts';
 
 export interface Injections {
@@ -93,9 +95,17 @@ function withEvents(cib: Cib, state: ClusterState, injections: Injections, probl
         agent: instance.agent,
         expectedExitCode: 0,
         penalty: isFatal ? INFINITY : 1,
+        details: { digest: digestFor(state, instance, node, parsed.value) },
       });
   }
   return draft.cib;
+}
+
+/** A result without a digest would look like that of an earlier definition, whose failures are cleared. */
+function digestFor(state: ClusterState, instance: PrimitiveInstance, node: Node, spec: ResultSpec): string {
+  const parameters = resourceParameters({ state, targetOf: () => undefined }, instance, node);
+  const operation = { name: spec.operation, intervalMs: spec.intervalMs };
+  return currentDigest(state, operation, { definition: instance.definition, node, parameters });
 }
 
 function withTickets(cib: Cib, injections: Injections): Cib {

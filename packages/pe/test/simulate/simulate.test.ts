@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { schedule, simulate } from '../support/checked.ts';
 import { dummy, meta, noon } from '../support/cluster.ts';
 import { cibWith, type Parts, type Ran } from '../support/history.ts';
+import { running as runningCluster } from '../support/running.ts';
 
 const now = noon;
 const probed: readonly Ran[] = ['alpha', 'beta'].flatMap((node): Ran[] => [
@@ -34,6 +35,17 @@ describe('an injection', () => {
   test('of a clean node shutdown fences nothing', () => {
     const { decision } = changed({ nodesDown: ['alpha'] });
     expect(summarize(decision).map((one) => one.change)).toEqual(['start']);
+  });
+
+  test.each(['monitor_10000', 'start_0'])('of a failed %s keeps its fail count, and so moves the resource', (operation) => {
+    const cluster = runningCluster(
+      'primitive web ocf:test:web params port=80 op monitor interval=10s timeout=5s meta migration-threshold=1',
+    ).inject({ results: [`web_${operation}@n1=1`] });
+    expect(cluster.nextActions().map(({ operation: name, node }) => `${name} ${node}`)).toEqual([
+      'stop n1',
+      'start n2',
+      'monitor n2',
+    ]);
   });
 
   test('of a monitor failure recovers the resource', () => {
