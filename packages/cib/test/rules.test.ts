@@ -81,6 +81,16 @@ describe('a rule on node attributes', () => {
     expect(evaluateRule(rule(attribute('lt', 'b')), onNode('a'))).toBe(true);
   });
 
+  test.each([
+    ['2.5', 'gt', '2', false],
+    ['2.5', 'eq', '2.9', true],
+    ['10.5', 'gt', '9', true],
+    ['-2.5', 'eq', '-2', true],
+    ['10G', 'gt', '9', false],
+  ] as const)('with the type integer, %s %s %s is %s', (actual, operation, value, isTrue) => {
+    expect(evaluateRule(rule(attribute(operation, value, { valueType: 'integer' })), onNode(actual))).toBe(isTrue);
+  });
+
   test('supports defined and not_defined, which take no value', () => {
     expect(evaluateRule(rule(attribute('defined')), onNode('x'))).toBe(true);
     expect(evaluateRule(rule(attribute('not_defined')), onNode('x'))).toBe(false);

@@ -7,16 +7,19 @@ type Comparator = (a: string, b: string) => number;
 
 const alphabetically: Comparator = (a, b) => byCodeUnit(a.toLowerCase(), b.toLowerCase());
 
+const decimal = /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?\s*$/i;
+
 /** Compares by value if both texts have the given syntax, and alphabetically otherwise. */
 const numerically =
-  (syntax: RegExp): Comparator =>
+  (syntax: RegExp, valueOf: (text: string) => number): Comparator =>
   (a, b) =>
-    syntax.test(a) && syntax.test(b) ? Number(a) - Number(b) : alphabetically(a, b);
+    syntax.test(a) && syntax.test(b) ? valueOf(a) - valueOf(b) : alphabetically(a, b);
 
 const comparators: Readonly<Record<ValueType, Comparator>> = {
   string: alphabetically,
-  integer: numerically(/^\s*[+-]?\d+$/),
-  number: numerically(/^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?\s*$/i),
+  // A fraction is dropped, as in Pacemaker.
+  integer: numerically(/^\s*[+-]?\d+(?:\.\d*)?$/, (text) => Math.trunc(Number(text))),
+  number: numerically(decimal, Number),
   version: compareVersionTexts,
 };
 
