@@ -1,5 +1,5 @@
 /** Chooses which instances of a promotable clone are promoted, once all of them have a node. */
-import { addScores, INFINITY, parseReplication, replicationAttribute, type Score } from '@systole/cib';
+import { addScores, INFINITY, parseReplication, type Replication, replicationAttribute, type Score } from '@systole/cib';
 import { type CloneInstance, type Instance, type Node, primitivesOf, rank } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { asRanking, considerDependents } from './dependents.ts';
@@ -32,7 +32,11 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
     .flat()
     .flatMap((one) => context.links.toPrimaries(one))
     .filter(affectsPromotion);
-  const scored = candidates.map((candidate) => ({ ...candidate, fitness: fitnessOf(context, candidate, primaries) }));
+  const isScored = candidates.some(({ instance, node }) => agentScore(context, instance, node) !== undefined);
+  const scored = candidates.map((candidate) => ({
+    ...candidate,
+    fitness: fitnessOf(context, candidate, primaries, isScored),
+  }));
   const appeal = scoreCandidates(context, clone, scored);
   const scoreOf = ({ instance }: Candidate): Score => board.promotionScores.get(instance) ?? -INFINITY;
   const isPinned = ({ instance }: Candidate): boolean => board.isPinned(leadOf(instance));
@@ -73,6 +77,7 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
         context,
         one,
         primaries.filter((link) => link.score > 0 || isMandatory(link)),
+        isScored,
       ) >= 0;
     chosen.push(...order.filter(isFit).slice(0, 1));
   }
@@ -88,13 +93,15 @@ const keptFailing = ({ backoffs }: Context, { instance, node }: Candidate): bool
 const isIncumbent = ({ instance, node }: Candidate): boolean =>
   instance.role === 'Promoted' && !instance.isFailed && instance.activeNodes.includes(node);
 
+const replicationOf = ({ instance, node }: Candidate): readonly Replication[] =>
+  primitivesOf(instance).flatMap(({ configId }) => parseReplication(node.attributes.get(replicationAttribute(configId))) ?? []);
+
+const isWorkingPrimary = ({ role, isFailed, activeNodes }: Instance): boolean =>
+  role === 'Promoted' && !isFailed && activeNodes.some(({ isOnline, isUnclean }) => isOnline && !isUnclean);
+
 /** A primary's own report describes no replica. */
 const isBrokenReplica = (candidate: Candidate): boolean =>
-  !isIncumbent(candidate) &&
-  primitivesOf(candidate.instance).some(
-    ({ configId }) =>
-      parseReplication(candidate.node.attributes.get(replicationAttribute(configId)))?.state === 'broken',
-  );
+  !isIncumbent(candidate) && replicationOf(candidate).some(({ state }) => state === 'broken');
 
 /** For a node that the dependents reject: a promoted instance without them is better than none. */
 const lastResortScore = 1;
@@ -156,7 +163,8 @@ function rankingWithFinalRejections(owner: Instance, hosts: readonly Node[]): ty
 /** An agent has to ask for promotion, so a missing score counts against it. */
 const unpublishedScore = -1;
 
-function fitnessOf(context: Context, candidate: Candidate, primaries: readonly Link[]): Score {
+/** `isScored`: some instance of the clone has a promotion score. */
+function fitnessOf(context: Context, candidate: Candidate, primaries: readonly Link[], isScored: boolean): Score {
   const { constraints, board } = context;
   const { instance, node, host } = candidate;
   if (board.isPinned(leadOf(instance)) && instance.role === 'Promoted') return INFINITY;
@@ -172,7 +180,9 @@ function fitnessOf(context: Context, candidate: Candidate, primaries: readonly L
   const colocated = effects.map(({ effect }) => effect).reduce(addScores, 0);
   const [worst] = effects.toSorted((a, b) => a.effect - b.effect);
   const isDecisive = worst !== undefined && score >= 0 && addScores(score, colocated) < 0;
-  score = addScores(score, colocated);
+  // Some agents never set a score, and rely on a colocation. Any other has a reason to withhold it, such as outdated data.
+  const isWithheld = score < 0 && !isIncumbent(candidate) && (isScored || replicationOf(candidate).some(({ state }) => state !== 'in-sync'));
+  score = addScores(score, isWithheld ? Math.min(0, colocated) : colocated);
   // Release 0.4.0 demotes a group whose anti-colocations outweigh its priority, so promoting it would cause flapping.
   const isRepelled =
     instance.kind === 'group' && colocated + Math.max(0, instance.priority) < 0 && !isIncumbent(candidate);
@@ -226,10 +236,7 @@ function whyBarred(context: Context, candidate: Candidate): string | undefined {
     return `${launcher.id}, in which it runs, has no node`;
   if (node.isStandby) return `${node.name} is in standby`;
   // In a failover, every replica has lost its connection, so only the agent's score can tell which are current.
-  if (
-    isBrokenReplica(candidate) &&
-    instance.parent?.children.some(({ role, isFailed }) => role === 'Promoted' && !isFailed) === true
-  )
+  if (isBrokenReplica(candidate) && instance.parent?.children.some(isWorkingPrimary) === true)
     return `the replica on ${node.name} is broken, and the primary works`;
   const stopped = instance.children.find((member) => board.placeOf(member)?.node === undefined);
   if (stopped !== undefined) return `its group is promoted as a whole, and ${stopped.id} will not run`;

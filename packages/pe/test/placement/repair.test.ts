@@ -84,6 +84,38 @@ describe('with infinite stickiness, the promoted role', () => {
   });
 });
 
+describe('a promoted role that must run with an address', () => {
+  const following = (): Scenario =>
+    idle(primitive('ip'), 'location home ip 10: n1', clone('db', 'promotable=true'), 'colocation with inf: dbs:Promoted ip');
+  const withoutN1 = (cluster: Scenario): Scenario =>
+    cluster.configure('location next ip 5: n2').inject({ nodesFailed: ['n1'] }).settle();
+
+  test('follows it if its agent sets no scores', () => {
+    expect(primaryOf(withoutN1(following()))).toEqual(['n2']);
+  });
+
+  test('takes it to the replica that has a score', () => {
+    const cluster = withoutN1(following().setAttribute('n3', 'master-db', '5'));
+    expect([primaryOf(cluster), nodesOf(cluster, 'ip')]).toEqual([['n3'], ['n3']]);
+  });
+
+  test.each([
+    ['master-db', '-1'],
+    ['replication-db', 'catching-up'],
+  ])('does not follow it to replicas with %s=%s', (name, value) => {
+    expect(primaryOf(withoutN1(following().setAttribute('n2', name, value).setAttribute('n3', name, value)))).toEqual([]);
+  });
+
+  test('stays with a primary that has no score', () => {
+    expect(following().setAttribute('n2', 'master-db', '5').nextActions()).toEqual([]);
+  });
+});
+
+test('a primary on a lost node does not count as working, so the plan that fences it also promotes a disconnected replica', () => {
+  const cluster = withDatabase().setAttribute('n2', 'replication-db', 'broken').inject({ nodesFailed: ['n1'] });
+  expect(cluster.nextActions().filter(({ operation }) => operation === 'promote')).toMatchObject([{ node: 'n2' }]);
+});
+
 test('an address on a replica does not draw the promoted role to its node', () => {
   const cluster = withDatabase(
     'location two dbs -inf: n3',

@@ -17,7 +17,10 @@ const at = epoch(1_767_225_600_000);
 const unlimited = { alone: 600_000, beforeDecision: 600_000 };
 
 /** Creates a policy engine whose thread runs `code`, and collects its answers. */
-function policyRunning(code: string, limitsMs = unlimited): { readonly policy: Policy; readonly answers: PolicyAnswer[] } {
+function policyRunning(
+  code: string,
+  limitsMs = unlimited,
+): { readonly policy: Policy; readonly answers: PolicyAnswer[] } {
   const program = new URL(`data:text/javascript,${encodeURIComponent(code)}`);
   return policyWith('/nowhere', program, limitsMs);
 }
