@@ -27,6 +27,7 @@ export function explainPromotion(decision: Decision, instance: PrimitiveInstance
     const obstacle = decision.plan.outcomeOf(instance).promote?.obstacle;
     return `it is chosen for promotion with score ${formatScore(score)}${obstacle === undefined ? '' : `, but ${describeCause(obstacle)}`}`;
   }
+  if (!instance.isManaged) return 'it is not promoted: the cluster does not manage it';
   const against = [
     decision.placement.promotionBars.get(unit) ?? [],
     score < 0

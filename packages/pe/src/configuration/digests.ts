@@ -40,7 +40,11 @@ function inputsOf(
 }
 
 /** The digest that the operation would record if it ran now. */
-export function currentDigest(context: Context, operation: OperationName, comparison: Omit<Comparison, 'mayBeMasked'>): string {
+export function currentDigest(
+  context: Context,
+  operation: OperationName,
+  comparison: Omit<Comparison, 'mayBeMasked'>,
+): string {
   const { parameters, recurring } = inputsOf(context, operation, comparison);
   return operationDigest(parameters, recurring);
 }

@@ -1,5 +1,12 @@
 /** Chooses which instances of a promotable clone are promoted, once all of them have a node. */
-import { addScores, INFINITY, parseReplication, type Replication, replicationAttribute, type Score } from '@systole/cib';
+import {
+  addScores,
+  INFINITY,
+  parseReplication,
+  type Replication,
+  replicationAttribute,
+  type Score,
+} from '@systole/cib';
 import { type CloneInstance, type Instance, type Node, primitivesOf, rank } from '../observe/cluster-state.ts';
 import type { Context } from './context.ts';
 import { asRanking, considerDependents } from './dependents.ts';
@@ -94,7 +101,9 @@ const isIncumbent = ({ instance, node }: Candidate): boolean =>
   instance.role === 'Promoted' && !instance.isFailed && instance.activeNodes.includes(node);
 
 const replicationOf = ({ instance, node }: Candidate): readonly Replication[] =>
-  primitivesOf(instance).flatMap(({ configId }) => parseReplication(node.attributes.get(replicationAttribute(configId))) ?? []);
+  primitivesOf(instance).flatMap(
+    ({ configId }) => parseReplication(node.attributes.get(replicationAttribute(configId))) ?? [],
+  );
 
 const isWorkingPrimary = ({ role, isFailed, activeNodes }: Instance): boolean =>
   role === 'Promoted' && !isFailed && activeNodes.some(({ isOnline, isUnclean }) => isOnline && !isUnclean);
@@ -181,7 +190,10 @@ function fitnessOf(context: Context, candidate: Candidate, primaries: readonly L
   const [worst] = effects.toSorted((a, b) => a.effect - b.effect);
   const isDecisive = worst !== undefined && score >= 0 && addScores(score, colocated) < 0;
   // Some agents never set a score, and rely on a colocation. Any other has a reason to withhold it, such as outdated data.
-  const isWithheld = score < 0 && !isIncumbent(candidate) && (isScored || replicationOf(candidate).some(({ state }) => state !== 'in-sync'));
+  const isWithheld =
+    score < 0 &&
+    !isIncumbent(candidate) &&
+    (isScored || replicationOf(candidate).some(({ state }) => state !== 'in-sync'));
   score = addScores(score, isWithheld ? Math.min(0, colocated) : colocated);
   // Release 0.4.0 demotes a group whose anti-colocations outweigh its priority, so promoting it would cause flapping.
   const isRepelled =

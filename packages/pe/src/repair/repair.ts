@@ -3,6 +3,7 @@
  * for nothing. This stage corrects that with one rule: placement is repeated with a small change to its input, and the
  * new plan is used if it is better and stops nothing that would have run. A bad proposal therefore costs only time.
  */
+import { INFINITY } from '@systole/cib';
 import { type Instance, topOf } from '../observe/cluster-state.ts';
 import { type Adjustments, noAdjustments, type Restriction } from '../placement/adjustments.ts';
 import { descending } from '../placement/ranking.ts';
@@ -14,7 +15,7 @@ import { type Goal, homesOf, hostsIn, mayStayOn, rivalsOf, supportOf } from './g
 import { isKeptIn, pinsIn } from './pins.ts';
 import { confinement, gatheringOn, type Scope, standstillOf, uprootedIn, withoutRefusedPlaces } from './proposals.ts';
 import { Relatives } from './relatives.ts';
-import { excess, keyOf, missingGoals, refusalOf, runningGoals, type Supply, supplyOf } from './supply.ts';
+import { excess, goalKey, keyOf, missingGoals, refusalOf, runningGoals, type Supply, supplyOf } from './supply.ts';
 
 /** Limits the trials for one set of resources, in primitives times nodes. */
 const trialWorkMax = 10_000;
@@ -136,7 +137,7 @@ class Repairer {
       if (this.#budget.isSpent) return false;
       const standstill = standstillOf(this.#plan, relatives.of(instance), goal);
       for (const relative of relatives.of(instance)) this.#holds.set(relative, standstill);
-      return this.#try(standstill, goal) !== 'postponed';
+      return this.#try(standstill, goal, goal.isPromoted ? yieldingTo(this.#plan, goal) : undefined) !== 'postponed';
     });
   }
 
@@ -184,10 +185,14 @@ class Repairer {
     }
     // A running service does not flee from a rival, which might follow it from node to node.
     const staysHome = homes.includes(nodes[0]) && rivalsOf(plan, support).length > 0;
-    for (const node of this.#budget.ordered(nodes)) {
-      if (staysHome && !homes.includes(node)) continue;
-      const verdict = this.#try(gatheringOn(plan, support, node), goal);
-      if (verdict !== 'rejected') return verdict === 'adopted';
+    const unpromoted = withoutPromotion(plan, goal);
+    for (const extra of unpromoted === undefined ? [[]] : [[], [unpromoted]]) {
+      for (const node of this.#budget.ordered(nodes)) {
+        if (staysHome && !homes.includes(node)) continue;
+        const proposal = gatheringOn(plan, support, node);
+        const verdict = proposal.length === 0 ? 'rejected' : this.#try([...proposal, ...extra], goal);
+        if (verdict !== 'rejected') return verdict === 'adopted';
+      }
     }
     return true;
   }
@@ -205,7 +210,11 @@ class Repairer {
   }
 
   /** Adopts the proposal if it meets the goal. It replaces earlier restrictions of the same resources, and their hold. */
-  #try(proposal: readonly Restriction[], goal: Goal): 'adopted' | 'rejected' | 'postponed' {
+  #try(
+    proposal: readonly Restriction[],
+    goal: Goal,
+    isDispensable?: (key: string) => boolean,
+  ): 'adopted' | 'rejected' | 'postponed' {
     if (proposal.length === 0) return 'rejected';
     const replaced = new Set(proposal.map(subjectOf));
     const hold = this.#holds.get(topOf(goal.instance, true)) ?? [];
@@ -218,7 +227,7 @@ class Repairer {
       ...proposal,
     ];
     const trial = this.#planWith(restrictions);
-    if (this.#adopt(trial, (gained) => gained.includes(keyOf(goal)))) {
+    if (this.#adopt(trial, (gained) => gained.includes(keyOf(goal)), isDispensable)) {
       this.#adopted = restrictions;
       return 'adopted';
     }
@@ -263,6 +272,15 @@ class Repairer {
   }
 }
 
+/** A clone does not lose its primary for a stopped service of no higher priority. Each would displace the other in turn. */
+function yieldingTo({ state }: Outcomes, { instance }: Goal): (key: string) => boolean {
+  const running = runningGoals(state);
+  const peers = new Set(
+    state.primitives.filter(({ priority }) => priority <= instance.priority).map((one) => goalKey(one, false)),
+  );
+  return (key) => peers.has(key) && !running.has(key);
+}
+
 const subjectOf = ({ resource, isForPromotion }: Restriction): string => `${resource} ${isForPromotion}`;
 
 const signatureOf = (one: Restriction): string => `${subjectOf(one)} ${one.nodes.map(({ index }) => index).join(' ')}`;
@@ -271,11 +289,36 @@ const signatureOf = (one: Restriction): string => `${subjectOf(one)} ${one.nodes
 function newRefusals(plan: Outcomes, scope: Scope, restrictions: readonly Restriction[]): readonly Restriction[] {
   const known = Map.groupBy(restrictions, ({ resource }) => resource);
   const isNew = (one: Restriction): boolean => known.get(one.resource)?.some((other) => covers(other, one)) !== true;
+  const repelling = repellersIn(plan);
+  const phantoms =
+    repelling.size === 0 ? [] : withoutRefusedPlaces(plan, scope).filter((one) => repelling.has(one.resource));
+  if (phantoms.some(isNew)) return phantoms.filter(isNew);
   const movable = withoutRefusedPlaces(plan, 'movable');
   if (movable.length > 0 || scope === 'movable') return movable.filter(isNew);
   const everywhere = withoutRefusedPlaces(plan, 'everywhere').filter(isNew);
   if (everywhere.length === 0) return withoutRefusedPlaces(plan, scope).filter(isNew);
   return [...everywhere, ...withoutSuccessors(plan).filter(isNew)];
+}
+
+/**
+ * The clones whose unpromoted instances others must avoid. Those others may be refused only because they have joined an
+ * instance that cannot be promoted, so the clone gives up its places first.
+ */
+const repellersIn = ({ constraints }: Outcomes): ReadonlySet<string> =>
+  new Set(
+    constraints.colocations.flatMap(({ score, primary, primaryRole }) =>
+      score <= -INFINITY && primaryRole === 'Unpromoted' ? topOf(primary, true).configId : [],
+    ),
+  );
+
+/** An instance that would evict another resource by its promotion can still run unpromoted. */
+function withoutPromotion(plan: Outcomes, goal: Goal): Restriction | undefined {
+  const promoted = { instance: goal.instance, isPromoted: true };
+  if (goal.isPromoted || !goal.instance.isPromotable || homesOf(promoted).length > 0) return undefined;
+  const link = plan.placement.links
+    .fromDependents(topOf(goal.instance, true))
+    .find(({ score, primaryRole }) => score <= -INFINITY && primaryRole === 'Promoted');
+  return link && confinement(plan, promoted, [], `its promotion would stop ${link.dependent.configId}`);
 }
 
 /** Blocked goals that are waiting for capacity would inherit the freed places, and give them up one trial at a time. */

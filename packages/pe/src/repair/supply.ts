@@ -1,15 +1,13 @@
 /** What a plan provides: the instances that have a node and a role, and whose mandatory prerequisites let them take it. */
 import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
-import type { Cause } from '../plan/decide/cause.ts';
+import { type Cause, isRefusal } from '../plan/decide/cause.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
-import { isActivation } from '../plan/decide/verbs.ts';
 import { type Goal, goalsOf } from './goals.ts';
 
-/** The missing prerequisite of a start or promotion. Other obstacles, such as a pending probe, pass by themselves. */
+/** The missing prerequisite of a start or promotion. */
 export function refusalOf(plan: Outcomes, instance: PrimitiveInstance, verb: 'start' | 'promote'): Cause | undefined {
   const obstacle = plan.outcomeOf(instance)[verb]?.obstacle;
-  const isRefusal = obstacle?.type === 'partnerless' || (obstacle?.type === 'lacks' && isActivation(obstacle.verb));
-  return isRefusal ? obstacle : undefined;
+  return isRefusal(obstacle) ? obstacle : undefined;
 }
 
 /** Where the instance will run. */

@@ -86,9 +86,17 @@ describe('with infinite stickiness, the promoted role', () => {
 
 describe('a promoted role that must run with an address', () => {
   const following = (): Scenario =>
-    idle(primitive('ip'), 'location home ip 10: n1', clone('db', 'promotable=true'), 'colocation with inf: dbs:Promoted ip');
+    idle(
+      primitive('ip'),
+      'location home ip 10: n1',
+      clone('db', 'promotable=true'),
+      'colocation with inf: dbs:Promoted ip',
+    );
   const withoutN1 = (cluster: Scenario): Scenario =>
-    cluster.configure('location next ip 5: n2').inject({ nodesFailed: ['n1'] }).settle();
+    cluster
+      .configure('location next ip 5: n2')
+      .inject({ nodesFailed: ['n1'] })
+      .settle();
 
   test('follows it if its agent sets no scores', () => {
     expect(primaryOf(withoutN1(following()))).toEqual(['n2']);
@@ -103,7 +111,9 @@ describe('a promoted role that must run with an address', () => {
     ['master-db', '-1'],
     ['replication-db', 'catching-up'],
   ])('does not follow it to replicas with %s=%s', (name, value) => {
-    expect(primaryOf(withoutN1(following().setAttribute('n2', name, value).setAttribute('n3', name, value)))).toEqual([]);
+    expect(primaryOf(withoutN1(following().setAttribute('n2', name, value).setAttribute('n3', name, value)))).toEqual(
+      [],
+    );
   });
 
   test('stays with a primary that has no score', () => {
@@ -112,7 +122,9 @@ describe('a promoted role that must run with an address', () => {
 });
 
 test('a primary on a lost node does not count as working, so the plan that fences it also promotes a disconnected replica', () => {
-  const cluster = withDatabase().setAttribute('n2', 'replication-db', 'broken').inject({ nodesFailed: ['n1'] });
+  const cluster = withDatabase()
+    .setAttribute('n2', 'replication-db', 'broken')
+    .inject({ nodesFailed: ['n1'] });
   expect(cluster.nextActions().filter(({ operation }) => operation === 'promote')).toMatchObject([{ node: 'n2' }]);
 });
 

@@ -37,16 +37,19 @@ describe('an injection', () => {
     expect(summarize(decision).map((one) => one.change)).toEqual(['start']);
   });
 
-  test.each(['monitor_10000', 'start_0'])('of a failed %s keeps its fail count, and so moves the resource', (operation) => {
-    const cluster = runningCluster(
-      'primitive web ocf:test:web params port=80 op monitor interval=10s timeout=5s meta migration-threshold=1',
-    ).inject({ results: [`web_${operation}@n1=1`] });
-    expect(cluster.nextActions().map(({ operation: name, node }) => `${name} ${node}`)).toEqual([
-      'stop n1',
-      'start n2',
-      'monitor n2',
-    ]);
-  });
+  test.each(['monitor_10000', 'start_0'])(
+    'of a failed %s keeps its fail count, and so moves the resource',
+    (operation) => {
+      const cluster = runningCluster(
+        'primitive web ocf:test:web params port=80 op monitor interval=10s timeout=5s meta migration-threshold=1',
+      ).inject({ results: [`web_${operation}@n1=1`] });
+      expect(cluster.nextActions().map(({ operation: name, node }) => `${name} ${node}`)).toEqual([
+        'stop n1',
+        'start n2',
+        'monitor n2',
+      ]);
+    },
+  );
 
   test('of a monitor failure recovers the resource', () => {
     const { decision } = changed({ results: ['web_monitor_10000@alpha=1'] });

@@ -1,6 +1,7 @@
 /** Why an operation is needed or impossible, as data, and the wording that operators see. */
 import type { Action } from '@systole/cib';
 import type { Instance, Node } from '../../observe/cluster-state.ts';
+import { isActivation } from './verbs.ts';
 
 const texts = {
   placement: 'it was placed there',
@@ -58,3 +59,7 @@ export function describeCause(cause: Cause): string {
       return texts[cause.type];
   }
 }
+
+/** A missing prerequisite. Other obstacles, such as a pending probe, pass by themselves. */
+export const isRefusal = (cause: Cause | undefined): boolean =>
+  cause?.type === 'partnerless' || (cause?.type === 'lacks' && isActivation(cause.verb));

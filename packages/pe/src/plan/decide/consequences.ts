@@ -16,7 +16,7 @@ import {
   primitivesOf,
   topOf,
 } from '../../observe/cluster-state.ts';
-import type { Cause } from './cause.ts';
+import { type Cause, isRefusal } from './cause.ts';
 import { hostOf } from './configured-dependencies.ts';
 import type { Dependencies, Dependency } from './dependency.ts';
 import type { Intent } from './intents.ts';
@@ -158,8 +158,16 @@ class Derivation {
       firstVerb === 'promote' &&
       quorum === undefined &&
       first.flatMap(primitivesOf).some((one) => this.#premises.intents.get(one)?.wantsPromotion === true);
+    // A colocated promotion does not outlast a primary that was stopped for a restart, and then cannot start again.
+    const isAbandoned =
+      thenVerb === 'promote' &&
+      isColocation({ strength, order }) &&
+      first.flatMap(primitivesOf).every((one) => one.copies.length === 0) &&
+      first.flatMap(primitivesOf).some((one) => isRefusal(this.#prevented.start.get(one)));
     const evicts =
-      strength !== 'precondition' && isActivation(thenVerb) && (goesAway || (thenVerb === 'start' && !isPostponed));
+      strength !== 'precondition' &&
+      isActivation(thenVerb) &&
+      (goesAway || isAbandoned || (thenVerb === 'start' && !isPostponed));
     for (const instance of then.flatMap(primitivesOf))
       if (
         thenVerb !== 'start' ||
