@@ -6,8 +6,8 @@ import type { Situation } from './compare.ts';
 
 export function experimentSituations(seed: number, engine: Engine): readonly Situation[] {
   const situations: Situation[] = [];
-  tryExperiment(engine, generateExperiment(seed), ({ scenario }) =>
-    situations.push({ cib: scenario.cib, now: scenario.now }),
-  );
+  tryExperiment(engine, generateExperiment(seed), {
+    onPlan: ({ scenario }) => situations.push({ cib: scenario.cib, now: scenario.now }),
+  });
   return situations;
 }

@@ -31,9 +31,8 @@ export function generateExperiment(seed: number): Experiment {
     services.push(generateService(dice, services.length, nodes.length));
   const constraints: Constraint[] = [];
   for (const [index, service] of services.entries()) {
-    for (const [kind, text, ...relations] of proposeConstraints(dice, service, services.slice(0, index), nodes)) {
-      const id = `c${constraints.length}`;
-      const candidate = { id, text: `${kind} ${id} ${text}`, relations };
+    for (const proposal of proposeConstraints(dice, service, services.slice(0, index), nodes)) {
+      const candidate = constraintOf(`c${constraints.length}`, proposal);
       if (!hasOrderCycle([...constraints, candidate], services)) constraints.push(candidate);
     }
   }
@@ -49,6 +48,37 @@ export function generateExperiment(seed: number): Experiment {
     promotionScores: dice.chance(0.6) ? nodes.map(() => 1000) : nodes.map(() => dice.pick([5, 10, 1000, 10_000])),
     primaryBonus: dice.pick([0, 1, 1, 50]),
     events: dice.chance(0.1) ? [...events, { type: 'quorum loss' }] : events,
+  };
+}
+
+/** The configuration of the same seed, with health checks, maintenance, moves and the passage of time. */
+export function generateTimedExperiment(seed: number): Experiment {
+  const basic = generateExperiment(seed);
+  const { services, nodes } = basic;
+  const dice = diceFrom(~seed);
+  const events = Array.from({ length: EVENTS }, (): readonly Event[] => {
+    const [service, node] = [dice.pick(services), dice.pick(nodes)];
+    const failure = { service, member: dice.pick(service.members), copy: dice.below(4) };
+    const other = generateEvent(dice, services, nodes);
+    return dice.pick<readonly Event[]>([
+      // The health check of a group belongs to its last member.
+      [
+        { type: 'sick', ...failure, member: service.members.at(-1) ?? '', isEverywhere: dice.chance(0.6) },
+        { type: 'wait' },
+      ],
+      [{ type: 'broken', ...failure, isEverywhere: true }, { type: 'wait' }],
+      [{ type: 'maintenance', service }, other],
+      [{ type: 'move', service, node }],
+      [other],
+      [other],
+      [dice.pick<Event>([{ type: 'wait' }, { type: 'end maintenance' }, { type: 'faults end' }])],
+    ]);
+  }).flat();
+  return {
+    ...basic,
+    isSelfHealing: dice.chance(0.75),
+    hasHealthChecks: true,
+    events: [...events, { type: 'faults end' }],
   };
 }
 
@@ -69,7 +99,13 @@ function generateService(dice: Dice, index: number, nodeCount: number): Service 
   };
 }
 
-type Proposal = readonly [kind: Relation['kind'], text: string, ...relations: readonly Relation[]];
+export type Proposal = readonly [kind: Relation['kind'], text: string, ...relations: readonly Relation[]];
+
+export const constraintOf = (id: string, [kind, text, ...relations]: Proposal): Constraint => ({
+  id,
+  text: `${kind} ${id} ${text}`,
+  relations,
+});
 
 const withRole = ({ id }: Service, role: Role): string => (role === undefined ? id : `${id}:${role}`);
 
@@ -82,7 +118,7 @@ export function location(service: Service, role: Role, node: string, score: numb
   ];
 }
 
-const together = (
+export const together = (
   dependent: Service,
   primary: Service,
   score: number,
@@ -97,7 +133,7 @@ const together = (
   score,
 });
 
-const ordered = (
+export const ordered = (
   first: Service,
   firstVerb: Verb,
   later: Service,
@@ -114,13 +150,13 @@ const ordered = (
   ...more,
 });
 
-const colocation = (one: Colocation): Proposal => [
+export const colocation = (one: Colocation): Proposal => [
   'colocation',
   `${scoreText(one.score)}: ${withRole(one.dependent, one.dependentRole)} ${withRole(one.primary, one.primaryRole)}`,
   one,
 ];
 
-const order = (one: Order): Proposal => [
+export const order = (one: Order): Proposal => [
   'order',
   `${one.isMandatory ? 'Mandatory' : 'Optional'}: ${one.first.id}:${one.firstVerb} ${one.later.id}:${one.laterVerb}${one.isSymmetric ? '' : ' symmetrical=false'}`,
   one,

@@ -2,20 +2,18 @@
 import type { Decision, TransitionAction } from '@systole/pe';
 import { explainResource } from '../../packages/diagnostics/src/decision/explain.ts';
 import type { PaperCluster } from './cluster.ts';
+import { heldBackIn, stuckIn } from './exemptions.ts';
 import {
   bothDirections,
-  type Event,
-  isActivation,
   isPerNode,
-  type Order,
+  memberOf,
   type Relation,
   type Service,
   servicesIn,
-  type Experiment,
   type Verb,
   type World,
 } from './model.ts';
-import { betterWorld, holds, isDown, isRequirement, nodesOf, roleAfter } from './reference.ts';
+import { betterWorld, holds, isDown, isRequirement, nodesOf, pinnedIn, roleAfter } from './reference.ts';
 
 export type Violation = readonly [law: string, details: string];
 
@@ -30,7 +28,7 @@ export const describeWorld = (world: World): string =>
 export const describeAction = ({ operation, resource = '', node = '' }: TransitionAction): string =>
   `${operation} ${resource}@${node}`;
 
-const isOf = ({ members }: Service, { resource = '' }: TransitionAction): boolean => members.includes(resource);
+export const isOf = ({ members }: Service, { resource = '' }: TransitionAction): boolean => members.includes(resource);
 
 /** A live migration begins like a stop and a start. The stop has finished with its cleanup, and the start on arrival. */
 const beginnings = (verb: Verb): readonly string[] =>
@@ -74,97 +72,73 @@ export function* prerequisitesRun(action: TransitionAction, cluster: PaperCluste
   }
 }
 
-/** "Start A, then stop B" keeps B where it is while A cannot start, whatever else the configuration asks for. */
-const holdsBack = (world: World, one: Relation): one is Order =>
-  one.kind === 'order' &&
-  one.isMandatory &&
-  isActivation(one.firstVerb) &&
-  !isActivation(one.laterVerb) &&
-  nodesOf(world, one.first, roleAfter(one.firstVerb), 'whole').length < (isPerNode(one) ? Infinity : 1);
-
-export const isHeldBack = (cluster: PaperCluster): boolean =>
-  cluster.relations.some((one) => holdsBack(cluster.world, one));
-
 export function* constraintsHold(cluster: PaperCluster): Iterable<Violation> {
   const { world, availableNodes, stopped } = cluster;
+  const stuck = stuckIn(cluster);
   for (const { id, relations } of cluster.constraints)
-    for (const relation of relations) if (!holds(world, relation)) yield [`${relation.kind} violated`, id];
+    for (const relation of relations)
+      if (!holds(world, relation) && !servicesIn(relation).some((one) => stuck.has(one)))
+        yield [`${relation.kind} violated`, id];
   for (const [service, copies] of world) {
-    const limit = stopped.has(service) ? 0 : service.max;
+    const limit = stopped.has(service) && !stuck.has(service) ? 0 : service.max;
     if (copies.length > limit || copies.filter(({ isPromoted }) => isPromoted).length > 1)
       yield ['too many copies', service.id];
-    if (copies.some(({ node }) => !availableNodes.includes(node))) yield ['node unavailable', service.id];
+    if (!stuck.has(service) && copies.some(({ node }) => !availableNodes.includes(node)))
+      yield ['node unavailable', service.id];
+  }
+}
+
+/** The services that are down, each with a world in which it would run if only these failures ruled out nodes. */
+function* couldRun(cluster: PaperCluster, failed: ReadonlySet<string>): Iterable<readonly [Service, World]> {
+  const { world, relations, availableNodes, stopped, inMaintenance, hasQuorum } = cluster;
+  const held = heldBackIn(cluster);
+  // What cannot be stopped is as immovable as what is in maintenance.
+  const circumstances = { relations, availableNodes, stopped, failed, inMaintenance: inMaintenance.union(held) };
+  for (const service of world.keys()) {
+    const better = hasQuorum && isDown(world, service) ? betterWorld(world, service, circumstances) : undefined;
+    if (better !== undefined && !circumstances.inMaintenance.has(service)) yield [service, better];
   }
 }
 
 export function* everythingRuns(cluster: PaperCluster): Iterable<Violation> {
-  const { world } = cluster;
-  for (const service of world.keys()) {
-    const better = cluster.hasQuorum && isDown(world, service) ? betterWorld(world, service, cluster) : undefined;
-    if (better !== undefined) yield ['down, but could run', `${service.id}: ${describeWorld(better)}`];
+  for (const [{ id }, better] of couldRun(cluster, cluster.failed))
+    yield ['down, but could run', `${id}: ${describeWorld(better)}`];
+}
+
+/** With self-healing, no failure keeps a service down after its cause has ended. */
+export function* everythingRecovers(cluster: PaperCluster): Iterable<Violation> {
+  for (const [{ id }, better] of couldRun(cluster, new Set()))
+    yield ['never recovers', `${id}: ${describeWorld(better)}`];
+}
+
+/** With self-healing, a service that has no constraints keeps running if it is only unhealthy, and is otherwise retried. */
+export function* retriesContinue(done: readonly TransitionAction[], cluster: PaperCluster): Iterable<Violation> {
+  const { world, relations, faults } = cluster;
+  for (const [service] of couldRun(cluster, new Set())) {
+    const dependsOnOthers = relations.some((one) => one.kind !== 'location' && servicesIn(one).includes(service));
+    if (world.get(service)?.length !== 0 || dependsOnOthers) continue;
+    if (!faults.entries().some(([key, fault]) => fault === 'broken' && service.members.includes(memberOf(key))))
+      yield ['last copy stopped', service.id];
+    else if (!done.some((one) => isOf(service, one) && one.operation === 'start')) yield ['never retried', service.id];
   }
 }
 
-/** The services that an event affects directly. */
-function affectedBy(event: Event, before: World, after: World): readonly Service[] {
-  const services = [...before.keys()];
-  if (event.type === 'quorum loss' || event.type === 'return') return services;
-  if (event.type === 'start')
-    return services.filter((one) => before.get(one)?.length === 0 && after.get(one)?.length !== 0);
-  if ('service' in event) return [event.service];
-  return services.filter((one) => one.kind !== 'single' || nodesOf(before, one, undefined, 'any').includes(event.node));
-}
-
-/**
- * A healthy resource is interrupted only if a chain of constraints leads from the event to it, or if it has no
- * stickiness. It restarts where it is only if it has failed, or if an order or its group says so.
- */
-export function* interruptionsHaveReasons(
-  experiment: Experiment,
-  event: Event,
-  before: World,
-  done: readonly TransitionAction[],
-  cluster: PaperCluster,
-): Iterable<Violation> {
-  const { relations, world } = cluster;
-  const reached = new Set(affectedBy(event, before, world));
-  for (const service of reached) {
-    for (const one of relations) {
-      if (one.kind === 'colocation' && servicesIn(one).includes(service))
-        for (const other of servicesIn(one)) reached.add(other);
-      if (isRequirement(one) && one.first === service) reached.add(one.later);
-    }
-  }
-  const changes = done.filter(({ operation }) =>
-    ['start', 'stop', 'promote', 'demote', 'migrate_to'].includes(operation),
-  );
-  const hasChanged = (service: Service): boolean => changes.some((one) => isOf(service, one));
-  for (const [service, copies] of before) {
-    const interruptions = changes.filter(
-      (one) =>
-        isOf(service, one) &&
-        !['start', 'promote'].includes(one.operation) &&
-        copies.some(({ node }) => node === one.node),
-    );
-    const [first] = interruptions;
-    if (first === undefined) continue;
-    if (!reached.has(service) && experiment.stickiness > 0)
-      yield ['unrelated service interrupted', describeAction(first)];
-    const isUnmoved =
-      describeWorld(new Map([[service, copies]])) === describeWorld(new Map([[service, world.get(service) ?? []]]));
-    const hasReason =
-      ('service' in event && event.service === service) ||
-      done.some((one) => one.operation === 'start' && cluster.failed.has(`${one.resource}@${one.node}`)) ||
-      relations.some(
-        (one) =>
-          (isRequirement(one) && one.isSymmetric && one.later === service && hasChanged(one.first)) ||
-          (one.kind === 'colocation' &&
-            !Number.isFinite(one.score) &&
-            one.dependent === service &&
-            hasChanged(one.primary)),
-      );
-    if (isUnmoved && !hasReason) yield ['needless restart', describeAction(first)];
-  }
+/** A move succeeds if nothing else has a say in where the service runs. */
+export function* moveIsObeyed(service: Service, node: string, cluster: PaperCluster): Iterable<Violation> {
+  const { world, relations, failed } = cluster;
+  const own = relations.filter((one) => servicesIn(one).includes(service));
+  const hasRival =
+    own.filter((one) =>
+      one.kind === 'location'
+        ? !Number.isFinite(one.score)
+        : one.kind === 'colocation' || !one.isSymmetric || isPerNode(one) || !isRequirement(one),
+    ).length > 1;
+  const hasFailed = service.members.some((member) => failed.has(`${member}@${node}`));
+  if (hasRival || hasFailed || isDown(world, service) || pinnedIn(world, cluster).has(service)) return;
+  if (stuckIn(cluster).has(service) || service.max < (service.kind === 'single' ? 1 : cluster.availableNodes.length))
+    return;
+  if (!nodesOf(world, service, service.kind === 'promotable' ? 'Promoted' : undefined, 'whole').includes(node))
+    yield ['move ignored', `${service.id} is not on ${node}`];
 }
 
 /** Whatever is down has an explanation, and each cause that it names exists. */
@@ -179,7 +153,9 @@ export function* explanationsAreTrue(decision: Decision, cluster: PaperCluster):
         yield complain('explanation promises a promotion');
       if (/quorum/u.test(text) && cluster.hasQuorum) yield complain('explanation blames quorum');
       if (/target-role/u.test(text) && !cluster.stopped.has(service)) yield complain('explanation blames target-role');
-      if (/a colocation constraint|although|unmanaged/u.test(sentence)) yield complain('explanation names no cause');
+      if (/unmanaged|maintenance/u.test(sentence) && cluster.inMaintenance.size === 0)
+        yield complain('explanation blames maintenance');
+      if (/a colocation constraint|although/u.test(sentence)) yield complain('explanation names no cause');
       for (const [, kind, id] of sentence.matchAll(/\b(colocation|location)(?: constraint)? ((?:c|ban)\d+)/gu)) {
         const named = constraints.find((one) => one.id === id)?.relations ?? [];
         if (!named.some((one) => one.kind === kind && servicesIn(one).includes(service)))
@@ -189,7 +165,8 @@ export function* explanationsAreTrue(decision: Decision, cluster: PaperCluster):
         const other = [...world.keys()].find((one) => one.id === id || one.members.includes(id ?? ''));
         if (
           other !== undefined &&
-          !isHeldBack(cluster) &&
+          !stuckIn(cluster).has(other) &&
+          !stuckIn(cluster).has(service) &&
           nodesOf(world, other, participle === 'promoted' ? 'Promoted' : undefined, 'whole').length > 0
         )
           yield complain('explanation blames a running service');

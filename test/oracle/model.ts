@@ -54,11 +54,24 @@ export interface Constraint {
 
 export type Event =
   | { readonly type: 'power cut' | 'standby' | 'return'; readonly node: string }
-  | { readonly type: 'stop' | 'start' | 'cleanup'; readonly service: Service }
-  /** After a `crash`, the primitive can start again. If it is `broken`, it cannot on that node. */
-  | { readonly type: 'crash' | 'broken'; readonly service: Service; readonly member: string; readonly copy: number }
-  | { readonly type: 'ban'; readonly service: Service; readonly node: string }
-  | { readonly type: 'quorum loss' };
+  | { readonly type: 'stop' | 'start' | 'cleanup' | 'maintenance'; readonly service: Service }
+  | Failure
+  | { readonly type: 'ban' | 'move'; readonly service: Service; readonly node: string }
+  | { readonly type: 'quorum loss' | 'end maintenance' }
+  /** The clock advances by more than the longest delay between retries. */
+  | { readonly type: 'wait' }
+  /** Every fault ends without a cleanup, and the clock advances until self-healing has had time to recover. */
+  | { readonly type: 'faults end' };
+
+/** After a `crash`, the primitive can start again. If it is `broken`, it cannot. If it is `sick`, only its health check fails. */
+export interface Failure {
+  readonly type: 'crash' | 'broken' | 'sick';
+  readonly service: Service;
+  readonly member: string;
+  readonly copy: number;
+  /** By default, the fault is on the node of one copy. */
+  readonly isEverywhere?: boolean;
+}
 
 export interface Experiment {
   readonly nodes: readonly string[];
@@ -67,11 +80,42 @@ export interface Experiment {
   readonly stickiness: number;
   readonly hasThreshold: boolean;
   readonly isSelfHealing: boolean;
+  readonly hasHealthChecks?: boolean;
   readonly quorumPolicy: 'stop' | 'demote';
   /** The promotion score that agents publish on each node, and what they add while they are promoted. */
   readonly promotionScores: readonly number[];
   readonly primaryBonus: number;
   readonly events: readonly Event[];
+}
+
+/** A single primitive, unless `more` says otherwise. */
+export const serviceOf = (id: string, more: Partial<Service> = {}): Service => ({
+  id,
+  kind: 'single',
+  members: [(more.kind ?? 'single') === 'single' ? id : `${id}a`],
+  max: 1,
+  isInterleaved: false,
+  isCritical: true,
+  migrates: false,
+  priority: 0,
+  ...more,
+});
+
+export function experimentOf(nodeCount: number, services: readonly Service[], more: Partial<Experiment>): Experiment {
+  const nodes = Array.from({ length: nodeCount }, (_, index) => `n${index + 1}`);
+  return {
+    nodes,
+    services,
+    constraints: [],
+    stickiness: 0,
+    hasThreshold: false,
+    isSelfHealing: false,
+    quorumPolicy: 'stop',
+    promotionScores: nodes.map(() => 1000),
+    primaryBonus: 0,
+    events: [],
+    ...more,
+  };
 }
 
 /** How much of a service runs on one node: its first `members`, perhaps promoted. */
@@ -84,6 +128,9 @@ export interface Copy {
 export type World = ReadonlyMap<Service, readonly Copy[]>;
 
 export const isActivation = (verb: Verb): boolean => verb === 'start' || verb === 'promote';
+
+/** `key` is `MEMBER@NODE`. */
+export const memberOf = (key: string): string => key.slice(0, key.indexOf('@'));
 
 const opposite = { start: 'stop', stop: 'start', promote: 'demote', demote: 'promote' } as const;
 
@@ -106,11 +153,23 @@ export function bothDirections(order: Order): readonly Order[] {
 export const isPerNode = ({ first, later }: Order): boolean =>
   first.kind !== 'single' && later.kind !== 'single' && later.isInterleaved;
 
-function statementsOf(service: Service, isStopped: boolean): readonly string[] {
+/** What the operator has set on services. */
+export interface Settings {
+  readonly stopped: ReadonlySet<Service>;
+  readonly inMaintenance: ReadonlySet<Service>;
+}
+
+function statementsOf(
+  service: Service,
+  experiment: Experiment,
+  { stopped, inMaintenance }: Settings,
+): readonly string[] {
   const { id, kind, members, max, isInterleaved, isCritical, migrates, priority } = service;
   const meta = [
-    `critical=${isCritical} target-role=${isStopped ? 'Stopped' : 'Started'}`,
+    `critical=${isCritical} target-role=${stopped.has(service) ? 'Stopped' : 'Started'}`,
     ...(priority > 0 ? [`priority=${priority}`] : []),
+    ...(inMaintenance.has(service) ? ['maintenance=true'] : []),
+    ...(experiment.hasHealthChecks === true ? ['health-check=tcp://localhost:80'] : []),
     ...(migrates ? ['allow-migrate=true'] : []),
   ].join(' ');
   const monitors = `op monitor interval=10s${kind === 'promotable' ? ' op monitor interval=9s role=Promoted' : ''}`;
@@ -124,11 +183,7 @@ function statementsOf(service: Service, isStopped: boolean): readonly string[] {
 }
 
 /** The configuration in the shell's language. */
-export const scriptOf = (
-  experiment: Experiment,
-  constraints: readonly Constraint[],
-  stopped: ReadonlySet<Service>,
-): string =>
+export const scriptOf = (experiment: Experiment, constraints: readonly Constraint[], settings: Settings): string =>
   [
     `property no-quorum-policy=${experiment.quorumPolicy}`,
     [
@@ -137,6 +192,6 @@ export const scriptOf = (
       ...(experiment.isSelfHealing ? ['self-healing=true'] : []),
     ].join(' '),
     'primitive power stonith:fence_test meta target-role=Stopped',
-    ...experiment.services.flatMap((service) => statementsOf(service, stopped.has(service))),
+    ...experiment.services.flatMap((service) => statementsOf(service, experiment, settings)),
     ...constraints.map(({ text }) => text),
   ].join('\n');

@@ -18,6 +18,7 @@ export interface Circumstances {
   readonly relations: readonly Relation[];
   readonly availableNodes: readonly string[];
   readonly stopped: ReadonlySet<Service>;
+  readonly inMaintenance: ReadonlySet<Service>;
   /** `MEMBER@NODE` for the failures that rule out a node. */
   readonly failed: ReadonlySet<string>;
 }
@@ -120,19 +121,37 @@ function movableFor(
   return movable;
 }
 
+/** The services in maintenance, and the running services on which they rely, directly or not. */
+export function pinnedIn(world: World, { relations, inMaintenance }: Circumstances): ReadonlySet<Service> {
+  const pinned = new Set(inMaintenance);
+  for (const service of pinned) {
+    for (const one of relations) {
+      if (one.kind === 'colocation' && one.score === Infinity && one.dependent === service) {
+        if (nodesOf(world, service, one.dependentRole, 'any').length > 0) pinned.add(one.primary);
+      } else if (isRequirement(one) && one.isSymmetric && one.later === service) {
+        if (nodesOf(world, service, roleAfter(one.laterVerb), 'any').length > 0) pinned.add(one.first);
+      }
+    }
+  }
+  return pinned;
+}
+
 /** A world in which something more of `service` runs, everything else still runs, and nothing is displaced. */
 export function betterWorld(world: World, service: Service, circumstances: Circumstances): World | undefined {
   const { relations } = circumstances;
   const missing = supplyOf(service, world.get(service)).indexOf(0);
   const movable = movableFor(service, relations, missing === service.members.length);
   const services = [...world.keys()];
+  const pinned = pinnedIn(world, circumstances);
   const choicesOf = (one: Service, partial: World): readonly (readonly Copy[])[] => {
     const now = world.get(one) ?? [];
     // Primaries are defined before their dependents, so they have chosen.
     const unchanged = new Map([...partial, [one, now]]);
     const mustFollow = requiredColocations(relations).some((link) => link.dependent === one && !holds(unchanged, link));
-    if (!movable.has(one) && !mustFollow) return [now];
-    const mustStay = one === service && !one.isCritical && one.members.length > 1;
+    if ((!movable.has(one) && !mustFollow) || circumstances.inMaintenance.has(one)) return [now];
+    // The running members of a group that is not critical do not move for the others.
+    const isPartial = one === service || now.some(({ members }) => members < one.members.length);
+    const mustStay = pinned.has(one) || (isPartial && !one.isCritical && one.members.length > 1);
     const kept = now.filter(({ isPromoted }) => mustStay || (isPromoted && movable.get(one) === false));
     const needed = supplyOf(one, now).map((count, index) => (one === service && index === missing ? 1 : count));
     return statesOf(one, world, circumstances)

@@ -1,23 +1,35 @@
 /** Follows each event of an experiment to its fixed point, applies the laws, and reduces an experiment that violates one. */
-import type { TransitionAction } from '@systole/pe';
+import type { Decision, TransitionAction } from '@systole/pe';
 import { currentEngine, type Engine } from '../support/released-engine.ts';
 import { PaperCluster } from './cluster.ts';
+import type { Crowd } from './crowd.ts';
+import { stuckIn } from './exemptions.ts';
+import { interruptionsHaveReasons, maintenanceIsRespected, type Reaction, troubledIn } from './interruptions.ts';
 import {
   constraintsHold,
   describeAction,
   describeWorld,
+  everythingRecovers,
   everythingRuns,
   explanationsAreTrue,
-  interruptionsHaveReasons,
-  isHeldBack,
+  moveIsObeyed,
   ordersHold,
   prerequisitesRun,
+  retriesContinue,
   type Violation,
 } from './laws.ts';
 import { type Event, servicesIn, type Experiment } from './model.ts';
+import { type Observer, settle, wait } from './settle.ts';
 
-/** Each failed start, and each promotion score that an agent publishes, costs a transition. */
-const TRANSITIONS_MAX = 16;
+/** A retry is due within a minute. One that interrupts others waits five minutes, and a group may need two of them. */
+const WAIT_SECONDS: Partial<Record<Event['type'], number>> = { wait: 70, 'faults end': 1000 };
+
+export interface TrialOptions {
+  /** Sees the cluster at each decision. */
+  readonly onPlan?: (cluster: PaperCluster) => void;
+  /** Repeats each decision among these unrelated resources. */
+  readonly crowd?: Crowd | undefined;
+}
 
 export interface Trial {
   /** The number of fixed points that were checked. */
@@ -31,56 +43,77 @@ const describeEvent = (event: Event): string =>
     event.type,
     'member' in event ? event.member : 'service' in event ? event.service.id : [],
     'node' in event ? event.node : [],
+    'isEverywhere' in event && event.isEverywhere ? 'everywhere' : [],
   ]
     .flat()
     .join(' ');
 
-/** Ends with the first event that violates a law. `onPlan` sees the cluster before each decision. */
-export function tryExperiment(engine: Engine, experiment: Experiment, onPlan?: (cluster: PaperCluster) => void): Trial {
+/** Ends with the first event that violates a law. */
+export function tryExperiment(engine: Engine, experiment: Experiment, { onPlan, crowd }: TrialOptions = {}): Trial {
   const cluster = new PaperCluster(engine, experiment);
   const scores = `promotion scores ${experiment.promotionScores.join(' ')}, and ${experiment.primaryBonus} more for a primary`;
   const transcript = [cluster.script, scores];
   const violations: Violation[] = [];
   let situations = 0;
   for (const event of [undefined, ...experiment.events]) {
-    const before = cluster.world;
-    const wasHeldBack = isHeldBack(cluster);
+    const [before, stuck, troubled] = [cluster.world, stuckIn(cluster), troubledIn(cluster)];
     if (event !== undefined && !cluster.apply(event)) continue;
-    transcript.push(`== ${event === undefined ? 'cold start' : describeEvent(event)}`);
-    const done: TransitionAction[] = [];
-    for (let round = 1; ; round++) {
-      onPlan?.(cluster);
-      const decision = cluster.scenario.decide();
-      const actions = PaperCluster.sequenceOf(decision);
-      if (actions.length === 0) {
-        // This checkout's explanations do not fit the decisions of another release.
-        if (engine === currentEngine) violations.push(...explanationsAreTrue(decision, cluster));
-        break;
-      }
-      if (round > TRANSITIONS_MAX) {
-        violations.push(['never settles', actions.map(describeAction).join(', ')]);
-        break;
-      }
-      violations.push(...ordersHold(decision, cluster.relations));
-      const from = done.length;
-      for (const action of actions) {
+    const transitions: TransitionAction[][] = [];
+    const observer: Observer = {
+      planned: (decision) => {
+        onPlan?.(cluster);
+        transitions.push([]);
+        violations.push(
+          ...ordersHold(decision, cluster.relations),
+          ...(crowd?.changesNothing(cluster, experiment, decision) ?? []),
+        );
+      },
+      executing: (action) => {
         violations.push(...prerequisitesRun(action, cluster));
-        done.push(action);
-        if (!cluster.execute(action)) break;
-      }
-      const shown = done.slice(from).filter(({ operation }) => operation !== 'monitor' && operation !== 'cancel');
-      if (shown.length > 0) transcript.push(`   ${shown.map(describeAction).join(', ')}`);
-    }
-    transcript.push(`   ${describeWorld(cluster.world)}`);
+        transitions.at(-1)?.push(action);
+      },
+    };
+    const seconds = event && WAIT_SECONDS[event.type];
+    const last = seconds === undefined ? settle(cluster, observer) : wait(cluster, seconds, observer);
+    transcript.push(
+      `== ${event === undefined ? 'cold start' : describeEvent(event)}`,
+      ...transitions.flatMap(describeTransition),
+      `   ${describeWorld(cluster.world)}`,
+    );
     situations++;
-    if (violations.length === 0 && !isHeldBack(cluster)) {
-      violations.push(...constraintsHold(cluster), ...everythingRuns(cluster));
-      if (event !== undefined && !wasHeldBack)
-        violations.push(...interruptionsHaveReasons(experiment, event, before, done, cluster));
+    violations.push(...hasSettled(last));
+    // This checkout's explanations do not fit the decisions of another release.
+    if (violations.length === 0 && engine === currentEngine) violations.push(...explanationsAreTrue(last, cluster));
+    if (violations.length === 0) violations.push(...constraintsHold(cluster), ...everythingRuns(cluster));
+    if (violations.length === 0 && event !== undefined) {
+      const both = { stuck: stuck.union(stuckIn(cluster)), troubled: troubled.union(troubledIn(cluster)) };
+      violations.push(...reactionIsRight({ experiment, event, before, done: transitions.flat(), ...both }, cluster));
     }
     if (violations.length > 0) break;
+    if (event?.type === 'move') cluster.finishMove(event.service);
   }
   return { situations, violations, transcript };
+}
+
+function describeTransition(actions: readonly TransitionAction[]): readonly string[] {
+  const shown = actions.filter(({ operation }) => operation !== 'monitor' && operation !== 'cancel');
+  return shown.length === 0 ? [] : [`   ${shown.map(describeAction).join(', ')}`];
+}
+
+function* hasSettled(last: Decision): Iterable<Violation> {
+  const actions = PaperCluster.sequenceOf(last);
+  if (actions.length > 0) yield ['never settles', actions.map(describeAction).join(', ')];
+}
+
+function* reactionIsRight(reaction: Reaction, cluster: PaperCluster): Iterable<Violation> {
+  const { experiment, event, done } = reaction;
+  yield* interruptionsHaveReasons(reaction, cluster);
+  yield* maintenanceIsRespected(reaction, cluster);
+  // Infinite stickiness ties with the score of a move.
+  if (event.type === 'move' && experiment.stickiness < Infinity)
+    yield* moveIsObeyed(event.service, event.node, cluster);
+  if (event.type === 'wait' && experiment.isSelfHealing) yield* retriesContinue(done, cluster);
+  if (event.type === 'faults end' && experiment.isSelfHealing) yield* everythingRecovers(cluster);
 }
 
 function* smallerExperiments(experiment: Experiment): Iterable<Experiment> {
@@ -100,10 +133,15 @@ function* smallerExperiments(experiment: Experiment): Iterable<Experiment> {
 }
 
 /** The transcript of the smallest experiment found that still violates the law. */
-export function reducedExample(engine: Engine, experiment: Experiment, law: string): string {
+export function reducedExample(
+  engine: Engine,
+  experiment: Experiment,
+  law: string,
+  options: TrialOptions = {},
+): string {
   for (const smaller of smallerExperiments(experiment))
-    if (tryExperiment(engine, smaller).violations.some(([name]) => name === law))
-      return reducedExample(engine, smaller, law);
-  const { transcript, violations } = tryExperiment(engine, experiment);
+    if (tryExperiment(engine, smaller, options).violations.some(([name]) => name === law))
+      return reducedExample(engine, smaller, law, options);
+  const { transcript, violations } = tryExperiment(engine, experiment, options);
   return [...transcript, `!! ${violations.find(([name]) => name === law)?.join(': ')}`].join('\n');
 }
