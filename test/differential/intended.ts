@@ -1,5 +1,7 @@
 /** The intended differences from the latest release. `packages/pe/DIFFERENCES.md` describes them under the same names. */
-import { type Decision, lacksFencing } from '@systole/pe';
+import { INFINITY } from '@systole/cib';
+import { type Decision, lacksFencing, primitivesOf } from '@systole/pe';
+import { goalKey, plannedNode, supplyOf } from '../../packages/pe/src/repair/supply.ts';
 import type { Difference } from './compare.ts';
 
 interface Comparison extends Difference {
@@ -21,16 +23,55 @@ const hasNewStateless: Test = ({ before, after }) =>
       Reflect.get(before.clusterState.instanceById.get(id) ?? {}, 'isStateless') === false,
   );
 
+const avoidsRole = ({ constraints }: Decision, role: 'Promoted' | 'Unpromoted'): boolean =>
+  constraints.colocations.some(({ score, primaryRole }) => score <= -INFINITY && primaryRole === role);
+
+/** The goals that only the first decision meets. */
+const metOnlyBy = (one: Decision, other: Decision): readonly string[] =>
+  [...supplyOf(one.plan).keys()].filter((key) => !supplyOf(other.plan).has(key));
+
+/** The promoted roles that must run with a resource that is stopped, and stays so. */
+const abandonedIn = ({ constraints, plan }: Decision): readonly string[] =>
+  constraints.colocations
+    .filter(({ score, dependentRole }) => score >= INFINITY && dependentRole === 'Promoted')
+    .filter(({ primary }) => primitivesOf(primary).every((one) => plannedNode(plan, one) === undefined))
+    .flatMap(({ dependent }) => primitivesOf(dependent).map((one) => goalKey(one, true)));
+
+/** The instances that a decision newly promotes, each with its node. */
+const promotedBy = ({ placement }: Decision) =>
+  placement.places.flatMap((place) =>
+    place?.nextRole === 'Promoted' && place.node !== undefined && place.instance.role !== 'Promoted'
+      ? [{ instance: place.instance, node: place.node }]
+      : [],
+  );
+
+const promotesWithoutScore = (decision: Decision): boolean =>
+  decision.constraints.colocations.some(({ dependentRole }) => dependentRole !== undefined) &&
+  promotedBy(decision).some(
+    ({ instance, node }) => node.attributes.get(`master-${instance.configId}`)?.startsWith('-') !== false,
+  );
+
 /** Only these changes may interrupt an idle cluster. */
 const corrections: Readonly<Record<string, Test>> = {
   'More resources are managed without a fence device': (one) =>
     lacksFencing(one.after.clusterState.options) && hasNewStateless(one),
+  'A resource avoids only replicas that can run': ({ before, after }) =>
+    avoidsRole(after, 'Unpromoted') && metOnlyBy(after, before).length > 0,
+  'An instance runs without its promotion': ({ before, after }) =>
+    avoidsRole(after, 'Promoted') && metOnlyBy(after, before).length > 0,
+  'A colocated promotion ends with its primary': ({ before, after }) =>
+    metOnlyBy(before, after).some((key) => abandonedIn(after).includes(key)),
 };
 
 const others: Readonly<Record<string, Test>> = {
   'More resources are stateless': hasNewStateless,
   'Operations record that a resource is stateless': ({ aspect, details }) =>
     aspect === 'inputs' && details.every((line) => line.endsWith('meta.stateless=true')),
+  'A colocation does not replace a promotion score': ({ before }) => promotesWithoutScore(before),
+  'A primary is not displaced by a stopped service': ({ before, after }) =>
+    after.clusterState.primitives.some(
+      (one) => one.role === 'Promoted' && metOnlyBy(after, before).includes(goalKey(one, true)),
+    ),
 };
 
 export const intendedKinds = Object.keys({ ...corrections, ...others });
