@@ -165,7 +165,7 @@ async function refuseBrokenDevices(context: Context, configuration: Configuratio
   if (context.options.isForced) return;
   const { troubles: findings = [] } = await context.client.status();
   const broken = findings
-    .filter(({ code }) => code === 'node.watchdog')
+    .filter(({ code }) => code === 'node.watchdog' || code === 'node.watchdogMissing')
     .map(({ text, advice }) => `${text}; ${advice}`);
   for (const device of devicesIn(configuration)) {
     const { isOk, reason } = await context.client.queryDevice({ device, action: 'monitor' });
