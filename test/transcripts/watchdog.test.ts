@@ -38,6 +38,14 @@ describe('a shutdown that costs quorum', () => {
     expect([cluster.where('db'), cluster.where('web')]).toEqual([[], ['n1']]);
   });
 
+  test('counts a node that is still shutting down as gone', () => {
+    const cluster = started().configure('primitive proxy ocf:test:Service\nclone proxies proxy');
+    const durations: Readonly<Record<string, number>> = { db: 4000, proxy: 300 };
+    cluster.conduct = ({ action, subject }) => ({ durationMs: (action === 'stop' && durations[subject]) || 10 });
+    cluster.shutDown('n2').shutDown('n3').run(3000);
+    expect(['n1', 'n2', 'n3'].filter(cluster.isUp)).toHaveLength(3);
+  });
+
   test('ends gracefully when shutdown-escalation expires', () => {
     const cluster = withSlowStop(started(`${fencing} shutdown-escalation=1s`));
     cluster.shutDown('n2').shutDown('n3').run(2000);
