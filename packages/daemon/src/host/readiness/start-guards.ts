@@ -25,17 +25,28 @@ export const canGuard = (): boolean => existsSync(guardDirectory);
 /** `unknown` leaves the lock as it is, while the resource is being probed, started or stopped. */
 export type Presence = 'running' | 'stopped' | 'unknown';
 
+/**
+ * The locks to create and to remove. A unit that is not in `guarded` must not stay locked. `isStarted`: the driver has begun to
+ * start the unit, which the result of an earlier probe does not reflect.
+ */
+export const lockChanges = (
+  guarded: ReadonlyMap<string, Presence>,
+  locked: readonly string[],
+  isStarted: (unit: string) => boolean,
+): { readonly lock: readonly string[]; readonly unlock: readonly string[] } => ({
+  lock: [...guarded.keys()].filter(
+    (unit) => guarded.get(unit) === 'stopped' && !locked.includes(unit) && !isStarted(unit),
+  ),
+  unlock: locked.filter((unit) => (guarded.get(unit) ?? 'running') === 'running'),
+});
+
 /** Synchronous, so that the locks always follow the current CIB. They are in memory. */
 export function updateLocks(guarded: ReadonlyMap<string, Presence>): void {
   if (!canGuard()) return;
-  const locked = new Set(readdirSync(guardDirectory));
-  for (const unit of locked)
-    if ((guarded.get(unit) ?? 'running') === 'running') rmSync(join(guardDirectory, unit), { force: true });
-  for (const [unit, presence] of guarded) {
-    if (presence !== 'stopped' || locked.has(unit)) continue;
-    // The result of an earlier probe may arrive after a start has begun.
-    if (!existsSync(`/run/systemd/system/${unit}.d/50-systole.conf`)) writeFileSync(join(guardDirectory, unit), '');
-  }
+  const isStarted = (unit: string): boolean => existsSync(`/run/systemd/system/${unit}.d/50-systole.conf`);
+  const { lock, unlock } = lockChanges(guarded, readdirSync(guardDirectory), isStarted);
+  for (const unit of unlock) rmSync(join(guardDirectory, unit), { force: true });
+  for (const unit of lock) writeFileSync(join(guardDirectory, unit), '');
 }
 
 const failed = '?';
@@ -46,7 +57,9 @@ export class GuardDropIns {
 
   async update(units: readonly string[]): Promise<void> {
     const key = units.toSorted().join();
-    if (key === this.#applied || !canGuard()) return;
+    // `systemctl revert` deletes all drop-ins of a unit.
+    const isApplied = key === this.#applied && units.every((unit) => existsSync(guardDropInOf(unit)));
+    if (isApplied || !canGuard()) return;
     const isRetry = this.#applied === failed;
     this.#applied = failed;
     const present = (await Array.fromAsync(glob(guardDropInOf('*')))).map((path) => basename(dirname(path), '.d'));
