@@ -100,6 +100,19 @@ describe('permissions', () => {
     ]);
   });
 
+  test('to write a meta attribute apply to a group with that ID, and to no other', () => {
+    const stopGroup = (cib: Cib): Cib =>
+      configured(cib, {
+        resources: cib.configuration.resources.map((one) =>
+          one.id === 'g'
+            ? { ...one, meta: [{ id: 'g-m', pairs: [{ id: 'g-m-r', name: 'target-role', value: 'Stopped' }] }] }
+            : one,
+        ),
+      });
+    expect(change(when(write({ xpath: targetRole.xpath.replace('web', 'g') })), stopGroup)).toBeUndefined();
+    expect(change(when(write(targetRole)), stopGroup)).toBeDefined();
+  });
+
   test('to write a value also allow creating its attribute set', () => {
     const bare = withWeb(when(write(targetRole)), { meta: [] });
     expect(change(bare, stopped)).toBeUndefined();

@@ -75,7 +75,7 @@ function select(
   { xpath, reference, objectType, attribute }: AclPermission,
 ): readonly Output[] | undefined {
   if (xpath !== undefined) {
-    const selected = query(xpath);
+    const selected = query(forAnyResource(xpath));
     return selected.ok ? selected.value : undefined;
   }
   if (reference === undefined && objectType === undefined && attribute === undefined) return undefined;
@@ -85,6 +85,14 @@ function select(
       (reference === undefined || (attributes['id'] === reference && !mentions.has(name))) &&
       (attribute === undefined || attributes[attribute] !== undefined),
   );
+}
+
+/** `meta:ID` is stored as crmsh expands it, with the path of a primitive. Its ID may also be that of a group, clone or bundle. */
+function forAnyResource(xpath: string): string {
+  const rest = /^\/\/primitive(\[@id='[^']*'\]\/meta_attributes(?:\/nvpair\[@name='[^']*'\])?)$/.exec(xpath)?.[1];
+  return rest === undefined
+    ? xpath
+    : ['primitive', 'group', 'clone', 'bundle'].map((kind) => `//${kind}${rest}`).join(' | ');
 }
 
 const elementsIn = (element: Output): readonly Output[] => [element, ...(element.children ?? []).flatMap(elementsIn)];
