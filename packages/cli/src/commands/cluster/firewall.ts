@@ -25,8 +25,42 @@ interface Ruleset {
   }[];
 }
 
-const firewalld = (port: number): string =>
-  `firewall-cmd --permanent --add-port=${port}/udp --add-port=${port}/tcp && firewall-cmd --reload`;
+export const zoneOption = (zone?: string): string => (zone === undefined ? '' : sh` --zone=${zone}`);
+
+const firewalld = (port: number, zone?: string): string =>
+  `firewall-cmd --permanent${zoneOption(zone)} --add-port=${port}/udp --add-port=${port}/tcp && firewall-cmd --reload`;
+
+/** These accept everything, or contain only containers and guests. */
+const irrelevantZones = ['trusted', 'docker', 'libvirt'];
+
+/**
+ * One command for the default zone, and one for each other zone that could contain the cluster's network. `activeZones` is the
+ * output of `firewall-cmd --get-active-zones`.
+ */
+export function firewalldRules(
+  command: (zone?: string) => string,
+  defaultZone: string,
+  activeZones: string,
+): readonly string[] {
+  const others = [...activeZones.matchAll(/^(\S+).*((?:\n +.+)*)/gm)]
+    .map(([, zone = '', members = '']) => ({ zone, members: members.replaceAll(/\s+\w+:/g, '').trim() }))
+    .filter(({ zone }) => zone !== defaultZone && !irrelevantZones.includes(zone));
+  if (others.length === 0) return [command()];
+  return [
+    ...others.map(({ zone, members }) => `${command(zone)}   # if the cluster uses ${members.replaceAll(' ', ' or ')}`),
+    `${command()}   # otherwise`,
+  ];
+}
+
+/** The commands for this machine's zones; none unless firewalld is running. */
+export const localFirewalldRules = (command: (zone?: string) => string): readonly string[] =>
+  outputOf('firewall-cmd', '--state') === 'running'
+    ? firewalldRules(
+        command,
+        outputOf('firewall-cmd', '--get-default-zone'),
+        outputOf('firewall-cmd', '--get-active-zones'),
+      )
+    : [];
 
 const ufw = (port: number): string => `ufw allow ${port}`;
 
@@ -57,7 +91,8 @@ export function nftablesRules(json: string, port: number): readonly string[] {
 
 /** The commands for this machine's firewall; none if no firewall is found. */
 export function localFirewallRules(port: number): readonly string[] {
-  if (outputOf('firewall-cmd', '--state') === 'running') return [firewalld(port)];
+  const zoned = localFirewalldRules((zone) => firewalld(port, zone));
+  if (zoned.length > 0) return zoned;
   if (outputOf('ufw', 'status').startsWith('Status: active')) return [ufw(port)];
   return nftablesRules(outputOf('nft', '--json', 'list', 'ruleset'), port);
 }
@@ -69,7 +104,7 @@ export function firewallAdvice(place: string, port: number, rules: readonly stri
       ? rules
       : [
           `ufw:        ${ufw(port)}`,
-          `firewalld:  ${firewalld(port)}`,
+          `firewalld:  ${firewalld(port)}   # add --zone=ZONE unless the interface is in the default zone`,
           `nftables:   ${nftables(port, { family: 'inet', table: 'filter', name: 'input' })}`,
           'Also check the firewall or security group of the hypervisor or cloud.',
         ];

@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { existsSync } from 'node:fs';
+import { localFirewalldRules, zoneOption } from './firewall.ts';
 
 /** How long to listen for the cluster. Running nodes send a heartbeat every 50 ms, so this covers twenty of them. */
 const LISTEN_MS = 1000;
@@ -73,11 +74,12 @@ const names = ({ node, nodes }: NetworkPlan): readonly Promise<readonly string[]
   });
 
 function firewall({ port: number }: NetworkPlan): readonly string[] {
-  return outputOf('firewall-cmd', '--state') === 'running'
-    ? [
-        `firewalld is running; allow cluster traffic with: firewall-cmd --permanent --add-port=${number}/udp && firewall-cmd --permanent --add-protocol=igmp && firewall-cmd --reload`,
-      ]
-    : [];
+  const rules = localFirewalldRules((zone) => {
+    const permanently = `firewall-cmd --permanent${zoneOption(zone)}`;
+    return `${permanently} --add-port=${number}/udp && ${permanently} --add-protocol=igmp && firewall-cmd --reload`;
+  });
+  const separator = rules.length === 1 ? ' ' : '\n  ';
+  return rules.length === 0 ? [] : [['firewalld is running; allow cluster traffic with:', ...rules].join(separator)];
 }
 
 /** Checks that the UDP port is free and, when joining a multicast cluster, that its traffic arrives. */

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import type { StatusReport } from '@systole/api';
 import { expect, test } from 'vitest';
 import { Conversation } from '../../../src/commands/cluster/enrollment.ts';
-import { nftablesRules } from '../../../src/commands/cluster/firewall.ts';
+import { firewalldRules, nftablesRules } from '../../../src/commands/cluster/firewall.ts';
 import { readToken, tokenOf, writeToken } from '../../../src/commands/cluster/join-token.ts';
 import { addressCandidates } from '../../../src/commands/cluster/local-address.ts';
 import { checkArmed, watchdogTimeouts } from '../../../src/commands/cluster/watchdog-setup.ts';
@@ -81,4 +81,14 @@ test('a conversation ends at garbage, and when its connection breaks', async () 
   socket.destroy(new Error('reset'));
   expect(await conversation.receive()).toBeUndefined();
   expect(await new Conversation(socket, 60_000).receive()).toBeUndefined();
+});
+
+test("firewalld's rule is printed for each zone that may contain the cluster's network", () => {
+  const rules = (zones: string) => firewalldRules((zone = 'default') => `open ${zone}`, 'public', zones);
+  const usual = 'docker\n  interfaces: docker0\npublic (default)\n  interfaces: eth0';
+  expect(rules(usual)).toEqual(['open default']);
+  expect(rules(`internal\n  interfaces: eth1\n  sources: 10.0.0.0/24\n${usual}`)).toEqual([
+    'open internal   # if the cluster uses eth1 or 10.0.0.0/24',
+    'open default   # otherwise',
+  ]);
 });
