@@ -18,6 +18,7 @@ const samples: Readonly<Record<string, string>> = {
   number: '24',
   duration: '100s',
   path: '/srv/x',
+  pathWithSpaces: '/srv/my x',
   name: 'word',
   words: '/srv/x /srv/y',
 };

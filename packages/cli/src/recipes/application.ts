@@ -14,9 +14,9 @@ const ofCommand = (name: string, meaning: string, kind: NonNullable<Parameter['k
 export const programParameters: readonly Parameter[] = [
   { name: 'command', meaning: 'the program and its arguments', kind: 'words', isOptional: true },
   ofCommand('user', 'the user that runs the command', 'name'),
-  ofCommand('directory', "the command's working directory", 'path'),
+  ofCommand('directory', "the command's working directory", 'pathWithSpaces'),
   ofCommand('environment', "the command's variables, as NAME=VALUE …", 'words'),
-  ofCommand('environment_file', "a file with the command's variables", 'path'),
+  ofCommand('environment_file', "a file with the command's variables", 'pathWithSpaces'),
   ofCommand('forking', 'true if the command starts a daemon and exits', 'name'),
   ofCommand('kill_after', 'the seconds between SIGTERM and SIGKILL', 'number'),
   { name: 'unit', meaning: 'the systemd unit', isOptional: true },
@@ -96,7 +96,7 @@ export const compose: Recipe = {
     'The cluster replaces the restart policies. With url, it also stops a copy that was started on a standby.',
   parameters: [
     { name: 'id', meaning: 'name of the group', kind: 'id', fallback: 'stack' },
-    { name: 'directory', meaning: 'the directory of the Compose file', kind: 'path' },
+    { name: 'directory', meaning: 'the directory of the Compose file', kind: 'pathWithSpaces' },
     engine,
     ...supervisionParameters('directory'),
     ...optionalAddress,

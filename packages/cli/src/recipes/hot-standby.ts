@@ -13,7 +13,7 @@ export const hotStandby: Recipe = {
   parameters: [
     { name: 'id', meaning: 'name of the clone', kind: 'id', fallback: 'web' },
     ...programParameters,
-    { name: 'compose', meaning: 'the directory of a Compose project', kind: 'path', isOptional: true },
+    { name: 'compose', meaning: 'the directory of a Compose project', kind: 'pathWithSpaces', isOptional: true },
     { ...engine, requires: 'compose' },
     ...supervisionParameters('compose'),
     address,

@@ -49,6 +49,8 @@ const kinds = {
   number: [/^\d+$/, 'a number'],
   duration: [/^\d+(?:ms|s|m|min|h)?$/, 'a duration, such as 90s'],
   path: [/^\/\S*$/, 'an absolute path'],
+  /** Only for a value that is never part of a list or a command line without quotes. */
+  pathWithSpaces: [/^\/.*$/, 'an absolute path'],
   name: [/^\S+$/, 'a word without spaces'],
   words: [/^\S(?:.*\S)?$/, 'words separated by spaces'],
 } as const;
