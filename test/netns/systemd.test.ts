@@ -71,6 +71,11 @@ describe('with a real systemd', skipIf(reason), () => {
         '1 0 still running after the stop',
       ],
       'processes that are left': '0',
+      'a target: monitor after its job has finished, and after a server was stopped': [0, 1],
+      'queue: stop, workers': ['0 0', 0],
+      'unkilled: stop, workers': ['0 0', 0],
+      'workers without their main process: probe, stop, probe, workers': ['1 0, 0 0, 7 0', 0],
+      'a job scheduler: stop, probe, jobs': ['0 0, 7 0', 1],
       'a unit that logs a lot before it fails: output': expect.stringContaining('FATAL: no key') as string,
       'a unit on its way is waited for': { probe: '0 0', start: '0 0' },
       'one that stays on its way has failed': {

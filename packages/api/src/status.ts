@@ -555,11 +555,21 @@ export interface UnitHazard {
   /**
    * `boot`: booting starts the unit. `trigger`: a socket, timer or path starts it. `restart`: systemd restarts it.
    * `unwatched`: it has no process to watch. `stopTimeout`: it may take longer to stop than the cluster allows.
-   * `stray`: the resource is stopped, but its health check passes.
+   * `stray`: the resource is stopped, but its health check passes. `persistent`: the timer repeats its job after a move.
+   * `workers`: its `KillMode` leaves processes, of which the cluster stops the workers. `sessions`: it stops only the main process.
    */
-  readonly kind: 'boot' | 'trigger' | 'restart' | 'unwatched' | 'stopTimeout' | 'stray';
+  readonly kind:
+    | 'boot'
+    | 'trigger'
+    | 'restart'
+    | 'unwatched'
+    | 'stopTimeout'
+    | 'stray'
+    | 'persistent'
+    | 'workers'
+    | 'sessions';
   readonly resource: string;
   readonly unit: string;
-  /** For `boot` and `trigger`, the unit that starts it. For `restart` and `stopTimeout`, the value of the unit's setting. */
+  /** For `boot` and `trigger`, the unit that starts it. For other kinds, the value of the unit's setting, if any. */
   readonly detail?: string;
 }

@@ -22,11 +22,24 @@ afterEach(() => {
 });
 
 /** Runs a check as the executor does. `programs` are scripts that replace the real ones. */
-function check(target: string, programs: Readonly<Record<string, string>> = {}, timeoutMs = 30_000): Promise<Finished> {
+function check(
+  target: string,
+  programs: Readonly<Record<string, string>> = {},
+  timeoutMs = 30_000,
+  confirmsHang = false,
+): Promise<Finished> {
   for (const [name, text] of Object.entries(programs))
     writeFileSync(join(work, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   return tryRun([join(import.meta.dirname, '../drivers/health-check')], {
-    input: JSON.stringify({ target, timeoutMs, waits: false, isPromoted: false, remainingMs: 60_000, monitor: [] }),
+    input: JSON.stringify({
+      target,
+      timeoutMs,
+      confirmsHang,
+      waits: false,
+      isPromoted: false,
+      remainingMs: 60_000,
+      monitor: [],
+    }),
     environment: {
       PATH: `${work}:/usr/bin:/bin`,
       HA_RSCTMP: work,
@@ -39,11 +52,12 @@ function check(target: string, programs: Readonly<Record<string, string>> = {}, 
 
 const slow = { timeout: 60_000 };
 
-test('a service counts as hung only while its check gets no response', slow, async () => {
-  const isHungAfter = (target: string, timeoutMs?: number): Promise<boolean> =>
-    check(target, {}, timeoutMs).then(() => existsSync(join(work, 'hung')));
+test('a self-healing service counts as hung only while its check gets no response', slow, async () => {
+  const isHungAfter = (target: string, timeoutMs?: number, isSelfHealing = true): Promise<boolean> =>
+    check(target, {}, timeoutMs, isSelfHealing).then(() => existsSync(join(work, 'hung')));
   expect([await isHungAfter('sleep 30', 100), await isHungAfter('false')]).toEqual([true, false]);
   expect([await isHungAfter('sleep 30', 100), await isHungAfter('true')]).toEqual([true, false]);
+  expect(await isHungAfter('sleep 30', 100, false)).toBe(false);
 });
 
 test.for([
@@ -104,10 +118,16 @@ test.for([
 });
 
 test.for([
-  ['free connections', 'echo 3306 10 1; echo Threads_connected 10', 0],
-  ['no free connection', 'echo 3306 10 1; echo Threads_connected 11', checkExitCode.degraded],
+  ['free connections', 'echo port=3306 limit=10 1; echo Threads_connected 10', 0],
+  ['no free connection', 'echo port=3306 limit=10 1; echo Threads_connected 11', checkExitCode.degraded],
   ['none for root either', 'echo ERROR 1040; exit 1', checkExitCode.degraded],
   ['a failing query', 'echo ERROR 1932; exit 1', checkExitCode.failed],
+  [
+    "an application's user in .my.cnf",
+    'case $* in *=root*) echo port=1 limit=9 Threads_connected 1;; *) echo ERROR 1142; exit 1;; esac',
+    0,
+  ],
+  ['a table format in .my.cnf', 'printf "%s\\n" "| port=3306 limit=10 | 1 |" "| Threads_connected | 2 |" +---+', 0],
   ['a password for root', 'echo ERROR 1045; exit 1', 0],
 ] as const)('MariaDB with %s', slow, async ([, mariadb, code]) => {
   expect((await check('check-mariadb', { mariadb })).code).toBe(code);

@@ -31,16 +31,25 @@ property() {
 	systemctl show --value --property="$1" -- "$2" 2>/dev/null
 }
 
+# written_setting PATTERN: prints the value that the unit's files give a setting, without the cluster's drop-ins and systemd's defaults.
+written_setting() {
+	systemctl cat -- "$unit" 2>/dev/null | awk -F '[ \t]*=[ \t]*' -v name="^[ \t]*$1\$" '
+		/^# \// { is_ours = /-(systole|pacemaker)\.conf$/ }
+		!is_ours && $1 ~ name { value = $2 }
+		END { sub(/[ \t\r]+$/, "", value); print value }'
+}
+
 properties=ActiveState,SubState,LoadState,Description,DropInPaths,NeedDaemonReload,Result,ExecMainStatus,InactiveExitTimestamp
 properties=$properties,Job,Type,RemainAfterExit,MainPID,Restart,KillMode,ControlGroup,ConditionResult,ConditionTimestampMonotonic
 properties=$properties,ConsistsOf,BoundBy,Wants,Requires,BindsTo,TriggeredBy
+properties=$properties,ExecMainCode,ExecMainExitTimestampMonotonic,ActiveExitTimestampMonotonic
 
 # Sets a variable for each of the properties. `active` is empty if systemd did not respond in time.
 ask() {
 	while :; do
 		active='' sub_state='' load='' description='' drop_ins='' is_stale='' result='' main_status='' started=''
 		job='' type='' remains='' main_pid='' restart='' kill_mode='' cgroup='' condition='' condition_checked=''
-		consists_of='' bound_by='' pulls_in='' triggers=''
+		consists_of='' bound_by='' pulls_in='' triggers='' main_code='' main_exit_us=0 active_exit_us=0
 		answer=$(TZ=UTC systemctl show --property=$properties -- "$unit" 2>&1)
 		# In a list, a name that contains an escape sequence is quoted.
 		case $answer in *\\\\x*) answer=$(printf '%s\n' "$answer" | sed '/^Description=/!{s/"//g; s/\\\\/\\/g;}') ;; esac
@@ -55,6 +64,9 @@ ask() {
 			Result) result=$value ;;
 			ExecMainStatus) main_status=$value ;;
 			InactiveExitTimestamp) started=$value ;;
+			ExecMainCode) main_code=$value ;;
+			ExecMainExitTimestampMonotonic) main_exit_us=$value ;;
+			ActiveExitTimestampMonotonic) active_exit_us=$value ;;
 			Job) job=$value ;;
 			Type) type=$value ;;
 			RemainAfterExit) remains=$value ;;

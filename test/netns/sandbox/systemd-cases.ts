@@ -58,6 +58,13 @@ ExecStop=/bin/sleep 1
   'stuck-launcher.service':
     '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/sleep infinity\n',
   'talkative.service': `[Service]\nType=oneshot\nExecStart=/bin/sh -c 'seq 30; echo "FATAL: no key"; journalctl --sync; exit 1'\n`,
+  'app.target': '[Unit]\nWants=app-server.service app-other.service app-job.service\n',
+  'app-server.service': `[Unit]\nPartOf=app.target\n[Service]\nExecStart=/bin/sh -c 'trap "exit 0" TERM; sleep infinity & wait'\n`,
+  'app-other.service': '[Unit]\nPartOf=app.target\n[Service]\nExecStart=/bin/sleep infinity\n',
+  'app-job.service': '[Unit]\nPartOf=app.target\n[Service]\nExecStart=/bin/sleep 0.2\n',
+  'queue.service': `[Service]\nKillMode=process\nExecStart=/bin/sh -c 'sleep 1004 & setsid sleep 1004 & wait'\n`,
+  'unkilled.service': `[Service]\nKillMode=none\nTimeoutStopSec=1\nExecStart=/bin/sh -c 'trap "" TERM; sleep 1004 & exec sleep 1004'\n`,
+  'atd.service': `[Service]\nKillMode=process\nExecStart=/bin/sh -c 'sleep 1005 & wait'\n`,
   'both.service': '[Service]\nExecStart=/bin/sleep infinity\n',
   'lab.socket': '[Socket]\nListenStream=/run/lab.socket\nAccept=yes\n',
 };
@@ -245,6 +252,40 @@ async function unitCases(): Promise<void> {
   });
   found('stops that hang: a server, one without SIGKILL, a launcher', await Promise.all(stops));
   found('processes that are left', (await tryRun(['pgrep', '-cfx', 'sleep 1003'])).stdout.trim());
+
+  await results('systemd:app.target', 'start');
+  await until('the job has finished', async () => (await show('app-job', 'ActiveState')) === 'inactive');
+  const monitorApp = async () =>
+    (await tryRun(['env', 'SYSTOLE_INTERVAL_MS=1000', ownPlaces().systemdDriver, 'monitor', 'app.target'])).code;
+  const afterJob = await monitorApp();
+  await run(['systemctl', 'stop', 'app-server']);
+  found('a target: monitor after its job has finished, and after a server was stopped', [afterJob, await monitorApp()]);
+
+  const copies = async (command: string): Promise<number> => Number((await tryRun(['pgrep', '-cfx', command])).stdout);
+  const startWorkers = async (unit: string): Promise<void> => {
+    await results(`systemd:${unit}`, 'start');
+    await until('the workers run', async () => (await copies('sleep 1004')) === 2);
+  };
+  for (const unit of ['queue', 'unkilled']) {
+    await startWorkers(unit);
+    found(`${unit}: stop, workers`, [await results(`systemd:${unit}`, 'stop'), await copies('sleep 1004')]);
+  }
+  await startWorkers('queue');
+  await run(['systemctl', 'kill', '--kill-who=main', '-s', 'KILL', 'queue']);
+  await until('it is dead', async () => (await show('queue', 'ActiveState')) === 'failed');
+  await run(['systemctl', 'reset-failed', 'queue']);
+  await run(['systemctl', 'daemon-reload']);
+  found('workers without their main process: probe, stop, probe, workers', [
+    await results('systemd:queue', 'monitor', 'stop', 'monitor'),
+    await copies('sleep 1004'),
+  ]);
+  await results('systemd:atd', 'start');
+  await until('the job runs', async () => (await copies('sleep 1005')) === 1);
+  found('a job scheduler: stop, probe, jobs', [
+    await results('systemd:atd', 'stop', 'monitor'),
+    await copies('sleep 1005'),
+  ]);
+
   found('a unit that logs a lot before it fails: output', (await operate('systemd:talkative', 'start')).output);
 
   const slow = operate('systemd:slow@2', 'start');

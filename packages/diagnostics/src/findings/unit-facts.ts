@@ -22,6 +22,11 @@ interface UnitFacts {
   readonly restart: string;
   /** As systemd prints it, such as `1min 30s` or `infinity`. */
   readonly stopTimeout: string;
+  readonly killMode: string;
+  /** Its start command is a container engine's client. */
+  readonly runsContainer: boolean;
+  /** A timer that makes up for missed runs. */
+  readonly isPersistent: boolean;
 }
 
 export type Units = ReadonlyMap<string, UnitFacts>;
@@ -32,7 +37,7 @@ export type Systemctl = (...args: readonly string[]) => Promise<string>;
 const pullingProperties = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'];
 const properties = [
   'Id,Names,LoadState,ActiveState,SubState,UnitFileState,ExecStart,Type,RemainAfterExit,MainPID,Restart,TimeoutStopUSec',
-  'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers',
+  'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers,KillMode,Persistent',
   ...pullingProperties,
 ].join();
 
@@ -98,5 +103,9 @@ function parseUnit(name: string, text: string): UnitFacts {
     isBootTarget: list('Names').some((one) => one === 'default.target' || one === 'multi-user.target'),
     restart: value('Restart'),
     stopTimeout: value('TimeoutStopUSec'),
+    killMode: value('KillMode'),
+    runsContainer:
+      /^ExecStart=.*[/ =](?:docker|docker-compose|podman|podman-compose|nerdctl|ctr|lxc|incus|virsh) /m.test(text),
+    isPersistent: value('Persistent') === 'yes',
   };
 }

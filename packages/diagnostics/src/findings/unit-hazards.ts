@@ -75,7 +75,19 @@ const systemdDefaultTimeoutMs = 90_000;
 const neverKillMs = 900_000;
 const generousStopMs = 120_000;
 
-function settingHazards({ unit, healthCheck, stopTimeoutMs }: UnitService, units: Units): readonly Found[] {
+/** Services whose child processes are sessions, jobs, containers or guests. `ra/drivers/systemd-rules.sh` has the same list. */
+export const sessionHosts: readonly string[] = (
+  'NetworkManager anacron atd containerd crio cron crond docker dockerd dropbear fcron incus inetd inetutils-inetd ' +
+  'libvirtd lxd openbsd-inetd podman slurmd ssh sshd virtqemud xinetd'
+).split(' ');
+
+/** The kinds that explain how the cluster treats a unit, and need no fix. */
+export const isInformational = ({ kind }: UnitHazard): boolean => kind === 'workers' || kind === 'sessions';
+
+export const persistentTimerWarning = (timer: string, where = ''): string =>
+  `${timer} has Persistent=true${where}, and each node records its own last run, so the job runs again after every move`;
+
+function settingHazards({ unit, healthCheck, stopTimeoutMs, isSingle }: UnitService, units: Units): readonly Found[] {
   if (unit === undefined) return [];
   const own = withParts(unit, units).flatMap((name) => {
     const facts = units.get(name);
@@ -90,6 +102,14 @@ function settingHazards({ unit, healthCheck, stopTimeoutMs }: UnitService, units
     // `verify` compares the stop timeout with systemd's default anyway.
     const isTelling = unitMs !== systemdDefaultTimeoutMs && (unitMs < neverKillMs || stopTimeoutMs < generousStopMs);
     if (isTelling && unitMs > stopTimeoutMs) found.push({ kind: 'stopTimeout', unit: name, detail: stopTimeout });
+  }
+  for (const { name, program = '', killMode, runsContainer, isPersistent, fileState } of own) {
+    if (isPersistent && isSingle) found.push({ kind: 'persistent', unit: name });
+    // The unit that systemd generates for an init script always has KillMode=process.
+    if (!name.endsWith('.service') || !['process', 'none'].includes(killMode) || fileState === 'generated') continue;
+    const names = [name.replace(/(?:@.*)?\.service$/, ''), program.replace(/^.*\//, '')];
+    const keepsAll = runsContainer || names.some((one) => sessionHosts.includes(one));
+    found.push({ kind: keepsAll ? 'sessions' : 'workers', unit: name, detail: killMode });
   }
   return found;
 }
@@ -157,6 +177,21 @@ function wordsFor(
       return {
         text: `${unit} has TimeoutStopSec=${detail} on ${nodes}, but the stop timeout of ${resource} is shorter, so a slow shutdown would be killed`,
         advice: `raise the timeout of its stop operation (${sh`systole configure edit ${resource}`}), or lower TimeoutStopSec`,
+      };
+    case 'persistent':
+      return {
+        text: persistentTimerWarning(unit, ` on ${nodes}`),
+        advice: `set Persistent=false (${sh`systemctl edit ${unit}`}), unless the job of ${resource} is safe to repeat`,
+      };
+    case 'workers':
+      return {
+        text: `${unit} has KillMode=${detail} on ${nodes}. When ${resource} stops, the cluster terminates its main process and workers, but not processes that detached into their own session after the start`,
+        advice: `if those must stop too, set KillMode=mixed (${sh`systemctl edit ${unit}`})`,
+      };
+    case 'sessions':
+      return {
+        text: `${unit} has KillMode=${detail} on ${nodes}. When ${resource} stops, the cluster terminates only its main process; sessions, jobs and containers keep running on that node`,
+        advice: `if those must stop too, set KillMode=mixed (${sh`systemctl edit ${unit}`})`,
       };
     case 'stray':
       return {

@@ -1,8 +1,10 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { unitServices } from '../../src/findings/service-units.ts';
 import { inspectUnits } from '../../src/findings/unit-facts.ts';
-import { describeHazards, unitHazards } from '../../src/findings/unit-hazards.ts';
+import { describeHazards, sessionHosts, unitHazards } from '../../src/findings/unit-hazards.ts';
 import { configured } from '../support.ts';
 
 /** The properties of each unit, separated by commas. */
@@ -84,4 +86,32 @@ test('a helper that another service also starts is not a second copy', async () 
     'nfs-client.target': enabled,
   };
   expect(await hazards('primitive nfs ocf:heartbeat:nfsserver', machine)).toEqual([]);
+});
+
+test.for([
+  ['queue', 'KillMode=process', ['its main process and workers']],
+  [
+    'queue',
+    'KillMode=none, ExecStart={ path=/usr/bin/podman ; argv[]=/usr/bin/podman start a }',
+    ['only its main process'],
+  ],
+  ['cron', 'KillMode=process', ['only its main process']],
+  ['login', 'KillMode=process, ExecStart={ path=/usr/sbin/sshd ; ignore_errors=no }', ['only its main process']],
+  ['queue', 'KillMode=mixed', []],
+] as const)('what a stop of %s with %s leaves running is reported', async ([name, properties, texts]) => {
+  expect(await hazards(`primitive app systemd:${name}`, { [`${name}.service`]: properties })).toEqual(
+    texts.map((text): unknown => expect.stringContaining(text)),
+  );
+});
+
+test('a persistent timer is a hazard unless it runs on every node', async () => {
+  const [script, machine] = ['primitive job systemd:job.timer', { 'job.timer': 'Persistent=yes' }];
+  expect(await hazards(script, machine)).toEqual([expect.stringContaining('runs again after every move')]);
+  expect(await hazards(`${script}\nclone jobs job`, machine)).toEqual([]);
+});
+
+test('verify and the driver agree on the services that keep their sessions', () => {
+  const rules = join(import.meta.dirname, '../../../ra/drivers/systemd-rules.sh');
+  const listed = execFileSync('sh', ['-c', '. "$0"; echo $session_hosts', rules], { encoding: 'utf8' });
+  expect(listed.trim().split(' ')).toEqual(sessionHosts);
 });

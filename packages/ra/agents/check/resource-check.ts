@@ -100,7 +100,7 @@ async function checkOnce(): Promise<void> {
   const isSlow = job.confirmsHang === true && (await Promise.race([first, sleep(halfMs)])) === undefined;
   const attempts = isSlow ? [first, attempt(halfMs)] : [first];
   if ((await Promise.race(attempts)).ok || (await Promise.all(attempts)).some(({ ok }) => ok)) return;
-  markHung(hasTimedOut(await first));
+  markHung(job.confirmsHang === true && hasTimedOut(await first));
   exit(isSlow ? codes.confirmed : codes.failed, explained(await first, timeoutMs));
 }
 

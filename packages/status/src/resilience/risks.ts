@@ -3,7 +3,7 @@ import type { WeakPoint } from '@systole/api';
 import { type Cib, clusterOption, clusterRecoveryClass, hasSelfHealingDefault, watchdogTimeoutMs } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
-import { describeHazards } from '@systole/diagnostics/findings/unit-hazards';
+import { describeHazards, isInformational } from '@systole/diagnostics/findings/unit-hazards';
 import { outletViolations } from '@systole/diagnostics/lint/fence-outlets';
 import { unconfirmedCycles } from '@systole/diagnostics/lint/fence-parameters';
 import { quorumFacts } from '@systole/diagnostics/lint/split';
@@ -81,14 +81,14 @@ function unfenceableOfflineNodes(facts: LossFacts): readonly WeakPoint[] {
     }));
 }
 
-/** A stop that is cut short causes neither an outage nor a second copy, so only `verify` reports it. */
+/** A stop that is cut short, or a repeated job, causes neither an outage nor a second copy, so only `verify` reports it. */
 function unitRisks({ readiness }: LossFacts): readonly WeakPoint[] {
   const byNode = [...readiness].map(([name, { enabledUnits = [], unitHazards }]) => ({
     name,
     unitHazards: unitHazards ?? enabledUnits.map((one) => ({ ...one, kind: 'boot' as const, detail: one.unit })),
   }));
   return describeHazards(byNode)
-    .filter(({ kind }) => kind !== 'stopTimeout')
+    .filter((hazard) => hazard.kind !== 'stopTimeout' && hazard.kind !== 'persistent' && !isInformational(hazard))
     .map(({ text, advice }) => ({ text, fix: advice }));
 }
 

@@ -93,16 +93,20 @@ export async function status(context: Context): Promise<void> {
 export async function health(context: Context): Promise<number> {
   const report = await context.client.status();
   const found = statusFindings(report, Date.now());
-  const [{ verifyFindings }, { quorumFacts }, { bootConflicts }, { clusterHazards }] = await Promise.all([
-    import('../../editing/verify-findings.ts'),
-    import('@systole/diagnostics/lint/split'),
-    import('./boot-conflicts.ts'),
-    import('../../host/unit-hazards.ts'),
-  ]);
+  const [{ verifyFindings }, { quorumFacts }, { bootConflicts }, { clusterHazards }, { isInformational }] =
+    await Promise.all([
+      import('../../editing/verify-findings.ts'),
+      import('@systole/diagnostics/lint/split'),
+      import('./boot-conflicts.ts'),
+      import('../../host/unit-hazards.ts'),
+      import('@systole/diagnostics/findings/unit-hazards'),
+    ]);
   const cib = await context.client.cib();
   const findings = verifyFindings(cib.configuration, quorumFacts(report));
   const machine = [...(await bootConflicts(report.resources)), ...preflight()];
-  const units = (await clusterHazards(cib, report)).map(({ text, advice }) => `${text}; ${advice}`);
+  const units = (await clusterHazards(cib, report))
+    .filter((hazard) => !isInformational(hazard))
+    .map(({ text, advice }) => `${text}; ${advice}`);
   const lines = [
     ...found.map(formatStatusFinding),
     ...findings.map(formatDiagnostic),
