@@ -1,8 +1,11 @@
-/** `ocf:systole:compose` with Podman. The service fault table runs it in a cluster, with Docker. */
+/** `ocf:systole:compose` with Podman and Docker. The service fault table runs it in a cluster. */
 import { join } from 'node:path';
+import process from 'node:process';
 import { expect, test } from 'vitest';
+import { openInstalledMachines, runAsRoot } from '../lab/installed-machines.ts';
 import { Machine } from '../lab/namespaces.ts';
-import { Podman } from '../lab/podman.ts';
+import { packImage, Podman } from '../lab/podman.ts';
+import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -57,5 +60,37 @@ test(
     } finally {
       await machine.powerOff();
     }
+  },
+);
+
+/** Set `COMPOSE_PLUGIN` to the program of Compose 2 or later to test that instead of the installed one. */
+test(
+  'with Docker, the agent finds what its start created, and nothing else',
+  {
+    ...skipIf(
+      tooSlow,
+      notHere,
+      needs('/lib/systemd/systemd', '/usr/sbin/dockerd', 'docker-compose', '/bin/busybox').unmet,
+    ),
+    timeout: 700_000,
+  },
+  async () => {
+    await using machines = await openInstalledMachines(await buildDebianPackage(), ['n1']);
+    await packImage(join(machines.shared, 'image'), {});
+    const [cases, agent] = [
+      join(root, 'test/netns/sandbox/compose-cases'),
+      join(root, 'packages/ra/agents/compose/compose'),
+    ];
+    const script = `${cases} ${agent} ${machines.shared}/image.tar ${process.env['COMPOSE_PLUGIN'] ?? ''}`;
+    const { stdout } = await runAsRoot(machines.lab.machine('n1'), script, 480_000);
+    const found = [...stdout.matchAll(/^found (\w+): (.*?) ?$/gm)].map(([, name, results]) => [name, results]);
+    // Exit codes, and in brackets the number of processes.
+    expect(Object.fromEntries(found), stdout).toEqual({
+      release_link: '0 0 0 0 0 [0] [1] 0 0 [0]',
+      subdirectory: '7 0 0 0 0 [0] [1]',
+      removed_containers: '0 0 0 1 0 0 1 0',
+      health_and_profile: '0 0 1 0',
+      slow_database: '0 0 [1] 0 0 0 [1] 0 /srv/slow/data /var/lib/docker/volumes/slow_store/_data',
+    });
   },
 );

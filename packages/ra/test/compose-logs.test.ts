@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 const engine = `#!/bin/sh
 case $* in
 ps*) printf 'a\\nb\\n' ;;
-inspect*) printf 'a running 0 no web False\\nb exited 1 no worker False\\n' ;;
+inspect*) printf 'a running 0 no web False shop /srv\\t{}\\nb exited 1 no worker False shop /srv\\t{}\\n' ;;
 'logs --timestamps --tail 2 a') echo '2026-01-01T10:00:01Z listening'; echo '2026-01-01T10:00:03Z no worker' >&2 ;;
 'logs --timestamps --tail 2 b') echo '2026-01-01T10:00:02Z out of memory' >&2 ;;
 esac
