@@ -76,6 +76,10 @@ export interface Installation {
   readonly isRunning: boolean;
   /** The unit is enabled, or the Compose project has containers. */
   readonly isSetUp: boolean;
+  /** The unit's real name, which differs from the requested one for an alias. Earlier releases do not report it. */
+  readonly unitId?: string;
+  /** The unit file is outside systemd's directories, which only have a symbolic link to it. */
+  readonly isLinked?: true;
   /** The unit's own timeouts, unless they are infinite. */
   readonly startTimeoutMs?: number;
   readonly stopTimeoutMs?: number;

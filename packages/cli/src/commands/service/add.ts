@@ -32,6 +32,7 @@ import { stopAndDelete } from './remove.ts';
 import { announce, indented, logAfter, withMessage } from './report.ts';
 import { type NewService, readNewService } from './request.ts';
 import { awaitStartup, isReachable } from './startup.ts';
+import { aliasedUnit, disableUnit, nodesToDisable } from './unit-installation.ts';
 
 /** For probes and the address, in addition to the service's own timeouts. */
 const clusterMarginMs = 120_000;
@@ -55,11 +56,11 @@ const refused = (message: string, details = {}): SystoleError => new SystoleErro
 
 export async function add(given: Context, args: readonly string[]): Promise<void> {
   const context = withoutWaiting(given);
-  const service = readNewService(args);
-  const { name, unit, compose } = service.target;
+  const requested = readNewService(args);
   const cib = await liveCib(context);
   if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service add" requires quorum');
-  const { nodes, unchecked } = await surveyNodes(context, service);
+  const { service, nodes, unchecked } = await surveyWithoutAlias(context, requested);
+  const { name, unit, compose } = service.target;
   const text = definitionOf(service, nodes);
   const own = fitted(emptyConfiguration, name, text);
   if (isDefinedAs(cib.configuration, own, name))
@@ -75,8 +76,7 @@ export async function add(given: Context, args: readonly string[]): Promise<void
   await admitLocally(cib, after, overrideOf(context));
 
   const running = nodes.filter(({ installation }) => installation.isRunning).map(({ node }) => node);
-  const enabled =
-    unit === undefined ? [] : nodes.filter(({ installation }) => installation.isSetUp).map(({ node }) => node);
+  const enabled = unit === undefined ? [] : nodesToDisable(nodes).enabled;
   const steps = [
     ...(running.length === 0
       ? []
@@ -97,13 +97,24 @@ export async function add(given: Context, args: readonly string[]): Promise<void
     args,
   );
   given.committed = context.committed;
-  for (const problem of await order(context, service.target, 'disable', enabled, clusterMarginMs))
-    context.remark(`warning: ${unit} is still enabled ${problem}`);
+  await disableUnit(context, service, nodes, clusterMarginMs);
   // Only a running service shows which files it writes.
   if (service.options.stateless !== true)
     warnOfLocalData(context, service, (await survey(context, { ...service.target, isFull: true })).nodes);
   const row = serviceRow(serviceNamed((await context.client.cib()).configuration, name), await context.client.status());
   given.answer({ ...row, changed: true, text }, describeService(row));
+}
+
+async function surveyWithoutAlias(context: Context, requested: NewService) {
+  const found = await surveyNodes(context, requested);
+  const { unit: given } = requested.target;
+  const unit = given === undefined ? undefined : aliasedUnit(given, found.nodes);
+  if (unit === undefined) return { service: requested, ...found };
+  context.remark(
+    `note: ${given} is an alias of ${unit}. Disabling the unit removes the alias, so use ${unit} from now on`,
+  );
+  const service = { ...requested, target: { ...requested.target, unit } };
+  return { service, ...(await surveyNodes(context, service)) };
 }
 
 async function surveyNodes(context: Context, { target, ip, options }: NewService) {

@@ -6,6 +6,7 @@ import { isDefinedAs } from '../../../src/commands/service/add.ts';
 import { definitionOf, differingConfiguration } from '../../../src/commands/service/definition.ts';
 import { loopbackOnly, preflight, type SurveyedNode } from '../../../src/commands/service/preflight.ts';
 import { readNewService } from '../../../src/commands/service/request.ts';
+import { aliasedUnit, newProblems, nodesToDisable } from '../../../src/commands/service/unit-installation.ts';
 import { configured } from '../../support.ts';
 
 const service = (line: string, ...more: readonly string[]) => readNewService([...line.split(' '), ...more]);
@@ -99,6 +100,31 @@ describe('the checks of the nodes', () => {
   });
 });
 
+describe('the installation of a unit', () => {
+  const named = (...ids: readonly string[]) => ids.map((unitId, index) => node(`n${index + 1}`, { unitId }));
+
+  test('resolves an alias, even if only one node has it', () => {
+    expect(aliasedUnit('redis.service', named('redis.service', 'redis-server.service'))).toBe('redis-server.service');
+    expect(aliasedUnit('redis.service', [...named('redis.service'), node('n2')])).toBeUndefined();
+    expect(() => aliasedUnit('db.service', named('a.service', 'b.service'))).toThrow('alias of different units');
+  });
+
+  test('is not disabled by an earlier release if it is linked', () => {
+    const nodes = (more: Partial<Installation>) => [
+      node('n1', { isSetUp: true, unitId: 'shop.service', ...more }),
+      node('n2', { isSetUp: true }),
+      node('n3'),
+    ];
+    expect(nodesToDisable(nodes({ isLinked: true }))).toEqual({ enabled: ['n1'], skipped: ['n2'] });
+    expect(nodesToDisable(nodes({}))).toEqual({ enabled: ['n1', 'n2'], skipped: [] });
+  });
+
+  test('is checked again afterwards', () => {
+    const [before, after] = [[node('n1', { problems: ['forced'] })], [node('n1', { problems: ['forced', 'gone'] })]];
+    expect(newProblems(before, after)).toEqual(['on n1: gone']);
+  });
+});
+
 describe('the generated configuration', () => {
   const defaults = 'rsc_defaults allow-duplicates=true\n';
 
@@ -129,6 +155,19 @@ describe('the generated configuration', () => {
   ])('is valid for %s', (line) => {
     const configuration = configured(`node 1: n1\nnode 2: n2\n${definitionOf(service(line), [node('n1')])}`);
     expect(lint(configuration, 0, { hasDevice: true }).filter(({ text }) => !/fenc/.test(text))).toEqual([]);
+  });
+
+  test.each([
+    [
+      ['--command', 'run', '--directory', '/srv/my shop', '--env-file', '/srv/my shop/.env'],
+      'directory="/srv/my shop"',
+    ],
+    [['--compose', '/srv/my shop'], "compose check '/srv/my shop'"],
+    [['--compose', '/srv/my shop', '--ip', '10.0.0.100', '--stateless'], 'directory="/srv/my shop"'],
+  ])('keeps the spaces in the paths of %j', (words, expected) => {
+    const text = definitionOf(service('a', ...words), [node('n1')]);
+    expect(text).toContain(expected);
+    expect(configured(text).resources).not.toEqual([]);
   });
 
   test("outlasts the unit's longest timeouts, unless the operator sets them", () => {

@@ -8,13 +8,14 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Installation, ServiceSurveyRequest } from '@systole/api';
 import { inspectUnits, withParts } from '@systole/diagnostics/findings/unit-facts';
-import { timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
+import { persistentTimerWarning, timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
 import { defined, ignoreCodes } from '@systole/kernel';
 import { runFile } from '../runtime/run-file.ts';
 import { type Interface, listOf } from '../takeover/network-state.ts';
 import { programMs, systemctlOutput } from '../takeover/systemctl.ts';
 import { FileScan } from './file-facts.ts';
 import { localStateDirectories, mayBeState, processesOfSession, processesOfUnits } from './local-state.ts';
+import { isLinked } from './unit-links.ts';
 
 /** How long a neighbour may take to respond. The kernel repeats its request after a second. */
 const neighbourMs = 1200;
@@ -66,7 +67,7 @@ export async function unitsOfService(unit: string): Promise<readonly string[]> {
 }
 
 const unitProperties =
-  'LoadState,ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,ExecStart,User,DynamicUser,RootDirectory,RootImage,' +
+  'Id,Persistent,LoadState,ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,ExecStart,User,DynamicUser,RootDirectory,RootImage,' +
   'WorkingDirectory,EnvironmentFiles,FragmentPath,TimeoutStartUSec,TimeoutStopUSec,StateDirectory,ReadWritePaths';
 
 async function showUnit(name: string) {
@@ -125,6 +126,11 @@ async function installedUnit(unit: string): Promise<Software> {
     ...nothing,
     stateDirectories: await localStateDirectories(state, mayBeState),
     problems: problems.flat(),
+    warnings: all
+      .filter(({ value }) => value('Persistent') === 'yes')
+      .map(({ name }) => `${persistentTimerWarning(name)}; set Persistent=false, unless the job is safe to repeat`),
+    unitId: own.value('Id') ?? unit,
+    ...((await isLinked(own.value('Id') ?? unit)) && { isLinked: true }),
     isRunning: timed.some(({ value }) => /^(?:active|activating|reloading)$/.test(value('ActiveState') ?? '')),
     isSetUp: own.value('UnitFileState') === 'enabled',
     ...defined({ startTimeoutMs: longest('TimeoutStartUSec'), stopTimeoutMs: longest('TimeoutStopUSec') }),

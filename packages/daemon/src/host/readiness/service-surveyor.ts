@@ -11,6 +11,7 @@ import { runFile } from '../runtime/run-file.ts';
 import { programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
 import { installation, unitsOfService } from './installation.ts';
 import { guardDropInOf } from './start-guards.ts';
+import { disableUnit } from './unit-links.ts';
 
 /** A quick action is finished in the same reply. */
 const replyWithinMs = 1500;
@@ -76,8 +77,17 @@ export class ServiceSurveyor {
       // This fails if systemd has already forgotten the unit.
       await systemctlOutput('reset-failed', '--', unit);
     }
-    const verb = action === 'restore' ? 'start' : action;
-    if (verb !== 'reset') await runFile('systemctl', [verb, '--', unit], { timeout: actionTimeoutMs });
+    if (action === 'restore') await runFile('systemctl', ['start', '--', unit], { timeout: actionTimeoutMs });
+    if (action === 'disable') await disableUnit(unit, actionTimeoutMs);
+    if (action === 'stop') {
+      // Unlike `systemctl stop`, the driver also ends the workers that KillMode=process leaves behind.
+      const env = {
+        PATH: process.env['PATH'],
+        HA_RSCTMP: this.#places.agentState,
+        SYSTOLE_TIMEOUT_MS: `${actionTimeoutMs}`,
+      };
+      await runFile(this.#places.systemdDriver, ['stop', unit], { env, timeout: actionTimeoutMs });
+    }
   }
 
   async #compose(action: string, { name, compose, engine }: ServiceSurveyRequest, timeout: number): Promise<string> {
