@@ -1,4 +1,4 @@
-#!/usr/bin/env node
+#!/usr/bin/env -S node --
 // Starts the program that runs the daemon's tasks from its sources; see launch.js.
 import { launch } from './launch.js';
 
