@@ -22,6 +22,9 @@ export function networkProblems(
   if (status.isSuperseded === true) return [{ type: 'superseded' }];
   // The peers ignore a node that is waiting for its name, and the quorum finding reports that.
   if (links.length === 0 || status.isNameTaken === true) return rejected;
+  // Without a socket, the silence of the peers says nothing about them or about a firewall.
+  if (links.every(({ id }) => status.links.some(({ link, isClosed }) => link === id && isClosed === true)))
+    return links.map(({ id, host }) => ({ type: 'addressMissing', link: id, host }));
   const explained = new Set(rejected.flatMap((problem) => ('peer' in problem ? [problem.peer] : [])));
   const unexplained = peers.filter(({ name }) => !explained.has(name));
   const ofLinks = links.flatMap((link) => linkProblems(status, link, peers));

@@ -72,3 +72,10 @@ test("a node that cannot send does not blame its peer's firewall", () => {
   const blocked = { links: [{ link: 0, sendError: 'EPERM' }] };
   expect(findings({ heard: true, oneWayMs: 5000 }, blocked)).toMatch(/^link.sendFails: [^\n]*$/);
 });
+
+test('a node that has lost its own address says so, and suspects no firewall', () => {
+  const closed = { links: [{ link: 0, up: false, isClosed: true, sendError: 'EADDRNOTAVAIL' }] };
+  expect(findings({}, closed, [{ ...link, host: '10.0.0.1' }])).toBe(
+    'link.addressMissing: n1 cannot use link 0: its IP address 10.0.0.1 is not on any connected interface',
+  );
+});

@@ -73,6 +73,7 @@ export type NetworkProblem =
       readonly groups: readonly string[];
     }
   | { readonly type: 'sendFails'; readonly link: number; readonly error: string; readonly ports: string }
+  | { readonly type: 'addressMissing'; readonly link: number; readonly host: string | undefined }
   | { readonly type: 'multicastLost'; readonly link: number; readonly peers: readonly string[] }
   | {
       readonly type: 'mtu';

@@ -90,6 +90,13 @@ function describe(self: string, problem: NetworkProblem): Pick<StatusFinding, 'c
               advice: 'check its interface, address and routes: ip address; ip route',
             }),
       };
+    case 'addressMissing':
+      return {
+        code: 'link.addressMissing',
+        text: `${self} cannot use link ${problem.link}: its IP address${problem.host === undefined ? '' : ` ${problem.host}`} is not on any connected interface`,
+        advice:
+          'compare with ip address. If DHCP or a network change has replaced the address, restore it and make it static; otherwise check the cable',
+      };
     case 'multicastLost':
       return {
         code: 'link.multicast',

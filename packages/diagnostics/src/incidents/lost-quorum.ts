@@ -7,7 +7,12 @@ import { isOutage, namesOf } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
 const absences: ReadonlySet<string> = new Set(['node.unclean', 'node.offline', 'node.grace', 'resource.nowhere']);
-const localCauses: ReadonlySet<string> = new Set(['link.sendFails', 'corosync.stopped', 'node.superseded']);
+const localCauses: ReadonlySet<string> = new Set([
+  'link.addressMissing',
+  'link.sendFails',
+  'corosync.stopped',
+  'node.superseded',
+]);
 
 export function lostQuorum(situation: Situation): readonly Incident[] {
   const [lost] = situation.claimFindings(({ code }) => code === 'quorum.lost');

@@ -382,6 +382,8 @@ export interface EngineStatus {
   readonly links: readonly {
     readonly link: number;
     readonly up: boolean;
+    /** The link has no socket, because its address or interface is missing. */
+    readonly isClosed?: boolean;
     readonly mtu: number;
     readonly sendFailures: number;
     /** The error code, while sends keep failing. */

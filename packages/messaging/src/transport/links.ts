@@ -100,6 +100,7 @@ export class Links {
       .map((state) => ({
         link: state.configuration.id,
         up: this.#usable(state),
+        ...(state.up ? {} : { isClosed: true }),
         mtu: state.mtu,
         sendFailures: state.failuresTotal,
         ...(state.failure === undefined || this.#usable(state) ? {} : { sendError: state.failure }),
