@@ -159,10 +159,13 @@ export { standbyMeta, checkSettings } from './configuration/check-settings.ts';
 export { withClusterOptions } from './options/override.ts';
 export {
   asUnhealthyStart,
+  formatRepeatedFailure,
   type Health,
   healthName,
   healthOf,
   isUnhealthyStart,
+  repeatedFailureName,
+  repeatedFailureOf,
   usualStartName,
   usualStartOf,
 } from './model/health-records.ts';

@@ -31,6 +31,9 @@ export function checkDuration(
   return value === undefined ? undefined : Number(value);
 }
 
+/** Only the check of a hot standby instance has a least tolerance. */
+export const isHotStandby = (request: Execute): boolean => checkDuration(request, 'toleranceMinMs') !== undefined;
+
 /**
  * The check that follows the agent's result, if any. A probe has none: it asks whether the resource is active, and a
  * service that does not respond may still write to its data.

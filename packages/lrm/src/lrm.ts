@@ -68,7 +68,7 @@ import {
 } from './started-with.ts';
 import { Cancellation } from './cancellation.ts';
 import { isAmbiguous, isSelfHealing } from './confirmation.ts';
-import { checkDuration, degraded, enforceCheck } from './health-check.ts';
+import { checkDuration, degraded, enforceCheck, isHotStandby } from './health-check.ts';
 import { judgeFailingCheck, type Verdict } from './tolerance.ts';
 
 /** Maximum number of queued operations per resource. Further ones are refused; a healthy DC requests only a few. */
@@ -510,20 +510,26 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       : undefined;
     const { status, exitCode: code } = outcome.result;
     const { last } = recurring;
-    const isSame = last !== undefined && last.status === status && last.exitCode === code && last.health === health;
+    // A hot standby's failed check is noted even if its confirmation passes, because clients have a better node to go to.
+    const isNewCheckFailure =
+      (failingSince ?? recurring.failingSince) !== undefined && last?.health === undefined && isHotStandby(request);
+    const isSame = !isNewCheckFailure && last?.status === status && last.exitCode === code && last.health === health;
     // If the monitor was requested again after its failure expired, a persisting failure counts as a new one.
     const isNewFailure = recurring.mustReport && code !== request.expectedExitCode;
     const changedAt =
       isSame && !isNewFailure ? last.changedAt : (outcome.startedAt ?? this.#context.options.wallClock());
+    const { checkFailures: earlier = [] } = recurring;
+    const checkFailures = isNewCheckFailure ? [...earlier.slice(-1), changedAt] : earlier;
     state.recurring.set(key, {
       request,
+      checkFailures,
       last: { status, exitCode: code, changedAt, health },
       mustReport: false,
       ...defined({ failingSince }),
     });
     if (!isSame || recurring.mustReport || request.notify === 'always') {
       const description = this.#descriptions.of(request.agent);
-      report(this.#context, { state, current, outcome, description, changedAt, isTolerated });
+      report(this.#context, { state, current, outcome, description, changedAt, isTolerated, checkFailures });
     }
     const delayMs = isTolerated ? verdict.pauseMs : request.intervalMs;
     this.#context.emit({ type: 'startTimer', id: intervalTimer(state, key), delayMs });

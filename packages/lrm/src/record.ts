@@ -11,6 +11,7 @@ import {
   type FailureContext,
   failureContextName,
   digestWithout,
+  formatRepeatedFailure,
   type Health,
   healthName,
   isForcedStop,
@@ -19,6 +20,7 @@ import {
   type OperationRecord,
   operationDigest,
   reloadName,
+  repeatedFailureName,
   startCallsName,
   statelessName,
   stopTimeoutName,
@@ -82,6 +84,8 @@ export interface Run {
   readonly usualStartMs?: number;
   /** Recorded only with a success. */
   readonly health?: Health;
+  /** Recorded only with a success, and if there are two; see `Recurring.checkFailures`. */
+  readonly checkFailures?: readonly Epoch[];
 }
 
 /** The purposes for which the history keeps a record. A new record replaces the one in the same slot. */
@@ -186,8 +190,13 @@ function otherAttributes(run: Run, failed: boolean): Pick<OperationRecord, 'othe
   const known = isReload(run.request.operation) ? { other: { ...started.other, [reloadName]: 'true' } } : started;
   const more = failed
     ? defined({ [failureContextName]: run.failureContext, [usualStartName]: run.usualStartMs?.toString() })
-    : defined({ [healthName]: run.health });
+    : defined({ [healthName]: run.health, [repeatedFailureName]: repeatedFailure(run) });
   return Object.keys(more).length === 0 ? known : { other: { ...known.other, ...more } };
+}
+
+function repeatedFailure({ checkFailures: [previous, latest] = [] }: Run): string | undefined {
+  if (previous === undefined || latest === undefined) return undefined;
+  return formatRepeatedFailure({ previous: seconds(previous), latest: seconds(latest) });
 }
 
 /** Facts about the start that are still needed after the resource is removed from the configuration. */

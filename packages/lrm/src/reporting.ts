@@ -41,6 +41,7 @@ export interface Report {
   readonly changedAt?: Epoch;
   /** The result is that of a failed health check within its tolerance. */
   readonly isTolerated?: boolean;
+  readonly checkFailures?: readonly Epoch[];
 }
 
 /** The state of the resource's health check, for the record of a successful operation. */
@@ -75,6 +76,7 @@ export function report(context: LrmContext, details: Report): void {
     ...(description === undefined ? {} : { description }),
     ...defined({
       health: healthAfter(state, request, isTolerated),
+      checkFailures: details.checkFailures,
       usualStartMs: checkTarget(request) === undefined ? undefined : state.usualStartMs,
     }),
   };

@@ -84,6 +84,8 @@ export interface Recurring {
   readonly isConfirming?: true;
   /** When the first of the consecutive runs began whose health check failed. */
   readonly failingSince?: Instant;
+  /** For a hot standby instance: when its check began to fail the last two times, oldest first. */
+  readonly checkFailures?: readonly Epoch[];
 }
 
 export interface ResourceState {

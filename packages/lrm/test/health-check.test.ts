@@ -1,4 +1,4 @@
-import { healthCheckMeta, healthName } from '@systole/cib';
+import { healthCheckMeta, healthName, repeatedFailureOf } from '@systole/cib';
 import { checkExitCode } from '@systole/ra';
 import { describe, expect, test } from 'vitest';
 import type { Execute, OperationEnded } from '../src/index.ts';
@@ -110,6 +110,21 @@ describe('a check that fails on a running service', () => {
     expect(untilFailure(100, healing)).toEqual({ runs: 2, afterS: 0, reported: [1] });
     expect(untilFailure(60_000, healing)).toMatchObject({ afterS: 60, reported: [190, 1] });
     expect(untilFailure(900_000, healing).afterS).toBe(120);
+  });
+
+  test.for([
+    ['confirmed', [1, 1, 1, 0, 0, 1, 1]],
+    ['over before their confirmation', [1, 0, 0, 1, 0]],
+  ] as const)('of a hot standby instance records two failures that are %s', ([, results]) => {
+    const standby = { ...healing, [healthCheckMeta.toleranceMinMs]: '10000' };
+    const host = started({ meta: standby });
+    host.give(execute('monitor', { intervalMs: 10_000, meta: standby }));
+    const records = [0, ...results].flatMap((fails) => {
+      if (host.agents.length === 0) host.expire('lrm/interval/web/monitor_10000');
+      host.finish('web', 0);
+      return endedOf(host.finish('web', fails * checkExitCode.failed)).map(({ record }) => record);
+    });
+    expect(records.findIndex((record) => repeatedFailureOf(record) !== undefined)).toBe(records.length - 1);
   });
 
   test('needs no second run if the checker has confirmed a hang', () => {

@@ -1,4 +1,4 @@
-import { healthName } from '@systole/cib';
+import { healthName, repeatedFailureName } from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { withMovedResource } from '@systole/language/edits/move';
 import { applyTransition, inject } from '@systole/pe';
@@ -36,6 +36,14 @@ const check = (cluster: Scenario, node: string, health?: 'failing'): Scenario =>
       ? {}
       : { exitCode: health ? 190 : 0, lastChange: cluster.now / 1000, other: health ? { [healthName]: health } : {} },
   );
+
+/** The check on the node has begun to fail 6 s ago, and again just now. */
+function flap(cluster: Scenario, node: string, health?: 'failing'): Scenario {
+  const failures = `${cluster.now / 1000 - 6} ${cluster.now / 1000}`;
+  return check(cluster, node, health).editRecords(node, 'app', ({ intervalMs, other }) =>
+    intervalMs === 0 ? {} : { other: { ...other, [repeatedFailureName]: failures } },
+  );
+}
 
 const later = (cluster: Scenario, seconds: number): Scenario =>
   Object.assign(cluster, { now: cluster.now + seconds * 1000 });
@@ -77,6 +85,35 @@ describe.for(['1000', 'inf'])('an address that is colocated with score %s', (sco
     for (const node of ['n1', 'n2', 'n3']) expect(address(later(check(cluster, node, 'failing'), 1))).toBe('n1');
     later(cluster, 5);
     for (const node of ['n3', 'n2', 'n1']) expect(address(later(check(cluster, node), 1))).toBe('n1');
+  });
+
+  test('leaves a flapping check for a node that kept passing, and returns only after it has calmed down', () => {
+    const cluster = later(running(service(score)), 10);
+    const failedAt = flap(cluster, 'n1', 'failing').now / 1000;
+    expect(address(cluster)).toBe('n2');
+    flap(cluster, 'n1').settle();
+    expect(address(cluster.configure('location back ip 5000: n1'))).toBe('n2');
+    expect(cluster.decide().recheck?.at).toBe(failedAt + 120);
+    expect(address(later(cluster, 120))).toBe('n1');
+  });
+
+  test('stays on a flapping node if the check has failed on the other nodes too', () => {
+    const cluster = later(running(service(score)), 10);
+    flap(check(cluster, 'n2'), 'n3');
+    expect(address(flap(cluster, 'n1', 'failing'))).toBe('n1');
+  });
+
+  test('does not go to an instance that a probe has only found', () => {
+    const cluster = running(service(score));
+    cluster.erase('n2', 'app').inject({ results: ['app_monitor_0@n2=0'] });
+    expect(address(crash(cluster, 'n1'))).toBe('n3');
+  });
+
+  test('waits for a passed check while a lost node may be serving', () => {
+    const cluster = running(service(score));
+    for (const node of ['n2', 'n3']) check(cluster, node, 'failing');
+    expect(address(cluster.inject({ nodesFailed: ['n1'] }))).toBeUndefined();
+    expect(address(check(cluster, 'n3'))).toBe('n3');
   });
 
   test('stays while all instances restart, or while their state is unknown', () => {

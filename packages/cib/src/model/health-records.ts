@@ -26,3 +26,19 @@ export const isUnhealthyStart = ({ other }: OperationRecord): boolean => other?.
 
 export const usualStartOf = ({ other }: OperationRecord): number | undefined =>
   Number(other?.[usualStartName]) || undefined;
+
+/** On a monitor's record, once its check has begun to fail for the second time. */
+export const repeatedFailureName = 'systole-check-failures';
+
+/** When the last two periods of a failing check began, in seconds since the Unix epoch. */
+interface RepeatedFailure {
+  readonly previous: number;
+  readonly latest: number;
+}
+
+export const formatRepeatedFailure = ({ previous, latest }: RepeatedFailure): string => `${previous} ${latest}`;
+
+export function repeatedFailureOf({ other }: OperationRecord): RepeatedFailure | undefined {
+  const [, previous, latest] = /^(\d+) (\d+)$/.exec(other?.[repeatedFailureName] ?? '') ?? [];
+  return previous === undefined ? undefined : { previous: Number(previous), latest: Number(latest) };
+}

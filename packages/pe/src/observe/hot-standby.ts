@@ -2,7 +2,7 @@
  * Which instances of a clone with `hot-standby` can serve clients. An instance must prove that before it gets them, but
  * keeps them until there is evidence against it.
  */
-import { healthOf } from '@systole/cib';
+import { healthOf, repeatedFailureOf } from '@systole/cib';
 import {
   type CloneInstance,
   type ClusterState,
@@ -18,6 +18,9 @@ import { endOf, hasSucceeded, isProbe } from './records.ts';
 
 /** Records have whole seconds, and a check runs a little later than its interval says. */
 const marginSeconds = 2;
+
+/** Two failures of a check within this time are flapping, which counts against the node for as long again. */
+const flappingSeconds = 120;
 
 export const isHotStandby = (instance: Instance): instance is CloneInstance =>
   instance.kind === 'clone' && instance.isHotStandby;
@@ -72,13 +75,30 @@ export function takeoverTime(clone: CloneInstance, holder: Node, target: Node): 
   return Math.max(since, Math.min(...failing.map(endOf))) + roundSeconds(clone);
 }
 
+/**
+ * Until when the instance on `node` is a worse place for clients than the one on `other`, which kept passing while its
+ * own check failed repeatedly. If all nodes flap, none has kept passing.
+ */
+export function unreliableUntil(clone: CloneInstance, node: Node, other: Node): number {
+  const records = historiesOn(clone, node).flatMap((one) => one?.observation.current ?? []);
+  const failures = records
+    .flatMap((record) => repeatedFailureOf(record) ?? [])
+    .filter(({ previous, latest }) => latest - previous <= flappingSeconds && servingSince(clone, other) < previous);
+  return node === other ? 0 : Math.max(0, ...failures.map(({ latest }) => latest + flappingSeconds));
+}
+
 export const isServing = (clone: CloneInstance, node: Node): boolean => servingSince(clone, node) < Infinity;
 
-/** The times at which a serving instance takes over from one whose check fails. */
+/** The times at which a serving instance takes over from one whose check fails, or a flapping one is trusted again. */
 export const takeoverTimes = ({ instances }: Pick<ClusterState, 'instances'>): readonly number[] =>
   instances.filter(isHotStandby).flatMap((clone) => {
     const [serving = [], others = []] = [true, false].map((wanted) =>
       clone.activeNodes.filter((node) => isServing(clone, node) === wanted),
     );
-    return others.flatMap((holder) => serving.map((target) => takeoverTime(clone, holder, target)));
+    const isFlapping = (node: Node): boolean =>
+      historiesOn(clone, node).some((one) => one?.observation.current.some((record) => repeatedFailureOf(record)));
+    return [
+      ...others.flatMap((holder) => serving.map((target) => takeoverTime(clone, holder, target))),
+      ...serving.filter(isFlapping).flatMap((node) => serving.map((other) => unreliableUntil(clone, node, other))),
+    ];
   });
