@@ -75,7 +75,10 @@ describe('a floating address that allows duplicates', skipIf(notHere), () => {
     const changes: string[] = [];
     lab.machine('n1').start(['ip', '-o', 'monitor', 'address'], (line) => changes.push(line));
     await Promise.all([lab.network.block('n1', 'n2'), lab.network.block('n2', 'n1')]);
-    await heldBy('n1', 'n2');
+    await lab.until('n2 yields the address', async () =>
+      (await lab.trySystole('n2', ['status'])).stdout.includes('n2 does not take address: another host'),
+    );
+    await heldBy('n1');
     await lab.network.unblock();
     await heldBy('n1');
     await lab.settled(nodes);

@@ -125,6 +125,43 @@ async function longAbsence({ cluster, setup, standby, serviceWorks, reportsLostR
   await cluster.lab.switchOn(standby);
 }
 
+const isStateless = ({ standby }: Setup): boolean => standby?.overlapMsMax !== undefined;
+
+/** A fault of the standby may cost the clients no more than a failover on a busy host. */
+const ofStandby = { appliesTo: isStateless, outageMsMax: 8000 };
+
+/** The standby may be fenced meanwhile, which ends the fault early. */
+async function dropPackets({ cluster, standby }: Scene, hook: 'input' | 'output'): Promise<void> {
+  const chain = `add chain inet fault ${hook} { type filter hook ${hook} priority 0; policy drop; }`;
+  const loopback = `add rule inet fault ${hook} ${hook === 'input' ? 'iif' : 'oif'} lo accept`;
+  await cluster.sh(standby, `nft 'add table inet fault; ${chain}; ${loopback}'`);
+  await sleep(reactionMs);
+  if (cluster.lab.machine(standby).isOn) await cluster.trySh(standby, 'nft delete table inet fault');
+}
+
+async function flapCable({ cluster: { lab }, standby }: Scene): Promise<void> {
+  for (let count = 0; count < 4; count++) {
+    await lab.network.cut(standby);
+    await sleep(4000);
+    await lab.network.mend(standby);
+    await sleep(4000);
+  }
+}
+
+const fullRun: Condition = {
+  begin: 'mount -o remount,size=4m /run; cat /dev/zero >/run/filler 2>/dev/null || :',
+  end: 'rm -f /run/filler; mount -o remount,size=10% /run',
+};
+
+async function flapErrors({ setup, active, impose }: Scene): Promise<void> {
+  for (let count = 0; count < 10; count++) {
+    const end = await impose([active], errorsOf(setup));
+    await sleep(2500);
+    await end();
+    await sleep(3500);
+  }
+}
+
 export const faults: readonly Fault[] = [
   {
     name: 'process killed',
@@ -169,6 +206,14 @@ export const faults: readonly Fault[] = [
     startsMax: 0,
     inject: ({ cluster, standby }) => cluster.reboot(standby).then(() => sleep(reactionMs)),
   },
+  { name: 'the standby drops incoming packets', ...ofStandby, inject: (scene) => dropPackets(scene, 'input') },
+  { name: 'the standby drops outgoing packets', ...ofStandby, inject: (scene) => dropPackets(scene, 'output') },
+  { name: "the standby's cable flaps", ...ofStandby, inject: flapCable },
+  {
+    name: 'full /run on the standby, then a power cut',
+    ...ofStandby,
+    inject: (scene) => scene.impose(allStandbys(scene), fullRun).then(() => cutPower(scene)),
+  },
   { name: 'power cut, and the node returns', inject: cutPower },
   { name: "then the other node's power cut", inject: cutPower },
   { name: 'replication breaks, then a power cut', appliesTo: isReplicated, inject: breakReplicationAndCutPower },
@@ -189,6 +234,7 @@ export const faults: readonly Fault[] = [
     appliesTo: canFail,
     inject: ({ setup, active, impose }) => impose([active], errorsOf(setup)),
   },
+  { name: 'flapping errors on one node for 1 min', appliesTo: isStateless, outageMsMax: 12_000, inject: flapErrors },
   {
     name: 'broken configuration on the target, then a move',
     inject: async (scene) => {

@@ -10,6 +10,8 @@ export interface Expectation {
   readonly startsMax?: number;
   /** How long two nodes may have the address of a stateless service, because a move adds it before it removes it. */
   readonly overlapMsMax?: number | undefined;
+  /** How long requests may fail in total, if the fault leaves a healthy node that could serve them. */
+  readonly outageMsMax?: number;
   /** How many acknowledged writes asynchronous replication may lose. */
   readonly lostWritesMax?: number;
 }
@@ -33,7 +35,7 @@ export interface Verdict {
 }
 
 export function judge(expectation: Expectation, seen: Observations): Verdict {
-  const { startsCopy, overlapMsMax = 0, startsMax = Infinity, lostWritesMax = 0 } = expectation;
+  const { startsCopy, overlapMsMax = 0, startsMax = Infinity, outageMsMax = Infinity, lostWritesMax = 0 } = expectation;
   const violations: Partial<Record<Rule, string>> = {};
   const twice = startsCopy === true ? overlap(seen.samples.slice(-1), 0) : overlap(seen.samples, overlapMsMax);
   if (twice !== undefined) violations['one copy'] = `it ran on ${twice.copies.map(({ node }) => node).join(' and ')}`;
@@ -45,8 +47,10 @@ export function judge(expectation: Expectation, seen: Observations): Verdict {
   const exited = interruptions(seen.samples).map(({ node, pid }) => `${pid ?? 'none'} on ${node}`);
   if (exited.length > startsMax)
     violations['no harm'] = `the serving process was replaced ${exited.length} times: ${exited.join(', ')}`;
+  const failedMs = outageMs(seen.requests);
+  if (failedMs > outageMsMax) violations['no harm'] = `requests failed for ${Math.round(failedMs / 1000)} s`;
   if (seen.falseClaims[0] !== undefined) violations['the truth'] = seen.falseClaims[0];
-  return { outageMs: outageMs(seen.requests), violations };
+  return { outageMs: failedMs, violations };
 }
 
 /** The first sample in which there have been several copies for that long, or the last one if it has several. */

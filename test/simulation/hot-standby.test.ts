@@ -1,5 +1,13 @@
 /** A stateless service runs on every node, beside `web0`, which has state. The address starts on n2. */
-import { type Fault, type FaultPlan, hotStandbyPlan, hotStandbyResources, run, shipped } from '@systole/simulator';
+import {
+  type Fault,
+  type FaultPlan,
+  hotStandbyPlan,
+  hotStandbyResources,
+  run,
+  shipped,
+  sicknesses,
+} from '@systole/simulator';
 import { expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
@@ -40,6 +48,24 @@ test.for([
 ] as const)('with %s, the address leaves a lost node within two seconds', ([, settings]) => {
   const [delay] = outcome(scenario([{ kind: 'power', node: 2, forMs: 50_000 }], settings)).delays;
   expect(delay).toBeLessThan(2);
+});
+
+const pair = { nodes: 2, quorum: 'twoNode', fencing: false } as const;
+
+test.for([
+  ['deaf', 'the standby of three', 1, {}],
+  ['deaf', 'the standby of a pair', 1, pair],
+  ['deaf', 'the holder of a pair', 2, pair],
+  ['mute', 'the holder of a pair', 2, pair],
+  ['hung', 'the holder of a pair', 2, pair],
+  ['flappingCable', 'the standby of a pair', 1, pair],
+  ['flappingCheck', 'the holder of a pair', 2, pair],
+  ['bootsAlone', 'the standby of a pair', 1, pair],
+] as const)('%s: %s costs the clients no more than a failover', ([sickness, , node, settings]) => {
+  const resources = hotStandbyResources(0).map((one) => (one.follows ? { ...one, prefers: 2 } : one));
+  const faults = sicknesses[sickness](node).map(([ms, fault]) => [25 + ms / 1000, fault] as const);
+  const common = { selfHealing: true, loadMs: 0, noQuorumPolicy: 'stop', fencing: false, resources } as const;
+  outcome({ ...plan(faults, { ...common, ...settings }), faultsMs: 90_000 });
 });
 
 test('the last node keeps serving without quorum, and its watchdog does not reset it', () => {

@@ -92,7 +92,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'wire',
     'view',
   ],
-  node: ['.', 'routing', 'network', 'messaging names quorum sites', 'storage', 'context'],
+  node: ['.', 'routing', 'network', 'messaging names quorum sites', 'storage', 'context', 'addresses'],
   pe: [
     'simulate',
     'explain report',

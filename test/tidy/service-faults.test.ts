@@ -68,6 +68,7 @@ test('the judge measures the outage, and applies each rule', () => {
   expect(broken({}, seen('n1:1', 'n1:1 n2:2', 'n2:2'))).toEqual(['one copy']);
   expect(broken({ startsCopy: true, startsMax: 0 }, seen('n2:2', 'n1:1 n2:2', 'n2:2'))).toEqual([]);
   expect(broken({ startsCopy: true }, seen('n1:1', 'n1:1 n2:2'))).toEqual(['one copy']);
+  expect([2999, 3000].map((outageMsMax) => broken({ outageMsMax }, seen('n1:1')))).toEqual([['no harm'], []]);
   expect(broken({ startsMax: 0 }, seen('n1:1', '', 'n1:2'))).toEqual(['no harm']);
   expect(broken({}, { ...seen('n1:1'), hasRecovered: false, lostWrites: [3], falseClaims: ['OK'] })).toEqual([
     'no lost write',

@@ -12,6 +12,7 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'address.linkRestored': 'The interfaces of a floating IP address are up again on a node.',
   'address.problem': 'A floating IP address is a duplicate, or could not be announced.',
   'address.restored': 'A floating IP address was deleted outside the cluster, and was added again.',
+  'address.yielded': 'A node that is cut off from the others leaves a floating IP address to the host that serves it.',
   'alert.dropped': "Events were dropped because a recipient's queue was full.",
   'alert.failed': 'An alert could not be delivered.',
   'alert.full': "A recipient's queue is full.",

@@ -36,6 +36,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'fencing.sharedOutlet':
     'Two nodes would be fenced through the same address and plug. The device is not used for either.',
   'fencing.staysOff': 'A fenced node could not be powered on again.',
+  'link.addressMissing': 'This node has lost the IP address that it uses for heartbeats, for example to DHCP.',
   'link.down': 'One of several links to a peer is down, or works in one direction only.',
   'link.mtu': 'The path to a peer drops large packets, so the cluster uses smaller ones.',
   'link.multicast': 'Multicast does not reach a peer, so the cluster uses unicast.',
@@ -104,6 +105,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.unmanaged': 'A resource is unmanaged.',
   'resource.crashLoop': 'A resource keeps failing soon after it starts.',
   'resource.unpromoted': 'A promotable clone has no promoted instance.',
+  'run.full': "The file system for a node's runtime files, usually `/run`, is full.",
   'settings.differ':
     'A cluster-wide setting is not the same on all nodes, usually after a configuration file was edited.',
   'settings.outdated': 'A node cannot save a change of the cluster settings in its configuration file.',

@@ -250,6 +250,8 @@ export interface NodeRow {
   readonly lowDiskSpace?: string;
   /** Why the node cannot track the links of its floating addresses, such as a full `/run`. */
   readonly linkTrackingProblem?: string;
+  /** A directory for runtime files, usually under `/run`, whose file system has no space or inodes left. */
+  readonly fullRunDirectory?: string;
   /** The host names that the node cannot resolve, each with its error. */
   readonly dnsProblem?: string;
   /** The versions of the node's daemon and of its installed package. Absent if they are the same. */

@@ -41,6 +41,7 @@ import {
   sharesAlerts,
   sharesFencingRecords,
   supportsFencingGrace,
+  holdsAddresses,
   tracksLinks,
 } from './contract/feature-set.ts';
 import type { ControllerMessage, WaitingActions } from './contract/messages.ts';
@@ -315,6 +316,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get tracksLinks(): boolean {
     return this.#agreement.commonFeatureSet >= tracksLinks;
+  }
+
+  get holdsAddresses(): boolean {
+    return this.#agreement.commonFeatureSet >= holdsAddresses;
   }
 
   get checksFenceDevices(): boolean {

@@ -18,7 +18,7 @@ export { asIfPresent, withConstraints } from './dc/grace-plan.ts';
 export { movingResources } from './dc/moving-resources.ts';
 export { recordSuperseded, lastSuperseded } from './replication/superseded.ts';
 export { clusterAuthor } from './contract/messages.ts';
-export { isActive, mayRun } from './status/may-run.ts';
+export { isActive, isPending, mayRun, newestOf } from './status/may-run.ts';
 export { mayReceive } from './status/open-migrations.ts';
 export { leadsToFencing } from './status/fencing-failures.ts';
 export { absenceCause, notedCause } from './status/fencing-causes.ts';

@@ -37,3 +37,5 @@ export { FlightRecorder } from './messaging/flight-recorder.ts';
 export { siteTickets, ticketTimes, withTicketChange } from './sites/cib-tickets.ts';
 export { type DiskProbe, DiskVerdict } from './storage/disk-verdict.ts';
 export { isNeededForQuorum, witnessHolder } from './quorum/departure.ts';
+export type { AddressClaim } from './addresses/address-guard.ts';
+export type { AddressEffect, AddressInput, GuardedAddress } from './addresses/contract.ts';

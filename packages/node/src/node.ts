@@ -42,6 +42,7 @@ import { type WaitingAction } from '@systole/api';
 import { isRecovery } from '@systole/diagnostics/decision/remaining-actions';
 import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
 import { cibFormat, type NodeEffect, type NodeInput, type ProcessOwner } from './context/contract.ts';
+import { AddressRouter, addressRouterId } from './routing/address-router.ts';
 import { ChangeGate } from './routing/change-gate.ts';
 import { CrmRouter } from './routing/crm-router.ts';
 import { LockManager } from '@systole/dlm/lock-manager';
@@ -94,6 +95,7 @@ export class ClusterNode {
   readonly #crmRouter: CrmRouter;
   readonly #fencerRouter: FencerRouter;
   readonly #locks: LocksRouter;
+  readonly #addresses: AddressRouter;
   readonly #gate: ChangeGate;
   readonly #operations: OperationFinisher;
   readonly #supervisor: ProcedureSupervisor;
@@ -184,7 +186,8 @@ export class ClusterNode {
       probesAtOnce,
       firstExisting,
       fileVersion: ports.fileVersion,
-      refusalOf: (operation, resource) => this.#crm.refusalOf(operation, resource),
+      refusalOf: (operation, resource) =>
+        this.#crm.refusalOf(operation, resource) ?? this.#addresses.refusalOf(operation, resource),
       isSelfHealing: (resource) => selfHealingGroup(this.cib.configuration, resource) !== undefined,
       wallClock,
     });
@@ -286,6 +289,10 @@ export class ClusterNode {
         members: () => members().map((id) => this.#name(id)),
         observe: (effect) => ports.observe?.({ part: 'locks', effect }),
       },
+      this.#context,
+    );
+    this.#addresses = new AddressRouter(
+      { ...shared, status: () => this.#engine.status(this.#lastStep), isTwoNode: () => this.isTwoNodeMode },
       this.#context,
     );
     const present = () => ({ now: wallClock(), timeZone });
@@ -528,6 +535,7 @@ export class ClusterNode {
       this.#gate.proceed();
       this.#operations.check();
       this.#supervisor.check();
+      this.#addresses.check();
     } while (this.#work.length > 0);
     return this.#effects;
   }
@@ -579,6 +587,10 @@ export class ClusterNode {
       case 'locksStopped':
       case 'fileLock':
         this.#work.push({ for: 'locks', input });
+        break;
+      case 'addresses':
+      case 'addressClaimed':
+        this.#addresses.take(input);
         break;
       case 'arbiters':
         this.#work.push({ for: 'keys', input });
@@ -662,6 +674,7 @@ export class ClusterNode {
   #answered(effect: Extract<NodeEffect, { type: 'answer' }>): void {
     const { requestId, answer } = effect;
     if (requestId === supervisorId) return;
+    if (requestId === addressRouterId) return this.#addresses.answered(answer.ok);
     if (this.#requests.barrierEnded(requestId, answer) || this.#operations.answered(requestId, answer)) return;
     const final = this.#gate.answered(requestId, answer);
     if (final !== undefined) this.#effects.push({ ...effect, answer: final });

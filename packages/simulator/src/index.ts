@@ -14,7 +14,7 @@ export { type MakeRemote, shippedRemote } from './world/daemons/remote-executors
 export type { MakeNode, SimNode } from './world/daemons/daemon-run.ts';
 export { quorumChangePlan } from './plan/quorum-changes.ts';
 export { deployPlan } from './plan/deploys.ts';
-export { hotStandbyPlan, hotStandbyResources } from './plan/hot-standby.ts';
+export { hotStandbyPlan, hotStandbyResources, sicknesses } from './plan/hot-standby.ts';
 export { failingApplicationsPlan, failingChecksPlan } from './plan/failing-applications.ts';
 export { rebootPlan } from './plan/reboots.ts';
 export { watchdogFaultPlan } from './plan/watchdog-faults.ts';

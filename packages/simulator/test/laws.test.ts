@@ -24,6 +24,8 @@ const settings = {
 } as const;
 
 class FakeWorld implements TrueWorld {
+  readonly clientDestinations = () => [];
+  readonly isUnplugged = () => false;
   now = 0;
   readonly settings = settings;
   full = 0;

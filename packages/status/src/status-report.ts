@@ -3,11 +3,14 @@ import type { StatusReport } from '@systole/api';
 import {
   type Cib,
   connectedNodes,
+  addressHoldPrefix,
+  describeAddressHold,
   describeLinkProblem,
   formatVersion,
   isHarmlessTwice,
   linkProblemPrefix,
   parseBoolean,
+  parseAddressHold,
   parseLinkProblem,
   policyInput,
   resourceIdOf,
@@ -99,6 +102,7 @@ export function readCib(
       ...clusterState.messages,
       ...stoppedDevices(clusterState),
       ...linkProblems(clusterState),
+      ...yieldedAddresses(clusterState),
       ...failedChecks(clusterState),
       ...ticketMessages({ clusterState, cib, at }),
       ...policyMessages(cib, dc),
@@ -132,6 +136,17 @@ const linkProblems = ({ nodes }: ClusterState): StatusReport['messages'] =>
       return [{ level: 'warning', text } as const];
     });
   });
+
+const yieldedAddresses = ({ nodes }: ClusterState): StatusReport['messages'] =>
+  nodes.flatMap(({ name, isOnline, attributes }) =>
+    [...attributes].flatMap(([attribute, value]) => {
+      const hold = isOnline && attribute.startsWith(addressHoldPrefix) ? parseAddressHold(value) : undefined;
+      if (hold?.kind !== 'served') return [];
+      const resource = attribute.slice(addressHoldPrefix.length);
+      const text = `${name} does not take ${resource}: ${describeAddressHold(hold)}; it takes over when that host stops answering`;
+      return [{ level: 'warning', text } as const];
+    }),
+  );
 
 /** A role check is meant to fail on all nodes but one. */
 function failedChecks(state: ClusterState): StatusReport['messages'] {

@@ -40,3 +40,23 @@ export function parseLinkProblem(value: string | undefined): LinkProblem | undef
 
 export const describeLinkProblem = (problem: LinkProblem): string =>
   `interface ${problem.interface} ${descriptions[problem.kind]}`;
+
+/** Why a node that may be cut off from a serving partition leaves an address alone. Like a link problem, it is no failure. */
+export type AddressHold = { readonly kind: 'asking' } | { readonly kind: 'served'; readonly hardware: string };
+
+/** Followed by the id of the primitive. */
+export const addressHoldPrefix = '#address-hold-';
+
+export const formatAddressHold = (hold: AddressHold): string =>
+  hold.kind === 'served' ? `served ${hold.hardware}` : hold.kind;
+
+export function parseAddressHold(value: string | undefined): AddressHold | undefined {
+  const [kind, hardware] = value?.split(' ') ?? [];
+  if (kind === 'served' && hardware !== undefined) return { kind, hardware };
+  return kind === 'asking' ? { kind } : undefined;
+}
+
+export const describeAddressHold = (hold: AddressHold): string =>
+  hold.kind === 'served'
+    ? `another host (${hold.hardware}) is serving the address`
+    : 'the node is checking whether another host is serving the address';

@@ -86,6 +86,9 @@ export const reportsDirectors = 10;
 /** The DC keeps floating addresses off nodes that report a link problem. */
 export const tracksLinks = 10;
 
+/** The DC keeps a floating address off a node that reports that another host may be serving it. */
+export const holdsAddresses = 14;
+
 /** Members add nodes to their configuration files, and change their quorum settings, while they run. */
 export const changesQuorumOnline = 10;
 

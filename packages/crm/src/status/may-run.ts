@@ -25,7 +25,7 @@ export const runsNothing = (agent: ResourceHistory['agent']): boolean =>
 export const mayRun = (history: ResourceHistory): boolean => !runsNothing(history.agent) && isActive(history);
 
 /** Like `mayRun`, but also true for a fence device or a connection that is started. */
-export function isActive({ operations }: ResourceHistory): boolean {
+export function isActive({ operations }: Pick<ResourceHistory, 'operations'>): boolean {
   const once = operations.filter(({ intervalMs, operation }) => intervalMs === 0 && operation !== 'notify');
   if (once.some(isPending)) return true; // the outcome is not known yet
   const last = newestOf(once);

@@ -28,7 +28,7 @@ export function agentPlaces(
     node: process.execPath,
     alertSender: ownProgram(packages, 'alert-sender'),
     agentState: agentStateDirectory(),
-    ...(announcer === undefined ? {} : { announcements: announcer.directory }),
+    ...(announcer?.directory === undefined ? {} : { announcements: announcer.directory }),
   };
 }
 

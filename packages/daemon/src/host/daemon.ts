@@ -17,6 +17,7 @@ import { type Instant, unreachable } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
 import { targetOf } from '@systole/stonith';
 import {
+  type AddressEffect,
   type CibRecord,
   type ClusterNode,
   type ClusterQuery,
@@ -82,6 +83,8 @@ interface DaemonParts extends AgentHostParts {
   readonly answers: Pick<Answers, 'ask'>;
   /** Undefined if the DLM is unavailable on this machine. */
   readonly kernelLocks: KernelLocks | undefined;
+  /** Absent without packet sockets. The node is then given no addresses to guard. */
+  readonly addressProber?: { readonly do: (effect: AddressEffect) => void } | undefined;
 }
 
 /** The host's own counters, for metrics. */
@@ -315,6 +318,10 @@ export class Daemon {
       case 'answerFileLock':
       case 'saveFileLocks':
         this.#parts.kernelLocks?.do(effect);
+        break;
+      case 'watchAddresses':
+      case 'addressAction':
+        this.#parts.addressProber?.do(effect);
         break;
       case 'schedule':
         this.counters.transitionsPlanned += 1;

@@ -7,7 +7,12 @@ import type { Cib } from '@systole/cib';
 import { type DiskHealth, diskHealthAttribute, formatDiskHealth, nodeState, transientAttributes } from '@systole/crm';
 import type { NameProblem } from '@systole/node';
 import { diskProblemAttribute } from '@systole/status/disk-problems';
-import { diskStallAttribute, linkTrackingAttribute, lowSpaceAttribute } from '@systole/status/machine-warnings';
+import {
+  diskStallAttribute,
+  fullRunDirectoryAttribute,
+  linkTrackingAttribute,
+  lowSpaceAttribute,
+} from '@systole/status/machine-warnings';
 import { nameProblemAttribute } from '@systole/status/name-problems';
 import { formatPendingRestart, type PendingRestart, pendingRestartAttribute } from '@systole/status/pending-restart';
 import { dismissedReboot, formatUncleanReboot, uncleanRebootAttribute } from '@systole/status/unclean-reboots';
@@ -22,6 +27,7 @@ const namesListedMax = 3;
 interface HealthReporterParts {
   readonly self: string;
   readonly disk: Pick<DiskWatch, 'check' | 'health' | 'lowSpace' | 'lastStall'>;
+  readonly fullRunDirectory?: () => Promise<string | undefined>;
   readonly linkTrackingProblem?: () => string | undefined;
   readonly run?: Pick<RunRecord, 'uncleanReboot' | 'dismiss'>;
   readonly nameProblems: () => readonly NameProblem[];
@@ -48,10 +54,12 @@ export class HealthReporter {
   #timer: NodeJS.Timeout | undefined;
   #isPublishing = false;
   #disk: DiskHealth | undefined;
+  #fullRunDirectory: string | undefined;
   #failingNames = '';
   #names: string | undefined;
   #restart: PendingRestart | undefined;
   #isReadingVersion = false;
+  #isCheckingRunDirectory = false;
   /** In how many consecutive checks each network problem was found, by its text. */
   #network: ReadonlyMap<string, number> = new Map();
 
@@ -76,6 +84,7 @@ export class HealthReporter {
     this.#noteNames();
     this.#noteNetwork();
     void this.#readVersion();
+    void this.#checkRunDirectory();
     await this.#publish();
   }
 
@@ -85,6 +94,16 @@ export class HealthReporter {
     this.#isReadingVersion = true;
     this.#restart = await this.#parts.pendingRestart();
     this.#isReadingVersion = false;
+  }
+
+  /** Runs apart from the other checks, because the directory may be on a hung disk. */
+  async #checkRunDirectory(): Promise<void> {
+    if (this.#isCheckingRunDirectory) return;
+    this.#isCheckingRunDirectory = true;
+    const before = this.#fullRunDirectory;
+    this.#fullRunDirectory = await this.#parts.fullRunDirectory?.();
+    this.#isCheckingRunDirectory = false;
+    if (this.#fullRunDirectory !== before) await this.#publish();
   }
 
   #noteDisk(): void {
@@ -141,6 +160,7 @@ export class HealthReporter {
       [diskHealthAttribute]: disk === undefined ? null : formatDiskHealth(disk),
       [diskProblemAttribute]: disk === undefined || disk.state === 'slow' ? null : disk.description,
       [lowSpaceAttribute]: this.#parts.disk.lowSpace ?? null,
+      [fullRunDirectoryAttribute]: this.#fullRunDirectory ?? null,
       [diskStallAttribute]: lastStall === undefined ? null : `${lastStall.from};${lastStall.to}`,
       [linkTrackingAttribute]: this.#parts.linkTrackingProblem?.() ?? null,
       [nameProblemAttribute]: this.#names ?? null,

@@ -22,6 +22,7 @@ import { alertCheck, ResilienceReporter } from '../host/resilience-reporter.ts';
 import { QuorumOverrideRecorder } from '../host/quorum-override.ts';
 import { periodicStandbyCheck } from '../http/request/standby-checks.ts';
 import { Identity } from '../http/request/caller-identity.ts';
+import { firstFullDirectory } from '../host/storage/run-space.ts';
 import { readKeys } from '../configuration/key-file.ts';
 import type { Logger } from '@systole/linux/system/log';
 import { notifySupervisor } from '@systole/linux/system/supervisor';
@@ -199,6 +200,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     nameProblems: () => hostNames.resolver.problems,
     pendingRestart: () => pendingRestart(started.packages),
     run: history.run,
+    fullRunDirectory: () => firstFullDirectory([started.addresses.agentState, configuration.run]),
     linkTrackingProblem: () => addresses.problem,
     networkFindings: () => networkFindings(self, networkProblemsOf(backend)),
     cib: () => node.cib,

@@ -234,7 +234,9 @@ export async function startNode(
   const surveyor = new ServiceSurveyor(node.self, places);
   const tasks = new TaskRunner({ ...configuration, packages });
   const answers = new Answers(places);
+  const addressProber = announcer?.openProber((input) => later.daemon?.give(input));
   const daemon = new Daemon({
+    addressProber,
     node,
     clock: systemClock,
     log,
@@ -327,7 +329,7 @@ export async function startNode(
     addresses: {
       events,
       agentState: places.agentState ?? '',
-      announceAgain: (id: string) => announcer?.announceAgain(id),
+      prober: addressProber,
     },
   };
 }

@@ -52,7 +52,12 @@ function diskFinding(node: NodeRow, { changesRefused }: StatusReport): readonly 
   return [disk.state === 'hung' ? { ...broken, code: 'disk.hung' } : { ...broken, code: 'disk.failed' }];
 }
 
-function warningFindings({ name, lowDiskSpace, linkTrackingProblem }: NodeRow): readonly StatusFinding[] {
+function warningFindings({
+  name,
+  lowDiskSpace,
+  fullRunDirectory,
+  linkTrackingProblem,
+}: NodeRow): readonly StatusFinding[] {
   const common = { level: 'warning', about: { node: name }, cures: [] } as const;
   const found: StatusFinding[] = [];
   if (lowDiskSpace !== undefined)
@@ -61,6 +66,13 @@ function warningFindings({ name, lowDiskSpace, linkTrackingProblem }: NodeRow): 
       code: 'disk.nearlyFull',
       text: `node ${name}: ${lowDiskSpace}`,
       advice: `${diskAdvice.full(name)}; once it is full, ${name} cannot store configuration changes`,
+    });
+  if (fullRunDirectory !== undefined)
+    found.push({
+      ...common,
+      code: 'run.full',
+      text: `node ${name}: the file system of ${fullRunDirectory} is full`,
+      advice: `free space on ${name} (df ${fullRunDirectory}; df -i ${fullRunDirectory}); services that write a PID file or a socket there may fail to start`,
     });
   if (linkTrackingProblem !== undefined)
     found.push({

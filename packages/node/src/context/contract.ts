@@ -26,6 +26,7 @@ import type { SettleRequest } from '@systole/procedures/prediction';
 import type { FencingEvent, FencingRecords } from '@systole/stonith';
 import type { RemoteLinkEffect, RemoteLinkInput } from '@systole/remote/remote-link';
 import type { KernelLocksEffect, LocksInput } from '@systole/dlm/contract';
+import type { AddressEffect, AddressInput } from '../addresses/contract.ts';
 
 export type NodeInput =
   /** Network and clock events for messaging. `wakeAt` says when the next `tick` is due. */
@@ -61,6 +62,7 @@ export type NodeInput =
   | Hint
   | StraySuspected
   | RemoteLinkInput
+  | AddressInput
   /** Requests and confirmations from the kernel's lock manager. */
   | Extract<LocksInput, { type: 'wanted' | 'locksStopped' | 'fileLock' }>
   /** Whether any arbiter still uses an older cluster key. */
@@ -181,6 +183,7 @@ export type NodeEffect =
   | { readonly type: 'readSecrets'; readonly id: string; readonly resource: string; readonly names: readonly string[] }
   | WatchResource
   | KernelLocksEffect
+  | AddressEffect
   /** A member's query about this machine. Reply with `collected`. */
   | Collect
   | RemoteLinkEffect

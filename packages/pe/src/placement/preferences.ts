@@ -1,9 +1,12 @@
 /** The scores that a resource has by itself, regardless of where other resources are placed. */
 import {
+  addressHoldPrefix,
+  describeAddressHold,
   describeLinkProblem,
   INFINITY,
   isAddressAgent,
   linkProblemPrefix,
+  parseAddressHold,
   parseLinkProblem,
   type StatelessOnlyCause,
 } from '@systole/cib';
@@ -62,6 +65,7 @@ const rulesForPrimitives: readonly Rule<PrimitiveInstance>[] = [
   nodeKinds,
   statelessOnly,
   shutdownLock,
+  addressHolds,
 ];
 
 /** Returns a function that computes each resource's scores once. */
@@ -239,6 +243,19 @@ function statelessOnly(given: ScoreSheet, instance: PrimitiveInstance, { state }
 
 function shutdownLock(scores: ScoreSheet, { lock }: PrimitiveInstance): ScoreSheet {
   return lock === undefined ? scores : scores.banning({ type: 'lock' }, (node) => node !== lock.node);
+}
+
+/** An address that its holder yields to another partition must not simply move to the next member. */
+function addressHolds(given: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
+  if (instance.recoveryClass === 'exclusive' || !instance.isManaged) return given;
+  let scores = given;
+  for (const node of state.nodes) {
+    const hold = parseAddressHold(node.attributes.get(addressHoldPrefix + instance.configId));
+    if (hold === undefined) continue;
+    const isYielded = !state.hasQuorum && hold.kind === 'served' && instance.activeNodes.includes(node);
+    scores = scores.banning({ type: 'status', reason: describeAddressHold(hold) }, (one) => isYielded || one === node);
+  }
+  return scores;
 }
 
 /**

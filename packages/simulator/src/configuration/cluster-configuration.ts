@@ -1,5 +1,12 @@
 /** Builds the CIB configuration for a run's settings. The simulated operator loads it once the cluster has formed. */
-import { type Alert, type Configuration, emptyConfiguration, type Primitive, type Resource } from '@systole/cib';
+import {
+  type Alert,
+  type Configuration,
+  emptyConfiguration,
+  linkProblemPrefix,
+  type Primitive,
+  type Resource,
+} from '@systole/cib';
 import { remoteMachines } from '../plan/machine-numbers.ts';
 import type { ClusterSettings, FenceDelay, ResourceSettings } from '../plan/settings.ts';
 import { firstNameOf } from '../world/services/services.ts';
@@ -208,9 +215,25 @@ function preferenceOf({ id, prefers }: ResourceSettings): Configuration['constra
   return [{ kind: 'location', id: `${id}-prefers`, resource: id, node: machineName(prefers), score: 50, rules: [] }];
 }
 
+/** What the policy engine does by itself for the real address agent. */
+const needsLink = (id: string): Configuration['constraints'][number] => ({
+  kind: 'location',
+  id: `${id}-needs-link`,
+  resource: id,
+  rules: [
+    {
+      id: `${id}-needs-link-rule`,
+      score: -1_000_000,
+      expressions: [
+        { type: 'attribute', id: `${id}-no-link`, attribute: linkProblemPrefix + id, operation: 'defined' },
+      ],
+    },
+  ],
+});
+
 function dependencyOf({ id, with: primary, follows }: ResourceSettings): Configuration['constraints'] {
   if (follows !== undefined)
-    return [{ kind: 'colocation', id: `${id}-follows`, score: 1000, dependent: id, primary: follows }];
+    return [{ kind: 'colocation', id: `${id}-follows`, score: 1000, dependent: id, primary: follows }, needsLink(id)];
   if (primary === undefined) return [];
   return [
     { kind: 'colocation', id: `${id}-with-${primary}`, score: 1_000_000, dependent: id, primary },

@@ -50,6 +50,7 @@ import { followsNoQuorumPolicy } from './membership/s9-policy.ts';
 import { selfHealingLaws } from './liveness/l7-self-healing.ts';
 import { deploysKeepServing } from './procedures/s74-deploys.ts';
 import { addressFollowsService } from './resources/s73-hot-standby.ts';
+import { clientsAreServed } from './resources/s75-clients.ts';
 import { joinKeepsQuorum } from './procedures/s80-joins.ts';
 import { oldMachinesStayOut } from './procedures/s81-restore.ts';
 
@@ -76,6 +77,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   ...oncePerPartition(settings),
   ...addressFollowsService(settings),
   ...deploysKeepServing(settings),
+  ...clientsAreServed(settings),
   quorumSurvivesChanges(),
   joinKeepsQuorum(),
   oldMachinesStayOut(),

@@ -60,6 +60,10 @@ export type Loss = 'gone' | 'cut' | 'old' | 'backup';
 /** A disk never executes a request without responding. */
 type FenceDiskFault = StorageFault & { readonly kind: 'fails' | 'hangs' | 'slow' };
 
+/** The node's cable is pulled, or its firewall drops all IP packets in one direction. */
+export const obstacles = ['unplugged', 'dropsIncoming', 'dropsOutgoing'] as const;
+export type Obstacle = (typeof obstacles)[number];
+
 export type Fault =
   /** The daemon dies while its services keep running. It restarts after `forMs`. */
   | { readonly kind: 'crash'; readonly node: number; readonly forMs: number }
@@ -82,6 +86,8 @@ export type Fault =
   | { readonly kind: 'copy'; readonly node: number; readonly forMs: number }
   | { readonly kind: 'partition'; readonly side: readonly number[]; readonly forMs: number }
   | { readonly kind: 'cut'; readonly from: readonly number[]; readonly to: readonly number[]; readonly forMs: number }
+  /** Unlike a partition, it cuts the node off from the clients too. */
+  | { readonly kind: 'obstacle'; readonly node: number; readonly obstacle: Obstacle; readonly forMs: number }
   | { readonly kind: 'linkDown'; readonly link: number; readonly forMs: number }
   | { readonly kind: 'clog'; readonly side: readonly number[]; readonly forMs: number }
   /** Swizzle-clogging: nodes are clogged one after another and released in a different order. */

@@ -5,7 +5,7 @@ import type { OperatorCommand } from './operator-command.ts';
 /** After these faults, every powered machine still has a working daemon and working agents. */
 const harmlessFaults: ReadonlySet<FaultKind> = new Set([
   ...(['partition', 'cut', 'linkDown', 'clog', 'swizzle', 'weather', 'multicastLost', 'mtu', 'replay'] as const),
-  ...(['arbiterDown', 'arbiterCut', 'witness', 'clockStep', 'clockSkew', 'serviceDies'] as const),
+  ...(['arbiterDown', 'arbiterCut', 'witness', 'clockStep', 'clockSkew', 'serviceDies', 'obstacle'] as const),
   ...(['power', 'powerAll', 'leave', 'upgrade', 'dnsDown', 'attribute', 'slowSubmissions'] as const),
   ...(['diskFull', 'diskSlow', 'diskHung', 'diskReadOnly', 'rot'] as const),
 ]);

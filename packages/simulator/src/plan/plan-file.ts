@@ -21,7 +21,7 @@ import {
   tieRules,
 } from './operator-command.ts';
 import { aimedActions, nodeRoles } from './aimed-fault.ts';
-import type { FaultKind } from './fault.ts';
+import { type FaultKind, obstacles } from './fault.ts';
 
 const defaults: ClusterSettings = { ...plainSettings, multicast: true };
 /** The default time between the last fault and the end of the fault phase. */
@@ -108,6 +108,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   copy: Type.Object({ node, forMs: ms }),
   partition: Type.Object({ side: nodes, forMs: ms }),
   cut: Type.Object({ from: nodes, to: nodes, forMs: ms }),
+  obstacle: Type.Object({ node, obstacle: oneOf(...obstacles), forMs: ms }),
   linkDown: Type.Object({ link: whole, forMs: ms }),
   clog: Type.Object({ side: nodes, forMs: ms }),
   swizzle: Type.Object({ nodes, gapMs: ms, forMs: ms }),

@@ -12,6 +12,7 @@ import type { FenceDisks } from './fencing/fence-disks.ts';
 import type { Guests } from './machines/guests.ts';
 import type { MachineControl } from './machines/machine-control.ts';
 import { arbiterAddress, calm, type Network } from './network/network.ts';
+import type { ServiceNetwork } from './network/service-network.ts';
 import type { Operator } from '../operators/operator.ts';
 import type { Fault } from '../plan/fault.ts';
 import type { QuorumDevice } from './quorum-device/quorum-device.ts';
@@ -27,6 +28,7 @@ export interface FaultyParts {
   readonly remotes: RemoteExecutors;
   readonly guests: Guests;
   readonly network: Network;
+  readonly serviceNetwork: ServiceNetwork | undefined;
   readonly services: Services;
   readonly agents: Agents;
   readonly replicas: Replicas;
@@ -107,6 +109,14 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'cut':
       network.cut(fault.from, fault.to, fault.forMs);
       break;
+    case 'obstacle': {
+      const { node, obstacle, forMs } = fault;
+      const others = [...allBut([node]), arbiterAddress];
+      if (obstacle !== 'dropsOutgoing') network.cut(others, [node], forMs);
+      if (obstacle !== 'dropsIncoming') network.cut([node], others, forMs);
+      parts.serviceNetwork?.obstruct(node, obstacle, forMs);
+      break;
+    }
     case 'linkDown':
       network.cut(all, all, fault.forMs, fault.link);
       break;

@@ -5,8 +5,8 @@
  * A run has four phases: all machines boot; the operator loads the configuration once a node has quorum; the faults are
  * injected; the quiet phase follows.
  */
-import type { Cib } from '@systole/cib';
-import type { ScheduleOutcome } from '@systole/crm';
+import { type Cib, formatLinkProblem, linkProblemPrefix } from '@systole/cib';
+import { nodeState, type ScheduleOutcome, transientAttributes } from '@systole/crm';
 import { type Epoch, nodeIdOf, type QueueUsage } from '@systole/kernel';
 import { cryptoSeal, type KeyRing } from '@systole/messaging';
 import type { ClusterNode } from '@systole/node';
@@ -32,6 +32,7 @@ import { MachineControl } from './machines/machine-control.ts';
 import type { Machine } from './machines/machine.ts';
 import { CorosyncNetwork } from './network/corosync.ts';
 import { arbiterAddress, Network } from './network/network.ts';
+import { ServiceNetwork } from './network/service-network.ts';
 import { Operator } from '../operators/operator.ts';
 import { quorumDevice } from './quorum-device/quorum-device.ts';
 import { firstMachines, remoteMachines } from '../plan/machine-numbers.ts';
@@ -96,7 +97,29 @@ export class World {
       else daemons.arrived(machines.get(to), datagram);
     });
     const guests = new Guests(settings, () => machines);
-    const services = new Services((event) => {
+    const address = settings.resources.find(({ follows }) => follows !== undefined)?.id;
+    const serviceNetwork: ServiceNetwork | undefined =
+      address === undefined
+        ? undefined
+        : new ServiceNetwork({
+            seed,
+            events,
+            resource: address,
+            machines: ids,
+            hasAddress: (id) =>
+              services.running(id).some(({ instance, state }) => instance === address && state !== 'starting') &&
+              !machines.get(id).isPaused,
+            give: (id, input) => daemons.of(id)?.daemon.give(input),
+            reportLink: (id, hasLink) => {
+              const [cib, node, name] = [this.cibOf(id), machineName(id), linkProblemPrefix + address];
+              if (cib === undefined || transientAttributes(nodeState(cib, node)).has(name) !== hasLink) return false;
+              const values = { [name]: hasLink ? null : formatLinkProblem({ kind: 'no-carrier', interface: 'eth0' }) };
+              daemons.ask(id, { type: 'setAttributes', node, values }, () => undefined);
+              return true;
+            },
+          });
+    const services: Services = new Services((event) => {
+      if (event.instance === address && event.after === 'started') serviceNetwork?.started(event.machine);
       see({ type: 'service', ...event });
       guests.follow(event);
       if (event.after === 'stopped') daemons.serviceEnded(machines.get(event.machine), event.instance);
@@ -152,6 +175,7 @@ export class World {
       device,
       events,
       network,
+      serviceNetwork,
       corosync,
       makeNode,
       schedule,
@@ -215,6 +239,7 @@ export class World {
       remotes,
       guests,
       network,
+      serviceNetwork,
       services,
       agents,
       replicas,
@@ -284,6 +309,14 @@ export class World {
 
   isPowered(machine: number): boolean {
     return this.#parts.machines.isOn(machine);
+  }
+
+  clientDestinations(): ReturnType<ServiceNetwork['destinations']> {
+    return this.#parts.serviceNetwork?.destinations() ?? [];
+  }
+
+  isUnplugged(machine: number): boolean {
+    return this.#parts.serviceNetwork?.has(machine, 'unplugged') === true;
   }
 
   isStale(machine: number, resource: string): boolean {
@@ -399,6 +432,7 @@ export class World {
     device?.paths?.heal();
     if (device?.nameServer !== undefined) device.nameServer.isDown = false;
     network.heal();
+    this.#parts.serviceNetwork?.heal();
     agents.heal();
     this.#parts.replicas.heal();
     fence.heal();

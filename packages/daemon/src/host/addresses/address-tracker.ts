@@ -1,6 +1,6 @@
 /**
  * Looks after the floating addresses on a member: publishes link problems for the policy engine, clears the failures that
- * a link problem caused, and announces an address again after a split brain.
+ * a link problem caused, and tells the prober where each address is.
  *
  * It also lists the tracked resources in a file for their agent. The monitor of a listed resource restores a deleted
  * address, and leaves a lost link to the cluster. Unmanaged resources are not listed, because nothing may be changed for
@@ -16,10 +16,11 @@ import {
   linkProblemPrefix,
   type NodeState,
 } from '@systole/cib';
-import { failureAttributes, nodeState, notedCopies, secondCopies, transientAttributes } from '@systole/crm';
+import { failureAttributes, nodeState, transientAttributes } from '@systole/crm';
 import type { KernelEvents } from '@systole/linux/native/kernel-events';
 import { errorText } from '@systole/linux/system/error-text';
 import type { Backend } from '../../http/request/backend.ts';
+import type { AddressProber, ProbedAddress } from '../announcer/address-prober.ts';
 import { kernelLinks } from './kernel-links.ts';
 import { LinkConditions } from './link-conditions.ts';
 import { type TrackedAddress, trackedAddresses } from './tracked-addresses.ts';
@@ -33,7 +34,7 @@ interface AddressHost {
   readonly events: KernelEvents | undefined;
   /** The directory in which agents keep their state. */
   readonly agentState: string;
-  readonly announceAgain: (resource: string) => void;
+  readonly prober: AddressProber | undefined;
 }
 
 type AddressTrackerParts = AddressHost & Pick<Backend, 'node' | 'request' | 'record' | 'wall' | 'timeZone'>;
@@ -49,9 +50,6 @@ export class AddressTracker {
   #isSupported = false;
   #addresses: readonly TrackedAddress[] = [];
   #problems: ReadonlyMap<string, LinkProblem> = new Map();
-  /** The time of each resource's last split brain, and the resources that still have a second copy. */
-  readonly #splits = new Map<string, number>();
-  readonly #contested = new Set<string>();
   #hasEvents: boolean | undefined;
   #isPublishing = false;
   /** The last error of each task that has not succeeded since. */
@@ -84,16 +82,8 @@ export class AddressTracker {
     }
     if (this.#addresses.length === 0) return;
     const ownState = nodeState(cib, node.self);
-    if (ownState?.transientAttributes !== this.#ownState?.transientAttributes) {
-      this.#noteSplits();
-      this.#publish();
-    }
+    if (ownState?.transientAttributes !== this.#ownState?.transientAttributes) this.#publish();
     this.#ownState = ownState;
-    for (const resource of this.#contested) {
-      if (secondCopies(cib, node.self, resource).length > 0) continue;
-      this.#contested.delete(resource);
-      this.#parts.announceAgain(resource);
-    }
   }
 
   stop(): void {
@@ -103,11 +93,12 @@ export class AddressTracker {
     this.#writeFile();
   }
 
-  #noteSplits(): void {
-    for (const { resource, at } of notedCopies(this.#parts.node.cib)) {
-      if (this.#splits.get(resource) !== at) this.#contested.add(resource);
-      this.#splits.set(resource, at);
-    }
+  #probed({ resource, interfaces, routed, isManaged, guarded }: TrackedAddress): readonly ProbedAddress[] {
+    if (!isManaged || guarded === undefined) return [];
+    const { addresses, ...settings } = guarded;
+    const main = routed === undefined ? interfaces[0] : this.#conditions.interfaceOf(routed);
+    const placed = main === undefined ? [] : addresses.map((one) => ({ interface: main, ...one }));
+    return [{ resource, placed, hasLink: !this.#problems.has(resource), ...settings }];
   }
 
   #writeFile(): void {
@@ -140,6 +131,7 @@ export class AddressTracker {
       const { problems, recovered, recheckAt } = this.#conditions.check(this.#addresses, now);
       this.#log(problems);
       this.#problems = problems;
+      this.#parts.prober?.track(this.#addresses.flatMap((address) => this.#probed(address)));
       for (const resource of recovered) this.#clearFailures(resource);
       this.#publish();
       if (recheckAt !== undefined) this.#checkAt(recheckAt);

@@ -4,8 +4,7 @@ import type { KernelLinks, Route } from './kernel-links.ts';
 import type { TrackedAddress } from './tracked-addresses.ts';
 
 /**
- * How long a link must be up before its problem clears. A flapping link then does not move the address back and forth, and
- * a node whose heartbeats use the same link rejoins the cluster before it can take the address on its own.
+ * How long a link must be up before its problem clears. A flapping link then does not move the address back and forth.
  */
 export const linkUpDelayMs = 1000;
 
@@ -55,6 +54,11 @@ export class LinkConditions {
       if (problem !== undefined && !(problem.kind === 'missing' && hasPredecessor)) problems.set(resource, problem);
     }
     return { problems, recovered, recheckAt };
+  }
+
+  /** The interface that the route to the address selected in the last check. */
+  interfaceOf(address: string): string | undefined {
+    return this.#routes.get(address)?.interface;
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Finds the floating addresses in the configuration, and the interfaces that they would use on one node. */
+import { isIP } from 'node:net';
 import { type Cib, isAddressAgent, namedResources, policyInput } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { type ClusterState, type Instance, parametersOn, readClusterState } from '@systole/pe';
@@ -12,6 +13,13 @@ export interface TrackedAddress {
   /** Another resource starts first and may create the interface, so a missing one says nothing about the node. */
   readonly hasPredecessor: boolean;
   readonly isManaged: boolean;
+  /** Absent for a clone, whose address is on several nodes on purpose. */
+  readonly guarded?: {
+    /** `ip`, and then the additional addresses. The interface is that of `ip` unless it is given. */
+    readonly addresses: readonly { readonly address: string; readonly interface?: string }[];
+    readonly checksDuplicates: boolean;
+    readonly isAnnounced: boolean;
+  };
 }
 
 export function trackedAddresses(cib: Cib, self: string, present: Present): readonly TrackedAddress[] {
@@ -34,9 +42,26 @@ export function trackedAddresses(cib: Cib, self: string, present: Present): read
       routed: nic === '' ? parameters.get('ip') : undefined,
       hasPredecessor: hasPredecessor(instance, ordered),
       isManaged: instance.isManaged,
+      ...(!isCloned(instance) && { guarded: guardedBy(parameters) }),
     });
   }
   return [...found.values()];
+}
+
+const isCloned = ({ parent }: Instance): boolean =>
+  parent !== undefined && (parent.kind !== 'group' || isCloned(parent));
+
+function guardedBy(parameters: ReadonlyMap<string, string>): NonNullable<TrackedAddress['guarded']> {
+  const items = `${parameters.get('ip') ?? ''} ${parameters.get('additional_ips') ?? ''}`.trim().split(/\s+/u);
+  const addresses = items.flatMap((item) => {
+    const [, address = '', name] = /^([^/@]+)(?:\/\d+)?(?:@([\w.-]{1,15}))?/u.exec(item) ?? [];
+    return isIP(address) === 0 ? [] : [{ address, ...(name !== undefined && { interface: name }) }];
+  });
+  return {
+    addresses,
+    checksDuplicates: parameters.get('check_duplicates') !== 'never',
+    isAnnounced: parameters.get('arp_count') !== '0',
+  };
 }
 
 /** The resources and tags that an order constraint may start after another resource. */

@@ -4,6 +4,7 @@
  */
 import { isIP } from 'node:net';
 import type { FilterStep } from '@systole/linux/native/packet-socket';
+import type { AddressClaim } from '@systole/node';
 
 /** The address that a packet announces or probes. */
 export interface Claim {
@@ -28,6 +29,7 @@ const reply = 2;
 const icmp = 58;
 const solicitation = 135;
 const advertisement = 136;
+const solicited = 0x40;
 const sourceHardware = 1;
 const targetHardware = 2;
 
@@ -63,10 +65,13 @@ export function announcements(claim: Claim): readonly Uint8Array[] {
   ];
 }
 
-/** A duplicate address probe. It has no sender address, so it does not update any neighbour's cache. */
-export const question = (claim: Claim): Uint8Array =>
+/**
+ * Asks who has the address, without changing any neighbour's entry for it. For IPv6 it comes from a link-local address,
+ * because the answer to a solicitation without a sender cannot be told from an announcement.
+ */
+export const question = (claim: Claim, linkLocal = linkLocalOf(claim.hardware)): Uint8Array =>
   claim.address.length === 16
-    ? neighbourSolicitation(claim)
+    ? neighbourSolicitation(claim, linkLocal)
     : arpPacket(claim, request, new Uint8Array(4), new Uint8Array(claim.hardware.length));
 
 /** The link-layer destination of a packet: broadcast, or the appropriate IPv6 multicast group. */
@@ -104,20 +109,28 @@ function neighbourAdvertisement({ address, hardware, isRouter }: Claim): Uint8Ar
     0,
     0,
     ...address,
-    ...hardwareOption(hardware),
+    ...hardwareOption(targetHardware, hardware),
   ]);
 }
 
-function neighbourSolicitation({ address }: Claim): Uint8Array {
-  const unspecified = new Uint8Array(16);
-  return icmpPacket(unspecified, solicitedNode(address), [solicitation, 0, 0, 0, 0, 0, 0, 0, ...address]);
+function neighbourSolicitation({ address, hardware }: Claim, from: Uint8Array): Uint8Array {
+  const message = [solicitation, 0, 0, 0, 0, 0, 0, 0, ...address, ...hardwareOption(sourceHardware, hardware)];
+  return icmpPacket(from, solicitedNode(address), message);
+}
+
+/** The link-local address that RFC 4291 derives from a hardware address. */
+function linkLocalOf(hardware: Uint8Array): Uint8Array {
+  const [first = 0, ...rest] = hardware.slice(-6);
+  return Uint8Array.from([0xfe, 0x80, 0, 0, 0, 0, 0, 0, first ^ 2, ...rest.slice(0, 2), 0xff, 0xfe, ...rest.slice(2)]);
 }
 
 /** Options are padded to a multiple of eight bytes. */
-function hardwareOption(hardware: Uint8Array): readonly number[] {
+function hardwareOption(type: number, hardware: Uint8Array): readonly number[] {
   const units = Math.ceil((2 + hardware.length) / 8);
   const option = new Uint8Array(8 * units);
-  option.set([targetHardware, units, ...hardware]);
+  option.set([type, units]);
+  // On InfiniBand, the padding comes first (RFC 4391).
+  option.set(hardware, option.length - hardware.length);
   return [...option];
 }
 
@@ -156,20 +169,23 @@ export function answerFilter(protocol: number): readonly FilterStep[] {
 export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 /** The address (in hexadecimal) that a packet claims, and the hardware address of the host that claims it. */
-export function claimIn(packet: Uint8Array, protocol: number): { address: string; hardware: string } | undefined {
-  const claim = (address: Uint8Array, hardware: Uint8Array): ReturnType<typeof claimIn> => ({
+export function claimIn(packet: Uint8Array, protocol: number): (AddressClaim & { address: string }) | undefined {
+  const claim = (address: Uint8Array, hardware: Uint8Array, isUnsolicited: boolean): ReturnType<typeof claimIn> => ({
+    kind: isUnsolicited ? 'announcement' : 'answer',
     address: hex(address),
     hardware: hex(hardware).replaceAll(/..(?=.)/gu, '$&:'),
   });
   if (protocol === arp) {
     const length = packet[4] ?? 0;
-    return claim(packet.subarray(8 + length, 12 + length), packet.subarray(8, 8 + length));
+    const sender = packet.subarray(8 + length, 12 + length);
+    const target = packet.subarray(12 + 2 * length, 16 + 2 * length);
+    return claim(sender, packet.subarray(8, 8 + length), hex(sender) === hex(target));
   }
   if (packet[6] !== icmp || packet[40] !== advertisement) return undefined;
   for (let at = 64; at + 8 <= packet.length; at += 8 * (packet[at + 1] ?? 0)) {
     if (packet[at + 1] === 0) return undefined;
     if (packet[at] === targetHardware || packet[at] === sourceHardware)
-      return claim(packet.subarray(48, 64), packet.subarray(at + 2, at + 8));
+      return claim(packet.subarray(48, 64), packet.subarray(at + 2, at + 8), ((packet[44] ?? 0) & solicited) === 0);
   }
   return undefined;
 }

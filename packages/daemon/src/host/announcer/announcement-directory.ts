@@ -7,12 +7,15 @@ import { join } from 'node:path';
 import { errorText } from '@systole/linux/system/error-text';
 import { packetSockets } from '@systole/linux/native/packet-socket';
 import type { Logger } from '@systole/linux/system/log';
+import type { AddressInput } from '@systole/node';
+import { AddressProber } from './address-prober.ts';
 import { Announcer } from './announcer.ts';
 
 export interface Announcements {
-  readonly directory: string;
-  /** Repeats a resource's initial announcements, if it is running here. */
-  readonly announceAgain: (resource: string) => void;
+  /** Undefined if it cannot be watched, so that agents must announce their addresses themselves. */
+  readonly directory: string | undefined;
+  /** Creates the prober, which shares the announcer's socket. */
+  readonly openProber: (give: (input: AddressInput) => void) => AddressProber;
 }
 
 /** Serves the directory for as long as the process runs. Returns undefined if announcing is not possible. */
@@ -36,6 +39,14 @@ export async function serveAnnouncements(directory: string, log: Logger): Promis
   const follow = (name: string, isKnown: boolean): void => {
     if (!name.endsWith('.finding')) announcer.follow(join(directory, name), isKnown);
   };
+  const openProber: Announcements['openProber'] = (give) =>
+    new AddressProber({
+      sockets,
+      give,
+      announceAgain: (resource) => announcer.announceAgain(join(directory, resource)),
+      silence: (resource) => announcer.silence(join(directory, resource)),
+      problem: (resource, text) => log.warn({ event: 'address.problem', resource }, text),
+    });
   try {
     mkdirSync(directory, { recursive: true });
     const watcher = watch(directory, (_, name) => name !== null && follow(name, false));
@@ -46,8 +57,9 @@ export async function serveAnnouncements(directory: string, log: Logger): Promis
     // Agents check for this marker. It is missing if the directory was removed and recreated, in which case it is not
     // watched.
     writeFileSync(join(directory, '.served'), '');
-    return { directory, announceAgain: (resource) => announcer.announceAgain(join(directory, resource)) };
+    return { directory, openProber };
   } catch (error) {
-    return cannot(errorText(error));
+    cannot(errorText(error));
+    return { directory: undefined, openProber };
   }
 }

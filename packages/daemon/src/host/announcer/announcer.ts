@@ -5,8 +5,8 @@
  * addresses. The file is re-read before each round of packets, because a late announcement from the old node would steal
  * the address back. Problems are written to `FILE.finding`, which the agent's monitor reports.
  *
- * An address is never defended while another host has it: this node may be the stale one. It is announced again as soon as
- * the other host has let go.
+ * An address is announced again as soon as another host has released it. Whether to defend it before that depends on
+ * quorum, so the node decides that (`address-prober.ts`).
  *
  * The daemon announces on behalf of its agents, because a separate process would send its first packet 80 ms later. If
  * the daemon cannot, or the agent is run manually, `../../announcer.ts` handles one file.
@@ -18,7 +18,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorText } from '@systole/linux/system/error-text';
 import type { PacketSockets } from '@systole/linux/native/packet-socket';
 import { textOrEmpty } from '@systole/linux/system/optional-file';
-import { hex } from './address-packets.ts';
 import {
   type Announcement,
   type Announcing,
@@ -28,7 +27,7 @@ import {
   refreshes,
 } from './announcement-file.ts';
 import { ClaimListener } from './claim-listener.ts';
-import { bytesOf, Links } from './links.ts';
+import { Links } from './links.ts';
 
 /** How long to wait for replies after each duplicate address probe. */
 const probeWaitsMs = [300, 300, 400];
@@ -112,9 +111,28 @@ export class Announcer {
     return true;
   }
 
-  announceAgain(path: string): void {
+  /** Returns false if the file has no request. */
+  announceAgain(path: string): boolean {
     const job = this.#jobs.get(path);
     if (job !== undefined) this.#announce(job, false);
+    return job !== undefined;
+  }
+
+  /** Cancels the remaining announcements, because the address is about to be removed. */
+  silence(path: string): void {
+    const job = this.#jobs.get(path);
+    if (job !== undefined) job.series += 1;
+  }
+
+  /** Sends the initial announcements of a request that is not in a file. Calls `sent` after each round, with its error. */
+  async announceOnce(wanted: Announcement, sent: (problem: string) => void): Promise<void> {
+    const run = async ([family, addresses]: readonly [number, readonly PlacedAddress[]]): Promise<void> => {
+      for (const pause of pauses({ ...wanted, refreshS: 0 }, family)) {
+        if (pause > 0) await sleep(pause);
+        sent(this.#sendRound(addresses));
+      }
+    };
+    await Promise.all([...byFamily(wanted)].map(run));
   }
 
   /** Returns the hardware address of another host that claims the address. @throws Error if it cannot be probed. */
@@ -149,8 +167,7 @@ export class Announcer {
         this.#record(job, 'announcing', this.#sendRound(addresses));
       }
     };
-    for (const [family, addresses] of Map.groupBy(wanted.addresses, ({ address }) => isIP(address)))
-      void run(family, addresses);
+    for (const [family, addresses] of byFamily(wanted)) void run(family, addresses);
   }
 
   /** Announces those of the addresses that are on an interface that is up. Returns the first error, or an empty string. */
@@ -159,7 +176,7 @@ export class Announcer {
     let problem = '';
     for (const placed of addresses) {
       try {
-        if (links.own.addresses.has(hex(bytesOf(placed.address)))) links.send('announcement', placed);
+        if (links.has(placed.address)) links.send('announcement', placed);
       } catch (error) {
         problem ||= `${placed.address} could not be announced on ${placed.interface}: ${errorText(error)}`;
       }
@@ -225,6 +242,9 @@ export class Announcer {
     }
   }
 }
+
+const byFamily = ({ addresses }: Announcement): ReadonlyMap<number, readonly PlacedAddress[]> =>
+  Map.groupBy(addresses, ({ address }) => isIP(address));
 
 const firstAddress = ({ wanted }: Job): string => wanted.addresses[0]?.address ?? '';
 

@@ -1,6 +1,7 @@
 /** Sends ARP and neighbour discovery packets, and reads what they need to know about this machine's interfaces. */
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
+import { ignoringCodes } from '@systole/kernel';
 import type { PacketSockets } from '@systole/linux/native/packet-socket';
 import { textOrEmpty } from '@systole/linux/system/optional-file';
 import {
@@ -30,6 +31,7 @@ interface Link extends Omit<Claim, 'address'> {
 export class Links {
   readonly #sockets: PacketSockets;
   readonly #links = new Map<string, Link | undefined>();
+  #interfaces: ReturnType<typeof networkInterfaces> | undefined;
   #own: { readonly addresses: ReadonlySet<string>; readonly hardware: ReadonlySet<string> } | undefined;
 
   constructor(sockets: PacketSockets) {
@@ -39,13 +41,23 @@ export class Links {
   /** The addresses (in hexadecimal) and the hardware addresses of the interfaces that are up. */
   get own(): { readonly addresses: ReadonlySet<string>; readonly hardware: ReadonlySet<string> } {
     if (this.#own === undefined) {
-      const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+      const all = Object.values((this.#interfaces ??= networkInterfaces())).flatMap((addresses) => addresses ?? []);
       this.#own = {
         addresses: new Set(all.map(({ address }) => hex(bytesOf(address)))),
         hardware: new Set(all.map(({ mac }) => mac)),
       };
     }
     return this.#own;
+  }
+
+  /** Whether the address is on an interface that is up. */
+  has(address: string): boolean {
+    return this.own.addresses.has(hex(bytesOf(address)));
+  }
+
+  /** Whether the interface exists, and is of a type on which addresses are resolved. */
+  hasNeighbours(name: string): boolean {
+    return ignoringCodes(['ENOENT', 'EINVAL', 'ENODEV'], () => this.link(name)) !== undefined;
   }
 
   /** Undefined for link types without hardware addresses. @throws Error if the interface does not exist. */
@@ -61,7 +73,14 @@ export class Links {
     const claim = { ...link, address: bytesOf(address) };
     const hardware = destination(claim, link.broadcast, kind === 'probe');
     const to = { interface: link.index, protocol: protocolOf(claim.address), hardware };
-    for (const packet of kind === 'probe' ? [question(claim)] : announcements(claim)) this.#sockets.send(packet, to);
+    const from = kind === 'probe' && claim.address.length === 16 ? this.#linkLocalOf(name) : undefined;
+    for (const packet of kind === 'probe' ? [question(claim, from)] : announcements(claim))
+      this.#sockets.send(packet, to);
+  }
+
+  #linkLocalOf(name: string): Uint8Array | undefined {
+    const found = (this.#interfaces ??= networkInterfaces())[name]?.find(({ address }) => address.startsWith('fe80:'));
+    return found && bytesOf(found.address);
   }
 }
 

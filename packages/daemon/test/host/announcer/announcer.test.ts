@@ -1,6 +1,6 @@
 import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -94,6 +94,19 @@ describe('a duplicate address', () => {
     );
     expect(claimant(question(claim('10.0.0.100')), inBytes('10.0.0.100'))).toBeUndefined();
     expect(claimant(question(claim('fd77::100')), inBytes('fd77::100'))).toBeUndefined();
+  });
+
+  test('is probed from a link-local address with IPv6, so that the answer is marked as solicited', () => {
+    expect(hex(question(claim('fd77::100')).subarray(8, 24))).toBe(hex(inBytes('fe80::ff:fe00:1')));
+  });
+
+  test.for([
+    ['10.0.0.100', 27, 7],
+    ['fd77::100', 44, 0x60],
+  ] as const)('is announced by a daemon, and only answered by a kernel: %s', ([address, offset, inAnswer]) => {
+    const kindOf = (packet: Uint8Array) => claimIn(packet, protocolOf(inBytes(address)))?.kind;
+    for (const packet of announcements(claim(address)))
+      expect([kindOf(packet), kindOf(packet.with(offset, inAnswer))]).toEqual(['announcement', 'answer']);
   });
 
   test.for(['10.0.0.100', 'fd77::100'])('is detected from packets about %s only', (address) => {
@@ -200,6 +213,18 @@ describe('the daemon announces addresses for its agents', skipIf(network.unmet),
       await expect.poll(known, { timeout: 8000 }).toContain(own);
     },
   );
+
+  test('an agent that cannot write its request still announces', async () => {
+    const address = '10.77.7.104';
+    run(neighbour, 'ip', 'neigh', 'replace', address, 'lladdr', '02:00:00:00:00:99', 'dev', 'eth0', 'nud', 'stale');
+    const full = mkdtempSync(join(directory, 'full-'));
+    symlinkSync('/dev/full', join(full, 'web'));
+    const agent = join(import.meta.dirname, '../../../../ra/agents/vip/vip');
+    const environment = [`SYSTOLE_ANNOUNCEMENTS=${full}`, `HA_RSCTMP=${full}`, 'OCF_RESOURCE_INSTANCE=web'];
+    run(here, 'env', ...environment, `OCF_RESKEY_ip=${address}`, 'OCF_RESKEY_arp_count=1', agent, 'start');
+    const own = run(here, 'cat', '/sys/class/net/eth0/address');
+    await expect.poll(() => run(neighbour, 'ip', 'neigh', 'show', address), { timeout: 8000 }).toContain(own);
+  });
 
   test('and reports a failure', async () => {
     run(here, 'ip', 'address', 'add', '10.77.7.102', 'dev', 'eth0');

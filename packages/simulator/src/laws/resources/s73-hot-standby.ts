@@ -1,5 +1,9 @@
-/** S73: every partition has the address of a hot standby clone, and on a node that serves clients if it has one. */
+/**
+ * S73: every partition has the address of a hot standby clone, and on a node that serves clients if it has one. A partition
+ * that lacks a majority may leave it to a machine outside, and so may one in which no check passes.
+ */
 import { resourceIdOf } from '@systole/cib';
+import { firstMachines } from '../../plan/machine-numbers.ts';
 import type { ClusterSettings } from '../../plan/settings.ts';
 import { LastReports, tagText } from '../shared/last-reports.ts';
 import type { Law, TrueWorld } from '../shared/law.ts';
@@ -10,7 +14,7 @@ const ABSENT_MAX_MS = 4000;
 const STRANDED_MAX_MS = 17_000;
 const CHECK_INTERVAL_MS = 250;
 
-export function addressFollowsService({ resources }: ClusterSettings): readonly Law[] {
+export function addressFollowsService({ resources, nodes }: ClusterSettings): readonly Law[] {
   const address = resources.find(({ follows }) => follows !== undefined);
   if (address === undefined) return [];
   const runs = (world: TrueWorld, machine: number, id: string): boolean =>
@@ -44,10 +48,14 @@ export function addressFollowsService({ resources }: ClusterSettings): readonly 
       const holders = members.filter((machine) => runs(world, machine, address.id));
       const serving = members.filter(serves);
       const names = members.map((machine) => world.nameOf(machine)).join(', ');
-      if (lasted(`absent ${tag}`, holders.length !== 1, now) > ABSENT_MAX_MS)
+      const isOutside = firstMachines(nodes).some((one) => !members.includes(one) && runs(world, one, address.id));
+      const isCutOff = members.some((machine) => world.isUnplugged(machine) || world.isPaused(machine));
+      const mayYield = isCutOff || (isOutside && 2 * members.length <= nodes);
+      const mayLack = holders.length === 0 && (mayYield || (serving.length === 0 && members.length < nodes));
+      if (lasted(`absent ${tag}`, holders.length !== 1 && !mayLack, now) > ABSENT_MAX_MS)
         return `${address.id} has ${holders.length} copies in the partition of ${names}`;
       for (const machine of members) {
-        const isIgnored = serving.includes(machine) && !holders.some((holder) => serving.includes(holder));
+        const isIgnored = !mayLack && serving.includes(machine) && !holders.some((holder) => serving.includes(holder));
         if (lasted(`stranded ${tag} ${machine}`, isIgnored, now) > STRANDED_MAX_MS)
           return `${address.id} is on a node that does not serve, although ${world.nameOf(machine)} does`;
       }

@@ -35,6 +35,9 @@ export interface TrueWorld {
   notedView(): number;
   /** The services that are actually running on a machine. */
   running(machine: number): readonly Service[];
+  /** The machine that each client's requests for the floating address reach, if any. */
+  clientDestinations(): readonly (readonly [client: string, machine: number | undefined])[];
+  isUnplugged(machine: number): boolean;
   /** Whether the resource's replica on that machine receives no changes. */
   isStale(machine: number, resource: string): boolean;
   /** Ids of the processes on a machine, including those that were killed and have not exited. */

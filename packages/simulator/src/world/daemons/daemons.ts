@@ -39,6 +39,7 @@ import { addressOn, ConfigurationFile, fileOf, revisionOf } from '../machines/co
 import type { Machine } from '../machines/machine.ts';
 import type { CorosyncNetwork } from '../network/corosync.ts';
 import { type Address, arbiterAddress, type Datagram, hostOf, type Network, numberOf } from '../network/network.ts';
+import type { ServiceNetwork } from '../network/service-network.ts';
 import type { FenceDisks } from '../fencing/fence-disks.ts';
 import type { Client, QuorumDevice } from '../quorum-device/quorum-device.ts';
 import { type ResetMode, SelfFencing } from '../fencing/self-fencing.ts';
@@ -68,6 +69,8 @@ export interface DaemonsParts {
   readonly seal: Seal;
   readonly events: EventQueue;
   readonly network: Network;
+  /** Set if clients use a floating address. */
+  readonly serviceNetwork: ServiceNetwork | undefined;
   readonly makeNode: MakeNode;
   readonly schedule: (cib: Cib, at: Epoch) => ScheduleOutcome;
   readonly configurationOf: (machine: Machine, file: FileSettings) => NodeConfiguration;
@@ -219,6 +222,7 @@ export class Daemons {
       watched: new Set(),
     });
     this.#parts.locks?.daemonStarted(machine);
+    this.#parts.serviceNetwork?.daemonStarted(machine.id);
     this.#parts.corosync?.begin({
       machine: machine.id,
       number,
@@ -413,8 +417,10 @@ export class Daemons {
     const { network, see, powerDown } = this.#parts;
     switch (effect.type) {
       case 'transmit': {
-        const { corosync } = this.#parts;
-        if (corosync !== undefined) corosync.send(machine.id, effect);
+        const { corosync, serviceNetwork } = this.#parts;
+        if (serviceNetwork?.has(machine.id, 'dropsOutgoing') === true)
+          daemon.give({ type: 'sendFailed', link: effect.link, code: 'EPERM' });
+        else if (corosync !== undefined) corosync.send(machine.id, effect);
         else if (effect.to === 'multicast') network.multicast(machine.id, effect.link, effect.bytes);
         else this.#unicast(machine, effect.link, effect.to, effect.bytes);
         break;
@@ -466,6 +472,10 @@ export class Daemons {
       case 'answerFileLock':
       case 'saveFileLocks':
         this.#parts.locks?.execute(machine, effect);
+        break;
+      case 'watchAddresses':
+      case 'addressAction':
+        this.#parts.serviceNetwork?.execute(machine.id, effect);
         break;
       case 'killProcess':
         machine.kill(effect.id, effect.signal);

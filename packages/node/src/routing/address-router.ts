@@ -1,0 +1,203 @@
+/** Connects an `AddressGuard` for each floating address to the cluster's state, and publishes its holds for the DC. */
+import {
+  addressHoldPrefix,
+  type Cib,
+  describeAddressHold,
+  formatAddressHold,
+  type NodeState,
+  type OperationRecord,
+  recoveryClass,
+} from '@systole/cib';
+import { type Controller, isActive, isPending, newestOf, nodeState, transientAttributes } from '@systole/crm';
+import type { EngineStatus } from '@systole/messaging';
+import { type AddressClaim, AddressGuard, type AddressSituation, type Authority } from '../addresses/address-guard.ts';
+import type { AddressInput, GuardedAddress } from '../addresses/contract.ts';
+import type { NodeContext } from './node-context.ts';
+
+/** The id of the timer and of the attribute updates. */
+export const addressRouterId = 'node/addresses';
+/** The delay before a refused attribute update is repeated. */
+const retryMs = 100;
+
+interface AddressRouterParts {
+  readonly self: string;
+  readonly crm: Controller;
+  readonly status: () => EngineStatus;
+  readonly nameOf: (id: number) => string;
+  readonly isTwoNode: () => boolean;
+}
+
+export class AddressRouter {
+  readonly #parts: AddressRouterParts;
+  readonly #context: NodeContext;
+  #addresses: readonly GuardedAddress[] = [];
+  readonly #guards = new Map<string, AddressGuard>();
+  /** The nodes that have been in a view with this daemon. */
+  readonly #formerMembers = new Set<string>();
+  #authority: Authority = 'none';
+  #seen: { readonly cib: Cib; readonly membership: string } | undefined;
+  #watched = '';
+  /** When the next attribute update may be sent; infinite while one is in flight. */
+  #publishAt = 0;
+
+  constructor(parts: AddressRouterParts, context: NodeContext) {
+    this.#parts = parts;
+    this.#context = context;
+  }
+
+  take(input: AddressInput): void {
+    if (input.type === 'addressClaimed') return this.#step(input);
+    this.#addresses = input.addresses;
+    for (const resource of this.#guards.keys())
+      if (!input.addresses.some((one) => one.resource === resource)) this.#guards.delete(resource);
+    this.#step();
+  }
+
+  /** Called after each step of the node. */
+  check(): void {
+    if (this.#addresses.length === 0) return;
+    const { cib, state } = this.#parts.crm;
+    const membership = `${state.viewNumber} ${state.isAgreed} ${state.quorum}`;
+    if (cib === this.#seen?.cib && membership === this.#seen.membership) return;
+    this.#seen = { cib, membership };
+    this.#step();
+  }
+
+  answered(isOk: boolean): void {
+    this.#publishAt = this.#context.now() + (isOk ? 0 : retryMs);
+    this.#step();
+  }
+
+  refusalOf(operation: string, resource: string): string | undefined {
+    const address = operation === 'start' ? this.#addresses.find((one) => one.resource === resource) : undefined;
+    const guard = this.#guards.get(resource);
+    if (address === undefined || guard === undefined) return undefined;
+    if (guard.mayStart(this.#situationOf(address, this.#currentAuthority()), this.#context.now())) return undefined;
+    return describeAddressHold(guard.hold ?? { kind: 'asking' });
+  }
+
+  #step(claim?: AddressClaim & { readonly resource: string }): void {
+    const now = this.#context.now();
+    this.#authority = this.#currentAuthority();
+    for (const address of this.#addresses) {
+      const { resource, canProbe } = address;
+      const situation = this.#situationOf(address, this.#authority);
+      const guard = this.#guards.get(resource) ?? new AddressGuard(situation, now);
+      this.#guards.set(resource, guard);
+      const before = guard.hold;
+      for (const action of guard.step(situation, now, canProbe && claim?.resource === resource ? claim : undefined))
+        this.#context.emit({ type: 'addressAction', resource, action });
+      if (before?.kind !== 'served' && guard.hold?.kind === 'served') {
+        const { self } = this.#parts;
+        const text = `${self} yields ${resource}: ${describeAddressHold(guard.hold)}`;
+        this.#context.report('node', 'warn', 'address.yielded', text, { node: self, resource });
+      }
+    }
+    this.#watch();
+    const wakeAt = Math.min(this.#publish(now), ...this.#guards.values().map((guard) => guard.wakeAt));
+    if (wakeAt === Infinity) this.#context.stopTimer(addressRouterId);
+    else this.#context.startTimer(addressRouterId, Math.max(1, Math.ceil(wakeAt - now)), () => this.#step());
+  }
+
+  /** The DC plans nothing while a view is being agreed, so the previous authority lasts until then. */
+  #currentAuthority(): Authority {
+    const { crm, isTwoNode, status } = this.#parts;
+    const { isAgreed, quorum, members } = crm.state;
+    if (!isAgreed) return this.#authority;
+    for (const { name } of members) this.#formerMembers.add(name);
+    // A majority is uncertain for a moment in every failover, which must not wait for a probe.
+    if (quorum === 'uncertain' && 2 * members.length > memberNodes(crm.cib).length) return this.#authority;
+    if (quorum === 'held' && (members.length > 1 || !isTwoNode())) return 'exclusive';
+    const { peers, links } = status();
+    // A node that cannot send heartbeats probably cannot answer clients either.
+    if (!links.some(({ up }) => up)) return 'none';
+    if (this.#isPeerDeaf(peers)) return 'peerDeaf';
+    return quorum === 'held' ? 'shared' : quorum === 'lost' ? 'none' : 'uncertain';
+  }
+
+  /** If several nodes do not receive this one's heartbeats, the fault is probably its own. */
+  #isPeerDeaf(peers: EngineStatus['peers']): boolean {
+    const { crm, nameOf } = this.#parts;
+    const { members } = crm.state;
+    const [peer, ...others] = peers.filter(
+      ({ node, heard, oneWayMs }) =>
+        (heard || oneWayMs !== undefined) && !members.some(({ name }) => name === nameOf(node)),
+    );
+    if (peer === undefined || others.length > 0 || !this.#formerMembers.has(nameOf(peer.node))) return false;
+    return (peer.oneWayMs ?? 0) >= peer.limitMs;
+  }
+
+  #situationOf({ resource, canProbe, hasLink }: GuardedAddress, authority: Authority): AddressSituation {
+    const { self, crm } = this.#parts;
+    const { cib, state } = crm;
+    const nodes = memberNodes(cib);
+    const others = cib.status.nodes.filter(({ id, name = id, inCluster }) => inCluster === 'true' && name !== self);
+    return {
+      authority,
+      mayYield: canProbe && crm.holdsAddresses && recoveryClass(cib.configuration, resource) !== 'exclusive',
+      copy: copyOn(nodeState(cib, self), resource),
+      isOnMember: others.some((other) => hasAddress(other, resource)),
+      isMemberMissing: canProbe && state.members.length < nodes.length,
+      hasLink,
+      position: Math.max(
+        0,
+        nodes.findIndex(({ name }) => name === self),
+      ),
+    };
+  }
+
+  #watch(): void {
+    const attentionOf = (resource: string): AddressGuard['attention'] | undefined =>
+      this.#guards.get(resource)?.attention;
+    const resources = this.#addresses.flatMap(({ resource, canProbe }) =>
+      canProbe && attentionOf(resource) !== 'none' ? [resource] : [],
+    );
+    const isUrgent = resources.some((resource) => attentionOf(resource) === 'urgent');
+    const watched = `${resources.join(' ')}${isUrgent ? '!' : ''}`;
+    if (watched !== this.#watched) this.#context.emit({ type: 'watchAddresses', resources, isUrgent });
+    this.#watched = watched;
+  }
+
+  /** Sends the holds that the CIB lacks. Returns when to try again; infinite if an input will prompt that. */
+  #publish(now: number): number {
+    const { self, crm } = this.#parts;
+    const own = nodeState(crm.cib, self);
+    if (!crm.state.isAgreed || own?.join !== 'member') return Infinity;
+    const known = transientAttributes(own);
+    const wanted = new Map<string, string | null>();
+    for (const name of known.keys()) if (name.startsWith(addressHoldPrefix)) wanted.set(name, null);
+    for (const [resource, { hold }] of this.#guards)
+      if (hold !== undefined) wanted.set(addressHoldPrefix + resource, formatAddressHold(hold));
+    const changed = [...wanted].filter(([name, value]) => (known.get(name) ?? null) !== value);
+    if (changed.length === 0) return Infinity;
+    if (now < this.#publishAt) return this.#publishAt;
+    this.#publishAt = Infinity;
+    const request = { type: 'setAttributes', node: self, values: Object.fromEntries(changed) } as const;
+    this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId: addressRouterId, request } });
+    return Infinity;
+  }
+}
+
+const memberNodes = ({ configuration }: Cib): Cib['configuration']['nodes'] =>
+  configuration.nodes.filter(({ type }) => type !== 'remote' && type !== 'ping');
+
+/** A cluster may have hundreds of addresses, and all are checked after every change of the CIB. */
+const indexes = new WeakMap<NodeState, ReadonlyMap<string, readonly OperationRecord[]>>();
+
+function oneTimeOperations(state: NodeState | undefined, resource: string): readonly OperationRecord[] {
+  if (state === undefined) return [];
+  const index = indexes.get(state) ?? new Map(state.history.map(({ id, operations }) => [id, operations]));
+  indexes.set(state, index);
+  return index.get(resource)?.filter(({ intervalMs }) => intervalMs === 0) ?? [];
+}
+
+const hasAddress = (state: NodeState | undefined, resource: string): boolean =>
+  isActive({ operations: oneTimeOperations(state, resource).filter((one) => !isPending(one)) });
+
+function copyOn(state: NodeState | undefined, resource: string): AddressSituation['copy'] {
+  const operations = oneTimeOperations(state, resource);
+  if (operations.some((one) => isPending(one) && one.operation !== 'monitor')) return 'changing';
+  if (!hasAddress(state, resource)) return 'none';
+  const last = newestOf(operations);
+  return last?.exitCode === 0 && last.operation !== 'migrate_to' ? 'active' : 'changing';
+}

@@ -1,0 +1,207 @@
+import { describe, expect, test } from 'vitest';
+import {
+  type AddressAction,
+  type AddressClaim,
+  AddressGuard,
+  type AddressSituation,
+  type Authority,
+} from '../src/addresses/address-guard.ts';
+
+const STEP_MS = 10;
+
+/** A node whose DC starts the address whenever its guard allows, and stops it when it is yielded. */
+class Host {
+  readonly guard: AddressGuard;
+  readonly sent: AddressAction[] = [];
+  readonly inbox: AddressClaim[] = [];
+  situation: AddressSituation;
+  starts = 0;
+  /** Only its kernel works. */
+  isHung = false;
+  /** It receives nothing, not even ARP. */
+  isBlind = false;
+
+  constructor(position: number, more: Partial<AddressSituation>) {
+    const common = { mayYield: true, isOnMember: true, isMemberMissing: false, hasLink: true };
+    this.situation = { authority: 'exclusive', copy: 'none', position, ...common, ...more };
+    this.guard = new AddressGuard(this.situation, 0);
+  }
+
+  get hasAddress(): boolean {
+    return this.situation.copy === 'active';
+  }
+
+  set(changes: Partial<AddressSituation>): void {
+    this.situation = { ...this.situation, ...changes };
+  }
+
+  cutOff(authority: Authority): void {
+    this.set({ authority, isOnMember: false, isMemberMissing: true });
+  }
+
+  step(now: number): readonly AddressAction[] {
+    if (this.isHung) return [];
+    const claims = this.inbox.splice(0);
+    const actions = [undefined, ...claims].flatMap((claim) => this.guard.step(this.situation, now, claim));
+    const { copy, isOnMember, hasLink } = this.situation;
+    if (copy === 'active' && this.guard.hold !== undefined) this.set({ copy: 'none' });
+    else if (copy === 'none' && hasLink && !isOnMember && this.guard.mayStart(this.situation, now)) {
+      this.starts += 1;
+      this.set({ copy: 'changing' });
+    } else if (copy === 'changing') {
+      this.set({ copy: 'active' });
+      actions.push('announce');
+    }
+    this.sent.push(...actions);
+    return actions;
+  }
+}
+
+/** A holder and a standby on one network, long after their start unless `settledMs` is 0. */
+function network(settledMs = 20_000) {
+  const hosts = [new Host(0, { copy: 'active', isOnMember: false }), new Host(1, {})] as const;
+  let [now, clientsOn] = [0, hosts[0]];
+  const run = (ms: number): void => {
+    for (const end = now + ms; now < end; now += STEP_MS)
+      for (const [host, other] of [hosts, hosts.toReversed() as [Host, Host]]) {
+        const actions = host.step(now);
+        if (actions.includes('announce')) clientsOn = host;
+        if (other.isBlind || host.isBlind) {
+          if (!other.isBlind && actions.includes('announce')) other.inbox.push({ kind: 'announcement', hardware: 'x' });
+          continue;
+        }
+        if (actions.includes('probe') && other.hasAddress) host.inbox.push({ kind: 'answer', hardware: 'other' });
+        if (actions.includes('announce')) other.inbox.push({ kind: 'announcement', hardware: 'other' });
+      }
+  };
+  run(settledMs);
+  const servedOnlyBy = (host: Host): boolean =>
+    clientsOn === host && hosts.every((one) => one.hasAddress === (one === host));
+  return { holder: hosts[0], standby: hosts[1], run, servedOnlyBy, clientsOn: () => clientsOn };
+}
+
+test('a complete cluster sends nothing, and sets no timer', () => {
+  const { holder, standby } = network();
+  expect([...holder.sent, ...standby.sent]).toEqual([]);
+  expect([holder.guard.wakeAt, standby.guard.wakeAt]).toEqual([Infinity, Infinity]);
+});
+
+test.for(['exclusive', 'shared'] as const)('a failover with %s quorum waits for no probe', (authority) => {
+  const { standby, run } = network();
+  standby.cutOff(authority);
+  run(STEP_MS);
+  expect([standby.starts, standby.sent]).toEqual([1, []]);
+});
+
+describe('a standby asks first, yields, and takes over when nobody answers', () => {
+  test.for([
+    ['without quorum', 'none', 20_000],
+    ['while its quorum is uncertain', 'uncertain', 20_000],
+    ['as half of a pair that has just booted', 'shared', 0],
+  ] as const)('%s', ([, authority, settledMs]) => {
+    const { holder, standby, run } = network(settledMs);
+    standby.cutOff(authority);
+    run(60_000);
+    expect([standby.starts, standby.guard.hold]).toEqual([0, { kind: 'served', hardware: 'other' }]);
+    holder.isHung = true;
+    holder.set({ copy: 'none' });
+    run(1000);
+    expect(standby.hasAddress).toBe(true);
+  });
+
+  test('as half of a pair whose link has returned', () => {
+    const { standby, run } = network();
+    standby.set({ hasLink: false });
+    standby.cutOff('shared');
+    run(30_000);
+    standby.set({ hasLink: true });
+    run(30_000);
+    expect(standby.starts).toBe(0);
+  });
+});
+
+test.for([
+  ['shared', 'shared', 'holder'],
+  ['peerDeaf', 'shared', 'holder'],
+  ['exclusive', 'peerDeaf', 'holder'],
+  ['shared', 'peerDeaf', 'standby'],
+  ['none', 'shared', 'standby'],
+  ['none', 'peerDeaf', 'standby'],
+  ['none', 'exclusive', 'standby'],
+] as const)('between a holder that is %s and a standby that is %s, the %s wins for good', ([own, other, winner]) => {
+  const hosts = network();
+  hosts.holder.cutOff(own);
+  hosts.standby.cutOff(other);
+  hosts.run(5000);
+  expect(hosts.servedOnlyBy(hosts[winner])).toBe(true);
+  hosts.run(60_000);
+  expect(hosts.servedOnlyBy(hosts[winner])).toBe(true);
+  expect(hosts.holder.starts + hosts.standby.starts).toBe(1);
+});
+
+test('half of a pair that has just taken the address yields it without a fight', () => {
+  const { holder, standby, run, servedOnlyBy } = network();
+  for (const host of [holder, standby]) host.cutOff('shared');
+  run(200);
+  expect([standby.starts, servedOnlyBy(holder)]).toEqual([1, true]);
+});
+
+test.for(['exclusive', 'shared'] as const)('a hung holder does not deter a node with %s quorum', (authority) => {
+  const { holder, standby, run, clientsOn } = network();
+  holder.isHung = true;
+  standby.cutOff(authority);
+  run(10_000);
+  // The clients are corrected for as long as the hung kernel answers, even after quorum is lost.
+  standby.cutOff('none');
+  standby.sent.length = 0;
+  run(10_000);
+  expect([standby.hasAddress, clientsOn() === standby, standby.sent.includes('announce')]).toEqual([true, true, true]);
+});
+
+test('a holder does not yield to a host that announces but cannot answer', () => {
+  const { holder, standby, run, clientsOn } = network();
+  holder.cutOff('none');
+  standby.isBlind = true;
+  standby.cutOff('none');
+  run(5000);
+  expect([standby.starts, holder.hasAddress, clientsOn() === holder]).toEqual([1, true, true]);
+});
+
+test.for(['none', 'shared', 'peerDeaf'] as const)('two holders that are both %s end with one', (authority) => {
+  const { holder, standby, run, servedOnlyBy } = network();
+  standby.set({ copy: 'active' });
+  for (const host of [holder, standby]) host.cutOff(authority);
+  run(15_000);
+  const starts = holder.starts + standby.starts;
+  run(60_000);
+  expect([servedOnlyBy(holder) || servedOnlyBy(standby), holder.starts + standby.starts]).toEqual([true, starts]);
+});
+
+test('two clusters with the same address stop defending it', () => {
+  const { holder, standby, run } = network();
+  standby.set({ isOnMember: false });
+  run(20_000);
+  const sent = holder.sent.length;
+  run(60_000);
+  expect([sent > 0, holder.sent.length, holder.hasAddress]).toEqual([true, sent, true]);
+});
+
+test('the source of a planned move does not defend, and the target announces again once it is alone', () => {
+  const { holder, standby, run } = network();
+  holder.isHung = true;
+  const moving = { ...holder.situation, copy: 'changing' } as const;
+  expect(holder.guard.step(moving, 20_000, { kind: 'announcement', hardware: 'target' })).toEqual([]);
+  standby.set({ copy: 'active' });
+  run(100);
+  standby.set({ isOnMember: false });
+  run(100);
+  expect(standby.sent).toEqual(['announceAgain']);
+});
+
+test('an address that quorum protects is never held back', () => {
+  const { standby, run } = network();
+  standby.set({ mayYield: false });
+  standby.cutOff('none');
+  run(STEP_MS);
+  expect([standby.starts, standby.guard.hold]).toEqual([1, undefined]);
+});
