@@ -1,7 +1,10 @@
 /** The intended differences from the latest release. `packages/pe/DIFFERENCES.md` describes them under the same names. */
 import { INFINITY } from '@systole/cib';
 import { type Decision, lacksFencing, primitivesOf } from '@systole/pe';
-import { goalKey, plannedNode, supplyOf } from '../../packages/pe/src/repair/supply.ts';
+import { disturbedBy } from '../../packages/pe/src/repair/compare-plans.ts';
+import { isKeptIn, pinsIn } from '../../packages/pe/src/repair/pins.ts';
+import { needingRepair } from '../../packages/pe/src/repair/repair.ts';
+import { excess, gainOf, goalKey, plannedNode, supplyOf } from '../../packages/pe/src/repair/supply.ts';
 import type { Difference } from './compare.ts';
 
 interface Comparison extends Difference {
@@ -12,6 +15,14 @@ interface Comparison extends Difference {
 /** The cluster is idle under the release, and the current engine would interrupt something. */
 const disruptsUpgrade = ({ aspect, details }: Difference): boolean =>
   aspect === 'idle' && details.some((line) => /^\+(?:stop|demote|migrate_to|reboot|off) /u.test(line));
+
+const changesActions = ({ aspect }: Comparison): boolean => aspect === 'actions' || aspect === 'idle';
+const loses = ({ before, after }: Comparison): boolean =>
+  excess(supplyOf(before.plan), supplyOf(after.plan)).length > 0;
+const interruptsMore = ({ before, after }: Comparison): boolean => disturbedBy(before.plan, after.plan).length > 0;
+const brokenPins = ({ plan }: Decision): number => pinsIn(plan).filter((pin) => !isKeptIn(plan, pin)).length;
+const hasBackoffs = ({ clusterState }: Decision): boolean =>
+  clusterState.primitives.some(({ backoffs }) => backoffs.size > 0);
 
 type Test = (comparison: Comparison) => boolean;
 
@@ -53,6 +64,8 @@ const promotesWithoutScore = (decision: Decision): boolean =>
 
 /** Only these changes may interrupt an idle cluster. */
 const corrections: Readonly<Record<string, Test>> = {
+  'A service that was down runs': (one) =>
+    changesActions(one) && gainOf(one.before.plan, one.after.plan) === 'service' && !loses(one),
   'More resources are managed without a fence device': (one) =>
     lacksFencing(one.after.clusterState.options) && hasNewStateless(one),
   'A resource avoids only replicas that can run': ({ before, after }) =>
@@ -64,6 +77,27 @@ const corrections: Readonly<Record<string, Test>> = {
 };
 
 const others: Readonly<Record<string, Test>> = {
+  'An unmanaged resource pins its prerequisites': (one) =>
+    changesActions(one) && brokenPins(one.before) > brokenPins(one.after),
+  'Another instance runs': (one) =>
+    changesActions(one) &&
+    gainOf(one.before.plan, one.after.plan) === 'instance' &&
+    !loses(one) &&
+    !interruptsMore(one),
+  'Less is interrupted': (one) =>
+    changesActions(one) &&
+    !loses(one) &&
+    !interruptsMore(one) &&
+    disturbedBy(one.after.plan, one.before.plan).length > 0,
+  'A recovery starts on another node': (one) =>
+    changesActions(one) &&
+    (hasBackoffs(one.after) || needingRepair(one.after.plan).length > 0) &&
+    !loses(one) &&
+    one.details.every((line) => /^[+-](?:start|monitor|pre-start|post-start)\b/u.test(line)),
+  'The next run comes at another time': (one) =>
+    one.aspect === 'inputs' &&
+    (hasBackoffs(one.after) || one.after.unfinished.length > 0) &&
+    one.details.every((line) => line.includes('settings: recheckBy=')),
   'More resources are stateless': hasNewStateless,
   'Operations record that a resource is stateless': ({ aspect, details }) =>
     aspect === 'inputs' && details.every((line) => line.endsWith('meta.stateless=true')),
