@@ -100,6 +100,7 @@ describe('a search that exceeds its budget', () => {
     expect(planOf(first).messages).toEqual([expect.stringMatching(/^the recovery search for stack\d+, .* next run$/u)]);
     expect(first.transition.settings.recheckBy).toBe(badStateTime / 1000 + 5);
     expect(planOf(first).changes).toContain('start nfs-app n2');
+    expect(planOf(first).changes).not.toContain('start stack23-app n2');
     const isRepaired = (seconds: number): boolean => planOf(run(seconds)).changes.includes('start stack23-app n2');
     expect([5, 10, 15, 20, 25, 30, 35, 40, 45, 50].some(isRepaired)).toBe(true);
   });
@@ -108,7 +109,9 @@ describe('a search that exceeds its budget', () => {
     const cluster = new TroubledCluster(16);
     for (let app = 0; app < 100; app++) cluster.addUnhealthy(`app${app}`, 0);
     for (let app = 1; app < 100; app++) cluster.order(`app${app - 1}`, `app${app}`);
-    expect(planOf(decide(cluster)).changes).toEqual([]);
+    const [decision, work] = withWork(cluster);
+    expect(planOf(decision).changes).toEqual([]);
+    expect(work / 100).toBeLessThan(100);
   });
 });
 

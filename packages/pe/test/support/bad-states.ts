@@ -69,6 +69,11 @@ export class TroubledCluster {
     const mirror = this.#primitive(`${id}-mirror`, { runsOn: [home, peer], promotedOn: home }, {});
     const limits = { ...settings, promotable: true, 'clone-max': 2 };
     this.#resources.push(`<clone id="${id}-mirrors">${meta(`${id}-mirrors`, limits)}${mirror}</clone>`);
+    const elsewhere = [home, peer].map(
+      (node) => `<expression id="${id}-not-${node}" attribute="#uname" operation="ne" value="n${node + 1}"/>`,
+    );
+    const rule = `<rule id="${id}-elsewhere" score="-INFINITY">${elsewhere.join('')}</rule>`;
+    this.#constraints.push(`<rsc_location id="${id}-disks" rsc="${id}-mirrors">${rule}</rsc_location>`);
     this.addGroup(id, { [`${id}-files`]: { runsOn: [home] }, [`${id}-app`]: { failedOn } }, settings);
     this.add(`${id}-address`, { runsOn: [home] }, settings);
     for (const dependent of [id, `${id}-address`])
