@@ -203,7 +203,7 @@ function elsewhereReason(
   { nameOf }: QuorumOptions,
 ): string {
   const holders = newestOn.map(nameOf).toSorted().join(' or ');
-  return `${got} of ${total} votes, ${needed} needed; the quorum device withholds its vote because the latest acknowledged changes exist only on ${holders}: start ${holders}, or run "systole quorum proceed" to continue without these changes`;
+  return `${got} of ${total} votes, ${needed} needed; the quorum device withholds its vote because the latest acknowledged changes exist only on ${holders}: start ${holders}; only if that is impossible, run "systole quorum proceed", which discards these changes, and replicas here may be missing data too`;
 }
 
 /** `deciding` are the members on which an operator can end the wait. */
