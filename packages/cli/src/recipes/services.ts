@@ -35,7 +35,7 @@ const postgresqlWithoutRejoin = `primitive {server_id} ocf:systole:pgsql \\
     rep_mode=sync node_list={nodes} master_ip={ip} primary_conninfo_opt="keepalives_idle=60 keepalives_interval=5 keepalives_count=5" \\
     op start timeout=120s op stop timeout=120s op promote timeout=120s op demote timeout=120s op notify timeout=90s \\
     op monitor interval=10s timeout=60s op monitor interval=9s role=Promoted timeout=60s
-clone {id} {server_id} meta promotable=true notify=true promoted-max=1 clone-max=2 migration-threshold=1 \\
+clone {id} {server_id} meta promotable=true notify=true promoted-max=1 clone-max=2 migration-threshold=1 allow-duplicates=false \\
     standby-files="/etc/postgresql/{version}/{cluster}/pg_hba.conf /etc/postgresql/{version}/{cluster}/conf.d"
 ${primaryAddressLines}
 colocation {address_id}-with-primary inf: {address_id} {id}:Promoted
