@@ -20,6 +20,7 @@ const reviewed = {
     'getResilience',
     'previewResilience',
     'listConfigurations',
+    'getFeatures',
     'getFencingHistory',
     'listDevices',
     'listEvents',

@@ -72,8 +72,16 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'peer.superseded': 'A machine from before the cluster was restored from a backup is running, and is kept out.',
   'peer.unknown': 'A machine is trying to join under a name that is not a member of the cluster.',
   'peer.wrongKey': 'A peer has a different cluster key.',
+  'postgresql.archiveFailing': 'A PostgreSQL server has WAL files that `archive_command` fails to archive.',
+  'postgresql.keptData': 'A rewind or a new copy has kept old data or WAL. It stays until you delete it.',
+  'postgresql.logicalSlots':
+    'The primary has logical replication slots, which a failover loses. Only `verify` reports this.',
+  'postgresql.passwordExposed': 'Release 0.6.0 stored the replication password in the configuration. Replace it.',
+  'postgresql.pendingRestart': 'A changed setting or an updated package takes effect only when the server restarts.',
+  'postgresql.settingsDiffer': 'A limit such as `max_connections` is not the same on the two servers of a pair.',
+  'postgresql.staleSlots': 'A standby has logical replication slots, usually from its time as the primary.',
   'procedure.failed': 'A procedure on a node has failed. No other can start until it is resumed or cancelled.',
-  'procedure.running': 'A node is being added, replaced, removed or rebooted. No other procedure can start meanwhile.',
+  'procedure.running': 'A procedure, such as adding or rebooting a node, is in progress. No other can start meanwhile.',
   'procedure.stalled': 'A step of a procedure is overdue, usually because its command was interrupted.',
   'quorum.arbiter': 'The arbiter is not voting or cannot save its vote, so the loss of a node may stop the cluster.',
   'quorum.ending':

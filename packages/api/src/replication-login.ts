@@ -16,6 +16,6 @@ export const replicationLoginSchema = strictObject({ resource: name, node: name 
 export interface ReplicationLogin {
   /** Absent if the node's `.pgpass` file has none. */
   readonly password?: string;
-  /** The lines that `systole postgresql setup` has added to the node's `pg_hba.conf`. */
-  readonly rules: readonly string[];
+  /** The text of the node's `pg_hba.conf`; absent if its configuration cannot be read. */
+  readonly hba?: string;
 }

@@ -465,6 +465,13 @@ export const routes = {
     response: json<Gathered>(),
     timeoutMs: gatherTimeoutMs,
   },
+  getFeatures: {
+    method: 'GET',
+    path: '/v1/features',
+    summary: 'Get the features that work only once all members have been upgraded',
+    permission: 'read',
+    response: json<{ runsTasks: boolean }>(),
+  },
   fetchReplicationLogin: {
     method: 'POST',
     path: '/v1/postgresql/login',

@@ -1,12 +1,14 @@
 /** Runs one task for the daemon. The request is JSON on standard input, and the result is JSON on standard output. */
 import process from 'node:process';
 import { json } from 'node:stream/consumers';
+import { Client } from '@systole/api/client';
 import type { Task } from '@systole/procedures/task';
-import { postgresqlTasks } from './commands/postgresql/tasks.ts';
+import { runTask } from './commands/postgresql/tasks.ts';
+import { socketTransport } from './shell/transport.ts';
 
-const { task } = (await json(process.stdin)) as { readonly task: Task };
+const { task, socket, state } = (await json(process.stdin)) as { task: Task; socket: string; state: string };
 try {
-  const result = await postgresqlTasks[task.name](new Map(Object.entries(task.values)));
+  const result = await runTask(task, { client: new Client(socketTransport(socket)), state });
   process.stdout.write(JSON.stringify(result ?? null));
 } catch (error) {
   process.stderr.write(`${(error as Error).message}\n`);

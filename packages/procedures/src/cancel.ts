@@ -1,5 +1,7 @@
 /** `cluster cancel`: undoes what can be undone of the procedure that has the turn, and releases the turn. */
 import { diff, type Procedure } from '@systole/cib';
+import { cancelDriven } from './driven-command.ts';
+import { isDriven } from './driven-record.ts';
 import { call, type Steps } from './host.ts';
 import { released } from './record.ts';
 import { retrying, rollbackNotes, type Run } from './run.ts';
@@ -8,6 +10,7 @@ import { retrying, rollbackNotes, type Run } from './run.ts';
 export function* cancel(run: Run, procedure: Procedure): Steps<readonly string[]> {
   // Fails immediately without quorum, where an attempt would be repeated.
   yield* run.begin(procedure);
+  if (isDriven(procedure) && procedure.data?.['remains'] === undefined) return yield* cancelDriven(run, procedure);
   return yield* retrying(function* () {
     const { cib } = yield* run.begin(procedure);
     const stored = cib.status.procedure;

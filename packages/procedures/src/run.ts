@@ -48,7 +48,7 @@ const pollMs = 200;
 
 export const refused = (message: string): SystoleError => new SystoleError('refused', message);
 
-function turnIsTaken(holder: Procedure): SystoleError {
+export function turnIsTaken(holder: Procedure): SystoleError {
   const { command, step, failure } = holder;
   const state =
     failure === undefined ? `is in progress (${step}); wait for it to finish. If it was interrupted,` : 'has failed;';

@@ -8,6 +8,7 @@
  */
 import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
+import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import type { StatusReport } from '@systole/api';
 import { type Cib, leftRunning } from '@systole/cib';
@@ -176,6 +177,7 @@ export class SharedStatus {
       networkProblems: networkProblemsOf(this.#sources),
       settingsProblems: settingsProblems(node.memberSettings),
       ...promotionFacts(node.cib),
+      postgresql: postgresqlFindings(node.cib),
       ...memberFacts(messaging, (id) => node.nodeName(id)),
       ...(isOverCorosync && messaging.links.every(({ up }) => !up) ? { isWithoutCorosync: true } : {}),
     };

@@ -10,6 +10,7 @@ import { type AgentDescription, type AgentName, formatAgentName } from '@systole
 import type { Finding } from '@systole/diagnostics/lint/finding';
 import { missingGrace } from '@systole/diagnostics/lint/grace';
 import { lint } from '@systole/diagnostics/lint/lint';
+import { postgresqlPairs } from '@systole/diagnostics/lint/postgresql';
 import type { QuorumFacts } from '@systole/diagnostics/lint/split';
 import { slowStops, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
 import { lintDrbd } from '@systole/diagnostics/lint/storage';
@@ -57,6 +58,9 @@ async function liveFindings(context: Context, configuration: Configuration): Pro
   const report = await statusNow(context);
   if (report === undefined) return [];
   const { clusterHazards } = await import('../host/unit-hazards.ts');
+  const { logicalSlotWarnings, postgresqlFindings } = await import('@systole/diagnostics/findings/postgresql');
+  const hasPairs = postgresqlPairs(configuration).length > 0;
+  const live = { ...(hasPairs ? await context.client.cib() : emptyCib), configuration };
   const ids = new Set(allPrimitives(configuration.resources).map(({ id }) => id));
   const hazards = await clusterHazards({ ...emptyCib, configuration }, report);
   return [
@@ -64,6 +68,11 @@ async function liveFindings(context: Context, configuration: Configuration): Pro
     ...(report.troubles ?? [])
       .filter(({ code }) => code === 'configuration.size')
       .map(({ text, advice = '' }) => ({ level: 'warning', text, advice }) as const),
+    ...[...postgresqlFindings(live), ...logicalSlotWarnings(live)].map(({ text, cause, advice = '' }): Finding => ({
+      level: 'warning',
+      text: cause === undefined ? text : `${text}: ${cause}`,
+      advice,
+    })),
     ...hazards
       .filter(({ resource }) => ids.has(resource))
       .map(({ resource, text, advice }) => ({ level: 'warning', id: resource, text, advice }) as const),

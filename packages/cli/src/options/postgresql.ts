@@ -11,6 +11,13 @@ export const postgresqlSetupOptions = [
   ['--ip IP[/PREFIX]', 'floating IP address of the primary; required on the first node'],
   ['--nic INTERFACE', 'network interface of that address (default: the one on its network)'],
   ['--standby NODE', 'the second node (default: the only other node)'],
+  [
+    '--allow NETWORK',
+    'accept password logins from this network, from directly connected ones (samenet), or add no rule for clients (none); ' +
+      'the default is samenet if pg_hba.conf has no rule for other machines or for TLS, and otherwise none',
+    'repeatable',
+  ],
+  ['--strict', 'never commit without the standby: while it is unavailable, commits wait'],
   ['--name NAME', 'name the resources NAME, NAME-server and NAME-ip (default: database, pgsql and address)'],
   clusterOption,
 ] as const;

@@ -16,15 +16,30 @@ export const postgresql: Level = {
       safety: 'bypasses-daemon',
       usage: ['[--ip IP[/PREFIX]] [OPTION …]'],
       details:
-        'Run it as root, first on the node whose data you want to keep, and then on the standby. The first run restarts ' +
-        'the server, creates the replication user and the resources, and allows password logins from directly connected ' +
-        "networks. The second copies the data, unless the standby's database is in use. Both can be repeated.\n\n" +
+        'Run it as root, first on the node whose data you want to keep, and then on the standby. The first run checks the ' +
+        'server, creates the replication user and the resources, and restarts the server. The second copies the data, ' +
+        "unless the standby's database is in use. Both can be repeated.\n\n" +
+        'The cluster finishes a setup whose command is killed. After a failure, Ctrl-C or "systole cluster cancel", it ' +
+        'restores the stand-alone server.\n\n' +
         'On the primary of a resource that has the parameter rep_mode, it enables automatic rejoin, which restarts both servers.',
       options: postgresqlSetupOptions,
       examples: ['systole postgresql setup --ip 10.0.0.100/24', 'systole postgresql setup'],
       changesMachine: true,
       ...onThisNode,
       run: async (context, args) => (await import('../commands/postgresql/setup.ts')).setup(context, args),
+    },
+    {
+      word: 'rotate-password',
+      summary: 'give the replication user a new random password, on both nodes',
+      safety: 'bypasses-daemon',
+      details:
+        'Run it as root on the primary, while both nodes are online. Neither clients nor replication are interrupted. ' +
+        'Other programs that log in as this user, such as backups, need the new password from ~postgres/.pgpass.',
+      options: postgresqlOptions,
+      changesMachine: true,
+      ...onThisNode,
+      run: async (context, args) =>
+        (await import('../commands/postgresql/rotate-password.ts')).rotatePassword(context, args),
     },
     {
       word: 'promote',

@@ -14,6 +14,7 @@ import { failureDateCheck } from '../host/failure-dates.ts';
 import { agentStateDirectory, runtimesIn } from '../host/agent-places.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
 import { runWhileNeeded } from '../host/periodic-check.ts';
+import { exposedPasswordCheck } from './exposed-passwords.ts';
 import { procedureReporter } from '../host/procedure-reporter.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
 import { UnitSupervisor } from '../host/readiness/unit-supervisor.ts';
@@ -40,6 +41,7 @@ import { createConsoleApp } from '../http/console-app.ts';
 import { SignIn } from '../http/sessions/sign-in.ts';
 import { pendingRestart } from '../host/installed-version.ts';
 import { SiteService } from '../host/sites/site-service.ts';
+import { procedureDriver } from './procedure-driver.ts';
 import { rebootDriver } from './reboot-driver.ts';
 import type { StartedNode } from './start-node.ts';
 
@@ -240,7 +242,9 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     failureDateCheck(backend),
     units.periodicCheck,
     periodicStandbyCheck(backend, log),
+    exposedPasswordCheck(backend, started.tasks, log),
     procedureReporter(backend),
+    procedureDriver(backend, started.tasks, log),
     alertCheck(node, resilience),
     alertCheck(node, replicas),
     rebootDriver({ backend, ownChecks: () => started.standbyChecks.fresh(), log }),

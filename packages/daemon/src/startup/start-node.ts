@@ -309,6 +309,7 @@ export async function startNode(
   return {
     version,
     packages,
+    tasks,
     daemon,
     consolePeers,
     answers,

@@ -230,7 +230,7 @@ export class OneNode {
           availability: () => Promise.resolve({ observed: [], services: [] }),
           standbyChecks: { reply: () => Promise.resolve(undefined) },
           surveyor: { reply: () => Promise.resolve({ isBusy: false, listeners: [] }) },
-          tasks: { query: <Result>() => Promise.resolve({ password: 'from-pgpass', rules: [] } as Result) },
+          tasks: { query: <Result>() => Promise.resolve({ password: 'from-pgpass' } as Result) },
           answerConsole: (notice) => Promise.resolve(notice),
           probeRemote: () => Promise.resolve({ durationMs: 1, holder: 'n1', heardMs: 5 }),
           profile: { version: '0', path: '/nonexistent', places: standardPlaces({ ra: '/ra', stonith: '/stonith' }) },

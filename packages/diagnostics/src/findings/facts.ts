@@ -2,7 +2,7 @@
  * Context for findings that only the daemon has and that is not in the status report: times, authors and possible
  * remedies.
  */
-import type { FailureRow, Finding } from '@systole/api';
+import type { FailureRow, Finding, StatusFinding } from '@systole/api';
 import type { FencingAssessment } from '@systole/stonith';
 import type { Colocation, RecoveryClass } from '@systole/cib';
 import type { AuthorOf } from './author.ts';
@@ -49,6 +49,8 @@ export interface FindingFacts {
   readonly leftovers: readonly Leftover[];
   /** The errors that admission control finds in the current configuration. */
   readonly violations?: readonly Finding[];
+  /** What the servers of PostgreSQL pairs have published in node attributes. */
+  readonly postgresql?: readonly StatusFinding[];
   /** Present if the CIB is close to its size limit, or above it. */
   readonly cibSize?: Finding;
   /** Links that are down to peers that are still reachable. `isOneWay`: the peer's packets still arrive on it. */

@@ -63,6 +63,7 @@ export function collectFindings(
     ...resourceFindings(report, facts),
     ...interruptionFindings(report, now, facts),
     ...replicaFindings(report),
+    ...(facts.postgresql ?? []),
     ...procedureFindings(report, now),
     ...moveNotes(report, facts),
     ...startingNotes(report),

@@ -7,7 +7,8 @@ export function procedureFindings(
   { procedure }: Pick<StatusReport, 'procedure'>,
   now: number,
 ): readonly StatusFinding[] {
-  if (procedure === undefined) return [];
+  // The result of a procedure that the daemons have driven is kept briefly, for its command.
+  if (procedure === undefined || ['finished', 'rolled back'].includes(procedure.step)) return [];
   const { node, holder, command, step, startedAt, deadline = Infinity, failure } = procedure;
   const name = describeProcedure(procedure);
   const advice = `resume it on ${holder}: systole ${command}; or cancel it: systole cluster cancel`;

@@ -1,10 +1,11 @@
 /** Debian's layout of PostgreSQL: finds a database cluster, edits its settings, and takes it away from systemd. */
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, chmodSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { SystoleError } from '@systole/kernel';
+import type { StandAloneState } from '@systole/procedures/task';
 import { oldestPostgresql } from '../../recipes/services.ts';
-import { type LocalServer, runAs } from './local-server.ts';
+import { isRunning, type LocalServer, reload, runAs, start } from './local-server.ts';
 
 const settingsRoot = '/etc/postgresql';
 
@@ -16,7 +17,8 @@ const installedClusters = (): readonly string[] =>
 
 export const configOf = (cluster: string): string => join(settingsRoot, cluster, 'postgresql.conf');
 
-const readSetting = (server: Pick<LocalServer, 'owner' | 'bin' | 'config'>, name: string): string =>
+/** The value that the server would have after a restart. */
+export const readSetting = (server: Pick<LocalServer, 'owner' | 'bin' | 'config'>, name: string): string =>
   runAs(server.owner, [join(server.bin, 'postgres'), '-C', name, '-c', `config_file=${server.config}`]);
 
 /** The recipe's parameters for a database cluster such as `15/main`. */
@@ -40,38 +42,50 @@ export function describeCluster(wanted: string | undefined): readonly string[] {
   ];
 }
 
-function appendMissing(path: string, lines: readonly string[]): void {
-  const present = readFileSync(path, 'utf8').split('\n');
-  const missing = lines.filter((line) => !present.includes(line));
-  if (missing.length > 0)
-    appendFileSync(path, `\n# Added by systole postgresql setup\n${missing.join('\n')}\n`, durably);
+export const readHba = (server: LocalServer): string => readFileSync(readSetting(server, 'hba_file'), 'utf8');
+
+export function editHba(server: LocalServer, edit: (text: string) => string): void {
+  const path = readSetting(server, 'hba_file');
+  const before = readFileSync(path, 'utf8');
+  const after = edit(before);
+  if (after === before) return;
+  // The copy gives the new file the owner and mode of the old one.
+  const replace =
+    'file=$(realpath "$1") && cp -p "$file" "$file.new" && cat >"$file.new" && sync "$file.new" && mv "$file.new" "$file"';
+  runAs('root', ['sh', '-c', replace, 'sh', path], after);
+  reload(server);
 }
 
-/** Lets the standby and the clients connect. Rules that the operator has written take precedence. */
-export function allowConnections(server: LocalServer, user: string): void {
-  if (readSetting(server, 'listen_addresses') !== '*') {
-    const path = join(dirname(server.config), 'conf.d', 'systole.conf');
-    writeFileSync(
-      path,
-      "# The floating IP address is added while the server is running.\nlisten_addresses = '*'\n",
-      durably,
-    );
-    chmodSync(path, 0o644);
-    const addresses = readSetting(server, 'listen_addresses');
-    if (addresses !== '*')
-      throw new SystoleError(
-        'refused',
-        `listen_addresses is set to '${addresses}', which overrides ${path}; set it to '*'`,
-      );
-  }
-  appendMissing(readSetting(server, 'hba_file'), [
-    `host replication ${user} samenet scram-sha-256`,
-    'host all all samenet scram-sha-256',
-  ]);
+const listenFile = ({ config }: LocalServer): string => join(dirname(config), 'conf.d', 'systole.conf');
+
+/** The floating IP address is added while the server is running, so only a wildcard includes it. */
+export function listensEverywhere(server: LocalServer): boolean {
+  const wildcards = ['*', server.address.includes(':') ? '::' : '0.0.0.0'];
+  return readSetting(server, 'listen_addresses')
+    .split(',')
+    .some((address) => wildcards.includes(address.trim()));
 }
+
+export function listenEverywhere(server: LocalServer): void {
+  if (listensEverywhere(server)) return;
+  const path = listenFile(server);
+  writeFileSync(
+    path,
+    "# The floating IP address is added while the server is running.\nlisten_addresses = '*'\n",
+    durably,
+  );
+  chmodSync(path, 0o644);
+  if (!listensEverywhere(server))
+    throw new SystoleError(
+      'refused',
+      `listen_addresses is set to '${readSetting(server, 'listen_addresses')}', which overrides ${path}; set it to '*'`,
+    );
+}
+
+const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 
 function systemctl(...args: readonly string[]): void {
-  if (!existsSync('/run/systemd/system')) return;
+  if (!hasSystemd()) return;
   const { status, stderr, error } = spawnSync('systemctl', args, { encoding: 'utf8' });
   if (status !== 0)
     throw new SystoleError('failed', `systemctl ${args.join(' ')} failed: ${error?.message ?? stderr.trim()}`);
@@ -80,12 +94,38 @@ function systemctl(...args: readonly string[]): void {
 const unitOf = ({ config }: LocalServer): string =>
   `postgresql@${relative(settingsRoot, dirname(config)).replace('/', '-')}`;
 
+const startFile = ({ config }: LocalServer): string => join(dirname(config), 'start.conf');
+
 export const stopUnit = (server: LocalServer): void => systemctl('stop', unitOf(server));
 
 /** Afterwards, neither a boot, a package update nor pg_ctlcluster starts the server. Its unit must be stopped. */
 export function disableUnit(server: LocalServer): void {
-  writeFileSync(join(dirname(server.config), 'start.conf'), '# The cluster starts this server.\ndisabled\n', durably);
+  writeFileSync(startFile(server), '# The cluster starts this server.\ndisabled\n', durably);
   systemctl('disable', unitOf(server));
   // The disabled unit no longer depends on postgresql.service, which other database clusters still need.
   if (installedClusters().length === 1) systemctl('disable', '--now', 'postgresql');
+}
+
+export const standAloneState = (server: LocalServer): Omit<StandAloneState, 'hasAgentState'> => ({
+  isRunning: isRunning(server),
+  startConf: existsSync(startFile(server)) ? readFileSync(startFile(server), 'utf8') : 'auto\n',
+  enabledUnits: [unitOf(server), 'postgresql'].filter(
+    (unit) => hasSystemd() && spawnSync('systemctl', ['is-enabled', unit], { encoding: 'utf8' }).stdout === 'enabled\n',
+  ),
+  hasListenFile: existsSync(listenFile(server)),
+});
+
+/** Gives the server back to systemd, and starts it if it was running. */
+export function restoreStandAlone(server: LocalServer, before: StandAloneState): void {
+  const { startConf, enabledUnits, hasListenFile } = before;
+  if (!hasListenFile) rmSync(listenFile(server), { force: true });
+  writeFileSync(startFile(server), startConf, durably);
+  if (enabledUnits.length > 0) systemctl('enable', ...enabledUnits);
+  systemctl('daemon-reload');
+  if (!before.isRunning || isRunning(server)) return;
+  if (!hasSystemd() || /^\s*disabled/m.test(startConf)) return start(server);
+  systemctl('restart', unitOf(server));
+  if (enabledUnits.includes('postgresql') && installedClusters().length === 1) systemctl('start', 'postgresql');
+  // The unit ignores a failed start.
+  if (!isRunning(server)) throw new SystoleError('failed', `PostgreSQL did not start; see ${server.logfile}`);
 }

@@ -3,7 +3,7 @@ import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import process from 'node:process';
-import { SystoleError } from '@systole/kernel';
+import { fail, ok, type Result, SystoleError } from '@systole/kernel';
 
 /** Long enough for crash recovery, or a shutdown checkpoint, of a large database. */
 const controlTimeoutS = 3600;
@@ -17,6 +17,10 @@ export interface LocalServer {
   readonly owner: string;
   readonly socketDirectory: string;
   readonly logfile: string;
+  /** The replication user, and the floating IP address to which it connects. */
+  readonly user: string;
+  readonly address: string;
+  readonly connectionOptions: string;
 }
 
 /** The server that the parameters of an `ocf:systole:pgsql` resource describe. */
@@ -30,6 +34,9 @@ export function serverOf(parameters: ReadonlyMap<string, string>): LocalServer {
     owner: parameters.get('pgdba') ?? 'postgres',
     socketDirectory: parameters.get('socketdir') ?? '/run/postgresql',
     logfile: parameters.get('logfile') ?? '/var/log/postgresql/systole-setup.log',
+    user: parameters.get('repuser') ?? 'postgres',
+    address: parameters.get('master_ip') ?? '',
+    connectionOptions: parameters.get('primary_conninfo_opt') ?? '',
   };
 }
 
@@ -60,6 +67,19 @@ export function query(server: LocalServer, statements: string, database = 'postg
   return runAs(server.owner, argv, statements, queryTimeoutMs);
 }
 
+/** Runs a statement on the primary as the standby would. */
+export function askPrimary(server: LocalServer, settings: string, statement: string): Result<string, string> {
+  const { owner, bin, address, port, user, connectionOptions } = server;
+  const connection = `host=${address} port=${port} user=${user} connect_timeout=10 ${connectionOptions} ${settings}`;
+  const argv = [join(bin, 'psql'), '-XwqAt', '-d', connection, '-c', statement];
+  const { status, stdout, stderr, error } = spawnAs(owner, argv, '', queryTimeoutMs);
+  const [cause = ''] = (error?.message ?? stderr).split('\n');
+  return status === 0 ? ok(stdout.trim()) : fail(cause.replace(/^.*(?:failed|FATAL): +/, ''));
+}
+
+export const mayWrite = ({ owner }: LocalServer, path: string): boolean =>
+  spawnAs(owner, ['test', '-w', path]).status === 0;
+
 export const hasDatabase = ({ data }: LocalServer): boolean => existsSync(join(data, 'base'));
 
 export const isRunning = ({ owner, bin, data }: LocalServer): boolean =>
@@ -76,6 +96,10 @@ export function start(server: LocalServer, options = ''): void {
   } catch (error) {
     throw new SystoleError('failed', `PostgreSQL did not start; see ${server.logfile}`, { cause: error });
   }
+}
+
+export function reload(server: LocalServer): void {
+  if (isRunning(server)) control(server, 'reload');
 }
 
 export function stop(server: LocalServer): void {

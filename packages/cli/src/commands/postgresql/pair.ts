@@ -5,6 +5,7 @@ import { SystoleError } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import type { Item, ItemOf } from '@systole/language/model/items';
 import { readValue, readValues, withValue } from '@systole/language/model/values';
+import type { PairMember } from '@systole/procedures/task';
 import { configOf } from './debian.ts';
 import { type LocalServer, serverOf } from './local-server.ts';
 
@@ -16,7 +17,6 @@ export interface Pair {
   readonly self: string;
   readonly peer: string;
   readonly server: LocalServer;
-  readonly user: string;
   /** The resource has `rep_mode`, so `ocf:heartbeat:pgsql` manages it. */
   readonly isWrapper: boolean;
 }
@@ -36,13 +36,18 @@ export function findPair(draft: Draft, self: string, cluster: string | undefined
     if (peer === undefined || peers.length > 1)
       throw new SystoleError('refused', `this command supports two nodes, but ${primitive.id} has ${nodes.length}`);
     const clone = draft.containerOf(primitive.id)?.id ?? primitive.id;
-    const user = parameters.get('repuser') ?? 'postgres';
-    return [{ primitive, clone, self, peer, server, user, isWrapper: parameters.has('rep_mode') }];
+    return [{ primitive, clone, self, peer, server, isWrapper: parameters.has('rep_mode') }];
   });
   if (pairs.length > 1)
     throw new SystoleError('invalid', `${self} has several PostgreSQL resources; specify --cluster`);
   return pairs[0];
 }
+
+export const memberOf = ({ primitive, peer }: Pair): PairMember => ({
+  resource: primitive.id,
+  parameters: Object.fromEntries(readValues(primitive, 'parameters')),
+  peer,
+});
 
 function nodeItem(draft: Draft, node: string): Item {
   const item = draft.items.find(({ kind, id }) => kind === 'node' && id === node);
@@ -51,7 +56,7 @@ function nodeItem(draft: Draft, node: string): Item {
 }
 
 /** The permanent attributes that belong to a pair are named after its primitive. */
-type AttributeName = 'data-status' | 'setup-password';
+type AttributeName = 'data-status' | 'setup-password' | 'setup-strict';
 
 export const attributeOf = (draft: Draft, pair: Pair, node: string, name: AttributeName): string | undefined =>
   readValue(nodeItem(draft, node), 'attributes', `${pair.primitive.id}-${name}`);

@@ -18,7 +18,7 @@ interface Situation {
   readonly pair: Pair;
 }
 
-async function readSituation(context: Context, args: readonly string[]): Promise<Situation> {
+export async function readPair(context: Context, args: readonly string[]): Promise<Situation> {
   const { cluster } = readCommandOptions(args, postgresqlOptions).values;
   const [cib, report] = await Promise.all([liveCib(context), context.client.status()]);
   const draft = new Draft(cib.configuration);
@@ -46,10 +46,10 @@ async function applyDecision(
   args: readonly string[],
   decide: (situation: Situation) => string,
 ): Promise<Pair | undefined> {
-  const consequences = decide(await readSituation(context, args));
+  const consequences = decide(await readPair(context, args));
   if (context.options.isForced || context.options.isDryRun) context.remark(consequences);
   else if (!(await context.confirm(`${consequences}\nContinue?`))) return undefined;
-  const now = await readSituation(context, args);
+  const now = await readPair(context, args);
   decide(now);
   await commit(context, command, now.cib, { ...now.cib, configuration: now.draft.finish() });
   return context.options.isDryRun ? undefined : now.pair;

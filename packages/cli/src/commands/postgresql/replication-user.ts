@@ -6,21 +6,21 @@ import { type LocalServer, query, runAs } from './local-server.ts';
 /** PostgreSQL's default. */
 const scramIterations = 4096;
 
-const entryOf = ({ port }: LocalServer, user: string): string => `*:${port}:*:${user}:`;
+const entryOf = ({ port, user }: LocalServer): string => `*:${port}:*:${user}:`;
 
 const readPasswordFile = ({ owner }: LocalServer): readonly string[] =>
   runAs(owner, ['sh', '-c', '[ ! -e ~/.pgpass ] || cat ~/.pgpass']).split('\n').filter(Boolean);
 
-export function storedPassword(server: LocalServer, user: string): string | undefined {
-  const entries = [entryOf(server, user), `*:*:*:${user}:`];
+export function storedPassword(server: LocalServer): string | undefined {
+  const entries = [entryOf(server), `*:*:*:${server.user}:`];
   const lines = readPasswordFile(server).flatMap((line) =>
     entries.flatMap((entry) => (line.startsWith(entry) ? line.slice(entry.length) : [])),
   );
   return lines[0]?.replaceAll(/\\(.)/g, '$1');
 }
 
-export function storePassword(server: LocalServer, user: string, password: string): void {
-  const entry = entryOf(server, user);
+export function storePassword(server: LocalServer, password: string): void {
+  const entry = entryOf(server);
   const others = readPasswordFile(server).filter((line) => !line.startsWith(entry));
   const lines = [entry + password.replaceAll(/[\\:]/g, String.raw`\$&`), ...others];
   const write = 'umask 077 && cat >~/.pgpass.new && sync ~/.pgpass.new && mv ~/.pgpass.new ~/.pgpass && sync ~';
@@ -39,28 +39,50 @@ function scramVerifier(password: string): string {
 const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
 /** pg_rewind reads the primary's files with these functions. */
-export function allowRewind(server: LocalServer, user: string): void {
-  query(
-    server,
-    `GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
-      pg_read_binary_file(text, bigint, bigint, boolean) TO ${identifier(user)}`,
-  );
-}
+const rewindFunctions = `FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
+  pg_read_binary_file(text, bigint, bigint, boolean)`;
 
-/** Creates or repairs the user on a running primary. @returns its password. */
-export function provideUser(server: LocalServer, user: string): string {
-  const exists = query(server, 'SELECT rolname FROM pg_roles').split('\n').includes(user);
-  const known = storedPassword(server, user);
+/** Runs statements that must not wait for a standby, because there may be none. */
+const execute = (server: LocalServer, statements: string): void =>
+  void query(server, `SET synchronous_commit = local;\n${statements}`);
+
+export const allowRewind = (server: LocalServer): void =>
+  execute(server, `GRANT EXECUTE ON ${rewindFunctions} TO ${identifier(server.user)}`);
+
+export const hasUser = (server: LocalServer): boolean =>
+  query(server, 'SELECT rolname FROM pg_roles').split('\n').includes(server.user);
+
+/** Release 0.6.0 used hexadecimal digits, by which the daemon recognizes its exposed passwords. */
+const newPassword = (): string => randomBytes(32).toString('base64url');
+
+/** Creates or repairs the user on a running primary. */
+export function provideUser(server: LocalServer): void {
+  const { user, owner } = server;
+  const exists = hasUser(server);
+  const known = storedPassword(server);
   if (exists && known === undefined) {
     throw new SystoleError(
       'refused',
-      `the role ${user} exists, but its password is unknown; add the line "${entryOf(server, user)}PASSWORD" to ~${server.owner}/.pgpass`,
+      `the role ${user} exists, but its password is unknown; add the line "${entryOf(server)}PASSWORD" to ~${owner}/.pgpass, ` +
+        'or run "systole postgresql rotate-password"',
     );
   }
-  const password = known ?? randomBytes(32).toString('base64url');
-  storePassword(server, user, password);
+  const password = known ?? newPassword();
+  storePassword(server, password);
   const attributes = `REPLICATION LOGIN PASSWORD '${scramVerifier(password)}'`;
-  query(server, `${exists ? 'ALTER' : 'CREATE'} ROLE ${identifier(user)} ${attributes}`);
-  allowRewind(server, user);
-  return password;
+  execute(server, `${exists ? 'ALTER' : 'CREATE'} ROLE ${identifier(user)} ${attributes}`);
+  allowRewind(server);
+}
+
+export function dropUser(server: LocalServer): void {
+  const user = identifier(server.user);
+  if (hasUser(server)) execute(server, `REVOKE EXECUTE ON ${rewindFunctions} FROM ${user};\nDROP ROLE ${user}`);
+}
+
+/** The change waits for the standby, so that a failover does not bring the old password back. */
+export function replacePassword(server: LocalServer): void {
+  const password = newPassword();
+  const change = `ALTER ROLE ${identifier(server.user)} PASSWORD '${scramVerifier(password)}'`;
+  query(server, `SET synchronous_commit = on;\n${change}`);
+  storePassword(server, password);
 }

@@ -29,6 +29,10 @@ function chooseStandby(members: readonly string[], self: string, wanted: string 
   return standby;
 }
 
+/** The IDs of the clone, the server and the floating IP address. */
+export const idsFor = ({ name }: SetupOptions): readonly [string, string, string] =>
+  name === undefined ? ['database', 'pgsql', 'address'] : [name, `${name}-server`, `${name}-ip`];
+
 /** Adds the recipe's resources. `server` has the recipe's parameters that describe the database cluster. */
 export function withNewPair(draft: Draft, self: string, options: SetupOptions, server: readonly string[]): Draft {
   if (options.ip === undefined)
@@ -36,12 +40,11 @@ export function withNewPair(draft: Draft, self: string, options: SetupOptions, s
   const base = draft.finish();
   const members = base.nodes.filter(({ type = 'member' }) => type === 'member').map(({ name }) => name);
   const standby = chooseStandby(members, self, options.standby);
-  const { name } = options;
-  const ids = name === undefined ? ['database', 'pgsql', 'address'] : [name, `${name}-server`, `${name}-ip`];
+  const ids = idsFor(options);
   const taken = ids.find((id) => draft.find(id) !== undefined);
   if (taken !== undefined)
     throw new SystoleError('refused', `"${taken}" already exists; choose other names with --name`);
-  const [clone = '', primitive, address] = ids;
+  const [clone, primitive, address] = ids;
   const [ip, prefix = ''] = options.ip.split('/');
   const text = recipeText([
     `id=${clone}`,

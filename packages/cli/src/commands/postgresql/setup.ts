@@ -1,42 +1,132 @@
-/** `systole postgresql setup`: puts this node's server under the cluster's control. Every step can be repeated. */
-import { existsSync, lstatSync, readFileSync } from 'node:fs';
+/** `systole postgresql setup`: checks this node's server, and has the daemon put it under the cluster's control. */
+import { existsSync, readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
-import { type Cib, clusterOption } from '@systole/cib';
+import { type Cib, clusterOption, diff, unconditionalValues } from '@systole/cib';
 import { plannedChanges } from '@systole/diagnostics/decision/plan';
-import { SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
-import { readValue } from '@systole/language/model/values';
+import { readValue, withValue } from '@systole/language/model/values';
+import { resume } from '@systole/procedures/driven-command';
+import { progressOf } from '@systole/procedures/driven-record';
+import { isAttributeOf, type NewPrimary, type NewStandby } from '@systole/procedures/driven/postgresql';
+import { checkPrimary, checkStandby } from '@systole/procedures/postgresql/checks';
+import { missingRules, networkAccess, standbyRules, withRules } from '@systole/procedures/postgresql/hba';
+import { present } from '../../host/time-zone.ts';
 import { postgresqlSetupOptions } from '../../options/postgresql.ts';
 import { oldestPostgresql } from '../../recipes/services.ts';
+import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
 import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
-import { present } from '../../host/time-zone.ts';
+import { needDrivenProcedures, runDriven } from '../../shell/driven.ts';
+import { UsageError } from '../../shell/failure.ts';
+import { execute, startRun } from '../../shell/procedure.ts';
+import { hasRecord } from './agent-state.ts';
 import { awaitPrimary, awaitStandby } from './await-role.ts';
-import { allowConnections, describeCluster, disableUnit, stopUnit } from './debian.ts';
-import { contentsOf, hasDatabase, isRunning, needRoot, query, start, stop, whileRunning } from './local-server.ts';
-import { attributeOf, findPair, isCurrent, type Pair, primaryOf, setAttribute, setDataStatus } from './pair.ts';
+import {
+  describeCluster,
+  disableUnit,
+  editHba,
+  listenEverywhere,
+  readHba,
+  standAloneState,
+  stopUnit,
+} from './debian.ts';
+import { needRoot } from './local-server.ts';
+import {
+  attributeOf,
+  findPair,
+  isCurrent,
+  memberOf,
+  type Pair,
+  primaryOf,
+  setAttribute,
+  setDataStatus,
+} from './pair.ts';
+import { enforce, inspectPrimary, inspectStandby } from './preflight.ts';
 import { allowRewind, provideUser, storedPassword, storePassword } from './replication-user.ts';
-import { notSetUp, type SetupOptions, withAutomaticRejoin, withNewPair } from './resources.ts';
+import { idsFor, notSetUp, type SetupOptions, withAutomaticRejoin, withNewPair } from './resources.ts';
+import { fetchLogin } from './tasks.ts';
 
 const command = 'postgresql setup';
 
 export async function setup(context: Context, args: readonly string[]): Promise<void> {
   const options = readCommandOptions(args, postgresqlSetupOptions).values;
+  checkNetworks(options);
   needRoot();
+  await awaitEarlierRun(context);
   const [cib, report] = await Promise.all([liveCib(context), context.client.status()]);
   const draft = new Draft(cib.configuration);
   const pair = findPair(draft, report.node, options.cluster);
   if (pair !== undefined) refuseOtherAddress(pair, options);
+  if (pair?.isWrapper === true && (options.allow ?? options.strict) !== undefined)
+    throw new UsageError('enable automatic rejoin first, by running this command without --allow and --strict');
   const text = await (pair === undefined
     ? createPair(context, cib, report.node, options)
     : pair.isWrapper
       ? enableRejoin(context, cib, report, pair)
       : ['LATEST', 'FORCED'].includes(attributeOf(draft, pair, pair.self, 'data-status') ?? '')
-        ? repairPrimary(context, pair)
-        : addStandby(context, draft, pair));
+        ? repairPrimary(context, pair, options)
+        : addStandby(context, cib, pair, options));
   context.answer({ done: true, node: report.node, text }, text);
+}
+
+/** The daemon continues a setup whose command was interrupted. */
+async function awaitEarlierRun(context: Context): Promise<void> {
+  const { procedure, node } = await context.client.status();
+  const isOwn = procedure?.command === command && procedure.node === node;
+  if (isOwn && progressOf(procedure)?.hasEnded !== true) await execute(context, resume(startRun(context), procedure));
+}
+
+function checkNetworks({ allow = [] }: SetupOptions): void {
+  for (const network of allow) {
+    const [, address = '', prefix] = /^(.+)\/(\d+)$/.exec(network) ?? [];
+    const isNetwork = isIP(address) !== 0 && Number(prefix) <= (isIP(address) === 4 ? 32 : 128);
+    if (!isNetwork && network !== 'samenet' && (network !== 'none' || allow.length > 1))
+      throw new UsageError(`--allow takes networks such as 10.0.0.0/24, samenet, or only none; found "${network}"`);
+  }
+}
+
+const networksOf = ({ allow }: SetupOptions): readonly string[] | undefined => allow?.filter((one) => one !== 'none');
+
+function announceRules(context: Context, rules: readonly string[]): void {
+  for (const rule of rules) {
+    const [type, databases, , network] = rule.split(' ');
+    const from = network === 'samenet' ? 'directly connected networks' : network;
+    const how = type === 'hostssl' ? 'over TLS only' : 'also unencrypted ones';
+    if (databases === 'all')
+      context.remark(`the server now accepts password logins from ${from}, ${how}; see pg_hba.conf`);
+  }
+}
+
+/** Applies `--allow` to a server that the cluster already runs. */
+function allowClients(context: Context, { server, peer }: Pair, options: SetupOptions): void {
+  const networks = networksOf(options);
+  if (networks === undefined) return;
+  const rules = missingRules(readHba(server), { user: server.user, networks });
+  editHba(server, (text) => withRules(text, rules));
+  announceRules(context, rules);
+  if (rules.length > 0) context.remark(`pg_hba.conf must be the same on ${peer}; run "systole ${command}" there too`);
+}
+
+/** Commits would wait until the standby has been copied, so until then the request is only recorded. */
+async function applyStrictMode(context: Context, pair: Pair, { strict }: SetupOptions): Promise<string> {
+  const { primitive, self, peer } = pair;
+  const before = new Draft((await context.client.cib()).configuration);
+  const isRequested = [self, peer].some((node) => attributeOf(before, pair, node, 'setup-strict') !== undefined);
+  if (strict !== true && !isRequested) return '';
+  const isRedundant = isCurrent(before, pair, self) && isCurrent(before, pair, peer);
+  if (isRedundant || !isRequested)
+    await changeConfiguration(context, command, (draft) => {
+      setAttribute(draft, pair, self, 'setup-strict', isRedundant ? undefined : 'true');
+      setAttribute(draft, pair, peer, 'setup-strict');
+      if (isRedundant) draft.update(withValue(draft.need(primitive.id), 'parameters', 'strict_sync', 'true'));
+    });
+  return isRedundant
+    ? '\nStrict mode is on: commits wait while there is no standby.'
+    : `\nStrict mode is not on yet. "systole ${command}" enables it once the standby is synchronous.`;
 }
 
 function refuseOtherAddress({ primitive }: Pair, { ip }: SetupOptions): void {
@@ -51,6 +141,7 @@ function describePrimary({ self, peer, primitive }: Pair, hasStandby: boolean): 
 }
 
 async function createPair(context: Context, cib: Cib, self: string, options: SetupOptions): Promise<string> {
+  await needDrivenProcedures(context);
   const draft = withNewPair(new Draft(cib.configuration), self, options, describeCluster(options.cluster));
   const pair = findPair(draft, self, options.cluster);
   if (pair === undefined) throw new Error('the recipe has created no PostgreSQL resource');
@@ -61,28 +152,42 @@ async function createPair(context: Context, cib: Cib, self: string, options: Set
   if (!clusterOption(cib.configuration, 'fencing-enabled'))
     context.remark('warning: fencing is disabled, so a split brain can leave two primaries');
 
-  whileRunning(server, () => {
-    if (query(server, 'SELECT pg_is_in_recovery()') === 't')
-      throw new SystoleError('refused', `the server on ${self} is a standby; run this command on its primary first`);
-    provideUser(server, pair.user);
-  });
-  allowConnections(server, pair.user);
-  context.remark('the server now accepts password logins from directly connected networks; see pg_hba.conf');
+  const own = readHba(server);
+  const rules = missingRules(own, { user: server.user, networks: networksOf(options) });
+  const facts = inspectPrimary(server, withRules(own, rules));
+  enforce(context, self, checkPrimary(facts));
   setDataStatus(draft, pair, self, 'FORCED');
   setDataStatus(draft, pair, peer, 'DISCONNECT');
+  if (options.strict === true) setAttribute(draft, pair, self, 'setup-strict', 'true');
+  const after = { ...cib, configuration: draft.finish() };
+  // The daemon would refuse the same, but only after the server has been stopped.
+  printWarnings(context, await admitLocally(cib, after, overrideOf(context)));
 
-  const wasRunning = isRunning(server);
-  stopUnit(server);
-  stop(server);
-  try {
-    await commit(context, command, cib, { ...cib, configuration: draft.finish() });
-  } catch (error) {
-    if (wasRunning) start(server);
-    throw error;
-  }
-  disableUnit(server);
-  await awaitPrimary(context, pair);
-  return describePrimary(pair, false);
+  const [clone, resource, address] = idsFor(options);
+  const existing = unconditionalValues(cib.configuration.options);
+  const input: NewPrimary = {
+    server: {
+      ...memberOf(pair),
+      before: { ...standAloneState(server), hasAgentState: hasRecord(resource) },
+      rules,
+      hasRole: facts.hasRole,
+      ...defined({ standbyNames: facts.standbyNames ?? undefined }),
+    },
+    clone,
+    address,
+    change: diff(cib, after),
+    properties: [...unconditionalValues(after.configuration.options).keys()].filter((name) => !existing.has(name)),
+    attributes: Object.fromEntries(
+      cib.configuration.nodes.map(({ name, attributes }) => [
+        name,
+        Object.fromEntries([...unconditionalValues(attributes)].filter(([key]) => isAttributeOf(resource, key))),
+      ]),
+    ),
+  };
+  await runDriven(context, { kind: 'postgresql-primary', node: self, command }, input);
+  if (facts.opensAddresses) context.remark("the server now listens on all addresses (listen_addresses = '*')");
+  announceRules(context, rules);
+  return `${describePrimary(pair, false)}${await applyStrictMode(context, pair, options)}`;
 }
 
 /** The server is stopped only if the cluster will start it again. */
@@ -99,56 +204,73 @@ function refuseUnlessItWouldStart(after: Cib, { primitive, self }: Pair): void {
   }
 }
 
-async function repairPrimary(context: Context, pair: Pair): Promise<string> {
+async function repairPrimary(context: Context, pair: Pair, options: SetupOptions): Promise<string> {
   disableUnit(pair.server);
   await awaitPrimary(context, pair);
-  provideUser(pair.server, pair.user);
+  provideUser(pair.server);
+  allowClients(context, pair, options);
   const hasStandby = isCurrent(new Draft((await context.client.cib()).configuration), pair, pair.peer);
-  return describePrimary(pair, hasStandby);
+  return `${describePrimary(pair, hasStandby)}${await applyStrictMode(context, pair, options)}`;
 }
 
-async function addStandby(context: Context, before: Draft, pair: Pair): Promise<string> {
-  const { server, self, peer, user } = pair;
-  const ban = notSetUp(pair.clone, self);
-  if (!existsSync(server.config))
+async function addStandby(context: Context, cib: Cib, pair: Pair, options: SetupOptions): Promise<string> {
+  const { server, self, peer, primitive } = pair;
+  if (!existsSync(server.config) || !existsSync(server.bin))
     throw new SystoleError(
       'notFound',
-      `${server.config} does not exist; install the same PostgreSQL version as on ${peer}`,
+      `${existsSync(server.bin) ? server.config : server.bin} does not exist; install the same PostgreSQL version as on ${peer}`,
     );
-  // Release 0.6.0 passed the password in a node attribute.
-  const password =
-    attributeOf(before, pair, self, 'setup-password') ??
-    (await context.client.fetchReplicationLogin({ resource: pair.primitive.id, node: peer })).password ??
-    storedPassword(server, user);
-  if (password === undefined)
-    throw new SystoleError('refused', `the replication password is unknown; run this command on ${peer} first`);
-  // The agent keeps this record on every node that has been part of the pair.
-  const hasRecord =
-    lstatSync(`/var/lib/pgsql/systole-${pair.primitive.id}/record`, { throwIfNoEntry: false }) !== undefined;
-  const needsCopy = !hasRecord && attributeOf(before, pair, self, 'data-status') === 'DISCONNECT';
-  if (needsCopy) refuseUnlessUnused(pair);
+  const draft = new Draft(cib.configuration);
+  const ban = notSetUp(pair.clone, self);
+  const isBanned = draft.find(ban) !== undefined;
+  const needsCopy = !hasRecord(primitive.id) && attributeOf(draft, pair, self, 'data-status') === 'DISCONNECT';
+  const isNew = isBanned || needsCopy;
+  if (isNew) await needDrivenProcedures(context);
+  const own = readHba(server);
+  const primaryHba = (await obtainLogin(context, draft, pair, isNew)) ?? own;
+  const hba = standbyRules(own, primaryHba, server.user);
+  if (isBanned) draft.remove([ban]);
+  if (needsCopy) setDataStatus(draft, pair, self, 'REJOIN');
+  setAttribute(draft, pair, self, 'setup-password');
+  const after = { ...cib, configuration: draft.finish() };
 
-  storePassword(server, user, password);
-  allowConnections(server, user);
-  stopUnit(server);
-  if (before.find(ban) !== undefined) stop(server);
-  disableUnit(server);
-  await changeConfiguration(context, command, (draft) => {
-    if (draft.find(ban) !== undefined) draft.remove([ban]);
-    if (needsCopy) setDataStatus(draft, pair, self, 'REJOIN');
-    setAttribute(draft, pair, self, 'setup-password');
-  });
-  return await awaitStandby(context, pair);
+  if (isNew) {
+    const hasSameRules = networkAccess(hba) === networkAccess(primaryHba);
+    enforce(context, self, checkStandby({ ...inspectStandby(server, needsCopy), primary: peer, hasSameRules }));
+    const state = standAloneState(server);
+    // Without the ban, a running server may be the cluster's, which only the cluster may stop.
+    const before = { ...state, isRunning: isBanned && state.isRunning, hasAgentState: hasRecord(primitive.id) };
+    const input: NewStandby = {
+      server: { ...memberOf(pair), before, startedAt: Date.now() },
+      change: diff(cib, after),
+    };
+    await runDriven(context, { kind: 'postgresql-standby', node: self, command }, input);
+    if (hba !== own) context.remark(`pg_hba.conf now has the rules of ${peer}`);
+  } else {
+    editHba(server, () => hba);
+    listenEverywhere(server);
+    stopUnit(server);
+    disableUnit(server);
+    if (diff(cib, after).edits.length > 0) await commit(context, command, cib, after);
+  }
+  allowClients(context, pair, options);
+  return `${await awaitStandby(context, pair)}${await applyStrictMode(context, pair, options)}`;
 }
 
-function refuseUnlessUnused({ server, self, peer }: Pair): void {
-  const contents = hasDatabase(server) ? whileRunning(server, () => contentsOf(server)) : [];
-  if (contents.length === 0) return;
-  throw new SystoleError(
-    'refused',
-    `PostgreSQL on ${self} contains ${contents.slice(0, 3).join(', ')}${contents.length > 3 ? ' and more' : ''}, which a copy ` +
-      `from ${peer} would destroy. Nothing was changed. To continue, stop that server, move ${server.data} away, and repeat this command.`,
-  );
+/** Stores the replication password on this node. @returns the other node's `pg_hba.conf`, if it is available. */
+async function obtainLogin(context: Context, draft: Draft, pair: Pair, isNew: boolean): Promise<string | undefined> {
+  const { server, self, peer } = pair;
+  // Release 0.6.0 passed the password in a node attribute.
+  const passed = attributeOf(draft, pair, self, 'setup-password');
+  if (passed !== undefined) storePassword(server, passed);
+  const login = await fetchLogin(context.client, server, memberOf(pair)).catch((error: unknown) => {
+    if (isNew || !(error instanceof SystoleError) || storedPassword(server) === undefined) throw error;
+    context.remark(`warning: keeping this node's replication password: ${error.message}`);
+    return undefined;
+  });
+  if (storedPassword(server) === undefined)
+    throw new SystoleError('refused', `the replication password is unknown; run this command on ${peer} first`);
+  return login?.hba;
 }
 
 async function enableRejoin(context: Context, cib: Cib, report: StatusReport, pair: Pair): Promise<string> {
@@ -167,7 +289,7 @@ async function enableRejoin(context: Context, cib: Cib, report: StatusReport, pa
   if (own !== other) throw new SystoleError('refused', `upgrade Systole on ${peer} first; see "systole cluster diff"`);
   if (!(await context.confirm(`Enabling automatic rejoin restarts ${primitive.id} on both nodes. Continue?`)))
     return 'Nothing was changed.';
-  allowRewind(pair.server, pair.user);
+  allowRewind(pair.server);
   await commit(context, command, cib, { ...cib, configuration: withAutomaticRejoin(draft, pair).finish() });
   return `Automatic rejoin is enabled, and ${await awaitPrimary(context, pair)} is the primary.`;
 }

@@ -13,5 +13,8 @@ export async function readReplicationLogin(
 ): Promise<ReplicationLogin> {
   const pair = postgresqlPairs(configuration).find(({ id, nodes }) => id === resource && nodes.includes(self));
   if (pair === undefined) throw new Error(`${resource} has no PostgreSQL server on ${self}`);
-  return await tasks.query({ name: 'postgresql-read-login', values: Object.fromEntries(pair.parameters) });
+  return await tasks.query({
+    name: 'postgresql-read-login',
+    input: { parameters: Object.fromEntries(pair.parameters) },
+  });
 }

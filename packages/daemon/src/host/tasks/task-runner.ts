@@ -23,6 +23,8 @@ interface TaskPlaces {
 
 export class TaskRunner {
   readonly #places: TaskPlaces;
+  /** The number of tasks that may have changed this machine. */
+  executed = 0;
 
   constructor(places: TaskPlaces) {
     this.#places = places;
@@ -33,11 +35,22 @@ export class TaskRunner {
     return JSON.parse(await this.#run([], task, queryTimeoutMs)) as Result;
   }
 
+  /**
+   * Runs a task of a procedure, for as long as it takes. The lock makes it wait for one that an earlier daemon has left running.
+   *
+   * @throws Error with the task's message.
+   */
+  async execute(task: Task): Promise<void> {
+    await this.#run(['flock', '--close', join(this.#places.run, 'task.lock')], task, 0).finally(
+      () => (this.executed += 1),
+    );
+  }
+
   /** Input and output use pipes, because they may contain secrets. */
   async #run(prefix: readonly string[], task: Task, timeout: number): Promise<string> {
     const { packages, socket, state } = this.#places;
     const script = ['src', 'bin'].map((directory) => join(packages, 'cli', directory, 'task.js')).find(existsSync);
-    const [program, ...args] = [...prefix, process.execPath, script ?? ''];
+    const [program, ...args] = [...prefix, process.execPath, '--', script ?? ''];
     const { PATH, HA_RSCTMP } = process.env;
     const running = runFile(program, args, { env: { PATH, HA_RSCTMP }, timeout });
     running.child.stdin?.on('error', () => running.child.kill()).end(JSON.stringify({ task, socket, state }));

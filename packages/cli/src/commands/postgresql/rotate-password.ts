@@ -1,0 +1,47 @@
+/** `systole postgresql rotate-password`: gives the replication user a new random password, on both nodes. */
+import { SystoleError } from '@systole/kernel';
+import type { PasswordRotation } from '@systole/procedures/driven/postgresql';
+import type { Context } from '../../shell/context.ts';
+import { runDriven } from '../../shell/driven.ts';
+import { query } from './local-server.ts';
+import { memberOf, primaryOf } from './pair.ts';
+import { readPair } from './recovery.ts';
+import { notSetUp } from './resources.ts';
+
+export async function rotatePassword(context: Context, args: readonly string[]): Promise<void> {
+  const { report, draft, pair } = await readPair(context, args);
+  const { self, peer, clone, server } = pair;
+  const primary = primaryOf(report, pair);
+  if (primary !== self)
+    throw new SystoleError(
+      'refused',
+      primary === undefined ? `${clone} has no primary; see "systole status"` : `run this command on ${primary}`,
+    );
+  if (server.user === server.owner)
+    throw new SystoleError('refused', `the pair replicates as the superuser ${server.user}; use ALTER ROLE instead`);
+  const hasStandby = draft.find(notSetUp(clone, peer)) === undefined;
+  if (hasStandby && !report.nodes.some(({ name, state }) => name === peer && state === 'online'))
+    throw new SystoleError('refused', `${peer} is offline, and could not get the new password; nothing was changed`);
+
+  const rotation: PasswordRotation = { ...memberOf(pair), primary: self, hasStandby };
+  await runDriven(
+    context,
+    { kind: 'postgresql-password', node: self, command: 'postgresql rotate-password' },
+    rotation,
+  );
+  const others = query(
+    server,
+    `SELECT pid || ' from ' || coalesce(host(client_addr), 'this machine') FROM pg_stat_activity
+      WHERE usename = '${server.user.replaceAll("'", "''")}'
+      AND pid NOT IN (SELECT active_pid FROM pg_replication_slots WHERE slot_name = 'systole_standby' AND active)`,
+  );
+  if (others !== '')
+    context.remark(
+      `warning: these sessions of ${server.user} stay open; end unknown ones with pg_terminate_backend: ${others.replaceAll('\n', ', ')}`,
+    );
+  const nodes = hasStandby ? [self, peer] : [self];
+  context.answer(
+    { done: true, nodes },
+    `${server.user} has a new password, which is in ~${server.owner}/.pgpass on ${nodes.join(' and ')}.`,
+  );
+}

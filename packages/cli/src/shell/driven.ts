@@ -1,0 +1,24 @@
+/** Starts a procedure that the daemons drive, and waits for it. */
+import { SystoleError } from '@systole/kernel';
+import { drive } from '@systole/procedures/driven-command';
+import type { Claim } from '@systole/procedures/run';
+import type { Context } from './context.ts';
+import { execute, startRun } from './procedure.ts';
+
+/** A daemon of an earlier release would store the procedure, but neither execute it nor roll it back. */
+export async function needDrivenProcedures({ client }: Context): Promise<void> {
+  const { runsTasks } = await client.getFeatures().catch((error: unknown) => {
+    if (error instanceof SystoleError && error.code === 'notFound') return { runsTasks: false };
+    throw error;
+  });
+  if (!runsTasks)
+    throw new SystoleError(
+      'refused',
+      'finish the upgrade of Systole first, and restart the daemon on every node; see "systole cluster diff"',
+    );
+}
+
+export async function runDriven(context: Context, claim: Claim, input: unknown): Promise<void> {
+  await needDrivenProcedures(context);
+  await execute(context, drive(startRun(context), claim, input));
+}

@@ -1,0 +1,58 @@
+import { type Cib, emptyCib } from '@systole/cib';
+import { expect, test } from 'vitest';
+import { isExposedPassword, logicalSlotWarnings, postgresqlFindings } from '../../src/findings/postgresql.ts';
+import { configured } from '../support.ts';
+
+type Attributes = Readonly<Record<string, string>>;
+
+const configuration = configured(`node 1: n1 attributes db-data-status=LATEST
+node 2: n2
+primitive db ocf:systole:pgsql params node_list="n1 n2"
+clone store db meta promotable=true`);
+
+function pair(n1: Attributes, n2: Attributes = {}): Cib {
+  const nodes = Object.entries({ n1, n2 }).map(([node, values]) => {
+    const pairs = Object.entries(values).map(([name, value]) => ({ name, value }));
+    return { id: node, name: node, history: [], transientAttributes: [{ pairs }] };
+  });
+  return { ...emptyCib, configuration, status: { ...emptyCib.status, nodes } };
+}
+
+const wordsOf = (cib: Cib): readonly string[] =>
+  postgresqlFindings(cib).map(({ level, text, cause, advice }) => [level, text, cause, advice].join('|'));
+
+test.each([
+  [
+    'db-pending-restart',
+    'shared_buffers server_version',
+    /^note.*n2.*shared_buffers.*package.*resource restart store$/,
+  ],
+  ['db-kept', '3145728:/data/a b.kept:/wal', /^note.*3 MiB.*on n2: rm -r '\/data\/a b.kept' \/wal$/],
+  ['db-archive-failing', '3 WAL files are waiting', /^warning.*failing on n2.*3 WAL files are waiting/],
+  ['db-logical-slots', 'one two', /^warning.*standby.*n2.*one, two/],
+  ['#password-exposed-db', 'true', /^warning.*systole postgresql rotate-password/],
+])('%s is reported with its remedy', (name, value, pattern) => {
+  expect(wordsOf(pair({}, { [name]: value }))).toEqual([expect.stringMatching(pattern)]);
+});
+
+test('settings are compared only if both nodes report them', () => {
+  const n1 = { 'db-settings': 'max_connections=200 wal_level=replica' };
+  expect([wordsOf(pair(n1)), wordsOf(pair(n1, n1))]).toEqual([[], []]);
+  expect(wordsOf(pair(n1, { 'db-settings': 'max_connections=100 wal_level=replica' }))).toEqual([
+    expect.stringContaining('|max_connections is 200 on n1 and 100 on n2|'),
+  ]);
+});
+
+test("the primary's logical slots are reported by verify, and leave the status healthy", () => {
+  const cib = pair({ 'db-logical-slots': 'cdc' });
+  expect(wordsOf(cib)).toEqual([]);
+  expect(logicalSlotWarnings(cib)).toMatchObject([{ text: expect.stringMatching(/do not survive a failover.*cdc/) }]);
+});
+
+test('a password is exposed if release 0.6.0 generated it, or passed it in an attribute', () => {
+  const passed = { name: 'db-setup-password', value: 'chosen' };
+  expect(isExposedPassword('0a'.repeat(24), [])).toBe(true);
+  expect(isExposedPassword('chosen', [passed])).toBe(true);
+  expect(isExposedPassword('other', [passed])).toBe(false);
+  expect(isExposedPassword('chosen', [{ name: 'password', value: 'chosen' }])).toBe(false);
+});

@@ -1,0 +1,136 @@
+/** The command's part of a driven procedure: it stores the procedure, reports its progress, and may cancel it. */
+import { type Cib, describeProcedure, diff, type Procedure, withProcedure } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import { type Progress, progressOf, withProgress } from './driven-record.ts';
+import { call, type Steps } from './host.ts';
+import { withData } from './record.ts';
+import { type Claim, isOnline, refused, retrying, type Run, turnIsTaken } from './run.ts';
+
+/** Until a daemon has entered the first step. */
+const startTimeoutS = 60;
+const pollMs = 200;
+
+const inBackground =
+  'The cluster continues the procedure. To follow it, run "systole status"; to roll it back, "systole cluster cancel".';
+
+/** Stores a procedure, and waits for it. @throws SystoleError if it has failed, with what was rolled back. */
+export function* drive(run: Run, claim: Claim, input: unknown): Steps {
+  const { runId, user, isForced } = run.options;
+  yield* retrying(function* () {
+    const { cib, status, wall } = yield* run.observe();
+    if (!status.quorate) throw new SystoleError('noQuorum', `"${claim.command}" requires quorum`);
+    const other = cib.status.procedure;
+    if (other?.runId === runId) return;
+    if (other !== undefined && !mayReplace(other, claim)) throw turnIsTaken(other);
+    const startedAt = Math.floor(wall / 1000);
+    const times = { startedAt, deadline: startedAt + startTimeoutS };
+    const stored = { ...claim, ...times, runId, user, holder: status.node, step: 'starting' };
+    const data = { input: JSON.stringify(input), override: isForced ? 'force' : undefined };
+    const procedure = withProgress(withData(stored, data), { position: 0 });
+    yield* call('change', diff(cib, withProcedure(cib, procedure)), `${claim.command}: starting`);
+  });
+  yield* awaitSuccess(run, runId);
+}
+
+/** A procedure that cannot be rolled back is resumed by starting it again. */
+const mayReplace = (other: Procedure, { kind }: Claim): boolean =>
+  progressOf(other)?.hasEnded === true ||
+  (other.kind === kind && other.failure !== undefined && other.data?.['remains'] !== undefined);
+
+/** Waits for the procedure of another command. A step that has failed is tried again. */
+export function* resume(run: Run, { runId }: Procedure): Steps {
+  yield* update(run, runId, 'resumed', (progress) => progress);
+  yield* awaitSuccess(run, runId);
+}
+
+function* awaitSuccess(run: Run, runId: string): Steps {
+  const { rollback } = yield* watchOrCancel(run, runId);
+  if (rollback !== undefined) throw new SystoleError('failed', `${rollback.cause}\nAll changes were rolled back.`);
+}
+
+/** Ctrl-C cancels the procedure. */
+function* watchOrCancel(run: Run, runId: string): Steps<Progress> {
+  try {
+    return yield* watch(run, runId);
+  } catch (error) {
+    if (!(error instanceof SystoleError) || error.details['isInterrupted'] !== true) throw error;
+    yield* requestRollback(run, runId);
+    return yield* watch(run, runId);
+  }
+}
+
+/** Rolls a procedure back. Returns sentences about what remains to be done. */
+export function* cancelDriven(run: Run, procedure: Procedure): Steps<readonly string[]> {
+  const { runId, node, step, failure, deadline = Infinity } = procedure;
+  const seen = yield* run.observe();
+  const isStuck = failure !== undefined || seen.wall > deadline * 1000 || !isOnline(seen, node);
+  if (isStuck && run.options.isForced) {
+    yield* release(run, runId, 'abandoned');
+    return [`It was abandoned while ${step}, and its changes on ${node} were not rolled back.`];
+  }
+  yield* requestRollback(run, runId);
+  if (!isOnline(yield* run.observe(), node))
+    throw refused(
+      `${node} is offline, and rolls the procedure back when it returns. If it is lost permanently, run: systole --force cluster cancel`,
+    );
+  const { rollback } = yield* watch(run, runId);
+  if (rollback === undefined) throw refused(`${describeProcedure(procedure)} has already finished`);
+  return ['All its changes were rolled back.'];
+}
+
+const requestRollback = (run: Run, runId: string): Steps =>
+  update(run, runId, 'cancelled', (progress) => ({ ...progress, isCancelled: true }));
+
+/** Also clears a failure, so that the daemons try its step again. */
+const update = (run: Run, runId: string, text: string, edit: (progress: Progress) => Progress): Steps =>
+  commit(run, runId, text, (cib, { failure, ...procedure }, wall) => {
+    const deadline = failure === undefined ? {} : { deadline: Math.ceil(wall / 1000) + startTimeoutS };
+    const progress = edit(progressOf(procedure) ?? { position: 0 });
+    return withProcedure(cib, withProgress({ ...procedure, ...deadline }, progress));
+  });
+
+const release = (run: Run, runId: string, text: string): Steps =>
+  commit(run, runId, text, (cib) => withProcedure(cib, undefined));
+
+function commit(run: Run, runId: string, text: string, edit: (cib: Cib, own: Procedure, wall: number) => Cib): Steps {
+  return retrying(function* () {
+    const { cib, wall } = yield* run.observe();
+    const { procedure } = cib.status;
+    if (procedure?.runId === runId)
+      yield* call('change', diff(cib, edit(cib, procedure, wall)), `${procedure.command}: ${text}`);
+  });
+}
+
+/** Returns the final progress, and releases the turn. */
+function* watch(run: Run, runId: string): Steps<Progress> {
+  for (let reported = 'starting'; ; yield* call('sleep', pollMs)) {
+    const { cib, wall } = yield* observeOrLeave(run);
+    const { procedure } = cib.status;
+    const progress = procedure?.runId === runId ? progressOf(procedure) : undefined;
+    if (procedure === undefined || progress === undefined)
+      throw refused('another command has ended this procedure; for the result, run: systole status');
+    const { step, failure, deadline = Infinity, data } = procedure;
+    if (progress.hasEnded === true) {
+      yield* release(run, runId, step);
+      return progress;
+    }
+    if (failure !== undefined) {
+      const cause = progress.rollback === undefined ? '' : `${progress.rollback.cause}\nThe rollback has failed too: `;
+      const advice =
+        data?.['remains'] ??
+        'Fix the cause, and run "systole cluster cancel" to complete the rollback, or add --force to abandon it.';
+      throw new SystoleError('failed', `${cause}${failure}\n${advice}`);
+    }
+    if (wall > deadline * 1000) throw new SystoleError('timedOut', `timed out while ${step}. ${inBackground}`);
+    if (step !== reported) yield* call('progress', (reported = step));
+  }
+}
+
+function* observeOrLeave(run: Run): ReturnType<Run['observe']> {
+  try {
+    return yield* run.observe();
+  } catch (error) {
+    if (!(error instanceof SystoleError)) throw error;
+    throw new SystoleError(error.code, `${error.message}\n${inBackground}`, { details: error.details, cause: error });
+  }
+}

@@ -1,0 +1,180 @@
+/** Decides whether a server is ready for `postgresql setup`, before anything is changed or stopped. */
+import { admitsClients, trustingRules } from './hba.ts';
+
+export interface Verdict {
+  /** Each says what is wrong and how to fix it. */
+  readonly problems: readonly string[];
+  /** Problems that `--force` accepts. */
+  readonly risks: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export interface PrimaryFacts {
+  readonly user: string;
+  readonly data: string;
+  readonly isInRecovery: boolean;
+  /** The values in effect, and those that the next start will have. */
+  readonly running: Readonly<Record<string, string>>;
+  readonly configured: Readonly<Record<string, string>>;
+  /** Errors in the configuration files, which would keep the server from starting again. */
+  readonly fileErrors: readonly string[];
+  /** The WAL senders and replication slots that other replicas and backups use. */
+  readonly senders: number;
+  readonly slots: number;
+  readonly logicalSlots: readonly string[];
+  readonly tablespaces: readonly string[];
+  readonly freeBytes: number;
+  readonly hasRole: boolean;
+  readonly hasPassword: boolean;
+  /** `pg_hba.conf` with the rules that setup adds. */
+  readonly hba: string;
+  /** Setup must change `listen_addresses`. */
+  readonly opensAddresses: boolean;
+}
+
+const recoveryTargets = ['', '_time', '_xid', '_name', '_lsn'].map((suffix) => `recovery_target${suffix}`);
+
+/** The settings that the checks read. */
+export const checkedSettings: readonly string[] = [
+  'wal_level',
+  'max_wal_senders',
+  'max_replication_slots',
+  'synchronous_commit',
+  'synchronous_standby_names',
+  'fsync',
+  'full_page_writes',
+  ...recoveryTargets,
+];
+
+/** A copy uses one WAL sender for the data and one for the WAL, and a temporary slot beside the standby's own. */
+const connectionsNeeded = 2;
+/** Room for a few WAL segments. */
+const freeBytesMin = 64 * 2 ** 20;
+
+const when = (isTrue: boolean, text: string): readonly string[] => (isTrue ? [text] : []);
+
+const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
+
+export function checkPrimary(facts: PrimaryFacts): Verdict {
+  const { user, data, running, configured, logicalSlots, hba } = facts;
+  const tooFew = (name: string, used: number): readonly string[] =>
+    when(
+      Number(configured[name]) < used + connectionsNeeded,
+      `${name} is ${configured[name]}; set it to at least ${used + connectionsNeeded} (the default is 10)`,
+    );
+  const targets = recoveryTargets.filter((name) => (configured[name] ?? '') !== '');
+  const trusting = facts.opensAddresses ? trustingRules(hba) : [];
+  return {
+    problems: [
+      ...when(facts.isInRecovery, 'the server is a standby or in recovery; run this command on its primary first'),
+      ...facts.fileErrors.map((error) => `the server would not start again: ${error}`),
+      ...when(
+        configured['wal_level'] === 'minimal',
+        'wal_level is minimal, which does not allow replication; set it to replica, and restart the server',
+      ),
+      ...when(
+        running['wal_level'] === 'minimal' && configured['wal_level'] !== 'minimal',
+        'the server still runs with wal_level = minimal; restart it first',
+      ),
+      ...tooFew('max_wal_senders', facts.senders),
+      ...tooFew('max_replication_slots', facts.slots),
+      ...facts.tablespaces.flatMap((path) =>
+        when(
+          isReserved(path, data, facts.tablespaces),
+          `the tablespace at ${path} is inside one of PostgreSQL's own directories, so it cannot be copied; move it`,
+        ),
+      ),
+      ...when(facts.freeBytes < freeBytesMin, `${data} has only ${mebibytes(facts.freeBytes)} of free disk space`),
+      ...when(
+        facts.hasRole && !facts.hasPassword,
+        `the role ${user} exists, but its password is unknown; add the line "*:*:*:${user}:PASSWORD" to ~postgres/.pgpass`,
+      ),
+    ],
+    risks: trusting.map(
+      (rule) =>
+        `the server must listen on all addresses, where "${rule}" in pg_hba.conf would admit clients without a password`,
+    ),
+    warnings: [
+      ...when(
+        !admitsClients(hba, user),
+        'pg_hba.conf admits no client from another machine; add a rule on both nodes, or use --allow NETWORK',
+      ),
+      ...when(targets.length > 0, `${targets.join(', ')} is left over from a restore, and will be ignored`),
+      ...when(
+        ['off', 'local'].includes(configured['synchronous_commit'] ?? ''),
+        `synchronous_commit is ${configured['synchronous_commit']}, so a failover can lose acknowledged transactions`,
+      ),
+      ...when(
+        (configured['synchronous_standby_names'] ?? '') !== '',
+        'the cluster manages synchronous_standby_names, so existing standbys become asynchronous',
+      ),
+      ...['fsync', 'full_page_writes'].flatMap((name) =>
+        when(configured[name] === 'off', `${name} is off, so fencing or a power failure can corrupt the data`),
+      ),
+      ...when(
+        logicalSlots.length > 0,
+        `logical replication slots do not survive a failover: ${logicalSlots.join(', ')}`,
+      ),
+    ],
+  };
+}
+
+/** A tablespace may have a directory of its own inside the data directory, or inside another tablespace's location. */
+function isReserved(path: string, data: string, tablespaces: readonly string[]): boolean {
+  const below = (parent: string): string => (path.startsWith(`${parent}/`) ? path.slice(parent.length + 1) : '');
+  const own =
+    /^(?:base|global|pg_(?:commit_ts|dynshmem|logical|multixact|notify|replslot|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact))(?:\/|$)/;
+  return path === data || own.test(below(data)) || tablespaces.some((other) => /^PG_\d+_\d+/.test(below(other)));
+}
+
+export interface StandbyFacts {
+  readonly data: string;
+  readonly primary: string;
+  /** What this node's server has that a new one would not. */
+  readonly contents: readonly string[];
+  /** Why this node cannot open a replication connection to the primary. */
+  readonly loginProblem: string | undefined;
+  /** Undefined if the replication user may not connect to the database `postgres`. */
+  readonly primaryBytes: number | undefined;
+  /** In the file systems of the data directory and the tablespaces. */
+  readonly freeBytes: number;
+  /** The locations of the primary's tablespaces that the server's user cannot write or create here. */
+  readonly unusableTablespaces: readonly string[];
+  readonly hasSameRules: boolean;
+}
+
+export function checkStandby(facts: StandbyFacts): Verdict {
+  const { data, primary, contents, loginProblem, primaryBytes, freeBytes } = facts;
+  const listed = `${contents.slice(0, 3).join(', ')}${contents.length > 3 ? ' and more' : ''}`;
+  const neededBytes = (primaryBytes ?? 0) + freeBytesMin;
+  return {
+    problems: [
+      ...when(
+        contents.length > 0,
+        `the server contains ${listed}, which a copy from ${primary} would destroy; stop it, and move ${data} away`,
+      ),
+      ...when(
+        loginProblem !== undefined,
+        `cannot connect to the primary: ${loginProblem}; check the firewall, and run this command on ${primary} first`,
+      ),
+      ...facts.unusableTablespaces.map(
+        (path) => `the primary has a tablespace at ${path}; create that directory: install -d -o postgres ${path}`,
+      ),
+    ],
+    // A file system may compress the data.
+    risks: when(
+      freeBytes < neededBytes,
+      `the copy needs ${mebibytes(neededBytes)} of disk space, but only ${mebibytes(freeBytes)} are free`,
+    ),
+    warnings: [
+      ...when(
+        loginProblem === undefined && primaryBytes === undefined,
+        'the replication user cannot connect to the database postgres, so every rejoin needs a full copy instead of pg_rewind',
+      ),
+      ...when(
+        !facts.hasSameRules,
+        `pg_hba.conf differs from that on ${primary}, so clients may be unable to log in after a failover`,
+      ),
+    ],
+  };
+}

@@ -1,0 +1,131 @@
+/** Reads and edits the text of `pg_hba.conf` for `postgresql setup`. */
+
+/** Ends each line that setup adds. */
+const marker = '# added by systole postgresql setup';
+
+interface Rule {
+  /** The index of its first line. */
+  readonly index: number;
+  readonly line: string;
+  readonly type: string;
+  readonly databases: readonly string[];
+  readonly users: readonly string[];
+  readonly address: string;
+  readonly method: string;
+}
+
+/** An included file counts as a rule that admits anyone, because its contents are unknown. */
+function rulesIn(text: string): readonly Rule[] {
+  const lines = text.split('\n');
+  return lines.flatMap((line, index): readonly Rule[] => {
+    if (/\\\r?$/.test(lines[index - 1] ?? '')) return [];
+    const length = lines.slice(index).findIndex((one) => !/\\\r?$/.test(one)) + 1;
+    const whole = lines
+      .slice(index, index + length)
+      .join('\n')
+      .replaceAll(/\\\r?\n/g, '');
+    const code = /^(?:"[^"]*"|[^#])*/.exec(whole)?.[0] ?? '';
+    const fields = code.replaceAll(/,\s+/g, ',').match(/(?:"[^"]*"|\S)+/g) ?? [];
+    const [type = 'local', databases = '', users = '', address = '', ...rest] = fields;
+    if (type.startsWith('include'))
+      return [{ index, line, type, databases: ['all'], users: ['all'], address: 'all', method: 'unknown' }];
+    if (type === 'local') return [];
+    const hasMask = /^[\d.]+$|:/.test(rest[0] ?? '');
+    const method = rest[hasMask ? 1 : 0] ?? '';
+    return [{ index, line, type, databases: databases.split(','), users: users.split(','), address, method }];
+  });
+}
+
+const isLoopback = ({ address }: Rule): boolean =>
+  /^(?:127\.[\d.]+(?:\/(?:[89]|[1-3]\d))?|::1(?:\/128)?|localhost|samehost)$/.test(address);
+
+/** The rules for connections from other machines. */
+const networkRules = (text: string): readonly Rule[] => rulesIn(text).filter((rule) => !isLoopback(rule));
+
+const isOwn = ({ line }: Rule): boolean => line.trimEnd().endsWith(marker);
+
+const admits = ({ method }: Rule): boolean => method !== 'reject';
+
+const rejectsEveryone = ({ databases, users, address, method }: Rule): boolean =>
+  method === 'reject' && databases.includes('all') && users.includes('all') && /^all$|\/0$/.test(address);
+
+/** Whether the operator has decided nothing about other machines or about TLS, as in the package's file. */
+export const isLocalOnly = (text: string): boolean =>
+  rulesIn(text).every((rule) => isLoopback(rule) && rule.type === 'host');
+
+/** Whether there are rules about TLS, and none admits another machine without it. */
+const requiresTls = (text: string): boolean =>
+  rulesIn(text).some(({ type }) => type === 'hostssl' || type === 'hostnossl') &&
+  !networkRules(text).some((rule) => admits(rule) && (rule.type === 'host' || rule.type === 'hostnossl'));
+
+export interface AccessRequest {
+  /** The replication user. */
+  readonly user: string;
+  /** The networks of the clients. Undefined means directly connected ones, if the file has no decision about them. */
+  readonly networks: readonly string[] | undefined;
+}
+
+/** The lines that the file needs for replication, and for the clients. */
+export function missingRules(text: string, { user, networks }: AccessRequest): readonly string[] {
+  const type = requiresTls(text) ? 'hostssl' : 'host';
+  const hasReplication = networkRules(text).some(
+    (rule) => admits(rule) && rule.databases.includes('replication') && rule.users.includes(user),
+  );
+  const clients = networks ?? (isLocalOnly(text) ? ['samenet'] : []);
+  return [
+    // pg_rewind connects to the database postgres.
+    ...(hasReplication ? [] : [`${type} replication,postgres ${user} samenet`]),
+    ...clients.map((network) => `${type} all all ${network}`),
+  ]
+    .map((rule) => `${rule} scram-sha-256 ${marker}`)
+    .filter((line) => !text.split('\n').includes(line));
+}
+
+/** The replication rule concerns only its own user, and comes first. The operator's rules precede those for clients. */
+export function withRules(text: string, rules: readonly string[]): string {
+  return rules.reduce((before, rule) => {
+    const lines = before.replace(/\n$/, '').split('\n');
+    if (lines.includes(rule)) return before;
+    const isReplication = /^\S+ replication,/.test(rule);
+    const next = isReplication
+      ? rulesIn(before)[0]
+      : networkRules(before).find((one) => one.type === 'host' && rejectsEveryone(one));
+    return `${lines.toSpliced(next?.index ?? lines.length, 0, rule).join('\n')}\n`;
+  }, text);
+}
+
+export const withoutRules = (text: string, rules: readonly string[]): string =>
+  text
+    .split('\n')
+    .filter((line) => !rules.includes(line))
+    .join('\n');
+
+/** The file for a new standby, which must serve the primary's clients after a failover. Its own decisions are kept. */
+export function standbyRules(own: string, primary: string, user: string): string {
+  if (isLocalOnly(own)) return primary;
+  const added = rulesIn(primary).flatMap((rule) => (isOwn(rule) ? rule.line : []));
+  const shared = withRules(own, requiresTls(own) ? added.map((line) => line.replace(/^host /, 'hostssl ')) : added);
+  return withRules(shared, missingRules(shared, { user, networks: [] }));
+}
+
+/** Whether any rule could admit a client on another machine. */
+export function admitsClients(text: string, user: string): boolean {
+  const rules = networkRules(text);
+  const end = rules.findIndex((rule) => rule.type === 'host' && rule.address === 'all' && rejectsEveryone(rule));
+  return rules
+    .slice(0, end === -1 ? undefined : end)
+    .some(
+      (rule) =>
+        admits(rule) &&
+        rule.databases.some((name) => name !== 'replication') &&
+        rule.users.some((name) => name !== user),
+    );
+}
+
+/** The rules that admit other machines without a password. */
+export const trustingRules = (text: string): readonly string[] =>
+  networkRules(text).flatMap(({ method, line }) => (method === 'trust' ? line.trim().replaceAll(/\s+/g, ' ') : []));
+
+/** The rules in a form in which two files can be compared. */
+export const networkAccess = (text: string): string =>
+  JSON.stringify(networkRules(text).map(({ index: _index, line: _line, ...rule }) => rule));

@@ -1,0 +1,115 @@
+import { describe, expect, test } from 'vitest';
+import { checkPrimary, checkStandby, type PrimaryFacts, type StandbyFacts } from '../src/postgresql/checks.ts';
+import { admitsClients, missingRules, standbyRules, withoutRules, withRules } from '../src/postgresql/hba.ts';
+
+const packaged = `# host all all 0.0.0.0/0 trust
+local   all  all                peer
+host    all  all  127.0.0.1/32  scram-sha-256
+host    all  all  ::1/128       scram-sha-256
+`;
+const tlsOnly = `${packaged}hostssl app app 10.0.0.0/24 scram-sha-256\n`;
+const user = 'replicator';
+const replication = `replication,postgres ${user} samenet`;
+const setUp = (text: string, networks?: readonly string[]): string =>
+  withRules(text, missingRules(text, { user, networks }));
+
+describe('pg_hba.conf', () => {
+  test.each([
+    ['', undefined, [`host ${replication}`, 'host all all samenet']],
+    ['', [], [`host ${replication}`]],
+    ['', ['10.1.0.0/16'], [`host ${replication}`, 'host all all 10.1.0.0/16']],
+    ['host app, web app 10.0.0.0 255.0.0.0 md5', undefined, [`host ${replication}`]],
+    ['host all all \\\n all reject', undefined, [`host ${replication}`]],
+    ['include_dir rules.d', undefined, [`host ${replication}`]],
+    ['hostssl all all 127.0.0.1/32 md5', undefined, [`hostssl ${replication}`]],
+    ['hostssl app app all cert', ['samenet'], [`hostssl ${replication}`, 'hostssl all all samenet']],
+    ['hostssl replication replicator 10.0.0.2/32 cert', undefined, []],
+  ])('with the rule "%s" and the networks %j gets %j', (rule, networks, added) => {
+    const rules = missingRules(`${packaged}${rule}\n`, { user, networks });
+    expect(rules.map((line) => line.replace(/ scram.*/, ''))).toEqual(added);
+  });
+
+  test('needs nothing the second time, and is the same after a rollback', () => {
+    expect(missingRules(setUp(packaged), { user, networks: undefined })).toEqual([]);
+    expect(withoutRules(setUp(packaged), missingRules(packaged, { user, networks: undefined }))).toBe(packaged);
+  });
+
+  test('admits the requested clients before a final rule that rejects everyone', () => {
+    const closed = `${packaged}host all all all reject\n`;
+    expect([admitsClients(setUp(closed), user), admitsClients(setUp(closed, ['samenet']), user)]).toEqual([
+      false,
+      true,
+    ]);
+  });
+
+  test("of a standby becomes the primary's, unless it has rules of its own", () => {
+    expect(standbyRules(packaged, setUp(tlsOnly), user)).toBe(setUp(tlsOnly));
+    expect(standbyRules(tlsOnly, setUp(tlsOnly), user)).toBe(setUp(tlsOnly));
+    expect(standbyRules(tlsOnly, setUp(packaged), user)).not.toMatch(/^host .*samenet/m);
+  });
+});
+
+const configured = { wal_level: 'replica', max_wal_senders: '10', max_replication_slots: '10' };
+const primary: PrimaryFacts = {
+  user,
+  data: '/data',
+  isInRecovery: false,
+  running: configured,
+  configured,
+  fileErrors: [],
+  senders: 0,
+  slots: 0,
+  logicalSlots: [],
+  tablespaces: ['/data/archive', '/ssd', '/ssd/more'],
+  freeBytes: 2 ** 30,
+  hasRole: false,
+  hasPassword: false,
+  hba: setUp(packaged),
+  opensAddresses: true,
+};
+const standby: StandbyFacts = {
+  data: '/data',
+  primary: 'n1',
+  contents: [],
+  loginProblem: undefined,
+  primaryBytes: 2 ** 20,
+  freeBytes: 2 ** 30,
+  unusableTablespaces: [],
+  hasSameRules: true,
+};
+const nothing = { problems: [], risks: [], warnings: [] };
+
+test('ordinary servers pass all checks', () => {
+  expect([checkPrimary(primary), checkStandby(standby)]).toEqual([nothing, nothing]);
+});
+
+test.each<readonly [string, string, Partial<PrimaryFacts>]>([
+  ['problems', 'wal_level is minimal', { configured: { ...configured, wal_level: 'minimal' } }],
+  ['problems', 'restart it first', { running: { wal_level: 'minimal' } }],
+  ['problems', 'max_wal_senders is 10; set it to at least 11', { senders: 9 }],
+  ['problems', 'max_replication_slots is 10', { slots: 9 }],
+  ['problems', 'is a standby', { isInRecovery: true }],
+  ['problems', 'would not start again', { fileErrors: ['line 3'] }],
+  ['problems', '/data/base/x', { tablespaces: ['/data/base/x'] }],
+  ['problems', '/ssd/PG_15_1/x', { tablespaces: ['/ssd', '/ssd/PG_15_1/x'] }],
+  ['problems', 'free disk space', { freeBytes: 2 ** 20 }],
+  ['problems', 'password is unknown', { hasRole: true }],
+  ['risks', 'without a password', { hba: 'host all all 0.0.0.0/0 trust' }],
+  ['warnings', 'admits no client', { hba: setUp(packaged, []) }],
+  ['warnings', 'recovery_target_time', { configured: { ...configured, recovery_target_time: '2020-01-01' } }],
+  ['warnings', 'can lose acknowledged', { configured: { ...configured, synchronous_commit: 'off' } }],
+  ['warnings', 'do not survive', { logicalSlots: ['cdc'] }],
+])('the %s of a primary include "%s"', (kind, text, facts) => {
+  expect(checkPrimary({ ...primary, ...facts })).toEqual({ ...nothing, [kind]: [expect.stringContaining(text)] });
+});
+
+test.each<readonly [string, string, Partial<StandbyFacts>]>([
+  ['problems', 'the database shop, which a copy', { contents: ['the database shop'] }],
+  ['problems', 'cannot connect', { loginProblem: 'timeout', primaryBytes: undefined }],
+  ['problems', 'install -d -o postgres /ssd', { unusableTablespaces: ['/ssd'] }],
+  ['risks', 'disk space', { primaryBytes: 2 ** 31 }],
+  ['warnings', 'full copy', { primaryBytes: undefined }],
+  ['warnings', 'pg_hba.conf differs', { hasSameRules: false }],
+])('the %s of a standby include "%s"', (kind, text, facts) => {
+  expect(checkStandby({ ...standby, ...facts })).toEqual({ ...nothing, [kind]: [expect.stringContaining(text)] });
+});

@@ -1,0 +1,96 @@
+/** `systole postgresql setup` and `rotate-password` on machines with systemd, the package, and Debian's PostgreSQL. */
+import { describe, expect, test, vi } from 'vitest';
+import { openSetup } from '../service-faults/open-setup.ts';
+import { serviceAddress, type Setup } from '../service-faults/setup.ts';
+import { postgresql } from '../service-faults/setups/postgresql.ts';
+import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
+import { notHere } from './cluster.ts';
+
+const settings = '/etc/postgresql/15/main';
+const setup = `systole postgresql setup --ip ${serviceAddress}/24`;
+const standAlone: Setup = {
+  ...postgresql,
+  install: (cluster) => cluster.onAll('systemctl enable --now postgresql postgresql@15-main'),
+  configure: () => Promise.resolve(),
+};
+const unmet = needs('ipmi_sim', 'fence_ipmilan', '/usr/lib/postgresql/15/bin/postgres').unmet;
+
+const eventually = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 120_000, interval: 1000 });
+
+describe('postgresql setup', { ...skipIf(tooSlow, notHere, unmet), timeout: 900_000 }, () => {
+  test('checks first, rolls back, outlives its command, and keeps the password and TLS to itself', async () => {
+    await using stack = new AsyncDisposableStack();
+    const cluster = await openSetup(standAlone, await buildDebianPackage(), stack);
+    const output = async (node: string, script: string): Promise<string> => (await cluster.trySh(node, script)).stdout;
+    const sql = (statement: string): Promise<string> =>
+      cluster.sh('n1', `runuser -u postgres -- psql -qAt -v ON_ERROR_STOP=1 -c "${statement}"`);
+    const login = (mode: string): Promise<string> =>
+      output(
+        'client',
+        `psql -At 'host=${serviceAddress} user=app password=secret dbname=postgres sslmode=${mode}' -c 'SELECT 1'`,
+      );
+    const startTime = (): Promise<string> => sql('SELECT pg_postmaster_start_time()');
+    const footprint = async (): Promise<readonly string[]> => [
+      await cluster.sh('n1', `cd ${settings}; grep -r . . | sort; systemctl is-enabled postgresql postgresql@15-main`),
+      await cluster.sh('n1', 'systemctl is-active postgresql@15-main; systole configure show'),
+      await sql('SELECT rolname FROM pg_roles UNION SELECT slot_name FROM pg_replication_slots ORDER BY 1'),
+      await sql('CREATE TABLE written (); DROP TABLE written'),
+    ];
+    await sql("CREATE ROLE app LOGIN PASSWORD 'secret'");
+    await cluster.sh('n1', `echo 'hostssl all app 10.77.0.0/24 scram-sha-256' >>${settings}/pg_hba.conf`);
+    const [before, started] = [await footprint(), await startTime()];
+
+    await cluster.sh('n1', `printf 'wal_level = minimal\\nmax_wal_senders = 0\\n' >${settings}/conf.d/tuning.conf`);
+    expect(await output('n1', setup)).toMatch(/nothing was changed:\s+wal_level is minimal[^]*max_wal_senders is 0/);
+    await cluster.sh('n1', `rm ${settings}/conf.d/tuning.conf`);
+    expect(await startTime()).toBe(started);
+
+    // The agent cannot record the promotion.
+    await cluster.sh('n1', 'mkdir -p /var/lib/pgsql; mount -t tmpfs -o ro none /var/lib/pgsql');
+    expect.soft(await output('n1', setup)).toMatch(/could not start pgsql[^]*were rolled back/);
+    expect.soft(await footprint()).toEqual(before);
+    await cluster.sh('n1', 'umount /var/lib/pgsql');
+
+    await cluster.sh(
+      'n1',
+      `${setup} --strict >/dev/null 2>&1 &
+until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; kill -KILL $!`,
+    );
+    await eventually(async () => expect(await login('require')).toMatch(/^1$/m));
+    expect(await login('disable')).toContain('no pg_hba.conf entry');
+
+    await cluster.sh('n2', 'runuser -u postgres -- createdb precious');
+    expect(await output('n2', 'systole postgresql setup')).toContain('contains the database precious');
+    await cluster.sh('n2', 'runuser -u postgres -- dropdb precious');
+    expect.soft(await output('n2', 'systole postgresql setup')).toMatch(/synchronous standby[^]*Strict mode is on/);
+    const onBoth = (script: string): Promise<string[]> =>
+      Promise.all(cluster.nodes.map((one) => cluster.sh(one, script)));
+    expect(new Set(await onBoth(`cat ${settings}/pg_hba.conf`)).size).toBe(1);
+    const passwords = (): Promise<string[]> => onBoth('head -n 1 ~postgres/.pgpass | cut -d : -f 5');
+    const [password] = await passwords();
+    const history = `for number in $(systole history configurations | awk '/postgresql setup/ { print $1 }'); do
+  systole history show $number; done`;
+    expect(await cluster.sh('n1', history)).toContain('pgsql-data-status');
+    expect(await cluster.sh('n1', history)).not.toContain(password);
+
+    // A password as release 0.6.0 generated it.
+    const exposed = 'ab'.repeat(24);
+    await sql(`ALTER ROLE replicator PASSWORD '${exposed}'`);
+    await onBoth(`echo '*:5432:*:replicator:${exposed}' >~postgres/.pgpass`);
+    await cluster.sh('n2', 'systole maintenance on; systemctl restart systoled');
+    await cluster.hasJoined('n2');
+    await cluster.sh('n1', 'systole --wait maintenance off');
+    await eventually(async () => expect(await output('n1', 'systole status')).toContain('postgresql rotate-password'));
+    const since = await startTime();
+    await cluster.sh('n1', 'systole postgresql rotate-password');
+    const rotated = await passwords();
+    expect(rotated).toEqual([rotated[0], rotated[0]]);
+    expect(rotated).not.toContain(exposed);
+    await eventually(async () => expect(await output('n1', 'systole status')).not.toContain('rotate-password'));
+    await sql('SELECT pg_terminate_backend(pid) FROM pg_stat_replication');
+    await eventually(async () => expect(await sql('SELECT sync_state FROM pg_stat_replication')).toBe('sync'));
+    expect(await startTime()).toBe(since);
+  });
+});
