@@ -49,6 +49,7 @@ import { fencedMeansOff, fencingNeedsQuorum } from './fencing/s7-fencing.ts';
 import { followsNoQuorumPolicy } from './membership/s9-policy.ts';
 import { selfHealingLaws } from './liveness/l7-self-healing.ts';
 import { deploysKeepServing } from './procedures/s74-deploys.ts';
+import { setupsFinishOrRollBack } from './procedures/s79-database-setups.ts';
 import { addressFollowsService } from './resources/s73-hot-standby.ts';
 import { clientsAreServed } from './resources/s75-clients.ts';
 import { joinKeepsQuorum } from './procedures/s80-joins.ts';
@@ -113,6 +114,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   oneOperationPerResource(),
   sparesBootingNodes(),
   rebootsInTurn(),
+  setupsFinishOrRollBack(),
   currentCopyStays(),
   neededNodesServe(),
   dampensAttributes(),

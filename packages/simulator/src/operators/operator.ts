@@ -23,6 +23,7 @@ import type { Fault } from '../plan/fault.ts';
 import { isCarelessCommand, isLinkCommand, isMemberCommand, type OperatorCommand } from '../plan/operator-command.ts';
 import { foundersOf } from '../plan/settings.ts';
 import { CarelessOperator } from './careless-operator.ts';
+import { DatabaseSetups } from './database-setups.ts';
 import { MemberChanges } from './member-changes.ts';
 import { Reboots } from './reboots.ts';
 import { Roster } from './roster.ts';
@@ -52,6 +53,7 @@ export class Operator {
   readonly roster: Roster;
   readonly members: MemberChanges;
   readonly reboots: Reboots;
+  readonly setups: DatabaseSetups;
   readonly careless: CarelessOperator | undefined;
   #isConfigured = false;
   #isStopped = false;
@@ -60,6 +62,7 @@ export class Operator {
   constructor(parts: OperatorParts) {
     this.#parts = parts;
     this.reboots = new Reboots(parts);
+    this.setups = new DatabaseSetups(parts);
     const rosterParts = { ...parts, someMachine: () => this.#someNode('members', parts.events.now)?.[0] };
     this.roster = new Roster(rosterParts);
     this.members = new MemberChanges(rosterParts, this.roster);
@@ -123,6 +126,7 @@ export class Operator {
   command(command: OperatorCommand): void {
     const { daemons, events, plan } = this.#parts;
     if (command.type === 'reboot') return this.reboots.command(command);
+    if (command.type === 'setUpDatabase') return this.setups.command(command);
     if (command.type === 'deploy') {
       const { resource: name, node, killedAfter } = command;
       const steps = (run: Run) => deploy(run, { name, minUptimeMs: DEPLOY_UPTIME_MS });

@@ -23,6 +23,7 @@ export type OperatorCommand =
       readonly killedAfter?: number;
       readonly mustSucceed?: boolean;
     }
+  | DatabaseSetupCommand
   | ResourceCommand
   | MemberCommand
   | CarelessCommand
@@ -180,3 +181,12 @@ export const cloneKinds = ['anonymous', 'unique', 'promotable'] as const;
 type CloneKind = (typeof cloneKinds)[number];
 export const simulatedAgents = ['sim:service', 'sim:mount', 'other:service'] as const;
 export type SimulatedAgent = (typeof simulatedAgents)[number];
+
+/** `postgresql setup` on `node`, which creates the deleted resources `db` and `address`. Another node may cancel it. */
+export interface DatabaseSetupCommand {
+  readonly type: 'setUpDatabase';
+  readonly node: number;
+  readonly killedAfter?: number;
+  readonly cancelledAfterMs?: number;
+  readonly stopFails?: boolean;
+}

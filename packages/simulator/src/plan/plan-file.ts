@@ -76,6 +76,12 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   heartbeat: Type.Object({ heartbeatMs: ms }),
   restore: Type.Object({ old: nodes, oldAfterMs: ms, isDamaged: flag }),
   deploy: Type.Object({ resource: id, node, killedAfter: Type.Optional(whole), mustSucceed: flag }),
+  setUpDatabase: Type.Object({
+    node,
+    killedAfter: Type.Optional(whole),
+    cancelledAfterMs: Type.Optional(ms),
+    stopFails: flag,
+  }),
   reboot: Type.Object({
     node,
     updateMs: ms,

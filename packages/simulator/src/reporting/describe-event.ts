@@ -52,6 +52,8 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
         : `writes ${event.name}=${event.value}, dampened for ${event.dampenMs} ms`;
     case 'remarked':
       return `OPERATOR ${event.text}`;
+    case 'standAlone':
+      return `the stand-alone server is ${event.isEnabled ? 'started' : 'stopped'}`;
     case 'disaster':
       return 'OPERATOR restores the cluster from a backup';
     case 'reboot':

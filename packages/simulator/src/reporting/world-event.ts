@@ -46,6 +46,8 @@ export type WorldEvent =
       readonly cib: Cib;
       readonly isConfiguration: boolean;
     }
+  /** The unit of a database outside the cluster was enabled and started, or stopped and disabled. */
+  | { readonly type: 'standAlone'; readonly machine: number; readonly isEnabled: boolean }
   /** A recipient accepted an alert about these events. */
   | {
       readonly type: 'alertSent';

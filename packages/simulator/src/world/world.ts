@@ -274,8 +274,13 @@ export class World {
 
   /** What the operator has yet to finish, if anything. */
   get unfinishedWork(): string | undefined {
-    const { members, careless, reboots } = this.#parts.operator;
-    return careless?.unfinished ?? reboots.unfinished ?? (members.unfinished && JSON.stringify(members.unfinished));
+    const { members, careless, reboots, setups } = this.#parts.operator;
+    return (
+      careless?.unfinished ??
+      reboots.unfinished ??
+      setups.unfinished ??
+      (members.unfinished && JSON.stringify(members.unfinished))
+    );
   }
 
   isMember(machine: number): boolean {
