@@ -1,7 +1,8 @@
-/** The database soak: a seeded sequence of the table's faults and of harsher ones, for the PostgreSQL pair. */
+/** The database soak: a seeded sequence of the table's faults, harsher ones, and administrators' actions, for the PostgreSQL pair. */
 import { readFileSync } from 'node:fs';
 import { sleep } from '../lab/command.ts';
 import { Choices } from '../soak/random.ts';
+import { administration } from './administration.ts';
 import { type Fault, faults, type Scene } from './faults.ts';
 import { holdsWithin } from './wait.ts';
 
@@ -158,6 +159,7 @@ const kinds: readonly Kind[] = [
     inject: (scene, choices) =>
       longAbsence(scene).then(() => interrupt(scene, choices, scene.standby, 'pg_basebackup')),
   },
+  ...administration.map((action) => ({ ...action, weight: 1, needsRedundancy: true as const })),
 ];
 
 /** The seed decides the faults and their parameters. A longer sequence begins with the same faults as a shorter one. */
