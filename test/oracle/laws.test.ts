@@ -35,10 +35,20 @@ const omittingRetries =
   (cib, { now }) =>
     schedule(policyInput(cib, 'recorded'), { now, timeZone: 'UTC', omitsRetries: isOmitted(cib) });
 
+const isLarge = ({ configuration }: Cib): boolean => configuration.resources.length > 10;
+
 const cases: readonly (readonly [law: string, Experiment, Engine['schedule']])[] = [
   ['never retried', retrying, (cib, options) => ({ ...currentEngine.schedule(cib, options), recheck: undefined })],
   ['never recovers', { ...retrying, events: retrying.events.toSpliced(1, 1) }, omittingRetries(() => true)],
-  ['changed by unrelated resources', retrying, omittingRetries((cib) => cib.configuration.resources.length > 10)],
+  ['delayed by unrelated resources', retrying, omittingRetries(isLarge)],
+  [
+    'changed by unrelated resources',
+    retrying,
+    (cib, options) => ({
+      ...omittingRetries(isLarge)(cib, options),
+      recheck: currentEngine.schedule(cib, options).recheck,
+    }),
+  ],
   [
     'last copy stopped',
     experimentOf(2, [web], { ...healing, events: [failure('sick'), { type: 'wait' }] }),
