@@ -61,7 +61,9 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
   const before = [...services.values()]
     .filter((one) => one.state === 'up' && !one.isFenceDevice && one.name !== lostNode)
     .map(({ name }) => name);
-  const stale = replicasIn([...services.values()].flatMap(({ rows }) => rows)).filter(isOutOfSync);
+  // A passive site promotes no replica, so there the state of the replicas does not matter.
+  const withPrimary = [...services.values()].filter(({ rows }) => rows.some(({ role }) => role === 'Promoted'));
+  const stale = replicasIn(withPrimary.flatMap(({ rows }) => rows)).filter(isOutOfSync);
   const staleSuccessorOf = (name: string): Replica | undefined =>
     stale.find(({ resource, node }) => resource === name && services.get(name)?.servers.includes(node));
   const isServed = (name: string): boolean =>
