@@ -143,7 +143,7 @@ export class ResilienceMonitor {
       withoutLag,
     );
     const known = this.#analysis;
-    const isFresh = known?.key === key && (isSmall(facts) ? known.cib === node.cib : now() < known.validUntil);
+    const isFresh = known?.key === key && now() < known.validUntil && (!isSmall(facts) || known.cib === node.cib);
     const analysis = isFresh ? known : this.#start(key, facts);
     if (analysis.isDone || mode === 'wait') return await analysis.result;
     const waitMs = isSmall(facts) ? analysis.startedAt + smallWaitMs - now() : 0;
@@ -241,7 +241,7 @@ export class ResilienceMonitor {
       key,
       cib: node.cib,
       startedAt: now(),
-      validUntil: now() + largeResultMs,
+      validUntil: isSmall(facts) ? Infinity : now() + largeResultMs,
       result,
       isDone: false,
     };

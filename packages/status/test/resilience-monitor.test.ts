@@ -14,6 +14,7 @@ const many = Array.from({ length: 101 }, (_, index) => `primitive r${index} ocf:
 /** Each prediction takes `questionMs` on the monitor's clock. */
 function monitorOf(cib: Cib, { questionMs = 0, fails = false, hangs = false, state = 'idle', quorum = 2 } = {}) {
   const asked: string[] = [];
+  const clock = { offsetMs: 0 };
   const voters = [1, 2, 3].map((node) => ({ node, votes: 1 }));
   const memory = { base: { generation: 0, revision: 0, voters, deviceVotes: 0 }, lastQuorateMembers: [1, 2, 3] };
   const node = {
@@ -38,7 +39,7 @@ function monitorOf(cib: Cib, { questionMs = 0, fails = false, hangs = false, sta
     sources: {
       node,
       predict: ask,
-      now: () => instant(asked.length * questionMs),
+      now: () => instant(clock.offsetMs + asked.length * questionMs),
       wall: () => present.now,
       timeZone: 'UTC',
       isQuorum: (nodes) => nodes.length >= quorum,
@@ -47,7 +48,7 @@ function monitorOf(cib: Cib, { questionMs = 0, fails = false, hangs = false, sta
   });
   const lowered = async (request: ResiliencePreviewRequest): Promise<readonly string[]> =>
     (await monitor.preview(request)).lowered.map(({ kind, name }) => `${kind} ${name}`);
-  return { monitor, asked, lowered };
+  return { monitor, asked, lowered, clock };
 }
 
 const change = (cib: Cib, ...lines: readonly string[]): ResiliencePreviewRequest => ({
@@ -86,6 +87,16 @@ test('the status waits for the analysis of a small cluster, but not indefinitely
   const result = monitorOf(cib, { hangs: true }).monitor.current('background');
   await vi.runAllTimersAsync();
   expect((await result).summary).toContain('the analysis is still running');
+});
+
+test('the analysis of a small cluster is repeated some time after a prediction has failed', async () => {
+  const { monitor, asked, clock } = monitorOf(cluster([fence, ...web]), { fails: true });
+  await monitor.current('wait');
+  await monitor.current('wait');
+  expect(asked).toHaveLength(1);
+  clock.offsetMs += 61_000;
+  await monitor.current('wait');
+  expect(asked).toHaveLength(2);
 });
 
 describe('a large cluster', () => {

@@ -74,9 +74,12 @@ async function step(
   let costMs = performance.now() - begin;
   while (result.done !== true) {
     const { query, cib, present } = result.value;
+    const askedAt = performance.now();
     const settled = await predict(query, cib, present);
     if (node.cib.status.procedure !== current) return;
     const resumedAt = performance.now();
+    // The predictions of a failed reboot are as rare as its checks, if they are expensive.
+    if (procedure.failure !== undefined) costMs += Math.min(resumedAt - askedAt, recheckMs / stepShare);
     result = steps.next(settled.ok ? settled.value : undefined);
     costMs += performance.now() - resumedAt;
   }

@@ -29,8 +29,8 @@ const operatorIdleMs = 5 * 60_000;
 const backgroundIdleMs = 2000;
 /** Sending a large CIB blocks the daemon's main thread, so it is limited to 1/10 of the time. */
 const handOverShare = 10;
-/** Run at a lower priority than the services. */
-const nice = 10;
+/** Queries yield to the services. Tools do not, because an agent that waits for one would time out on a busy node. */
+const nice = { query: 10, tool: 0 };
 
 /** A message without its id. */
 type Unnumbered<Message> = Message extends unknown ? Omit<Message, 'id'> : never;
@@ -130,6 +130,7 @@ export class Answers {
     const child = (this.#child ??= this.#start());
     const id = this.#next++;
     const message: QuestionMessage = { id, ...prepare() };
+    prioritize(child, 'job' in message ? nice.tool : nice.query);
     return new Promise((resolve) => {
       const end = (outcome: QuestionOutcome): void => {
         clearTimeout(late);
@@ -174,10 +175,15 @@ export class Answers {
       if (this.#child === child) this.close();
     });
     child.once('error', () => undefined); // handled when the process exits
-    if (child.pid !== undefined) {
-      endProtection(child.pid);
-      setPriority(child.pid, nice);
-    }
+    if (child.pid !== undefined) endProtection(child.pid);
     return child;
+  }
+}
+
+function prioritize({ pid }: ChildProcess, priority: number): void {
+  try {
+    if (pid !== undefined) setPriority(pid, priority);
+  } catch {
+    // The process has exited, which fails the query, or an unprivileged daemon may not raise its priority again.
   }
 }

@@ -125,6 +125,7 @@ export class Policy {
 
   async close(): Promise<void> {
     clearInterval(this.#deadline);
+    this.#pausedUntil = Infinity;
     for (const timer of this.#predicting?.timers ?? []) clearTimeout(timer);
     this.#worker?.removeAllListeners();
     await this.#worker?.terminate();
