@@ -34,6 +34,11 @@ describe('pg_hba.conf', () => {
     expect(withoutRules(setUp(packaged), missingRules(packaged, { user, networks: undefined }))).toBe(packaged);
   });
 
+  test('of a working pair gets no rule for replication', () => {
+    const custom = `${packaged}hostssl replication all 10.0.0.0/24 cert\n`;
+    expect(standbyRules(custom, custom, undefined)).toBe(custom);
+  });
+
   test('admits the requested clients before a final rule that rejects everyone', () => {
     const closed = `${packaged}host all all all reject\n`;
     expect([admitsClients(setUp(closed), user), admitsClients(setUp(closed, ['samenet']), user)]).toEqual([

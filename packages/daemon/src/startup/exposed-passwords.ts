@@ -28,7 +28,9 @@ export function exposedPasswordCheck(
     const { configuration } = node.cib;
     const stored = [configuration.nodes, ...node.controller.replica.state.records];
     const values = Object.fromEntries(Object.keys(wanted ?? {}).map((name): [string, string | null] => [name, null]));
-    for (const { id } of postgresqlPairs(configuration).filter(({ nodes }) => nodes.includes(node.self))) {
+    for (const { id, nodes, parameters } of postgresqlPairs(configuration)) {
+      // Setup never passed the password of a resource with rep_mode.
+      if (!nodes.includes(node.self) || parameters.has('rep_mode')) continue;
       const { password } = await readReplicationLogin(tasks, configuration, id, node.self);
       if (password !== undefined && isExposedPassword(password, stored)) values[exposedPasswordAttribute(id)] = 'true';
     }

@@ -59,8 +59,8 @@ const requiresTls = (text: string): boolean =>
   !networkRules(text).some((rule) => admits(rule) && (rule.type === 'host' || rule.type === 'hostnossl'));
 
 export interface AccessRequest {
-  /** The replication user. */
-  readonly user: string;
+  /** The replication user. Undefined if replication already works, because a new rule could override the one that it uses. */
+  readonly user: string | undefined;
   /** The networks of the clients. Undefined means directly connected ones, if the file has no decision about them. */
   readonly networks: readonly string[] | undefined;
 }
@@ -68,9 +68,11 @@ export interface AccessRequest {
 /** The lines that the file needs for replication, and for the clients. */
 export function missingRules(text: string, { user, networks }: AccessRequest): readonly string[] {
   const type = requiresTls(text) ? 'hostssl' : 'host';
-  const hasReplication = networkRules(text).some(
-    (rule) => admits(rule) && rule.databases.includes('replication') && rule.users.includes(user),
-  );
+  const hasReplication =
+    user === undefined ||
+    networkRules(text).some(
+      (rule) => admits(rule) && rule.databases.includes('replication') && rule.users.includes(user),
+    );
   const clients = networks ?? (isLocalOnly(text) ? ['samenet'] : []);
   return [
     // pg_rewind connects to the database postgres.
@@ -101,7 +103,7 @@ export const withoutRules = (text: string, rules: readonly string[]): string =>
     .join('\n');
 
 /** The file for a new standby, which must serve the primary's clients after a failover. Its own decisions are kept. */
-export function standbyRules(own: string, primary: string, user: string): string {
+export function standbyRules(own: string, primary: string, user: AccessRequest['user']): string {
   if (isLocalOnly(own)) return primary;
   const added = rulesIn(primary).flatMap((rule) => (isOwn(rule) ? rule.line : []));
   const shared = withRules(own, requiresTls(own) ? added.map((line) => line.replace(/^host /, 'hostssl ')) : added);

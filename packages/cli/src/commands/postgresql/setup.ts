@@ -105,7 +105,7 @@ function announceRules(context: Context, rules: readonly string[]): void {
 function allowClients(context: Context, { server, peer }: Pair, options: SetupOptions): void {
   const networks = networksOf(options);
   if (networks === undefined) return;
-  const rules = missingRules(readHba(server), { user: server.user, networks });
+  const rules = missingRules(readHba(server), { user: undefined, networks });
   editHba(server, (text) => withRules(text, rules));
   announceRules(context, rules);
   if (rules.length > 0) context.remark(`pg_hba.conf must be the same on ${peer}; run "systole ${command}" there too`);
@@ -228,7 +228,7 @@ async function addStandby(context: Context, cib: Cib, pair: Pair, options: Setup
   if (isNew) await needDrivenProcedures(context);
   const own = readHba(server);
   const primaryHba = (await obtainLogin(context, draft, pair, isNew)) ?? own;
-  const hba = standbyRules(own, primaryHba, server.user);
+  const hba = standbyRules(own, primaryHba, isNew ? server.user : undefined);
   if (isBanned) draft.remove([ban]);
   if (needsCopy) setDataStatus(draft, pair, self, 'REJOIN');
   setAttribute(draft, pair, self, 'setup-password');
