@@ -198,6 +198,16 @@ test('the source of a planned move does not defend, and the target announces aga
   expect(standby.sent).toEqual(['announceAgain']);
 });
 
+test('a node that finds the address on itself while it is asking keeps it', () => {
+  const host = new Host(0, {});
+  host.cutOff('none');
+  host.step(0);
+  expect(host.guard.hold).toEqual({ kind: 'asking' });
+  host.set({ copy: 'active' });
+  host.step(STEP_MS);
+  expect([host.hasAddress, host.guard.hold]).toEqual([true, undefined]);
+});
+
 test('an address that quorum protects is never held back', () => {
   const { standby, run } = network();
   standby.set({ mayYield: false });

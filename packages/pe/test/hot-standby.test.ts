@@ -1,4 +1,4 @@
-import { healthName, repeatedFailureName } from '@systole/cib';
+import { addressHoldPrefix, healthName, repeatedFailureName } from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { withMovedResource } from '@systole/language/edits/move';
 import { applyTransition, inject } from '@systole/pe';
@@ -131,6 +131,15 @@ test('only an advisory colocation keeps the address without any instance', () =>
   const stopped = (score: string) =>
     address(running(service(score)).configure('location off web rule -inf: defined #uname'));
   expect([stopped('1000'), stopped('inf')]).toEqual(['n1', undefined]);
+});
+
+test.for([
+  ['asking', 'n1'],
+  ['served 02:00:00:00:00:01', 'n2'],
+] as const)('a holder that reports "%s" leaves the address on %s', ([hold, node]) => {
+  const attributes = [{ id: 'holds', pairs: [{ id: 'hold', name: `${addressHoldPrefix}ip`, value: hold }] }];
+  const cluster = running(service()).editNode('n1', (state) => ({ ...state, transientAttributes: attributes }));
+  expect(address(cluster)).toBe(node);
 });
 
 test('a lost node is neither fenced nor waited for before the address starts', () => {

@@ -121,6 +121,8 @@ export class AddressGuard {
     const { authority, mayYield, copy, isOnMember, hasLink } = situation;
     if (!hasLink || !before.hasLink) this.#cautiousUntil = now + cautionMs;
     if (authority === 'exclusive' || !mayYield) this.#hold = this.#rival = this.#yielded = undefined;
+    // After a restart of the daemon or a refresh, the node learns late that it has had the address all along.
+    if (copy === 'active' && before.copy !== 'active') this.#hold = undefined;
     if (copy !== before.copy || hasLink !== before.hasLink) this.#restart(now);
     if (now - (this.#conflict?.lastAt ?? now) > conflictEndMs) this.#conflict = undefined;
     if (copy === 'none') return this.#ask(now, claim);

@@ -90,7 +90,9 @@ export class AddressRouter {
       if (before?.kind !== 'served' && guard.hold?.kind === 'served') {
         const { self } = this.#parts;
         const text = `${self} yields ${resource}: ${describeAddressHold(guard.hold)}`;
-        this.#context.report('node', 'warn', 'address.yielded', text, { node: self, resource });
+        // Every standby asks for a moment while it boots.
+        const level = situation.copy === 'none' ? 'info' : 'warn';
+        this.#context.report('node', level, 'address.yielded', text, { node: self, resource });
       }
     }
     this.#watch();

@@ -251,8 +251,9 @@ function addressHolds(given: ScoreSheet, instance: PrimitiveInstance, { state }:
   let scores = given;
   for (const node of state.nodes) {
     const hold = parseAddressHold(node.attributes.get(addressHoldPrefix + instance.configId));
-    if (hold === undefined) continue;
-    const isYielded = !state.hasQuorum && hold.kind === 'served' && instance.activeNodes.includes(node);
+    const isHolder = instance.activeNodes.includes(node);
+    if (hold === undefined || (isHolder && hold.kind === 'asking')) continue;
+    const isYielded = isHolder && !state.hasQuorum;
     scores = scores.banning({ type: 'status', reason: describeAddressHold(hold) }, (one) => isYielded || one === node);
   }
   return scores;
