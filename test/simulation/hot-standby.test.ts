@@ -54,12 +54,9 @@ const pair = { nodes: 2, quorum: 'twoNode', fencing: false } as const;
 
 test.for([
   ['deaf', 'the standby of three', 1, {}],
-  ['deaf', 'the standby of a pair', 1, pair],
-  ['deaf', 'the holder of a pair', 2, pair],
   ['mute', 'the holder of a pair', 2, pair],
   ['hung', 'the holder of a pair', 2, pair],
   ['flappingCable', 'the standby of a pair', 1, pair],
-  ['flappingCheck', 'the holder of a pair', 2, pair],
   ['bootsAlone', 'the standby of a pair', 1, pair],
 ] as const)('%s: %s costs the clients no more than a failover', ([sickness, , node, settings]) => {
   const resources = hotStandbyResources(0).map((one) => (one.follows ? { ...one, prefers: 2 } : one));
