@@ -139,11 +139,12 @@ async function dropPackets({ cluster, standby }: Scene, hook: 'input' | 'output'
   if (cluster.lab.machine(standby).isOn) await cluster.trySh(standby, 'nft delete table inet fault');
 }
 
+/** A standby that is fenced meanwhile has no cable while it is off. */
 async function flapCable({ cluster: { lab }, standby }: Scene): Promise<void> {
   for (let count = 0; count < 4; count++) {
-    await lab.network.cut(standby);
+    if (lab.machine(standby).isOn) await lab.network.cut(standby);
     await sleep(4000);
-    await lab.network.mend(standby);
+    if (lab.machine(standby).isOn) await lab.network.mend(standby);
     await sleep(4000);
   }
 }
