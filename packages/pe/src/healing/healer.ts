@@ -15,7 +15,7 @@ import { blockedGoals } from '../repair/blocked-goals.ts';
 import { activatedBy } from '../repair/compare-plans.ts';
 import type { Repaired } from '../repair/repair.ts';
 import type { ConnectedSet } from '../repair/search.ts';
-import { copiesOf, goalKey, plannedNode, willBePromoted } from '../repair/supply.ts';
+import { copiesOf, goalKey, missingGoals, plannedNode, willBePromoted } from '../repair/supply.ts';
 import { type Deadlines, postponementSeconds } from './deadlines.ts';
 import { backoffsIn, type Option, optionsOf, untriedOptions } from './options.ts';
 import { type Trial, Trials } from './trials.ts';
@@ -179,8 +179,8 @@ export class Healer {
     for (let adoptions = -1; adoptions < this.#adoptions && postponed.length === 0;) {
       adoptions = this.#adoptions;
       const { plan } = this.#trials.update();
-      const missing = plan.state.primitives.filter((one) => isMissingIn(plan, one));
-      if (missing.length === 0) return;
+      // A clone that has all its instances may still lack a primary.
+      if (!plan.state.primitives.some((one) => isMissingIn(plan, one)) && missingGoals(plan).length === 0) return;
       postponed = this.#trials.budget.sweep(roots, (root) => this.#retry(root, includesRecent));
     }
     for (const root of postponed) this.#unfinished.add(root);
