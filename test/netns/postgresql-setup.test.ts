@@ -34,10 +34,13 @@ describe('postgresql setup', { ...skipIf(tooSlow, notHere, unmet), timeout: 900_
     const startTime = (): Promise<string> => sql('SELECT pg_postmaster_start_time()');
     const footprint = async (): Promise<readonly string[]> => [
       await cluster.sh('n1', `cd ${settings}; grep -r . . | sort; systemctl is-enabled postgresql postgresql@15-main`),
-      await cluster.sh('n1', 'systemctl is-active postgresql@15-main; systole configure show'),
+      await cluster.sh('n1', 'systemctl is-active postgresql@15-main; systole configure show | grep -v ^#'),
       await sql('SELECT rolname FROM pg_roles UNION SELECT slot_name FROM pg_replication_slots ORDER BY 1'),
       await sql('CREATE TABLE written (); DROP TABLE written'),
     ];
+    await cluster.onAll(`install -d -o postgres /etc/tls; cd /etc/tls
+runuser -u postgres -- openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout key -out certificate
+printf '%s\\n' 'ssl = on' "ssl_cert_file = '$PWD/certificate'" "ssl_key_file = '$PWD/key'" >${settings}/conf.d/tls.conf`);
     await sql("CREATE ROLE app LOGIN PASSWORD 'secret'");
     await cluster.sh('n1', `echo 'hostssl all app 10.77.0.0/24 scram-sha-256' >>${settings}/pg_hba.conf`);
     const [before, started] = [await footprint(), await startTime()];
@@ -49,13 +52,13 @@ describe('postgresql setup', { ...skipIf(tooSlow, notHere, unmet), timeout: 900_
 
     // The agent cannot record the promotion.
     await cluster.sh('n1', 'mkdir -p /var/lib/pgsql; mount -t tmpfs -o ro none /var/lib/pgsql');
-    expect.soft(await output('n1', setup)).toMatch(/could not start pgsql[^]*were rolled back/);
-    expect.soft(await footprint()).toEqual(before);
+    expect(await output('n1', setup)).toMatch(/could not start pgsql[^]*were rolled back/);
+    expect(await footprint()).toEqual(before);
     await cluster.sh('n1', 'umount /var/lib/pgsql');
 
     await cluster.sh(
       'n1',
-      `${setup} --strict >/dev/null 2>&1 &
+      `${setup} --strict &
 until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; kill -KILL $!`,
     );
     await eventually(async () => expect(await login('require')).toMatch(/^1$/m));
@@ -64,7 +67,7 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     await cluster.sh('n2', 'runuser -u postgres -- createdb precious');
     expect(await output('n2', 'systole postgresql setup')).toContain('contains the database precious');
     await cluster.sh('n2', 'runuser -u postgres -- dropdb precious');
-    expect.soft(await output('n2', 'systole postgresql setup')).toMatch(/synchronous standby[^]*Strict mode is on/);
+    expect(await output('n2', 'systole postgresql setup')).toMatch(/synchronous standby[^]*Strict mode is on/);
     const onBoth = (script: string): Promise<string[]> =>
       Promise.all(cluster.nodes.map((one) => cluster.sh(one, script)));
     expect(new Set(await onBoth(`cat ${settings}/pg_hba.conf`)).size).toBe(1);

@@ -192,8 +192,10 @@ async function createPair(context: Context, cib: Cib, self: string, options: Set
 
 /** The server is stopped only if the cluster will start it again. */
 function refuseUnlessItWouldStart(after: Cib, { primitive, self }: Pair): void {
+  // With a promotion score from an earlier attempt, the plan lists the start as a promotion.
   const isStarted = plannedChanges(after, present()).some(
-    ({ change, rsc, to }) => change === 'start' && rsc?.split(':')[0] === primitive.id && to === self,
+    ({ change, rsc, to }) =>
+      (change === 'start' || change === 'promote') && rsc?.split(':')[0] === primitive.id && to === self,
   );
   if (!isStarted) {
     throw new SystoleError(
