@@ -52,6 +52,10 @@ function isDrawnTo(
   const rivals = nodesOf(before, service, service.max < experiment.nodes.length ? undefined : 'Promoted', 'any');
   if (isDown(before, service) || (service.kind === 'promotable' && rivals.some((one) => scoreOn(node) > scoreOn(one))))
     return true;
+  // Without interleaving, a clone is restarted whenever an instance of its prerequisite starts.
+  const restartsWith = (one: Relation): boolean =>
+    isRequirement(one) && one.later === service && one.first.kind !== 'single' && !service.isInterleaved;
+  if (service.kind !== 'single' && relations.some(restartsWith)) return true;
   return relations.some((one) =>
     one.kind === 'location'
       ? one.service === service && one.node === node && one.score > 0

@@ -15,7 +15,7 @@ const sample = (length: number): readonly number[] => Array.from({ length }, (_,
 
 test.each([
   ['experiments that once failed', revealing, generateExperiment],
-  ['experiments with a clock that once failed', [166], generateTimedExperiment],
+  ['experiments with a clock that once failed', [166, 229], generateTimedExperiment],
   ['a sample of experiments', sample(120), generateExperiment],
   ['a sample with health checks, maintenance, moves and retries', sample(15), generateTimedExperiment],
 ])('no law is violated in %s', (_, seeds, generate) => {

@@ -8,7 +8,7 @@ import type { Restriction } from '../placement/adjustments.ts';
 import { inherited } from '../placement/scope.ts';
 import { hostOf } from '../plan/decide/configured-dependencies.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
-import { type Goal, homesOf, instancesOf, mayStayOn, seatsOf } from './goals.ts';
+import { type Goal, homesOf, hostsIn, instancesOf, mayStayOn, rivalsOf, seatsOf } from './goals.ts';
 import { prerequisitesOf } from './prerequisites.ts';
 import { confinement } from './proposals.ts';
 import { keyOf, plannedNode, willBePromoted } from './supply.ts';
@@ -32,9 +32,17 @@ export function pinsIn(plan: Outcomes): readonly Pin[] {
   for (const { goal, by } of needed.values()) for (const one of reliedOnBy(plan, goal)) add(one, by);
   return [...needed.values()]
     .filter(({ goal }) => mayStay(plan, goal))
-    .map(({ goal, by }) => {
+    .flatMap(({ goal, by }) => {
       const reason = `${by.configId} depends on it and is ${by.isMaintenance ? 'in maintenance' : 'unmanaged'}`;
-      return { goal, restriction: confinement(plan, goal, homesOf(goal), reason) };
+      const homes = homesOf(goal);
+      // A rival that came to its node would evict it.
+      const elsewhere = hostsIn(plan).filter((node) => !homes.includes(node));
+      const rivals = rivalsOf(plan, [goal])
+        .filter((rival) => !homesOf(rival).some((node) => homes.includes(node)))
+        .map((rival) =>
+          confinement(plan, rival, elsewhere, `it would evict ${goal.instance.configId}, which ${by.configId} needs`),
+        );
+      return [confinement(plan, goal, homes, reason), ...rivals].map((restriction) => ({ goal, restriction }));
     });
 }
 
