@@ -125,7 +125,9 @@ export class Replica {
     let cib = this.cib;
     for (const record of this.#state.records.toReversed()) {
       if (record.version.epoch <= epoch) break;
-      const undone = applyChange(cib, record.inverse);
+      // A procedure commits its step together with an edit, and the status section has changed since.
+      const edits = record.inverse.edits.filter(({ path }) => path[0] === 'configuration');
+      const undone = applyChange(cib, { ...record.inverse, edits });
       if (!undone.ok)
         return fail(`configuration ${record.version.epoch} cannot be rolled back: its history record does not apply`);
       cib = { ...undone.value, version: record.inverse.base };
