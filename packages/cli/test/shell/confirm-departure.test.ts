@@ -32,7 +32,11 @@ let posted: string[] = [];
 const daemon = createServer(({ method, url = '' }, response) => {
   if (method === 'POST') posted.push(url);
   const network = { quorum: {}, members: names.map((name) => ({ name, isOnline: true, isNeededForQuorum })) };
-  const bodies: Record<string, object> = { [routes.getCib.path]: { cib: emptyCib }, [routes.getNetwork.path]: network };
+  const bodies: Record<string, object> = {
+    [routes.getCib.path]: { cib: emptyCib },
+    [routes.getNetwork.path]: network,
+    [routes.fence.path]: { target: 'n2', reason: '', devices: ['power'] },
+  };
   response.end(JSON.stringify(bodies[url] ?? status));
 });
 

@@ -4,7 +4,7 @@ import { sh } from '@systole/kernel';
 import { switchOn } from '@systole/language/edits/remedies';
 import type { PowerOn, UnusableDevice } from '@systole/stonith';
 import type { FindingFacts } from './facts.ts';
-import { listed } from './names.ts';
+import { listed } from '../text/listed.ts';
 
 /** How to repair a device that is not used for a node. */
 export const fixOf = (unusable: UnusableDevice): string =>

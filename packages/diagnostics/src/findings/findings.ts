@@ -12,7 +12,8 @@ import { interruptionFindings } from './interruptions.ts';
 import { configurationFindings } from './invalid-configuration.ts';
 import { lockWaits } from './lock-waits.ts';
 import { outdatedFindings } from './outdated-copies.ts';
-import { listed, groupNames } from './names.ts';
+import { listed } from '../text/listed.ts';
+import { groupNames } from './names.ts';
 import { networkFindings } from './network.ts';
 import { settingsFindings } from './settings.ts';
 import {

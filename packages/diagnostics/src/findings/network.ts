@@ -2,7 +2,7 @@
 import type { StatusFinding } from '@systole/api';
 import { unreachable } from '@systole/kernel';
 import type { NetworkProblem } from './facts.ts';
-import { listed } from './names.ts';
+import { listed } from '../text/listed.ts';
 
 /** `self` is the node that observed the problems. */
 export const networkFindings = (self: string, problems: readonly NetworkProblem[] = []): readonly StatusFinding[] =>

@@ -4,7 +4,7 @@ import { defined, sh } from '@systole/kernel';
 import { cleanUp, endNodeMaintenance, endStandby, switchOn } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
 import { absenceFindings, isKnownAlive } from './fencing.ts';
-import { listed } from './names.ts';
+import { listed } from '../text/listed.ts';
 import { requestedBy } from './requested-by.ts';
 
 export function nodeFindings(node: NodeRow, report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {

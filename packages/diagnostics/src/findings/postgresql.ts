@@ -3,7 +3,7 @@ import type { StatusFinding } from '@systole/api';
 import { allPrimitives, type Cib, unconditionalValues } from '@systole/cib';
 import { printable, sh } from '@systole/kernel';
 import { postgresqlPairs } from '../lint/postgresql.ts';
-import { listed } from './names.ts';
+import { listed } from '../text/listed.ts';
 
 /** Set on a node whose replication password has been in the CIB. */
 export const exposedPasswordAttribute = (resource: string): string => `#password-exposed-${resource}`;

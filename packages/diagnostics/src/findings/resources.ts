@@ -7,7 +7,8 @@ import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } 
 import { isKnownToRun, servicesOf } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
 import { healthCheckFinding } from './health-checks.ts';
-import { listed, groupNames } from './names.ts';
+import { listed } from '../text/listed.ts';
+import { groupNames } from './names.ts';
 import { stalePromotionAdvice, staleReplicas } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { isFailureIgnored, isSteady } from './running.ts';

@@ -1,7 +1,7 @@
 /** Reports slow starts, and the actions that have not started, grouped by what they are waiting for. */
 import type { StatusReport, StatusFinding } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
-import { listed } from './names.ts';
+import { listed } from '../text/listed.ts';
 
 type WaitingAction = NonNullable<StatusReport['transition']['waiting']>[number];
 

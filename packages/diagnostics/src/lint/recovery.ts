@@ -1,7 +1,7 @@
 /** Warns when a resource that allows duplicates has to wait for others, and when a change makes a failover slower. */
 import { type Configuration, type Recovery, recoveryClass, recoveryOf, type Resource } from '@systole/cib';
 import { sh } from '@systole/kernel';
-import { listed } from '../findings/names.ts';
+import { listed } from '../text/listed.ts';
 import { clusterWait, rootObstacle, whyNotStateless } from '../text/recovery.ts';
 import type { Finding } from './finding.ts';
 import { warning } from './violation.ts';

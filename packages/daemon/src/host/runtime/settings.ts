@@ -23,6 +23,8 @@ export const launchCommand: readonly string[] = [
   // V8's top-tier compiler blocks the thread that needs it. At the default of 3000, it compiles code that runs too
   // rarely to repay that, at a cost of 6 MB.
   '--invocation-count-for-turbofan=30000',
+  // Node.js would otherwise take some of the program's arguments, such as --env-file, for its own.
+  '--',
 ];
 
 /** Call it before starting the messaging thread. By default, V8 would take minutes to optimize an idle node's code. */
