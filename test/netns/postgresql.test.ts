@@ -186,6 +186,11 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
     await pair.sql(primary, 'CREATE TABLE only_here AS SELECT 1');
     await pair.lab.systole(standby, 'configure', 'property', 'fencing-action=off');
     await pair.lab.powerOff(primary);
+    await pair.lab.until(`${primary} is fenced`, async () =>
+      (await pair.lab.status(standby)).nodes.some(
+        ({ name, state, unclean }) => name === primary && state === 'offline' && unclean !== true,
+      ),
+    );
     await pair.repairReplication(standby);
     await pair.untilReplication(standby, /there is no primary.*postgresql promote/);
     expect(await pair.sql(standby, 'SELECT pg_is_in_recovery()')).toBe('t');

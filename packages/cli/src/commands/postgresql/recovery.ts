@@ -68,6 +68,11 @@ function endOfData({ server }: Pair): string {
 function decidePromotion({ report, draft, pair }: Situation): string {
   const { self, peer } = pair;
   const primary = primaryOf(report, pair);
+  if (report.nodes.some(({ name, unclean }) => name === primary && unclean === true))
+    throw new SystoleError(
+      'refused',
+      `${primary} may still be the primary, because it has not been fenced yet; see "systole status"`,
+    );
   if (primary !== undefined) {
     const advice = primary === self ? '' : `; for a switchover, run "systole resource move ${pair.clone} ${self}"`;
     throw new SystoleError('refused', `${primary} is the primary${advice}`);
