@@ -59,7 +59,7 @@ export async function add(given: Context, args: readonly string[]): Promise<void
   const requested = readNewService(args);
   const cib = await liveCib(context);
   if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service add" requires quorum');
-  const { service, nodes, unchecked } = await surveyWithoutAlias(context, requested);
+  const { service, nodes, unchecked } = await surveyWithoutAlias(context, requested, cib.configuration);
   const { name, unit, compose } = service.target;
   const text = definitionOf(service, nodes);
   const own = fitted(emptyConfiguration, name, text);
@@ -105,10 +105,10 @@ export async function add(given: Context, args: readonly string[]): Promise<void
   given.answer({ ...row, changed: true, text }, describeService(row));
 }
 
-async function surveyWithoutAlias(context: Context, requested: NewService) {
+async function surveyWithoutAlias(context: Context, requested: NewService, configuration: Configuration) {
   const found = await surveyNodes(context, requested);
   const { unit: given } = requested.target;
-  const unit = given === undefined ? undefined : aliasedUnit(given, found.nodes);
+  const unit = given === undefined ? undefined : aliasedUnit(given, found.nodes, configuration);
   if (unit === undefined) return { service: requested, ...found };
   context.remark(
     `note: ${given} is an alias of ${unit}. Disabling the unit removes the alias, so use ${unit} from now on`,

@@ -1,4 +1,6 @@
 /** The parts of `service add` that depend on how a unit is installed: resolving an alias, and disabling the unit. */
+import { allPrimitives, type Configuration } from '@systole/cib';
+import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { sh, SystoleError } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
 import { order, survey } from './nodes.ts';
@@ -6,8 +8,16 @@ import { byText, type SurveyedNode } from './preflight.ts';
 import { indented } from './report.ts';
 import type { NewService } from './request.ts';
 
-/** The real name if `unit` is an alias on any node. An alias exists only while its unit is enabled, so a resource cannot use it. */
-export function aliasedUnit(unit: string, nodes: readonly SurveyedNode[]): string | undefined {
+/**
+ * The real name if `unit` is an alias on any node. An alias may exist only while its unit is enabled, so a new resource cannot use it.
+ * One that a resource already uses is not resolved, so that the command finds that resource instead of adding a second one.
+ */
+export function aliasedUnit(
+  unit: string,
+  nodes: readonly SurveyedNode[],
+  { resources }: Configuration,
+): string | undefined {
+  if (allPrimitives(resources).some(({ agent }) => agent !== undefined && ownUnit(agent) === unit)) return undefined;
   const [id, ...others] = new Set(
     nodes.map(({ installation }) => installation.unitId ?? unit).filter((one) => one !== unit),
   );

@@ -104,9 +104,17 @@ describe('the installation of a unit', () => {
   const named = (...ids: readonly string[]) => ids.map((unitId, index) => node(`n${index + 1}`, { unitId }));
 
   test('resolves an alias, even if only one node has it', () => {
-    expect(aliasedUnit('redis.service', named('redis.service', 'redis-server.service'))).toBe('redis-server.service');
-    expect(aliasedUnit('redis.service', [...named('redis.service'), node('n2')])).toBeUndefined();
-    expect(() => aliasedUnit('db.service', named('a.service', 'b.service'))).toThrow('alias of different units');
+    const other = configured('primitive web systemd:nginx');
+    expect(aliasedUnit('redis.service', named('redis.service', 'redis-server.service'), other)).toBe(
+      'redis-server.service',
+    );
+    expect(aliasedUnit('redis.service', [...named('redis.service'), node('n2')], other)).toBeUndefined();
+    expect(() => aliasedUnit('db.service', named('a.service', 'b.service'), other)).toThrow('alias of different units');
+  });
+
+  test('keeps an alias that a resource already uses', () => {
+    const nodes = [node('n1', { unitId: 'mariadb.service' })];
+    expect(aliasedUnit('mysql.service', nodes, configured('primitive db systemd:mysql'))).toBeUndefined();
   });
 
   test('is not disabled by an earlier release if it is linked', () => {
