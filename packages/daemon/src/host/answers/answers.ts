@@ -127,7 +127,13 @@ export class Answers {
   }
 
   #askNow(prepare: () => Unnumbered<QuestionMessage>, shell: string): Promise<QuestionOutcome> {
-    const child = (this.#child ??= this.#start());
+    let child: ChildProcess;
+    try {
+      child = this.#child ??= this.#start();
+    } catch (error) {
+      const message = `cannot start the query process: ${(error as Error).message}`;
+      return Promise.resolve({ ok: false, code: 'unavailable', message });
+    }
     const id = this.#next++;
     const message: QuestionMessage = { id, ...prepare() };
     prioritize(child, 'job' in message ? nice.tool : nice.query);
@@ -165,6 +171,7 @@ export class Answers {
     });
   }
 
+  /** @throws if the process cannot be created, for example because the node is out of memory. */
   #start(): ChildProcess {
     const child = fork(fileURLToPath(program), [JSON.stringify(this.#places)], {
       execArgv: [`--max-old-space-size=${memoryMaxMb}`, '--'],
@@ -175,7 +182,8 @@ export class Answers {
       if (this.#child === child) this.close();
     });
     child.once('error', () => undefined); // handled when the process exits
-    if (child.pid !== undefined) endProtection(child.pid);
+    if (child.pid === undefined) throw new Error('the node may have too many processes or open files');
+    endProtection(child.pid);
     return child;
   }
 }
