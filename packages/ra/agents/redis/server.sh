@@ -132,6 +132,15 @@ as_user() {
 	"$@"
 }
 
+# Whether a packaged unit would create this directory at each start. Redis's user can edit the configuration, so root creates no other.
+is_runtime_directory() {
+	case ${1#/var} in
+	/run/*/*) return 1 ;;
+	/run/redis | /run/redis-* | /run/valkey | /run/valkey-*) ;;
+	*) return 1 ;;
+	esac
+}
+
 # launch NODE: starts the server as a detached replica, which the primary will know by its node's name.
 launch() {
 	set -- "$server_program" "$config" --daemonize no --supervised no --pidfile '' --replicaof 127.0.0.1 0 \
@@ -141,8 +150,7 @@ launch() {
 		: >"$runtime/without-aof"
 		set -- "$@" --appendonly no
 	fi
-	# The packaged unit creates this directory at each start.
-	case $unixsocket in /run/*/* | /var/run/*/*) [ -d "${unixsocket%/*}" ] || install -d -o "$user" "${unixsocket%/*}" || return ;; esac
+	! is_runtime_directory "${unixsocket%/*}" || [ -d "${unixsocket%/*}" ] || install -d -o "$user" "${unixsocket%/*}" || return
 	[ "$(id -un)" = "$user" ] || set -- setpriv --reuid="$user" --regid="$(id -g "$user")" --init-groups "$@"
 	# shellcheck disable=SC3045 # dash, bash and BusyBox have these options
 	(umask 007 && ulimit -n "$(ulimit -Hn)" && cd / && unset OCF_RESKEY_password && start_background "$pidfile" "$runtime/output" "$@")
