@@ -1,16 +1,14 @@
 /** Debian's layout of PostgreSQL: finds a database cluster, edits its settings, and takes it away from systemd. */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, rmSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { SystoleError } from '@systole/kernel';
 import type { StandAloneState } from '@systole/procedures/task';
 import { oldestPostgresql } from '../../recipes/services.ts';
+import { readConfig, replaceConfig, replaceHba } from './config-files.ts';
 import { isRunning, type LocalServer, reload, runAs, start } from './local-server.ts';
 
 const settingsRoot = '/etc/postgresql';
-
-/** A test of the failover often cuts the power within seconds of the set-up. */
-const durably = { flush: true };
 
 const installedClusters = (): readonly string[] =>
   globSync('*/*/postgresql.conf', { cwd: settingsRoot }).map(dirname).toSorted();
@@ -42,17 +40,14 @@ export function describeCluster(wanted: string | undefined): readonly string[] {
   ];
 }
 
-export const readHba = (server: LocalServer): string => readFileSync(readSetting(server, 'hba_file'), 'utf8');
+export const readHba = (server: LocalServer): string => readConfig(server, readSetting(server, 'hba_file'));
 
 export function editHba(server: LocalServer, edit: (text: string) => string): void {
   const path = readSetting(server, 'hba_file');
-  const before = readFileSync(path, 'utf8');
+  const before = readConfig(server, path);
   const after = edit(before);
   if (after === before) return;
-  // The copy gives the new file the owner and mode of the old one.
-  const replace =
-    'file=$(realpath "$1") && cp -p "$file" "$file.new" && cat >"$file.new" && sync "$file.new" && mv "$file.new" "$file"';
-  runAs('root', ['sh', '-c', replace, 'sh', path], after);
+  replaceHba(server, path, after);
   reload(server);
 }
 
@@ -69,12 +64,11 @@ export function listensEverywhere(server: LocalServer): boolean {
 export function listenEverywhere(server: LocalServer): void {
   if (listensEverywhere(server)) return;
   const path = listenFile(server);
-  writeFileSync(
+  replaceConfig(
+    server,
     path,
     "# The floating IP address is added while the server is running.\nlisten_addresses = '*'\n",
-    durably,
   );
-  chmodSync(path, 0o644);
   if (!listensEverywhere(server))
     throw new SystoleError(
       'refused',
@@ -100,7 +94,7 @@ export const stopUnit = (server: LocalServer): void => systemctl('stop', unitOf(
 
 /** Afterwards, neither a boot, a package update nor pg_ctlcluster starts the server. Its unit must be stopped. */
 export function disableUnit(server: LocalServer): void {
-  writeFileSync(startFile(server), '# The cluster starts this server.\ndisabled\n', durably);
+  replaceConfig(server, startFile(server), '# The cluster starts this server.\ndisabled\n');
   systemctl('disable', unitOf(server));
   // The disabled unit no longer depends on postgresql.service, which other database clusters still need.
   if (installedClusters().length === 1) systemctl('disable', '--now', 'postgresql');
@@ -108,7 +102,7 @@ export function disableUnit(server: LocalServer): void {
 
 export const standAloneState = (server: LocalServer): Omit<StandAloneState, 'hasAgentState'> => ({
   isRunning: isRunning(server),
-  startConf: existsSync(startFile(server)) ? readFileSync(startFile(server), 'utf8') : 'auto\n',
+  startConf: existsSync(startFile(server)) ? readConfig(server, startFile(server)) : 'auto\n',
   enabledUnits: [unitOf(server), 'postgresql'].filter(
     (unit) => hasSystemd() && spawnSync('systemctl', ['is-enabled', unit], { encoding: 'utf8' }).stdout === 'enabled\n',
   ),
@@ -119,7 +113,7 @@ export const standAloneState = (server: LocalServer): Omit<StandAloneState, 'has
 export function restoreStandAlone(server: LocalServer, before: StandAloneState): void {
   const { startConf, enabledUnits, hasListenFile } = before;
   if (!hasListenFile) rmSync(listenFile(server), { force: true });
-  writeFileSync(startFile(server), startConf, durably);
+  replaceConfig(server, startFile(server), startConf);
   if (enabledUnits.length > 0) systemctl('enable', ...enabledUnits);
   systemctl('daemon-reload');
   if (!before.isRunning || isRunning(server)) return;

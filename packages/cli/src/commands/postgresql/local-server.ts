@@ -54,11 +54,14 @@ const spawnAs = (owner: string, argv: readonly string[], input = '', timeout?: n
   });
 
 /** Secrets belong in `input`, because other users can see arguments. @throws SystoleError if the program fails. */
-export function runAs(owner: string, argv: readonly string[], input?: string, timeoutMs?: number): string {
+export function outputAs(owner: string, argv: readonly string[], input?: string, timeoutMs?: number): string {
   const { status, stdout, stderr, error } = spawnAs(owner, argv, input, timeoutMs);
   if (status !== 0) throw new SystoleError('failed', `${argv[0]} failed: ${error?.message ?? stderr.trim()}`);
-  return stdout.trimEnd();
+  return stdout;
 }
+
+/** Like `outputAs`, without the trailing newline. */
+export const runAs = (...args: Parameters<typeof outputAs>): string => outputAs(...args).trimEnd();
 
 /** Returns one line for each row. */
 export function query(server: LocalServer, statements: string, database = 'postgres'): string {
@@ -77,7 +80,7 @@ export function askPrimary(server: LocalServer, settings: string, statement: str
   return status === 0 ? ok(stdout.trim()) : fail(cause.replace(/^.*(?:failed|FATAL): +/, ''));
 }
 
-export const mayWrite = ({ owner }: LocalServer, path: string): boolean =>
+export const mayWrite = ({ owner }: Pick<LocalServer, 'owner'>, path: string): boolean =>
   spawnAs(owner, ['test', '-w', path]).status === 0;
 
 export const hasDatabase = ({ data }: LocalServer): boolean => existsSync(join(data, 'base'));

@@ -50,7 +50,7 @@ function readableHba(server: LocalServer): string | undefined {
   try {
     return readHba(server);
   } catch (error) {
-    if (error instanceof SystoleError || (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if (error instanceof SystoleError) return undefined;
     throw error;
   }
 }
