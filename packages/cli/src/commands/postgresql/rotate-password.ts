@@ -1,10 +1,12 @@
 /** `systole postgresql rotate-password`: gives the replication user a new random password, on both nodes. */
+import { parseBoolean } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
+import { readValue } from '@systole/language/model/values';
 import type { PasswordRotation } from '@systole/procedures/driven/postgresql';
 import type { Context } from '../../shell/context.ts';
 import { runDriven } from '../../shell/driven.ts';
 import { query } from './local-server.ts';
-import { memberOf, primaryOf } from './pair.ts';
+import { isCurrent, memberOf, primaryOf } from './pair.ts';
 import { readPair } from './recovery.ts';
 import { notSetUp } from './resources.ts';
 
@@ -22,6 +24,13 @@ export async function rotatePassword(context: Context, args: readonly string[]):
   const hasStandby = draft.find(notSetUp(clone, peer)) === undefined;
   if (hasStandby && !report.nodes.some(({ name, state }) => name === peer && state === 'online'))
     throw new SystoleError('refused', `${peer} is offline, and could not get the new password; nothing was changed`);
+  // The commit would outlast the command, and then set a password that neither node has stored.
+  const isStrict = parseBoolean(readValue(pair.primitive, 'parameters', 'strict_sync') ?? '') === true;
+  if (isStrict && !isCurrent(draft, pair, peer))
+    throw new SystoleError(
+      'refused',
+      `commits are waiting for ${peer}, because strict_sync is set; repair the replication first (see "systole status")`,
+    );
 
   const rotation: PasswordRotation = { ...memberOf(pair), primary: self, hasStandby };
   await runDriven(
