@@ -42,6 +42,7 @@ export function statusOf(
     ...(context.isSuperseded ? { isSuperseded: true } : {}),
     ...(facts.isNameUntold ? { isNameUntold: true } : {}),
     deviceLeaseMs: quorum.deviceLeaseMs(),
+    ...(quorum.isGrantPending ? { isGrantPending: true } : {}),
     ...(quorum.hasOldLease ? { hasOldLease: true } : {}),
     ...(quorum.decision?.learners === undefined ? {} : { learners: quorum.decision.learners }),
     isDeviceNeeded: quorum.isDeviceNeeded,

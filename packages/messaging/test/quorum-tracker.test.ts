@@ -139,6 +139,24 @@ describe('the device', () => {
     });
   };
 
+  test('has a pending grant in a new view, until the lease of the previous view expires', () => {
+    const cluster = settledCluster({ nodes: 4, policy });
+    const status = () => cluster.machine(1).engine?.status(cluster.now as never);
+    cluster.input(cluster.machine(1), {
+      type: 'deviceVerdict',
+      view: cluster.machine(1).view?.tag ?? { number: 0, hash: 0 },
+      vote: 'grant',
+      leaseUntil: (cluster.now + 3000) as never,
+      exclusiveAfterMs: 0,
+    });
+    expect(status()).not.toHaveProperty('isGrantPending');
+    cluster.crash(4);
+    cluster.runUntil(() => cluster.machine(1).active && membersAt(cluster, 1).length === 3, 2000);
+    expect(status()).toMatchObject({ deviceLeaseMs: 0, isGrantPending: true });
+    cluster.run(3000);
+    expect(status()).not.toHaveProperty('isGrantPending');
+  });
+
   test('makes the members form a view above a higher number that it has voted for', () => {
     const cluster = settledCluster({ nodes: 4, policy });
     cluster.partition([1, 2], [3, 4]);

@@ -361,6 +361,8 @@ export interface EngineStatus {
   readonly isNameUntold?: boolean;
   /** Time remaining on the device's vote for this view; 0 if the view does not have the vote. */
   readonly deviceLeaseMs: number;
+  /** The device has not voted for this view yet, and its lease for an earlier view has not expired. */
+  readonly isGrantPending?: boolean;
   /** The witness cannot vote for these members yet, because a lease that none of them holds must expire first. */
   readonly hasOldLease?: boolean;
   /** The view is quorate only with the device's vote. */

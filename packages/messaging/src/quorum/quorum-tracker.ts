@@ -123,6 +123,11 @@ export class QuorumTracker {
     return Math.max(0, this.#deviceUntil - this.#context.now);
   }
 
+  /** The device has not voted for this view yet, and its lease for an earlier view has not expired. */
+  get isGrantPending(): boolean {
+    return this.#deviceUntil > this.#context.now && !this.#deviceGranted;
+  }
+
   get hasOldLease(): boolean {
     return this.#oldLeaseUntil > this.#context.now && !this.#deviceGranted;
   }

@@ -28,16 +28,23 @@ export interface Votes {
   readonly cib: Cib;
   readonly fencing: readonly FencingEvent[];
   readonly settings: NodeQuorumSettings;
-  readonly status: Pick<EngineStatus, 'memory' | 'deviceLeaseMs' | 'hasOldLease'>;
+  readonly status: Pick<EngineStatus, 'memory' | 'deviceLeaseMs' | 'isGrantPending' | 'hasOldLease'>;
 }
 
 /** A witness is asked only once its vote is needed. */
 const countsOnDevice = ({ settings, status }: Pick<Votes, 'settings' | 'status'>): boolean =>
   settings.device?.kind === 'arbiter' ? status.deviceLeaseMs > 0 : status.hasOldLease !== true;
 
-/** Whether these members would have quorum by themselves, with the current votes. */
-export const haveQuorum = (members: readonly string[], votes: Pick<Votes, 'settings' | 'status'>): boolean =>
-  enoughVotes(members.map(nodeIdOf), votes.status.memory, [], countsOnDevice(votes), quorumRules(votes.settings));
+/**
+ * Whether these members would have quorum by themselves. Every new view lacks the arbiter's vote for a moment, which is no
+ * reason to stop services, so a pending vote counts.
+ */
+export function haveQuorum(members: readonly string[], votes: Pick<Votes, 'settings' | 'status'>): boolean {
+  const { settings, status } = votes;
+  const hasDeviceVote =
+    countsOnDevice(votes) || (settings.device?.kind === 'arbiter' && status.isGrantPending === true);
+  return enoughVotes(members.map(nodeIdOf), status.memory, [], hasDeviceVote, quorumRules(settings));
+}
 
 /** Whether the members that stay would have to give up their resources without this one. */
 export function isNeededForQuorum(node: string, { members, cib, fencing, settings, status }: Votes): boolean {
