@@ -65,7 +65,8 @@ test('the environment file is parsed, and its warnings contain no values', async
   const output = JSON.stringify(
     await runCommand(agentCommand(context('start', parameters), located, places()), 20_000),
   );
-  await expect.poll(log, patiently).toBe("Xk9$m|onetwo|it's\nà\n");
+  await expect.poll(log, patiently).toBe("Xk9\\$m|onetwo|it's\nà\n");
+  expect(output).toContain('line 1 of the environment file has a backslash that systemd would remove');
   expect(output).toContain('line 2 of the environment file is ignored');
   expect(output).not.toMatch(/secret|Xk9/);
 });

@@ -77,6 +77,12 @@ function readValue(first: string, take: (pattern: RegExp) => string | undefined)
   return { source, quoting: 'double', value: inner.replaceAll(/\\["\\$`\n]/g, unescape) };
 }
 
+/** The value that a command receives. Backslashes within one line are literal, because existing passwords may contain them. */
+export function literalValue({ quoting, source, value }: Assignment): string {
+  if (source.includes('\n') || quoting === 'unbalanced') return value;
+  return quoting === 'none' ? source : source.slice(1, -1);
+}
+
 /** For settings, where a probable mistake is reported instead of being passed on. */
 export function checkedEnvironment(text: string): {
   readonly variables: Readonly<Record<string, string>>;
@@ -96,7 +102,7 @@ export function checkedEnvironment(text: string): {
 }
 
 /**
- * Every value that a service may have received from the file, for masking. systemd, Compose and earlier releases of the `command`
+ * Every value that a service may have received from the file, for masking. systemd, Compose and the `command`
  * agent disagree about backslashes, stray quotes, trailing comments and valid names, and a log shows each line of a value separately.
  */
 export function possibleValues(text: string): readonly { readonly name: string; readonly value: string }[] {

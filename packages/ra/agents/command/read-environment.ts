@@ -1,7 +1,7 @@
 /** Converts the environment file on standard input to shell commands. Warnings never quote a line, which may hold a secret. */
 import { readFileSync } from 'node:fs';
 import process from 'node:process';
-import { parseEnvironment } from '../../src/environment-file.ts';
+import { literalValue, parseEnvironment } from '../../src/environment-file.ts';
 
 const warn = (line: number, text: string): void =>
   void process.stderr.write(`warning: line ${line} of the environment file ${text}\n`);
@@ -10,10 +10,15 @@ const warn = (line: number, text: string): void =>
 const { assignments, ignored } = parseEnvironment(readFileSync(0, 'latin1').replace(/^\u00EF\u00BB\u00BF/, ''));
 for (const { line } of ignored)
   warn(line, 'is ignored: expected NAME=VALUE, with only letters, digits and _ in the name');
-for (const { line, source, value, quoting } of assignments) {
+const commands = assignments.map((assignment) => {
+  const { line, name, quoting } = assignment;
+  const value = literalValue(assignment);
   if (quoting === 'unbalanced') warn(line, 'has unbalanced quotes, so its value is taken literally');
-  else if (source.replaceAll('\\\n', '').split('\\').length > value.split('\\').length)
-    warn(line, 'has a backslash that is removed as an escape character; to keep it, put the value in single quotes');
-}
-const commands = assignments.map(({ name, value }) => `export ${name}='${value.replaceAll("'", String.raw`'\''`)}'\n`);
+  else if (value !== assignment.value)
+    warn(
+      line,
+      'has a backslash that systemd would remove, but Systole keeps; put the value in single quotes, without escapes',
+    );
+  return `export ${name}='${value.replaceAll("'", String.raw`'\''`)}'\n`;
+});
 process.stdout.write(commands.join(''), 'latin1');
