@@ -13,6 +13,15 @@ found_projects=
 # The same for those about which Compose has been asked, which takes up to a second.
 judged_projects=
 
+# has_only_vanished OUTPUT: whether an inspection failed only because containers were removed after they were listed. Logs other errors.
+has_only_vanished() {
+	printf '%s\n' "$1" | awk -F '\t' '
+		NF > 1 || !NF { next }
+		tolower($0) ~ /no such (container|object)/ { vanished = 1; next }
+		{ print | "cat >&2"; failed = 1 }
+		END { exit failed || !vanished }'
+}
+
 # Prints a line for each of these containers: ID, state, exit status, restart policy, service, health, start time, project and
 # directory. A dash stands for a missing value. Containers of `compose run` are left out.
 describe() {
@@ -21,14 +30,14 @@ describe() {
 	for name in service oneoff project project.working_dir; do
 		format="$format {{or (index .Config.Labels \"com.docker.compose.$name\") \"-\"}}"
 	done
-	details=$("$engine" inspect --type container --format "$format	{{json .State}}" "$@") || return 1
+	details=$("$engine" inspect --type container --format "$format	{{json .State}}" "$@" 2>&1) || has_only_vanished "$details" || return 1
 	printf '%s\n' "$details" | awk -F '\t' '
 		# The order of the keys varies. The quotes within the output of a check are escaped, so that cannot match.
 		function value(key, pattern) {
 			if (!match($2, "\"" key "\":\"(" pattern ")\"")) return "-"
 			return substr($2, RSTART + length(key) + 4, RLENGTH - length(key) - 5)
 		}
-		split($1, word, " ") >= 8 && tolower(word[6]) != "true" && !seen[word[1]]++ {
+		NF > 1 && split($1, word, " ") >= 8 && tolower(word[6]) != "true" && !seen[word[1]]++ {
 			directory = $1
 			for (i = 1; i <= 7; i++) sub(/^[^ ]* /, "", directory)
 			# Podman calls a container stopped until it has cleaned up after its exit.
