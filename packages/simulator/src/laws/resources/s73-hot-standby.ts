@@ -49,8 +49,8 @@ export function addressFollowsService({ resources, nodes }: ClusterSettings): re
       const serving = members.filter(serves);
       const names = members.map((machine) => world.nameOf(machine)).join(', ');
       const isOutside = firstMachines(nodes).some((one) => !members.includes(one) && runs(world, one, address.id));
-      const isCutOff = members.some((machine) => world.isUnplugged(machine) || world.isPaused(machine));
-      const mayYield = isCutOff || (isOutside && 2 * members.length <= nodes);
+      const working = members.filter((machine) => !world.isUnplugged(machine) && !world.isPaused(machine));
+      const mayYield = (isOutside || working.length < members.length) && 2 * working.length <= nodes;
       const mayLack = holders.length === 0 && (mayYield || (serving.length === 0 && members.length < nodes));
       if (lasted(`absent ${tag}`, holders.length !== 1 && !mayLack, now) > ABSENT_MAX_MS)
         return `${address.id} has ${holders.length} copies in the partition of ${names}`;
