@@ -143,10 +143,12 @@ function keptData(server: Server): readonly StatusFinding[] {
   const [bytes, ...paths] = factOf(server, 'kept')?.split(':') ?? [];
   if (paths.length === 0) return [];
   const { resource, node } = server;
+  // WAL that is still waiting for the archive is in the same directory.
+  const when = factOf(server, 'archive-failing') === undefined ? '' : ' and WAL archiving works again';
   return [
     finding('postgresql.keptData', 'note', server, {
       text: `${resource} on ${node} has kept ${Math.ceil(Number(bytes) / 2 ** 20)} MiB of data that the primary may not have, in ${paths.join(' and ')}`,
-      advice: `see the README there; if you do not need the data, run on ${node}: rm -r ${paths.map((path) => sh`${path}`).join(' ')}`,
+      advice: `see the README there; if you do not need the data${when}, run on ${node}: rm -r ${paths.map((path) => sh`${path}`).join(' ')}`,
     }),
   ];
 }

@@ -10,7 +10,7 @@ wal_stall_s=30
 replay_lag_bytes=16777216
 
 primary_query="SELECT current_setting('config_file') = '$settings', nullif(replace(current_setting('synchronous_standby_names'), ' ', ''), ''),
-	pg_current_wal_flush_lsn(), EXISTS (SELECT FROM pg_stat_activity WHERE wait_event IN ('WALWrite', 'WALSync')),
+	pg_current_wal_flush_lsn(), EXISTS (SELECT FROM pg_stat_activity WHERE lower(wait_event) IN ('walwrite', 'walsync')),
 	s.slot_name IS NOT NULL AND s.wal_status IS DISTINCT FROM 'lost', s.active_pid, r.state, r.sync_state, r.flush_lsn, extract(epoch FROM r.reply_time),
 	r.flush_lsn - r.replay_lsn < $replay_lag_bytes
 	FROM (SELECT) AS one LEFT JOIN pg_replication_slots s ON s.slot_name = '$slot' LEFT JOIN pg_stat_replication r ON r.pid = s.active_pid"
