@@ -187,7 +187,7 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
     await pair.lab.systole(standby, 'configure', 'property', 'fencing-action=off');
     await pair.lab.powerOff(primary);
     await pair.lab.until(`${primary} is fenced`, async () =>
-      (await pair.lab.status(standby)).nodes.some(
+      (await pair.lab.status(standby))?.nodes.some(
         ({ name, state, unclean }) => name === primary && state === 'offline' && unclean !== true,
       ),
     );
