@@ -186,11 +186,9 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
     await pair.sql(primary, 'CREATE TABLE only_here AS SELECT 1');
     await pair.lab.systole(standby, 'configure', 'property', 'fencing-action=off');
     await pair.lab.powerOff(primary);
-    await pair.lab.until(`${primary} is fenced`, async () =>
-      (await pair.lab.status(standby))?.nodes.some(
-        ({ name, state, unclean }) => name === primary && state === 'offline' && unclean !== true,
-      ),
-    );
+    const isFenced = async (): Promise<boolean> =>
+      !/Promoted|UNCLEAN/.test(await pair.lab.systole(standby, 'resource', 'status'));
+    await pair.lab.until(`${primary} is fenced`, isFenced);
     await pair.repairReplication(standby);
     await pair.untilReplication(standby, /there is no primary.*postgresql promote/);
     expect(await pair.sql(standby, 'SELECT pg_is_in_recovery()')).toBe('t');
