@@ -48,7 +48,15 @@ describe('the CI seeds', () => {
   });
 
   // These exclude the other variations too, and have their own test files.
-  const apart = new Set(['careless', 'reboots', 'self-healing', 'health-checks', 'hot-standby', 'deploys']);
+  const apart = new Set([
+    'careless',
+    'reboots',
+    'self-healing',
+    'health-checks',
+    'hot-standby',
+    'deploys',
+    'watchdog-faults',
+  ]);
   test.for(variations.filter(({ flag }) => !apart.has(flag)))('draw --$flag', ({ limit }) => {
     expect(seeds.filter((seed) => mixedLimits(seed, quickLimits)[limit] === true).length).toBeGreaterThanOrEqual(
       count / 30,
