@@ -109,6 +109,12 @@ export function stop(server: LocalServer): void {
   if (isRunning(server)) control(server, 'stop', '-m', 'fast');
 }
 
+/** The server as it is running. Its port may have been changed in the configuration since it started. */
+export function asRunning(server: LocalServer): LocalServer {
+  const port = runAs(server.owner, ['sed', '-n', '4p', join(server.data, 'postmaster.pid')]).trim();
+  return /^\d+$/.test(port) ? { ...server, port } : server;
+}
+
 /** A stopped server is started for the duration of `work`, without listening on the network. */
 export function whileRunning<Value>(server: LocalServer, work: () => Value): Value {
   if (isRunning(server)) return work();

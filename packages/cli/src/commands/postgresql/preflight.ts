@@ -12,6 +12,7 @@ import type { Context } from '../../shell/context.ts';
 import { listensEverywhere, readSetting } from './debian.ts';
 import {
   askPrimary,
+  asRunning,
   contentsOf,
   hasDatabase,
   type LocalServer,
@@ -72,7 +73,7 @@ export function inspectStandby(
   const locations = source?.tablespaces ?? [];
   return {
     data: server.data,
-    contents: isReplaced && hasDatabase(server) ? whileRunning(server, () => contentsOf(server)) : [],
+    contents: isReplaced && hasDatabase(server) ? whileRunning(server, () => contentsOf(asRunning(server))) : [],
     loginProblem: login.ok ? undefined : login.error,
     primaryBytes: source?.bytes,
     freeBytes: isReplaced ? freeBytesIn([server.data, ...locations]) : Infinity,
