@@ -71,7 +71,7 @@ function* prepare(run: Run, node: string): Steps {
       withAttributeUpdate(cib, { node, values: { standby: 'on' } }),
       present,
     );
-    if (refusal !== undefined && !run.options.isForced) throw refused(`${refusal}, or accept the loss with --force`);
+    if (refusal !== undefined && !run.options.isForced) throw refused(`${refusal}, or accept the risk with --force`);
     const stranded = firstOf(found.obstacles, 'soleCopy', 'placement');
     if (stranded !== undefined) yield* call('remark', `warning: ${stranded}`);
     const watched = { ...watching(found.seen, found.stranded), ...run.procedure.data };

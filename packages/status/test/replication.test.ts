@@ -2,6 +2,7 @@
 import type { StatusReport } from '@systole/api';
 import { type Cib, diff, parseReplication } from '@systole/cib';
 import { refusalOfBrokenPromotion } from '@systole/diagnostics/questions/broken-promotions';
+import { plannedChanges } from '@systole/diagnostics/decision/plan';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
@@ -147,6 +148,12 @@ test('neither a preference nor a drain hands the primary to a broken replica tha
   expect(primaryAfter(edited(cib, [...preferring, 'node standby n1']))).toBe('n3');
 });
 
+test('if the primary has to leave, the same plan promotes a broken replica whose agent allows that', () => {
+  const cib = replicated({ n2: 'broken', n3: 'broken' }, true);
+  const changes = plannedChanges(edited(cib, ['node standby n1']), present);
+  expect(changes.filter(({ change }) => change === 'promote')).toHaveLength(1);
+});
+
 test('in a failover, the score decides among replicas that have all lost their connection', () => {
   const cib = replicated({ n2: 'broken', n3: 'broken' }, true);
   expect(primaryAfter(injected(cib, { nodesFailed: ['n1'] }))).toBe('n2');
@@ -162,7 +169,7 @@ test.for([
   const cib = replicated({ n2: 'broken: StandAlone', n3 }, true);
   expect(refusalOfBrokenPromotion(cib, edited(cib, lines), present)).toBe(
     isRefused
-      ? 'db would be promoted on n2 and could lose data, because the replica on n2 is broken (StandAlone). Repair the replication first'
+      ? 'db would be promoted on n2 and could fail or lose data, because the replica on n2 is broken (StandAlone). Repair the replication first'
       : undefined,
   );
 });

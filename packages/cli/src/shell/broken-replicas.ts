@@ -10,7 +10,7 @@ export async function refuseBrokenPromotion(context: Context, before: Cib, after
   const { refusalOfBrokenPromotion } = await import('@systole/diagnostics/questions/broken-promotions');
   const refusal = refusalOfBrokenPromotion(withQuorum(before, true), withQuorum(after, true), present());
   if (refusal === undefined) return;
-  if (!context.options.isForced) throw new SystoleError('refused', `${refusal}, or accept the loss with --force`);
+  if (!context.options.isForced) throw new SystoleError('refused', `${refusal}, or accept the risk with --force`);
   if (!context.remarks.includes(`warning: ${refusal}`)) context.remark(`warning: ${refusal}`);
 }
 

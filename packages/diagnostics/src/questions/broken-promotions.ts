@@ -21,7 +21,7 @@ export const brokenReplicas = (rows: readonly ObservedRow[]): readonly Replica[]
   );
 
 export const brokenPromotionRefusal = (replica: Replica): string =>
-  `${replica.resource} would be promoted on ${replica.node} and could lose data, because ${describeReplicas([replica])}. Repair the replication first`;
+  `${replica.resource} would be promoted on ${replica.node} and could fail or lose data, because ${describeReplicas([replica])}. Repair the replication first`;
 
 /** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica is broken. */
 export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Present): string | undefined {

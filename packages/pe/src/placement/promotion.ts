@@ -54,7 +54,11 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   const chosen: { instance: Instance; node: Node | undefined }[] = [...pinned];
 
   const tenureOf = tenure(context, clone);
+  // In a failover, every replica has lost its connection, so only the agent's score can tell which are current.
+  const isPlanned = clone.children.some(isWorkingPrimary);
+  const isLastChoice = (one: Candidate): boolean => isPlanned && isBrokenReplica(one);
   const order = descending(scored, (one) => [
+    Number(!isLastChoice(one)),
     Number(isIncumbent(one) || !keptFailing(context, one)),
     scoreOf(one),
     Number(!isBrokenReplica(one)),
@@ -73,7 +77,7 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   const failed = pinned.filter(({ instance }) => instance.isFailed).length;
   for (const candidate of ranked) {
     const limit = clone.promotedMax + (isIncumbent(candidate) ? failed : 0);
-    if (chosen.length >= limit) continue;
+    if (chosen.length >= limit || (chosen.length > 0 && isLastChoice(candidate))) continue;
     if (chosen.filter(({ node }) => node === candidate.node).length < clone.promotedNodeMax) chosen.push(candidate);
   }
   // An advisory colocation says where the promoted role should be, not whether there should be one.
@@ -239,17 +243,13 @@ function linkEffect({ board }: Context, link: Link, candidate: Candidate, isNear
 }
 
 /** Why the instance may not be promoted, whatever its score. */
-function whyBarred(context: Context, candidate: Candidate): string | undefined {
-  const { instance, node, host } = candidate;
+function whyBarred(context: Context, { instance, node, host }: Candidate): string | undefined {
   const { state, constraints, board, restrictions } = context;
   // A guest whose machine or container has no node, or depends on this very clone, cannot be relied on.
   const launcher = node.connection?.launcher;
   if (launcher !== undefined && board.placeOf(launcher)?.node === undefined)
     return `${launcher.id}, in which it runs, has no node`;
   if (node.isStandby) return `${node.name} is in standby`;
-  // In a failover, every replica has lost its connection, so only the agent's score can tell which are current.
-  if (isBrokenReplica(candidate) && instance.parent?.children.some(isWorkingPrimary) === true)
-    return `the replica on ${node.name} is broken, and the primary works`;
   const stopped = instance.children.find((member) => board.placeOf(member)?.node === undefined);
   if (stopped !== undefined) return `its group is promoted as a whole, and ${stopped.id} will not run`;
   const ticket = inherited(constraints.ticketsOf, instance).find(forbidsPromotion)?.ticket;
