@@ -80,6 +80,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'postgresql.pendingRestart': 'A changed setting or an updated package takes effect only when the server restarts.',
   'postgresql.settingsDiffer': 'A limit such as `max_connections` is not the same on the two servers of a pair.',
   'postgresql.staleSlots': 'A standby has logical replication slots, usually from its time as the primary.',
+  'postgresql.unsafeSettings':
+    'A server has turned off synchronous commits or `fsync`, so a failover can lose acknowledged transactions.',
   'procedure.failed': 'A procedure on a node has failed. No other can start until it is resumed or cancelled.',
   'procedure.running': 'A procedure, such as adding or rebooting a node, is in progress. No other can start meanwhile.',
   'procedure.stalled': 'A step of a procedure is overdue, usually because its command was interrupted.',

@@ -57,6 +57,7 @@ export const postgresqlFindings = (cib: Cib): readonly StatusFinding[] =>
     ...exposedPassword(servers),
     ...differingSettings(servers),
     ...servers.flatMap((server) => [
+      ...unsafeSettings(server),
       ...pendingRestart(server, cib),
       ...failingArchive(server),
       ...keptData(server),
@@ -111,6 +112,18 @@ function differingSettings([first, second]: readonly Server[]): readonly StatusF
     advice: 'set the same values on both nodes; ALTER SYSTEM changes only the server on which it is run',
   };
   return [finding('postgresql.settingsDiffer', 'warning', { resource: first.resource }, words)];
+}
+
+function unsafeSettings(server: Server): readonly StatusFinding[] {
+  const settings = factOf(server, 'unsafe-settings');
+  if (settings === undefined) return [];
+  return [
+    finding('postgresql.unsafeSettings', 'warning', server, {
+      text: `${server.resource} can lose acknowledged transactions in a failover, because ${server.node} has ${listed(settings.split(' '))}`,
+      advice:
+        'turn these settings on, on both nodes. If only some transactions may be lost, set synchronous_commit for their role or session',
+    }),
+  ];
 }
 
 function pendingRestart(server: Server, { configuration }: Cib): readonly StatusFinding[] {

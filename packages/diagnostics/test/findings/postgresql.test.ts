@@ -29,6 +29,11 @@ test.each([
   ],
   ['db-kept', '3145728:/data/a b.kept:/wal', /^note.*3 MiB.*on n2: rm -r '\/data\/a b.kept' \/wal$/],
   ['db-archive-failing', '3 WAL files are waiting', /^warning.*failing on n2.*3 WAL files are waiting/],
+  [
+    'db-unsafe-settings',
+    'synchronous_commit=local',
+    /^warning.*can lose acknowledged.*n2 has synchronous_commit=local/,
+  ],
   ['db-logical-slots', 'one two', /^warning.*standby.*n2.*one, two/],
   ['#password-exposed-db', 'true', /^warning.*systole postgresql rotate-password/],
 ])('%s is reported with its remedy', (name, value, pattern) => {

@@ -2,6 +2,7 @@
 # The background job that publishes what an administrator should know, as the node attributes PRIMITIVE-NAME. They decide nothing.
 #   pending-restart  The settings that change at the next restart, and server_version if the program has been replaced.
 #   settings         NAME=VALUE for the configured settings that should be equal on both nodes.
+#   unsafe-settings  NAME=VALUE for the server-wide settings with which a failover can lose acknowledged transactions.
 #   logical-slots    Their names. They do not survive a failover.
 #   archive-failing  A description of the WAL that is waiting.
 #   kept             BYTES:PATH[:PATH...] for the directories with kept data.
@@ -25,7 +26,7 @@ publish() {
 
 # Kept data is still there.
 withdraw_report() {
-	for attribute_name in pending-restart settings logical-slots archive-failing; do publish $attribute_name ''; done
+	for attribute_name in pending-restart settings unsafe-settings logical-slots archive-failing; do publish $attribute_name ''; done
 }
 
 # Reading pg_file_settings updates pending_restart in this session, so changes count before a reload too.
@@ -51,6 +52,9 @@ report_settings() {
 	[ $# = 6 ] || return
 	configured=$(for setting in $limit_names wal_level; do echo "$setting=$1" && shift; done | LC_ALL=C sort | xargs)
 	publish settings "$configured"
+	unsafe=$(sql 10 "SELECT lower(name || '=' || setting) FROM pg_file_settings WHERE applied
+		AND lower(name) IN ('synchronous_commit', 'fsync') AND lower(setting) IN ('local', 'off', 'false', 'no', '0') ORDER BY 1") &&
+		publish unsafe-settings "$(echo "$unsafe" | xargs)"
 	pending=$(pending_restart "$configured") && publish pending-restart "$(echo "$pending" | xargs)"
 }
 
