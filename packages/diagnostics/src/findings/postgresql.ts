@@ -161,7 +161,7 @@ function keptData(server: Server): readonly StatusFinding[] {
   return [
     finding('postgresql.keptData', 'note', server, {
       text: `${resource} on ${node} has kept ${Math.ceil(Number(bytes) / 2 ** 20)} MiB of data that the primary may not have, in ${paths.join(' and ')}`,
-      advice: `see the README there; if you do not need the data${when}, run on ${node}: rm -r ${paths.map((path) => sh`${path}`).join(' ')}`,
+      advice: `each subdirectory has a README; if you do not need the data${when}, run on ${node}: rm -r ${paths.map((path) => sh`${path}`).join(' ')}`,
     }),
   ];
 }
