@@ -21,7 +21,7 @@ import { tiesOf } from './recovery-ties.ts';
 export type RecoveryClass = 'stateless' | 'dependent' | 'exclusive';
 
 /** What keeps a resource from being stateless. */
-export type RecoveryObstacle =
+type RecoveryObstacle =
   /** It does not allow duplicates. */
   | { readonly type: 'single-copy' }
   | { readonly type: 'attribute'; readonly name: string }
@@ -31,7 +31,7 @@ export type RecoveryObstacle =
   | { readonly type: 'ticket'; readonly id: string };
 
 /** A mandatory order after `other`, which is not stateless. */
-export interface Prerequisite {
+interface Prerequisite {
   readonly order: string;
   readonly other: string;
 }

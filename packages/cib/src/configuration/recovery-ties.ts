@@ -9,7 +9,7 @@ import { allPrimitives, templatesIn } from './primitives.ts';
  * - `supports`: the others need the subjects, which therefore cannot move until the others can follow.
  * - `startsAfter`: the subjects start only while the others run, but keep running while those wait to be recovered.
  */
-export type Relation = 'needs' | 'supports' | 'startsAfter';
+type Relation = 'needs' | 'supports' | 'startsAfter';
 
 export interface Tie {
   readonly type: 'colocation' | 'order' | 'ticket';

@@ -21,7 +21,7 @@ const isDecided = ({ options, resources }: Configuration, property: string): boo
     ));
 
 /** Removes the `property` statements about which the operator has already decided. */
-export const withoutDecidedProperties = (base: Configuration, text: string): string =>
+const withoutDecidedProperties = (base: Configuration, text: string): string =>
   text
     .split('\n')
     .filter((line) => !isDecided(base, /^property ([\w-]+)=\S+$/.exec(line)?.[1] ?? ''))

@@ -38,7 +38,7 @@ export type Step = Action & {
   readonly remains?: string;
 };
 
-export const editing =
+const editing =
   (edit: (draft: Draft) => void) =>
   (cib: Cib): Cib => {
     const draft = new Draft(cib.configuration);
