@@ -114,7 +114,7 @@ describe('with a real systemd', skipIf(reason), () => {
           isUp: true,
           user: 'systole-console',
           capabilities: '0000000000000000',
-          health: 'CRITICAL', // there are no fence devices yet
+          health: 'OK', // nothing needs fencing yet
         },
         'closed again': 'success',
         cgroups: { daemon: 'systoled.service', service: 'systole-resources.service' },
