@@ -50,8 +50,7 @@ const rejectsEveryone = ({ databases, users, address, method }: Rule): boolean =
   method === 'reject' && databases.includes('all') && users.includes('all') && /^all$|\/0$/.test(address);
 
 /** Whether the operator has decided nothing about other machines or about TLS, as in the package's file. */
-const isLocalOnly = (text: string): boolean =>
-  rulesIn(text).every((rule) => isLoopback(rule) && rule.type === 'host');
+const isLocalOnly = (text: string): boolean => rulesIn(text).every((rule) => isLoopback(rule) && rule.type === 'host');
 
 /** Whether there are rules about TLS, and none admits another machine without it. */
 const requiresTls = (text: string): boolean =>
