@@ -128,7 +128,7 @@ test.for([
   ['none', 'shared', 'standby'],
   ['none', 'peerDeaf', 'standby'],
   ['none', 'exclusive', 'standby'],
-] as const)('between a holder that is %s and a standby that is %s, the %s wins for good', ([own, other, winner]) => {
+] as const)('between a holder that is %s and a standby that is %s, the %s wins permanently', ([own, other, winner]) => {
   const hosts = network();
   hosts.holder.cutOff(own);
   hosts.standby.cutOff(other);

@@ -1,6 +1,6 @@
 /**
  * Plans for clusters that are fenced by a software watchdog. In odd seeds, a machine is suspended together with its watchdog.
- * In even seeds, so many nodes shut down gracefully that quorum is lost, while a service needs long to stop.
+ * In even seeds, graceful shutdowns cause a loss of quorum while a service stops slowly.
  */
 import { between, pick, share } from '../determinism/random-choices.ts';
 import { type Fault, type Timed } from './fault.ts';
