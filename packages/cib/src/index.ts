@@ -153,6 +153,7 @@ export {
 } from './configuration/recovery-class.ts';
 export { fromDefaults } from './configuration/duplicates.ts';
 export * from './configuration/floating-addresses.ts';
+export * from './configuration/services.ts';
 export * from './model/replication.ts';
 export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';
 export { standbyMeta, checkSettings } from './configuration/check-settings.ts';

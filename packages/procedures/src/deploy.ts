@@ -3,7 +3,7 @@
  * the node with its address last. Each restart is an operation that the cluster finishes by itself, and the policy engine moves
  * the address before an instance stops, so a command that is killed leaves nothing to clean up.
  */
-import { type Cib, diff, pendingOperations, resourceIdOf } from '@systole/cib';
+import { type Cib, diff, pendingOperations, resourceIdOf, type ServiceParts } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
@@ -11,7 +11,7 @@ import { noNode } from '@systole/language/edits/operation';
 import { restartInstance, restartResources } from '@systole/language/edits/restart';
 import { call, type Observation, type Steps } from './host.ts';
 import { type Copy, copiesOf, holdersOf } from './service-copies.ts';
-import { operationTimeouts, serviceNamed, type ServiceParts } from './service-parts.ts';
+import { operationTimeouts, serviceNamed } from './service-parts.ts';
 import { stateOf } from './services.ts';
 import { refused, retrying, type Run } from './run.ts';
 import { stateIn, waitForTurn } from './take-out.ts';

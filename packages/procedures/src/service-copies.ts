@@ -1,6 +1,6 @@
 /** The state of a service on each node, as far as a deploy needs it. */
+import type { ServiceParts } from '@systole/cib';
 import { type ClusterState, isPrimitive, passesCheck, type PrimitiveInstance } from '@systole/pe';
-import type { ServiceParts } from './service-parts.ts';
 
 export interface Copy {
   readonly node: string;

@@ -1,66 +1,16 @@
-/** Finds the resources that an operator means by the name of a service: a resource, and the addresses that only follow it. */
+/** Looks up a service by the name that an operator has given. */
 import {
   allPrimitives,
   type Configuration,
   operationAttributes,
   optionValue,
   type Primitive,
-  type Resource,
-  resourcesWithin,
+  type ServiceParts,
+  servicesOfConfiguration,
   unconditionalValues,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { noSuch } from '@systole/language/text/suggest';
-
-export interface ServiceParts {
-  readonly name: string;
-  readonly isCloned: boolean;
-  /** The top-level resources, starting with the one that has the name. */
-  readonly tops: readonly string[];
-  /** Those and everything in them. */
-  readonly ids: readonly string[];
-  /** The primitives that are not addresses. */
-  readonly servers: readonly string[];
-  /** For a clone: the resources that are colocated with it, whether or not they belong to it. */
-  readonly followers: readonly string[];
-  readonly addresses: readonly { readonly id: string; readonly ip: string }[];
-}
-
-const isAddress = (resource: Resource): boolean =>
-  resource.kind === 'primitive' && ['vip', 'IPaddr', 'IPaddr2'].includes(resource.agent?.type ?? '');
-
-export function servicesOfConfiguration({ resources, constraints }: Configuration): readonly ServiceParts[] {
-  const clones = new Set(resources.filter(({ kind }) => kind === 'clone').map(({ id }) => id));
-  const primariesOf = ({ id }: Resource): readonly string[] =>
-    constraints.flatMap((one) =>
-      one.kind === 'colocation' && one.dependent === id && Number(one.score) > 0 ? (one.primary ?? []) : [],
-    );
-  const leaderOf = (resource: Resource): string => {
-    const primaries = primariesOf(resource);
-    const [only = ''] = primaries;
-    return isAddress(resource) && primaries.length === 1 && clones.has(only) ? only : resource.id;
-  };
-  const services = resources.filter(
-    (one) => one.kind !== 'template' && (one.kind !== 'primitive' || one.agent?.class !== 'stonith'),
-  );
-  return [...Map.groupBy(services, leaderOf)].map(([name, found]) => {
-    const tops = found.toSorted((a, b) => Number(b.id === name) - Number(a.id === name));
-    const primitives = allPrimitives(tops);
-    return {
-      name,
-      isCloned: clones.has(name),
-      tops: tops.map(({ id }) => id),
-      ids: tops.flatMap(resourcesWithin).map(({ id }) => id),
-      servers: primitives.filter((one) => !isAddress(one)).map(({ id }) => id),
-      followers: services
-        .filter((one) => clones.has(name) && !clones.has(one.id) && primariesOf(one).includes(name))
-        .map(({ id }) => id),
-      addresses: primitives
-        .filter(isAddress)
-        .map(({ id, parameters }) => ({ id, ip: unconditionalValues(parameters).get('ip') ?? id })),
-    };
-  });
-}
 
 /** @throws SystoleError if there is no such service. */
 export function serviceNamed(configuration: Configuration, name: string): ServiceParts {

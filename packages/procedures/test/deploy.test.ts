@@ -1,8 +1,8 @@
 import type { Cib, Procedure } from '@systole/cib';
-import { withProcedure } from '@systole/cib';
+import { servicesOfConfiguration, withProcedure } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { cluster, fence, present } from '../../status/test/resilience-support.ts';
-import { serviceNamed, servicesOfConfiguration } from '../src/service-parts.ts';
+import { serviceNamed } from '../src/service-parts.ts';
 import { supervise } from '../src/supervise.ts';
 import { decided } from './predictions.ts';
 

@@ -1,10 +1,10 @@
 /** `systole service deploy`: runs the procedure, and explains the state in which a failed release has left the service. */
 import type { StatusReport } from '@systole/api';
-import { resourceIdOf } from '@systole/cib';
+import { resourceIdOf, type ServiceParts } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { deploy as deploySteps, type DeployFailure, planDeploy } from '@systole/procedures/deploy';
 import { call, type Steps } from '@systole/procedures/host';
-import { serviceNamed, type ServiceParts } from '@systole/procedures/service-parts';
+import { serviceNamed } from '@systole/procedures/service-parts';
 import { deployOptions } from '../../options/service.ts';
 import { durationArgument } from '../../shell/arguments.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';

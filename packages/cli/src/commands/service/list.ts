@@ -1,10 +1,9 @@
 /** `systole service list`, and the summary of one service. */
 import type { StatusReport } from '@systole/api';
-import { resourceIdOf } from '@systole/cib';
+import { resourceIdOf, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
 import { describeFailover } from '@systole/diagnostics/text/recovery';
 import { printableValues } from '@systole/kernel';
 import { isKnownToRun } from '@systole/pe/services';
-import { type ServiceParts, servicesOfConfiguration } from '@systole/procedures/service-parts';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
 
