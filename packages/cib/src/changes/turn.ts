@@ -3,8 +3,8 @@
  * taken, updated and released by ordinary changes. A change applies only if the field still has the value that its
  * author saw, so of two simultaneous attempts the second gets a conflict.
  *
- * Nothing but other procedures reads the turn, so it cannot delay fencing or recovery. Members of earlier releases
- * replicate and store it without knowing what it means.
+ * The turn never delays fencing or recovery: it holds back only other procedures and rolling restarts. Members of earlier
+ * releases replicate and store it without knowing what it means.
  */
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Cib } from '../model/cib.ts';

@@ -6,7 +6,7 @@ import type { History, InstanceRole, Node, Observation, PrimitiveInstance } from
 import { isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { findOperation, type OperationName } from '../configuration/operations.ts';
 import { isInService } from '../observe/node-conditions.ts';
-import { type ChangeContext, changeOf, historyOn } from './changes.ts';
+import { type ChangeContext, changeOf, historyOn, isRolledByProcedure } from './changes.ts';
 
 export interface MonitorChange extends OperationName {
   readonly task: 'monitor' | 'cancel';
@@ -110,6 +110,7 @@ function changeOn(
   // A monitor reports only changes, so it must run again to show whether the failure persists.
   if (observation?.expired.some((one) => isSameOperation(one, record) && one.callId >= record.callId) === true)
     return start('its failure has expired');
+  if (isRolledByProcedure(context, instance)) return undefined;
   return isInService(node) && changeOf(context, instance, node, records?.at(-1) ?? record) !== undefined
     ? start('its definition has changed')
     : undefined;
