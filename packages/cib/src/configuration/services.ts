@@ -16,10 +16,16 @@ export interface ServiceParts {
   /** For a clone: the resources that are colocated with it, whether or not they belong to it. */
   readonly followers: readonly string[];
   readonly addresses: readonly { readonly id: string; readonly ip: string }[];
+  /** The other services that start before it, each with the order constraint that says so. */
+  readonly needs: readonly { readonly service: string; readonly order: string }[];
 }
 
 const isAddress = (resource: Resource): boolean =>
   resource.kind === 'primitive' && ['vip', 'IPaddr', 'IPaddr2'].includes(resource.agent?.type ?? '');
+
+/** An address, or a group that keeps several addresses on one node. */
+const hasOnlyAddresses = (resource: Resource): boolean =>
+  resource.kind === 'group' ? resource.members.length > 0 && resource.members.every(isAddress) : isAddress(resource);
 
 export function servicesOfConfiguration({ resources, constraints }: Configuration): readonly ServiceParts[] {
   const clones = new Set(resources.filter(({ kind }) => kind === 'clone').map(({ id }) => id));
@@ -30,12 +36,26 @@ export function servicesOfConfiguration({ resources, constraints }: Configuratio
   const leaderOf = (resource: Resource): string => {
     const primaries = primariesOf(resource);
     const [only = ''] = primaries;
-    return isAddress(resource) && primaries.length === 1 && clones.has(only) ? only : resource.id;
+    return hasOnlyAddresses(resource) && primaries.length === 1 && clones.has(only) ? only : resource.id;
   };
   const services = resources.filter(
     (one) => one.kind !== 'template' && (one.kind !== 'primitive' || one.agent?.class !== 'stonith'),
   );
-  return [...Map.groupBy(services, leaderOf)].map(([name, found]) => {
+  const byName = [...Map.groupBy(services, leaderOf)];
+  const owners = new Map(
+    byName.flatMap(([name, tops]) => tops.flatMap(resourcesWithin).map(({ id }) => [id, name] as const)),
+  );
+  const needsOf = Map.groupBy(
+    constraints.flatMap((one) => {
+      if (one.kind !== 'order' || one.orderKind === 'Serialize') return [];
+      const { id: order, first = '', then = '', firstAction = 'start', thenAction = firstAction } = one;
+      const [service, dependent] = [owners.get(first), owners.get(then)];
+      const isStart = thenAction === 'start' && (firstAction === 'start' || firstAction === 'promote');
+      return isStart && service !== undefined && service !== dependent ? { dependent, service, order } : [];
+    }),
+    ({ dependent }) => dependent,
+  );
+  return byName.map(([name, found]) => {
     const tops = found.toSorted((a, b) => Number(b.id === name) - Number(a.id === name));
     const primitives = allPrimitives(tops);
     return {
@@ -50,6 +70,7 @@ export function servicesOfConfiguration({ resources, constraints }: Configuratio
       addresses: primitives
         .filter(isAddress)
         .map(({ id, parameters }) => ({ id, ip: unconditionalValues(parameters).get('ip') ?? id })),
+      needs: (needsOf.get(name) ?? []).map(({ service, order }) => ({ service, order })),
     };
   });
 }
