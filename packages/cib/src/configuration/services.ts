@@ -1,6 +1,6 @@
 /** What an operator means by a service: a resource, and the addresses that only follow it. */
 import type { Configuration } from '../model/configuration.ts';
-import { type Resource, resourcesWithin } from '../model/resources.ts';
+import { type AgentName, type Resource, resourcesWithin } from '../model/resources.ts';
 import { unconditionalValues } from '../options/read.ts';
 import { allPrimitives } from './primitives.ts';
 
@@ -20,8 +20,10 @@ export interface ServiceParts {
   readonly needs: readonly { readonly service: string; readonly order: string }[];
 }
 
-const isAddress = (resource: Resource): boolean =>
-  resource.kind === 'primitive' && ['vip', 'IPaddr', 'IPaddr2'].includes(resource.agent?.type ?? '');
+export const isAddressAgent = (agent: AgentName | undefined): boolean =>
+  ['vip', 'IPaddr', 'IPaddr2', 'IPv6addr'].includes(agent?.type ?? '');
+
+const isAddress = (resource: Resource): boolean => resource.kind === 'primitive' && isAddressAgent(resource.agent);
 
 /** An address, or a group that keeps several addresses on one node. */
 const hasOnlyAddresses = (resource: Resource): boolean =>
@@ -29,10 +31,12 @@ const hasOnlyAddresses = (resource: Resource): boolean =>
 
 export function servicesOfConfiguration({ resources, constraints }: Configuration): readonly ServiceParts[] {
   const clones = new Set(resources.filter(({ kind }) => kind === 'clone').map(({ id }) => id));
+  const colocations = Map.groupBy(
+    constraints.flatMap((one) => (one.kind === 'colocation' && Number(one.score) > 0 ? one : [])),
+    ({ dependent }) => dependent,
+  );
   const primariesOf = ({ id }: Resource): readonly string[] =>
-    constraints.flatMap((one) =>
-      one.kind === 'colocation' && one.dependent === id && Number(one.score) > 0 ? (one.primary ?? []) : [],
-    );
+    (colocations.get(id) ?? []).flatMap(({ primary }) => primary ?? []);
   const leaderOf = (resource: Resource): string => {
     const primaries = primariesOf(resource);
     const [only = ''] = primaries;
@@ -42,6 +46,12 @@ export function servicesOfConfiguration({ resources, constraints }: Configuratio
     (one) => one.kind !== 'template' && (one.kind !== 'primitive' || one.agent?.class !== 'stonith'),
   );
   const byName = [...Map.groupBy(services, leaderOf)];
+  const followersOf = Map.groupBy(
+    services
+      .filter(({ id }) => !clones.has(id))
+      .flatMap((one) => [...clones.intersection(new Set(primariesOf(one)))].map((clone) => ({ id: one.id, clone }))),
+    ({ clone }) => clone,
+  );
   const owners = new Map(
     byName.flatMap(([name, tops]) => tops.flatMap(resourcesWithin).map(({ id }) => [id, name] as const)),
   );
@@ -64,12 +74,11 @@ export function servicesOfConfiguration({ resources, constraints }: Configuratio
       tops: tops.map(({ id }) => id),
       ids: tops.flatMap(resourcesWithin).map(({ id }) => id),
       servers: primitives.filter((one) => !isAddress(one)).map(({ id }) => id),
-      followers: services
-        .filter((one) => clones.has(name) && !clones.has(one.id) && primariesOf(one).includes(name))
-        .map(({ id }) => id),
-      addresses: primitives
-        .filter(isAddress)
-        .map(({ id, parameters }) => ({ id, ip: unconditionalValues(parameters).get('ip') ?? id })),
+      followers: (followersOf.get(name) ?? []).map(({ id }) => id),
+      addresses: primitives.filter(isAddress).map(({ id, parameters }) => {
+        const values = unconditionalValues(parameters);
+        return { id, ip: values.get('ip') ?? values.get('ipv6addr') ?? id };
+      }),
       needs: (needsOf.get(name) ?? []).map(({ service, order }) => ({ service, order })),
     };
   });
