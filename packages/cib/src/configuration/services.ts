@@ -1,6 +1,6 @@
 /** What an operator means by a service: a resource, and the addresses that only follow it. */
 import type { Configuration } from '../model/configuration.ts';
-import { type AgentName, type Resource, resourcesWithin } from '../model/resources.ts';
+import { type Resource, resourcesWithin } from '../model/resources.ts';
 import { unconditionalValues } from '../options/read.ts';
 import { allPrimitives } from './primitives.ts';
 
@@ -20,10 +20,11 @@ export interface ServiceParts {
   readonly needs: readonly { readonly service: string; readonly order: string }[];
 }
 
-export const isAddressAgent = (agent: AgentName | undefined): boolean =>
-  ['vip', 'IPaddr', 'IPaddr2', 'IPv6addr'].includes(agent?.type ?? '');
+/** The types of the OCF agents that manage a floating IP address. */
+export const addressAgentTypes: ReadonlySet<string> = new Set(['vip', 'IPaddr', 'IPaddr2', 'IPv6addr']);
 
-const isAddress = (resource: Resource): boolean => resource.kind === 'primitive' && isAddressAgent(resource.agent);
+const isAddress = (resource: Resource): boolean =>
+  resource.kind === 'primitive' && addressAgentTypes.has(resource.agent?.type ?? '');
 
 /** An address, or a group that keeps several addresses on one node. */
 const hasOnlyAddresses = (resource: Resource): boolean =>

@@ -1,5 +1,6 @@
 /** Objects to `allow-duplicates` on resources that store data, and on those that may only have inherited it by accident. */
 import {
+  addressAgentTypes,
   type AgentName,
   allPrimitives,
   type Configuration,
@@ -26,9 +27,7 @@ const dataUnits =
 const networkFileSystems = words('nfs nfs4 cifs smb3 smbfs glusterfs ceph cephfs tmpfs none');
 
 /** These manage only addresses, routes and the like. */
-const harmlessAgents = words(
-  'vip IPaddr IPaddr2 IPv6addr IPsrcaddr Route SendArp check ping ipvs ipvs-sync notify dummy',
-);
+const harmlessAgents = addressAgentTypes.union(words('IPsrcaddr Route SendArp check ping ipvs ipvs-sync notify dummy'));
 
 function storesData(agent: AgentName, fstype: string | undefined, top: Resource): boolean {
   // Each instance of a cloned unit has its own data, as a local cache does.

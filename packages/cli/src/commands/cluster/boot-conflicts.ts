@@ -1,8 +1,8 @@
 /** Finds a keepalived that starts at boot although the cluster manages a floating IP address. */
 import type { ResourceRow } from '@systole/api';
+import { addressAgentTypes } from '@systole/cib';
 import { systemctlOutput } from '../../host/unit-hazards.ts';
 
-const addressAgents: ReadonlySet<string> = new Set(['vip', 'IPaddr', 'IPaddr2', 'IPv6addr']);
 const unit = 'keepalived.service';
 
 type Resource = Pick<ResourceRow, 'id' | 'agent' | 'managed'>;
@@ -14,7 +14,7 @@ export async function bootConflicts(
 ): Promise<readonly string[]> {
   const address = resources.find(
     ({ agent = '', managed }) =>
-      managed && agent.startsWith('ocf:') && addressAgents.has(agent.split(':').at(-1) ?? ''),
+      managed && agent.startsWith('ocf:') && addressAgentTypes.has(agent.split(':').at(-1) ?? ''),
   );
   if (address === undefined || (await systemctl('is-enabled', '--', unit)).trim() !== 'enabled') return [];
   return [
