@@ -10,6 +10,8 @@ const dayMs = 86_400_000;
 const retentionMs = 430 * dayMs;
 /** A deleted service keeps its history for this long, in case the deletion is undone. */
 const deletedRetentionMs = 7 * dayMs;
+/** A resource that is deleted this soon after its first start, as by a rollback, was never in service and keeps no history. */
+const trialMs = 600_000;
 /** Above this many outages of one service, all but the newest are summed up by day. */
 const outagesMax = 600;
 const detailedOutages = 100;
@@ -87,7 +89,8 @@ export class OutageLedger {
       if (services.has(entry.name)) continue;
       entry.deletedAt ??= at;
       this.#interruptions.delete(entry.name);
-      this.#begin(entry, at, `${entry.name} was deleted`);
+      if (entry.deletedAt - (entry.firstUp ?? Infinity) < trialMs) this.#forget(entry);
+      else this.#begin(entry, at, `${entry.name} was deleted`);
     }
     this.#before = services;
   }
@@ -136,6 +139,12 @@ export class OutageLedger {
     if (state !== 'crash-loop') return;
     if (!this.#loops.has(name)) this.#joinCrashes(entry);
     this.#loops.set(name, startedAt);
+  }
+
+  #forget({ name }: Entry): void {
+    this.#entries.delete(name);
+    this.#loops.delete(name);
+    this.#revision += 1;
   }
 
   #begin({ outages }: Entry, from: number, cause: string): void {

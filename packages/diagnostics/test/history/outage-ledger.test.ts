@@ -6,7 +6,7 @@ import { measure } from '../../src/history/availability.ts';
 import { OutageLedger } from '../../src/history/outage-ledger.ts';
 import { eventFilter } from '../../src/history/topics.ts';
 
-type Step = readonly [seconds: number, state: ServiceState | 'no quorum', event?: string, fields?: object];
+type Step = readonly [seconds: number, state: ServiceState | 'no quorum' | 'deleted', event?: string, fields?: object];
 
 const row = (at: number, event: string, fields = {}): EventRow => ({
   number: 1,
@@ -23,6 +23,7 @@ function ledger(...steps: readonly Step[]): OutageLedger {
   for (const [seconds, state, event, fields] of steps) {
     const at = seconds * 1000;
     if (state === 'no quorum') result.suspend(at);
+    else if (state === 'deleted') result.observe(at, new Map(), []);
     else
       result.observe(
         at,
@@ -49,6 +50,16 @@ test("an outage lasts from a lost node's last heartbeat until there is a primary
     [60, 'up'],
   );
   expect(measured(100, one)).toMatchObject({ percent: 90, outages: [{ from: 50_000, cause: 'node.lost' }] });
+});
+
+test('a service that is added again after a rollback has had no outage', () => {
+  const one = ledger([0, 'down'], [1, 'up'], [20, 'unwanted'], [21, 'deleted'], [90, 'down'], [91, 'up']);
+  expect(measured(100, one)).toMatchObject({ percent: 100, since: 91_000, outages: [] });
+});
+
+test('an established service is down until its deletion is undone', () => {
+  const one = ledger([0, 'up'], [900, 'deleted'], [950, 'up']);
+  expect(measured(1000, one)).toMatchObject({ percent: 95, outages: [{ cause: 'web was deleted' }] });
 });
 
 test('a crash loop is one outage, from its first crash to the start that lasted', () => {
