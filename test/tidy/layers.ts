@@ -78,7 +78,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'host/policy host/replica host/storage',
     'host/runtime',
   ],
-  diagnostics: ['questions incidents', 'decision', 'admission findings history', 'lint', 'text'],
+  diagnostics: ['questions incidents services', 'decision', 'admission findings history', 'lint', 'text'],
   language: ['edits', '.', 'draft', 'print', 'grammar', 'model', 'text'],
   linux: ['native', 'processes', 'system'],
   messaging: [

@@ -7,6 +7,7 @@ import type { Incident } from './incident.ts';
 import type { InstanceAnswer, NodeAnswer } from './explanation.ts';
 import type { Availability } from './availability.ts';
 import type { ConfigurationRow, Failover, NodeOutages, TimelineRow } from './history.ts';
+import type { ServiceRow } from './service-rows.ts';
 import type { EventRow, NodeRow, ResourceRow, StatusReport } from './status.ts';
 import type { Draft, StatusFinding } from './status-finding.ts';
 
@@ -110,15 +111,16 @@ export interface Handover {
 
 // --- status stream ---
 
-/** The status as sent to the console, where findings are always present. */
+/** The status as sent to the console, where services and findings are always present. */
 export interface ConsoleStatus extends StatusReport {
+  readonly services: readonly ServiceRow[];
   readonly troubles: readonly StatusFinding[];
   readonly incidents: readonly Incident[];
 }
 
 /** Server-sent events: each key is an `event` name, and its type is that of the event's `data`. */
 export interface StreamMessages {
-  /** The full status. Sent first, and whenever nodes or resources are added or removed. */
+  /** The full status. Sent first, and whenever nodes, resources or services are added or removed. */
   readonly status: ConsoleStatus;
   readonly rows: StatusRows;
   readonly event: EventRow;
@@ -128,21 +130,23 @@ export interface StreamMessages {
 
 /** The changes since the previous status. Apply them with `applyRows`. */
 export interface StatusRows {
-  /** Changed fields other than `nodes` and `resources`. Null means that the field was removed. */
+  /** Changed fields other than `nodes`, `resources` and `services`. Null means that the field was removed. */
   readonly head?: Readonly<Record<string, unknown>>;
   /** Changed rows, with their indexes. */
   readonly nodes?: readonly (readonly [place: number, row: NodeRow])[];
   readonly resources?: readonly (readonly [place: number, row: ResourceRow])[];
+  readonly services?: readonly (readonly [place: number, row: ServiceRow])[];
 }
 
 /** Applies an update. Unchanged rows keep their identity, so that only changed rows are re-rendered. */
-export function applyRows(status: ConsoleStatus, { head = {}, nodes, resources }: StatusRows): ConsoleStatus {
+export function applyRows(status: ConsoleStatus, { head = {}, nodes, resources, services }: StatusRows): ConsoleStatus {
   const fields = Object.entries({ ...status, ...head }).filter(([, value]) => value !== null);
   const next = Object.fromEntries(fields) as unknown as ConsoleStatus;
   return {
     ...next,
     nodes: replaced(status.nodes, nodes),
     resources: replaced(status.resources, resources),
+    services: replaced(status.services, services),
   };
 }
 

@@ -7,6 +7,7 @@ import type { InputRow, StoredInput } from './inputs.ts';
 import type { DirectorReport } from './load-balancers.ts';
 import type { ResourceLog } from './resource-logs.ts';
 import type { ReplicationLogin } from './replication-login.ts';
+import type { ServiceRow } from './service-rows.ts';
 import type { ServiceSurvey } from './service-survey.ts';
 import type { TakeoverFacts } from './takeover.ts';
 import type { StandbyReport } from './standby-checks.ts';
@@ -29,6 +30,8 @@ export interface StatusReport {
   readonly cibVersion: string;
   readonly nodes: readonly NodeRow[];
   readonly resources: readonly ResourceRow[];
+  /** The resources, grouped into services. Absent in reports from earlier releases. */
+  readonly services?: readonly ServiceRow[];
   /** Live migrations in progress. Absent if there are none. `orderedBy` is the DC that started the migration. */
   readonly moving?: readonly {
     readonly resource: string;
@@ -318,7 +321,7 @@ export interface ResourceRow {
   readonly isPassive?: true;
   /** For a running, unpromoted instance whose agent reports it. */
   readonly replication?: Replication;
-  /** The state of the whole service that this instance belongs to. Absent in reports from earlier releases. */
+  /** The state of the primitive, over all its instances. Absent in reports from earlier releases. */
   readonly serviceState?: 'up' | 'unknown' | 'crash-loop' | 'changing' | 'no-primary' | 'down' | 'unwanted';
   /** For a service that is not up, the probes that failed. They have no fail count. */
   readonly failedProbes?: readonly { readonly node: string; readonly reason: string }[];

@@ -4,7 +4,7 @@ import { type JSX, render } from 'preact';
 import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
 import { ActionFlow, type Proposal } from './action-flow.ts';
 import { post } from './api.ts';
-import { ClusterContext, StaleContext } from './cluster.ts';
+import { ClusterContext, StaleContext, useCluster } from './cluster.ts';
 import { OpenActionContext } from './components/action.tsx';
 import { Announcements } from './components/announcements.tsx';
 import { PageHeader } from './components/layout.tsx';
@@ -25,6 +25,7 @@ import { Node } from './views/node.tsx';
 import { Overview } from './views/overview.tsx';
 import { Resource } from './views/resource.tsx';
 import { Resources } from './views/resources.tsx';
+import { Service } from './views/service.tsx';
 import { Connecting, SignIn } from './views/sign-in.tsx';
 import { Timeline } from './views/timeline.tsx';
 import { Wall } from './views/wall.tsx';
@@ -120,13 +121,16 @@ interface PageProps {
 }
 
 function Page({ route, query, hello }: PageProps): JSX.Element {
+  const { services } = useCluster().status;
   switch (route.page) {
     case 'overview':
       return <Overview />;
     case 'resources':
       return <Resources query={query} />;
-    case 'resource':
-      return <Resource name={route.name} />;
+    case 'resource': {
+      const service = services.find(({ name }) => name === route.name);
+      return service === undefined ? <Resource name={route.name} /> : <Service service={service} />;
+    }
     case 'node':
       return <Node name={route.name} />;
     case 'dependencies':

@@ -1,5 +1,6 @@
 /** A fictional web shop cluster for the mock daemon, with a month of history. Used for screenshots and accessibility checks. */
 import type { Dependency, FailureRow, RealServerRow, ResourceRow } from '@systole/api';
+import type { ServiceDefinition } from '../../diagnostics/src/services/service-rows.ts';
 import { changeRow, eventRow, failover, type FakeDaemon, finding, plan, resource, status } from './fake-daemon.ts';
 
 const [second, minute, hour, day] = [1000, 60_000, 3_600_000, 86_400_000];
@@ -76,6 +77,37 @@ const server = (host: number, activeConnections: number, more: Partial<RealServe
   ...more,
 });
 
+function service(
+  name: string,
+  servers: readonly string[],
+  [id, ip]: readonly [string, string],
+  more: Partial<ServiceDefinition> = {},
+): ServiceDefinition {
+  const failover = {
+    recoveryClass: 'exclusive',
+    waitsFor: 'quorum and fencing',
+    reason: `${name} does not allow duplicates`,
+  } as const;
+  const parts = {
+    tops: [name, id],
+    ids: [name, ...servers, id],
+    servers,
+    followers: [],
+    needs: [],
+    addresses: [{ id, ip }],
+  };
+  return { name, isCloned: false, ...parts, failover, ...more };
+}
+
+const services = [
+  service('database', ['postgres'], ['db-ip', '10.0.0.101'], { isCloned: true }),
+  service('web', ['shop-app', 'nginx'], ['web-ip', '10.0.0.100']),
+  service('api', ['api-server'], ['api-ip', '10.0.0.102'], {
+    isCloned: true,
+    failover: { recoveryClass: 'stateless', reason: 'stateless' },
+  }),
+];
+
 interface Variant {
   /** Milliseconds since 1970. */
   readonly now: number;
@@ -98,6 +130,8 @@ export function loadExample(daemon: FakeDaemon, { now, isBroken = false, tenants
     web('web-ip', 'ocf:systole:vip'),
     web('shop-app', 'systemd:shop'),
     web('nginx', 'systemd:nginx'),
+    ...['n1', 'n2', ...(isBroken ? [] : ['n3'])].map((node) => member('api', node)('api-server', 'systemd:api')),
+    resource('api-ip', ['n2'], { agent: 'ocf:systole:vip' }),
     files('volume', 'ocf:heartbeat:LVM-activate'),
     files('uploads', 'ocf:heartbeat:Filesystem'),
     files('nfs', 'ocf:heartbeat:nfsserver'),
@@ -112,13 +146,16 @@ export function loadExample(daemon: FakeDaemon, { now, isBroken = false, tenants
   ];
   const [lostAt, failedAt] = [now - (isBroken ? 14 * minute : 5 * hour), now - (isBroken ? 3 * minute : 14 * hour)];
   daemon.may = 'configure';
-  daemon.status = status({
-    resources,
-    nodes: status().nodes.map((node) => (isBroken && node.name === 'n3' ? { ...node, state: 'offline' } : node)),
-    quorum: { state: 'held', reason: `${isBroken ? 2 : 3} of 3 votes` },
-    failures: isBroken ? nginxFailureRows(failedAt) : [],
-    troubles: isBroken ? [...nginxFailure(failedAt), nodeFailure(lostAt)] : [],
-  });
+  daemon.status = status(
+    {
+      resources,
+      nodes: status().nodes.map((node) => (isBroken && node.name === 'n3' ? { ...node, state: 'offline' } : node)),
+      quorum: { state: 'held', reason: `${isBroken ? 2 : 3} of 3 votes` },
+      failures: isBroken ? nginxFailureRows(failedAt) : [],
+      troubles: isBroken ? [...nginxFailure(failedAt), nodeFailure(lostAt)] : [],
+    },
+    services,
+  );
   const problem = { kind: 'quorum', text: 'the remaining node would lose quorum', fix: 'power on n3' } as const;
   daemon.resilience = {
     format: 'systole-resilience/1',
@@ -147,12 +184,13 @@ export function loadExample(daemon: FakeDaemon, { now, isBroken = false, tenants
   daemon.dependencies = {
     resources: [...Map.groupBy(resources, ({ id, within }) => within ?? id)].map(([id, rows]) => ({
       id,
-      kind: id === 'database' ? 'clone' : rows.length > 1 ? 'group' : 'primitive',
+      kind: ['database', 'api'].includes(id) ? 'clone' : rows.length > 1 ? 'group' : 'primitive',
       members: [...new Set(rows.map((row) => row.id))].filter((name) => name !== id),
     })),
     constraints: [
       constraint('colocation', 'database', 'db-ip'),
       constraint('order', 'database', 'db-ip'),
+      constraint('colocation', 'api', 'api-ip', false),
       constraint('order', 'db-ip', 'web'),
       constraint('order', 'files', 'web'),
       constraint('anti-colocation', 'database', 'reports', false),
@@ -183,11 +221,15 @@ export function loadExample(daemon: FakeDaemon, { now, isBroken = false, tenants
     server(23, 57, { weight: 0, drainedBy: 'parameter' }),
     server(24, 0, { weight: 0, health: 'down', reason: 'HTTP status 503' }),
   ];
-  const services = [{ name: '-t 10.0.0.100:443', scheduler: 'wlc', servers }];
+  const virtual = [{ name: '-t 10.0.0.100:443', scheduler: 'wlc', servers }];
   daemon.loadBalancers = {
     missing: [],
     balancers: [
-      { resource: 'balancer', drain: ['10.0.0.23:443'], directors: [{ node: third, resource: 'balancer', services }] },
+      {
+        resource: 'balancer',
+        drain: ['10.0.0.23:443'],
+        directors: [{ node: third, resource: 'balancer', services: virtual }],
+      },
     ],
   };
   daemon.configuration = {

@@ -12,6 +12,7 @@ import type {
   StatusFinding,
 } from '@systole/api';
 import { noFacts } from '../../diagnostics/src/findings/facts.ts';
+import { type ServiceDefinition, serviceRows } from '../../diagnostics/src/services/service-rows.ts';
 import { incidentsOf } from '../../diagnostics/src/incidents/incidents.ts';
 import {
   type Availabilities,
@@ -42,8 +43,21 @@ export const resource = (id: string, nodes: readonly string[], more: Partial<Res
   ...more,
 });
 
-export function status(more: Partial<ConsoleStatus> = {}): ConsoleStatus {
-  const report: Omit<ConsoleStatus, 'incidents'> = {
+/** Each top-level resource is a service, unless `known` has one that includes it. */
+function servicesIn(
+  resources: readonly ResourceRow[],
+  known: readonly ServiceDefinition[],
+): readonly ServiceDefinition[] {
+  return [...Map.groupBy(resources, ({ id, within }) => within ?? id)].flatMap(([name, rows]) => {
+    if (known.some(({ tops }) => tops.includes(name))) return known.filter((one) => one.name === name);
+    const servers = rows.map(({ id }) => id);
+    const ids = [...new Set([name, ...servers])];
+    return { name, isCloned: false, tops: [name], ids, servers, followers: [], needs: [], addresses: [] };
+  });
+}
+
+export function status(more: Partial<ConsoleStatus> = {}, known: readonly ServiceDefinition[] = []): ConsoleStatus {
+  const report: Omit<ConsoleStatus, 'incidents' | 'services'> = {
     format: 'systole-status/1',
     cluster: 'shop',
     node: 'n2',
@@ -66,7 +80,8 @@ export function status(more: Partial<ConsoleStatus> = {}): ConsoleStatus {
     ...more,
   };
   const outputOf = () => report.troubles.find(({ output }) => output !== undefined)?.output?.join('\n');
-  return { ...report, incidents: incidentsOf(report, Date.now(), { ...noFacts, outputOf }) };
+  const services = serviceRows(servicesIn(report.resources, known), report, Date.now());
+  return { ...report, services, incidents: incidentsOf(report, Date.now(), { ...noFacts, outputOf }) };
 }
 
 export const finding = (

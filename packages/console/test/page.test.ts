@@ -1,4 +1,5 @@
 /** The pages that show the current state, and the actions on them, in Chromium against a mock daemon. */
+import type { ServiceRow } from '@systole/api';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { needs, skipIf } from '../../../test/support/needs.ts';
@@ -119,17 +120,40 @@ describe('the console', { ...skipIf(unmet), timeout }, () => {
 
   test('explains a group member by the scores of its group, and moves the whole group, by keyboard', async () => {
     const page = await fixture.signedIn(wide);
-    await tabTo(page, 'nginx');
-    await page.keyboard.press('Enter');
+    for (const control of ['web', 'nginx', 'Why here?']) {
+      await tabTo(page, control);
+      await page.keyboard.press('Enter');
+    }
     const scores = page.getByRole('list', { name: 'Score of each node' });
     expect(await scores.getByRole('listitem').last().textContent()).toContain('Not allowed');
     expect(fixture.daemon.requests).toContain('/v1/console/why?about=web');
-    expect(await page.locator(':focus').textContent()).toBe('nginx');
+    await page.getByRole('heading', { name: 'nginx', exact: true }).focus();
     for (const control of ['Move group web', 'to n3']) {
       await tabTo(page, control);
       await page.keyboard.press('Enter');
     }
     await expect.poll(() => fixture.daemon.previews.at(-1)).toEqual({ lines: ['resource move web n3'] });
+  });
+
+  test('counts services, and shows one with its instances and addresses instead of scores', async () => {
+    const page = await fixture.signedIn();
+    await page.getByText('5 of 5 healthy').waitFor();
+    await page.getByRole('region', { name: 'Services' }).getByRole('link', { name: 'api' }).click();
+    const card = (name: string): Promise<string> => page.getByRole('region', { name }).innerText();
+    expect(await card('Addresses')).toMatch(/10\.0\.0\.102\s+on n2/);
+    expect(await card('Failover')).toContain('neither quorum nor fencing');
+    expect(await page.getByText('Not allowed').count()).toBe(0);
+
+    const place = fixture.daemon.status.services.findIndex(({ name }) => name === 'api');
+    const api = fixture.daemon.status.services[place] as ServiceRow;
+    const instances = api.instances.with(2, { node: 'n3', state: 'failed', detail: 'start failed: port in use' });
+    fixture.daemon.send('rows', { services: [[place, { ...api, state: 'degraded', instances }]] });
+    await page.getByText('Degraded').waitFor();
+    expect(await card('Instances')).toMatch(/n2\s+Healthy\s+n3\s+Failed\s+start failed: port in use/);
+    await page.getByText('Move address').click();
+    expect(await page.locator('.dropdown button').allInnerTexts()).toEqual(['to n1']);
+    await page.getByRole('button', { name: 'Move the address of api to n1' }).click();
+    await expect.poll(() => fixture.daemon.previews.at(-1)).toEqual({ lines: ['resource move api-ip n1'] });
   });
 
   test('marks its data as stale within 2 s of silence, shows nothing as healthy, and continues on another node', async () => {
@@ -268,7 +292,9 @@ describe('the console', { ...skipIf(unmet), timeout }, () => {
     for (const [path, text] of [
       ['/', 'start of nfs'],
       ['/resources', 'postgres'],
-      ['/resource/nginx', 'Not allowed'],
+      ['/resource/nginx', 'Why here?'],
+      ['/resource/database', 'quorum and fencing'],
+      ['/resource/reports', 'Not allowed'],
       ['/node/n3', 'Round trip'],
       ['/dependencies?selected=web', 'same node'],
       ['/load-balancers', 'Draining'],

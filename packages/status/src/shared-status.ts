@@ -10,6 +10,7 @@ import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts'
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
+import { type ServiceDefinition, serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
 import type { StatusReport } from '@systole/api';
 import { type Cib, leftRunning } from '@systole/cib';
 import { defined } from '@systole/kernel';
@@ -81,7 +82,7 @@ export class SharedStatus {
 
   /** Computes the status immediately, regardless of cost. For agents, on which a failover may be waiting. */
   report(): StatusReport {
-    return this.#explained(this.#bare(), this.#facts());
+    return this.#explained(this.#bare(), this.#facts(), serviceDefinitions(this.#sources.node.cib.configuration));
   }
 
   /**
@@ -107,9 +108,13 @@ export class SharedStatus {
 
   /**
    * The status for a caller with restricted read access. Findings are derived from the filtered status, without the
-   * authors of changes, which require full read access.
+   * authors of changes, which require full read access. `services` are those of the configuration that the caller may read.
    */
-  part(choose: (report: StatusReport) => StatusReport, isKnown: (resource: string) => boolean): StatusReport {
+  part(
+    choose: (report: StatusReport) => StatusReport,
+    isKnown: (resource: string) => boolean,
+    services: readonly ServiceDefinition[],
+  ): StatusReport {
     const report = choose(this.#bare());
     const { departures, leftovers, interruptions } = this.#facts();
     const facts = {
@@ -119,15 +124,16 @@ export class SharedStatus {
       leftRunning: this.#leftRunning(),
       leftovers: leftovers.filter(({ resource }) => isKnown(resource)),
     };
-    return this.#explained(report, facts);
+    return this.#explained(report, facts, services);
   }
 
-  #explained(bare: StatusReport, facts: FindingFacts): StatusReport {
+  #explained(bare: StatusReport, facts: FindingFacts, definitions: readonly ServiceDefinition[]): StatusReport {
     const now = this.#sources.wall();
     // These reasons come from this node's log, so they stay out of `failures`, which is the same on all nodes.
     const failures = bare.failures.map((row) => ({ ...facts.resultOf?.(row), ...row }));
     const report = { ...bare, failures, troubles: collectFindings({ ...bare, failures }, now, facts) };
-    return { ...report, failures: bare.failures, incidents: incidentsOf(report, now, facts) };
+    const services = serviceRows(definitions, report, now);
+    return { ...report, services, failures: bare.failures, incidents: incidentsOf(report, now, facts) };
   }
 
   #bare(): StatusReport {

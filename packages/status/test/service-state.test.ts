@@ -2,6 +2,7 @@
 import { type Cib, importCib, type OperationRecord, withCrashCount } from '@systole/cib';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { healthOf } from '@systole/diagnostics/incidents/simple-status';
+import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
 import { epoch } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { classify, isProblem } from '../../console/page/model/states.ts';
@@ -114,8 +115,9 @@ test.for([
     plugin: healthOf(status, at) === 'CRITICAL',
     alert: outagesIn(cib, [], at, 'UTC')?.begun.includes('db') === true,
     console: classify(resources).some(isProblem),
+    service: serviceRows(serviceDefinitions(cib.configuration), status, at)[0]?.state === 'down',
     resilience: withCurrentOutages(summarizeLosses([], []), status, at).state === 'degraded',
-  }).toEqual({ incident: isDown, plugin: isDown, alert: isDown, console: isDown, resilience: isDown });
+  }).toEqual({ incident: isDown, plugin: isDown, alert: isDown, console: isDown, service: isDown, resilience: isDown });
 });
 
 test('an unmanaged service that has failed is still down', () => {

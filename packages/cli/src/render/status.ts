@@ -1,12 +1,15 @@
 /**
- * Renders the status as text: problems and their remedies first, then nodes, then resources. A healthy cluster needs
+ * Renders the status as text: problems and their remedies first, then services, nodes and resources. A healthy cluster needs
  * one line for the first part.
  */
-import type { Incident, NodeRow, Resilience, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
+import type { Incident, NodeRow, Resilience, ResourceRow, ServiceRow, StatusReport, StatusFinding } from '@systole/api';
 import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
+import { describeAddresses, isRunning } from '@systole/api/service-rows';
 import { counted, diagnosticText, printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { isSteady } from '@systole/diagnostics/findings/running';
+import { describeCounts } from './services.ts';
+import { listed } from '@systole/diagnostics/text/listed';
 import { table } from './table.ts';
 import { wrap } from './wrap.ts';
 import { incidentHeadline } from '@systole/diagnostics/incidents/format';
@@ -46,7 +49,12 @@ export function renderStatus(rawReport: StatusReport, view: StatusView, resilien
     problems === '' ? paint('green', 'Cluster is healthy.') : problems,
     ...(isDown ? [] : resilienceLines(report, resilience, paint)),
   ];
-  const parts = [headline(report, paint), health.join('\n'), nodeLines(report, paint)];
+  const parts = [
+    headline(report, paint),
+    health.join('\n'),
+    serviceLines(report, view, paint),
+    nodeLines(report, paint),
+  ];
   // Playbooks wait for this exact phrase from `crm status`.
   if (report.modes?.includes('maintenance') === true) parts.push(paint('yellow', 'Resource management is DISABLED'));
   if (view.isBrief !== true)
@@ -124,6 +132,35 @@ function resilienceLines(report: StatusReport, resilience: Resilience | undefine
       ? [`${counted(others.length - weakPointsMax, 'more weak point')}: systole resilience`]
       : []),
   ];
+}
+
+const serviceStyles: Readonly<Record<ServiceRow['state'], Parameters<Paint>[0]>> = {
+  down: 'red',
+  unknown: 'red',
+  degraded: 'yellow',
+  changing: 'yellow',
+  healthy: 'green',
+  stopped: 'dim',
+};
+
+/** With more services than this, the healthy ones are only counted. */
+const listedServicesMax = 20;
+
+function serviceLines({ services = [] }: StatusReport, view: StatusView, paint: Paint): string {
+  if (services.length === 0) return '';
+  const listsHealthy = view.isBrief !== true && services.length <= listedServicesMax;
+  const rows = services
+    .filter(({ state }) => view.showsInactive === true || (state === 'healthy' ? listsHealthy : state !== 'stopped'))
+    .map((service) => {
+      const { name, state, reason, instances } = service;
+      const nodes = instances
+        .filter(isRunning)
+        .map(({ node, role }) => (role === 'primary' ? `${node} (primary)` : node));
+      const notes = [nodes.length > 0 && `runs on ${listed(nodes)}`, describeAddresses(service), reason];
+      return [name, paint(serviceStyles[state], state), notes.filter(Boolean).join('; ')];
+    });
+  const heading = `${paint('bold', 'Services')}: ${describeCounts(services)}`;
+  return rows.length === 0 ? heading : `${heading}\n${table(rows, '  ')}`;
 }
 
 function nodeLines(report: StatusReport, paint: Paint): string {

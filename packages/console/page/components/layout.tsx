@@ -30,7 +30,7 @@ export function PageHeader({ title, badge, description, children }: PageHeaderPr
           </h1>
           {badge}
         </div>
-        {description !== undefined && <p class="muted">{description}</p>}
+        {description !== undefined && description !== '' && <p class="muted">{description}</p>}
       </div>
       {children}
     </div>

@@ -1,10 +1,12 @@
 /** Explains why a resource runs where it does: the policy engine's sentence, obstacles, and each node's score as a bar. */
 import type { InstanceAnswer, PlaceAnswer } from '@systole/api';
 import { consoleRoutes, type Why } from '@systole/api/console';
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { useCluster } from '../cluster.ts';
 import { useQuery, useStateVersion } from '../hooks.ts';
 import { groupOf } from '../model/resource-tree.ts';
+import { serviceOf } from '../model/services.ts';
 import { pathTo, urlOf } from '../router.ts';
 import { Remedies } from './action.tsx';
 import { Pending, usePaged } from './layout.tsx';
@@ -12,6 +14,23 @@ import { StatusLine } from './status.tsx';
 import { Message } from './text.tsx';
 
 const infinity = 1_000_000;
+
+/** Hides placements until the user asks for them, unless their resource is not running. They are loaded only when shown. */
+export function WhyHere({
+  isRunning,
+  children,
+}: {
+  readonly isRunning: boolean;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  const [isOpen, setIsOpen] = useState(!isRunning);
+  return (
+    <details class="card why" open={isOpen} onToggle={(event) => setIsOpen(event.currentTarget.open)}>
+      <summary>{isRunning ? 'Why here?' : 'Why is it not running?'}</summary>
+      {isOpen && <div class="stack">{children}</div>}
+    </details>
+  );
+}
 
 /** `offered`: commands of remedies that the page already shows elsewhere. */
 export function Placement({
@@ -21,7 +40,11 @@ export function Placement({
   readonly name: string;
   readonly offered?: readonly string[];
 }): JSX.Element {
-  const group = groupOf(useCluster().instances, name);
+  const { status, instances } = useCluster();
+  const group = groupOf(instances, name);
+  const service = serviceOf(status.services, name);
+  // Each running instance of a clone excludes the others from its node, so their scores look like bans and explain nothing.
+  const isCloned = service?.isCloned === true && !service.addresses.some(({ resource }) => resource === name);
   const query = useQuery<Why>(urlOf(consoleRoutes.why, { about: group?.name ?? name }), useStateVersion());
   const answers = query.data?.answers ?? [];
   // The first member decides where a group runs. The others can only follow it, so their own scores explain nothing.
@@ -42,7 +65,7 @@ export function Placement({
         <Explanation
           key={`${answer.resource} ${index}`}
           answer={{ ...answer, cures: answer.cures?.filter(({ command }) => !offered.includes(command)) ?? [] }}
-          showsScores={leader === undefined || answer === leader}
+          showsScores={isCloned ? answer.nodes.length === 0 : leader === undefined || answer === leader}
         />
       ))}
       {more}

@@ -3,7 +3,7 @@ import { CircleCheck, CircleMinus, CircleQuestionMark, CircleX, LoaderCircle, Tr
 import type { ComponentChildren, JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import { StaleContext } from '../cluster.ts';
-import { countByState, type Instance, resourceStates, type Tone } from '../model/states.ts';
+import type { Tone } from '../model/states.ts';
 import { Icon } from './icon.tsx';
 
 const icons = { ok: CircleCheck, warning: TriangleAlert, error: CircleX, busy: LoaderCircle, neutral: CircleMinus };
@@ -40,8 +40,4 @@ export const Meter = ({ parts }: { readonly parts: readonly (readonly [Tone, num
       <span key={index} class={tone} style={{ flexGrow: count }} />
     ))}
   </div>
-);
-
-export const StateMeter = ({ instances }: { readonly instances: readonly Instance[] }): JSX.Element => (
-  <Meter parts={countByState(instances).map(([state, count]) => [resourceStates[state].tone, count])} />
 );

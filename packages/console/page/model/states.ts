@@ -1,6 +1,6 @@
 /** Classifies resources and nodes into the few states that the console counts, filters and colours. */
 import type { NodeRow, ResourceRow } from '@systole/api';
-import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
+import { replicationLabel } from '@systole/api/resource-rows';
 
 /** A status colour, with its own icon. */
 export type Tone = 'ok' | 'warning' | 'error' | 'busy' | 'neutral';
@@ -68,11 +68,6 @@ function labelOf({ role, failed, flags, serviceState, replication }: ResourceRow
 
 export const isProblem = ({ tone }: Instance): boolean => tone === 'error';
 
-/** Fence devices are resources, but nobody uses them as a service. */
-export const isService = ({ row }: Instance): boolean => !isFenceDevice(row);
-
-export const isUp = ({ state }: Instance): boolean => ['running', 'outOfSync', 'unmanaged'].includes(state);
-
 /** For sorting: lower is more urgent. */
 export const urgencyOf = ({ state }: Instance): number => stateNames.indexOf(state);
 
@@ -110,3 +105,7 @@ export function nodeState({ state, unclean, standby, maintenance, health }: Node
   ];
   return modes.length === 0 ? { tone: 'ok', label: 'Online' } : { tone: 'warning', label: modes.join(', ') };
 }
+
+/** The names of the nodes that can take resources. */
+export const onlineNodes = (nodes: readonly NodeRow[]): readonly string[] =>
+  nodes.filter((node) => nodeState(node).tone === 'ok').map(({ name }) => name);

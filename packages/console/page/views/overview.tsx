@@ -1,6 +1,7 @@
-/** The first page: problems, counts by state, the nodes with their services, fault tolerance and recent activity. */
-import type { Incident, NodeRow } from '@systole/api';
+/** The first page: problems, counts by state, the services, the nodes, fault tolerance and recent activity. */
+import type { Incident, NodeRow, ServiceInstance } from '@systole/api';
 import { consoleRoutes, type Failovers, type Timeline } from '@systole/api/console';
+import { countServices, healthyShare, instanceStates } from '@systole/api/service-rows';
 import { Boxes, type IconNode, Server, Timer, Vote } from 'lucide';
 import type { ComponentChildren, JSX } from 'preact';
 import { useContext } from 'preact/hooks';
@@ -9,12 +10,14 @@ import { Events } from '../components/events.tsx';
 import { Icon } from '../components/icon.tsx';
 import { Card, PageHeader, Pending, usePaged } from '../components/layout.tsx';
 import { Problems } from '../components/problems.tsx';
-import { Badge, Meter, StateMeter, StatusIcon, StatusLine } from '../components/status.tsx';
+import { Badge, Meter, StatusIcon, StatusLine } from '../components/status.tsx';
 import { ageOf, countOf, durationOf, exactTimeOf, listOf } from '../format.ts';
 import { useHistoryVersion, useQuery } from '../hooks.ts';
-import { countByState, type Instance, isService, isUp, nodeState, resourceStates, urgencyOf } from '../model/states.ts';
+import { stateStyles } from '../model/services.ts';
+import { nodeState } from '../model/states.ts';
 import { pathTo, urlOf } from '../router.ts';
 import { Resilience } from './resilience.tsx';
+import { ServiceList } from './service-list.tsx';
 
 /** The history is collected from all nodes, so the overview reloads it only this often. */
 const historyEveryMs = 5000;
@@ -33,11 +36,12 @@ export function Overview(): JSX.Element {
       <Transition />
       <div class="tiles">
         <NodesTile />
-        <ResourcesTile />
+        <ServicesTile />
         <QuorumTile />
         {readsHistory && <FailoverTile />}
       </div>
       <Problems problems={problems.filter(({ level }) => level === 'note')} />
+      <ServiceList />
       <NodeCards />
       {readsHistory && (
         <div class="columns even">
@@ -50,12 +54,13 @@ export function Overview(): JSX.Element {
 }
 
 function Health({ problems }: { readonly problems: readonly Incident[] }): JSX.Element {
-  const { status, instances } = useCluster();
+  const { status } = useCluster();
   const open = problems.filter(({ level }) => level !== 'note');
-  const expected = instances.filter((one) => isService(one) && one.state !== 'inactive');
+  const expected = status.services.filter(({ state }) => state !== 'stopped');
   if (useContext(StaleContext)) return <Badge tone="neutral">Status unknown</Badge>;
   if (!status.quorate) return <Badge tone="error">No quorum</Badge>;
-  if (expected.length > 0 && !expected.some(isUp)) return <Badge tone="error">No services are running</Badge>;
+  if (expected.length > 0 && expected.every(({ state }) => state === 'down'))
+    return <Badge tone="error">All services are down</Badge>;
   if (open.length > 0) {
     const isSevere = open.some(({ level }) => level !== 'warning');
     return <Badge tone={isSevere ? 'error' : 'warning'}>{countOf(open.length, 'problem')}</Badge>;
@@ -124,17 +129,18 @@ function NodesTile(): JSX.Element {
   );
 }
 
-function ResourcesTile(): JSX.Element {
-  const instances = useCluster().instances.filter(isService);
-  const expected = instances.filter(({ state }) => state !== 'inactive');
+function ServicesTile(): JSX.Element {
+  const { services } = useCluster().status;
+  const [healthy, expected] = healthyShare(services);
+  const counts = countServices(services).map(([state, count]) => ({ ...stateStyles[state], count }));
   return (
-    <Tile title="Services" icon={Boxes} value={expected.filter(isUp).length} unit={`of ${expected.length} running`}>
-      <StateMeter instances={instances} />
+    <Tile title="Services" icon={Boxes} value={healthy} unit={`of ${expected} healthy`}>
+      <Meter parts={counts.map(({ tone, count }) => [tone, count])} />
       <p class="legend">
-        {countByState(instances).map(([state, count]) => (
-          <a key={state} href={urlOf('/resources', { state })}>
-            <span class={`dot ${resourceStates[state].tone}`} /> {count} {resourceStates[state].label.toLowerCase()}
-          </a>
+        {counts.map(({ tone, label, count }) => (
+          <span key={label}>
+            <span class={`dot ${tone}`} /> {count} {label.toLowerCase()}
+          </span>
         ))}
       </p>
     </Tile>
@@ -181,9 +187,9 @@ function FailoverTile(): JSX.Element {
 }
 
 function NodeCards(): JSX.Element {
-  const { status, instances } = useCluster();
+  const { status } = useCluster();
   const placed = Map.groupBy(
-    instances.flatMap((instance) => instance.row.nodes.map((node) => ({ node, instance }))),
+    status.services.flatMap(({ name, instances }) => instances.map((instance) => ({ ...instance, name }))),
     ({ node }) => node,
   );
   const isFine = (node: NodeRow): number => Number(nodeState(node).tone === 'ok');
@@ -194,7 +200,7 @@ function NodeCards(): JSX.Element {
     <section aria-label="Nodes" class="stack">
       <div class="node-cards">
         {shown.map((node) => (
-          <NodeCard key={node.name} node={node} instances={placed.get(node.name)?.map((one) => one.instance) ?? []} />
+          <NodeCard key={node.name} node={node} instances={placed.get(node.name) ?? []} />
         ))}
       </div>
       {more}
@@ -207,10 +213,12 @@ function NodeCard({
   instances,
 }: {
   readonly node: NodeRow;
-  readonly instances: readonly Instance[];
+  readonly instances: readonly (ServiceInstance & { readonly name: string })[];
 }): JSX.Element {
   const { tone, label } = nodeState(node);
-  const shown = instances.toSorted((a, b) => urgencyOf(a) - urgencyOf(b)).slice(0, chipsMax);
+  const shown = instances
+    .toSorted((a, b) => instanceStates.indexOf(a.state) - instanceStates.indexOf(b.state))
+    .slice(0, chipsMax);
   const role = node.kind === 'member' ? (node.isDc ? 'DC' : '') : `${node.kind} node`;
   return (
     <div class={`card node-card ${tone}`}>
@@ -222,16 +230,20 @@ function NodeCard({
           <h2>
             <a href={pathTo('node', node.name)}>{node.name}</a>
           </h2>
-          <p class="legend">{[countOf(instances.length, 'resource'), role].filter(Boolean).join(' · ')}</p>
+          <p class="legend">{[countOf(instances.length, 'service'), role].filter(Boolean).join(' · ')}</p>
         </div>
         <Badge tone={tone}>{label}</Badge>
       </div>
       <div class="chips">
-        {shown.map(({ row, name, tone: own, label: state }) => (
-          <a key={row.id} class={`chip ${own}`} href={pathTo('resource', name)} title={state}>
-            <StatusIcon tone={own} />
-            {row.id}
-            {state !== 'Running' && <small>{state}</small>}
+        {shown.map(({ name, state, role: note }) => (
+          <a key={name} class={`chip ${stateStyles[state].tone}`} href={pathTo('resource', name)}>
+            <StatusIcon tone={stateStyles[state].tone} />
+            {name}
+            {state === 'healthy' ? (
+              note && <small>{note}</small>
+            ) : (
+              <small>{stateStyles[state].label.toLowerCase()}</small>
+            )}
           </a>
         ))}
         {instances.length > shown.length && (
@@ -239,7 +251,7 @@ function NodeCard({
             {instances.length - shown.length} more
           </a>
         )}
-        {instances.length === 0 && <p class="muted">No resources run here.</p>}
+        {instances.length === 0 && <p class="muted">No services run here.</p>}
       </div>
     </div>
   );

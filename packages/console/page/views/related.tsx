@@ -1,30 +1,24 @@
-/** Parts that the resource page and the node page share. */
+/** Parts that the pages of services, resources and nodes share. */
 import { ChartGantt, FileCog, Workflow } from 'lucide';
 import type { JSX } from 'preact';
 import { Icon } from '../components/icon.tsx';
 import { Card } from '../components/layout.tsx';
 import { Badge } from '../components/status.tsx';
 import { Command } from '../components/text.tsx';
-import { listOf } from '../format.ts';
 import { quoted } from '../model/form-lines.ts';
 import type { Instance } from '../model/states.ts';
 import { pathTo, urlOf } from '../router.ts';
 
 export const InstanceRow = ({
   instance: { row, name, tone, label },
-  showsNodes = false,
+  note = row.within && `in ${row.within}`,
 }: {
   readonly instance: Instance;
-  readonly showsNodes?: boolean;
+  readonly note?: string | undefined;
 }): JSX.Element => (
   <li class="split">
     <span>
-      <a href={pathTo('resource', name)}>{row.id}</a>{' '}
-      <span class="muted">
-        {showsNodes
-          ? row.nodes.length > 0 && `on ${listOf(row.nodes)}`
-          : row.within !== undefined && `in ${row.within}`}
-      </span>
+      <a href={pathTo('resource', name)}>{row.id}</a> <span class="muted">{note}</span>
     </span>
     <Badge tone={tone}>{label}</Badge>
   </li>

@@ -7,7 +7,8 @@ import { replicationStates, resourceIdOf } from '@systole/cib';
 import { replicasIn } from '@systole/diagnostics/findings/replicas';
 import { isFailureIgnored } from '@systole/diagnostics/findings/running';
 import { silenceOf } from '@systole/diagnostics/history/logged-outages';
-import type { EventRow, Resilience, ResourceRow, StatusReport } from '@systole/api';
+import type { EventRow, Resilience, ResourceRow, ServiceRow, StatusReport } from '@systole/api';
+import { instanceStates, serviceStates } from '@systole/api/service-rows';
 import { isMeantToRun, isUnavailable, servicesOf } from '@systole/pe/services';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ConfiguredPrimitive } from '@systole/status/configured-resources';
@@ -50,7 +51,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   ]);
   const unavailable = gauge(
     'service_unavailable',
-    '1 if the service should be up but is not, which includes a crash loop and a missing primary',
+    '1 if the resource should be up but is not, which includes a crash loop and a missing primary',
     ['resource'],
   );
   const failures = gauge('resource_failures', 'fail count of the resource on the node', ['resource', 'node']);
@@ -62,6 +63,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
     'resource',
     'node',
   ]);
+  const exportServices = serviceMetrics(gauge);
   const exportReplicas = replicaMetrics(gauge);
   return async () => {
     const report = sources.isLeading() ? await sources.status() : undefined;
@@ -69,6 +71,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
     for (const one of [findings, online, running, wanted, unavailable, failures, survives, standby]) one.reset();
     for (const { resource, node } of standbyProblems) standby.set({ resource, node }, 1);
     for (const { kind, name, isSurvived } of losses) survives.set({ kind, name }, Number(isSurvived));
+    exportServices(report?.services ?? []);
     exportReplicas(report?.resources ?? []);
     if (report !== undefined) {
       for (const { code, level, about } of (report.troubles ?? []).slice(0, findingsMax))
@@ -96,9 +99,23 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   };
 }
 
-function replicaMetrics(
-  gauge: (name: string, help: string, labelNames: readonly string[]) => Gauge,
-): (rows: readonly ResourceRow[]) => void {
+type CreateGauge = (name: string, help: string, labelNames: readonly string[]) => Gauge;
+
+function serviceMetrics(gauge: CreateGauge): (rows: readonly ServiceRow[]) => void {
+  const labels = ['service', 'state'];
+  const states = gauge('service_state', `1 for the state of a service: ${serviceStates.join(', ')}`, labels);
+  const counts = gauge('service_instances', `instances of a service by state: ${instanceStates.join(', ')}`, labels);
+  return (rows) => {
+    for (const one of [states, counts]) one.reset();
+    for (const { name: service, state: current, instances } of rows) {
+      for (const state of serviceStates) states.set({ service, state }, Number(state === current));
+      for (const state of instanceStates)
+        counts.set({ service, state }, instances.filter((one) => one.state === state).length);
+    }
+  };
+}
+
+function replicaMetrics(gauge: CreateGauge): (rows: readonly ResourceRow[]) => void {
   const labels = ['resource', 'node'];
   const states = gauge('replica_state', '1 for the state of a replica: in-sync, catching-up, broken or invalid', [
     ...labels,

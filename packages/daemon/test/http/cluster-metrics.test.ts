@@ -29,6 +29,20 @@ const report = {
     row('web:1', ['n3']),
     { ...row('pg', ['n3']), role: 'Unpromoted', replication: { state: 'broken', lagSeconds: 45 } },
   ],
+  services: [
+    {
+      name: 'shop',
+      state: 'degraded',
+      isCloned: true,
+      resources: ['shop', 'web'],
+      addresses: [],
+      instances: [
+        { node: 'n1', state: 'healthy' },
+        { node: 'n2', state: 'failed' },
+        { node: 'n3', state: 'healthy' },
+      ],
+    },
+  ],
   failures: [{ resource: 'db', node: 'n1', operation: 'start', intervalMs: 0, count: 3, last: 1 }],
   troubles: [{ code: 'node.offline', level: 'error', text: 'n2 is offline', about: { node: 'n2' }, cures: [] }],
 } as Partial<StatusReport> as StatusReport;
@@ -69,6 +83,14 @@ test("the DC reports the cluster's metrics", async () => {
   expect(await value('resource_wanted{resource="old",cluster="shop"}')).toBe(0);
   expect(await value('resource_failures{resource="db",node="n1",cluster="shop"}')).toBe(3);
   expect(await value('trouble{code="node.offline",level="error",resource="",node="n2",cluster="shop"}')).toBe(1);
+});
+
+test('a service has a series for each state, and counts its instances by state', async () => {
+  const { value } = cluster();
+  expect(await value('service_state{service="shop",state="degraded",cluster="shop"}')).toBe(1);
+  expect(await value('service_state{service="shop",state="down",cluster="shop"}')).toBe(0);
+  expect(await value('service_instances{service="shop",state="healthy",cluster="shop"}')).toBe(2);
+  expect(await value('service_instances{service="shop",state="failed",cluster="shop"}')).toBe(1);
 });
 
 test('a replica has a series for each state, and one for its lag', async () => {

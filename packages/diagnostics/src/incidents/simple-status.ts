@@ -1,5 +1,6 @@
 /** The status as one line for monitoring plugins: `OK: …`, `WARNING: …` or `CRITICAL: …`. */
 import type { StatusReport } from '@systole/api';
+import { healthyShare } from '@systole/api/service-rows';
 import { diagnosticText, printableValues } from '@systole/kernel';
 import { isFailureIgnored } from '../findings/running.ts';
 import { statusFindings } from '../findings/findings.ts';
@@ -18,7 +19,9 @@ export function simpleStatus(rawReport: StatusReport, now: number): string {
   const running = report.resources.filter(
     (resource) => resource.nodes.length > 0 && !isFailureIgnored(resource),
   ).length;
-  const counts = `${online} of ${report.nodes.length} nodes online, ${running} resource instances running`;
+  const [healthy, expected] = healthyShare(report.services ?? []);
+  const services = expected === 0 ? '' : `, ${healthy} of ${expected} services healthy`;
+  const counts = `${online} of ${report.nodes.length} nodes online, ${running} resource instances running${services}`;
   const word = healthOf(report, now);
   if (found.length === 0) return `${word}: ${counts}`;
   return `${word}: ${found.map(diagnosticText).join('; ')} (${counts})`;

@@ -1,4 +1,5 @@
 /** Describes what the failover of a resource waits for, and why. `verify`, commits and `service list` use the same words. */
+import type { FailoverRequirements } from '@systole/api';
 import { clusterOption, clusterRecoveryClass, type Configuration, type RecoveryClass, recoveryOf } from '@systole/cib';
 
 /** The obstacle at the end of a chain of ties, and the resource that it holds back directly. */
@@ -41,15 +42,8 @@ export function clusterWait(configuration: Configuration): string | undefined {
   return clusterRecoveryClass(configuration) === 'exclusive' ? 'quorum' : undefined;
 }
 
-export interface Failover {
-  readonly recoveryClass: RecoveryClass;
-  /** Absent if the failover waits for nothing. */
-  readonly waitsFor?: string;
-  readonly reason: string;
-}
-
 /** The failover of a service that consists of these top-level resources. */
-export function describeFailover(configuration: Configuration, ids: readonly string[]): Failover {
+export function describeFailover(configuration: Configuration, ids: readonly string[]): FailoverRequirements {
   const withClass = (wanted: RecoveryClass): string | undefined =>
     ids.find((id) => recoveryOf(configuration, id).class === wanted);
   const slowest = withClass('exclusive') ?? withClass('dependent');

@@ -1,6 +1,7 @@
 /**
- * The one definition of whether a service is up. It works on status rows, so the daemon and its clients get the same
- * answer. It imports nothing, so the shell can load it cheaply.
+ * The one definition of whether a primitive is up, over all its instances. It works on status rows, so the daemon and its
+ * clients get the same answer. It imports nothing, so the shell can load it cheaply. `diagnostics/src/services` combines
+ * these states for the services that `cib` defines.
  */
 
 /**

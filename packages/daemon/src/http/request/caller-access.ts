@@ -22,6 +22,7 @@ import {
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { NodeRequest, ClusterQuery } from '@systole/node';
+import { isDriven } from '@systole/procedures/driven-record';
 import type { Backend, Caller } from './backend.ts';
 import { changesRefused } from '@systole/status/disk-problems';
 import { visibleNames, withoutHistories } from './visible-names.ts';
@@ -109,18 +110,24 @@ export class CallerAccess {
   status(): StatusReport {
     const { cib } = this.#backend.node;
     if (this.readsAll) return this.#backend.status.report();
-    const { resources, nodes } = visibleNames(cib, this.caller);
+    const { resources, nodes, services } = visibleNames(cib, this.caller);
     const isKnown = (id: string): boolean => resources.has(resourceIdOf(id));
     const isVisible = ({ resource }: { readonly resource: string }): boolean => isKnown(resource);
     const text = `${this.caller.user} is shown only what the roles allow; there may be more`;
     return this.#backend.status.part(
-      (report) => ({
+      ({ procedure, quorumEnding, ...report }) => ({
         ...report,
-        nodes: report.nodes.filter(({ name }) => nodes.has(name)),
+        nodes: report.nodes
+          .filter(({ name }) => nodes.has(name))
+          .map((node) => ({ ...node, ...defined({ unitHazards: node.unitHazards?.filter(isVisible) }) })),
         resources: report.resources.filter(({ id }) => isKnown(id)),
         failures: report.failures.filter(isVisible),
         fencing: report.fencing.filter(({ target }) => nodes.has(target)),
         ...defined({
+          // A procedure that the daemons drive names and defines resources.
+          procedure: isDriven(procedure) ? undefined : procedure,
+          quorumEnding: quorumEnding && { ...quorumEnding, stops: quorumEnding.stops.filter(isVisible) },
+          outdatedCopies: report.outdatedCopies?.filter(isVisible),
           moving: report.moving?.filter(isVisible),
           degraded: report.degraded?.filter(isVisible),
           ranTwice: report.ranTwice?.filter(isVisible),
@@ -134,6 +141,7 @@ export class CallerAccess {
         isPartial: true,
       }),
       isKnown,
+      services,
     );
   }
 

@@ -138,8 +138,8 @@ export class StatusStream {
   }
 }
 
-/** The console's status always has a list of findings, even if it is empty. */
+/** The console's status always has lists of services and findings, even if they are empty. */
 function asConsoleStatus(access: CallerAccess): ConsoleStatus {
-  const status = access.status();
-  return { ...status, troubles: status.troubles ?? [], incidents: status.incidents ?? [] };
+  const { services = [], troubles = [], incidents = [], ...status } = access.status();
+  return { ...status, services, troubles, incidents };
 }

@@ -1,14 +1,16 @@
 /**
- * The nodes and resources that a caller may read. Cached per configuration, because computing them is slow with many
+ * The nodes, resources and services that a caller may read. Cached per configuration, because computing them is slow with many
  * resources.
  */
 import { type Cib, type Configuration, readableCib } from '@systole/cib';
+import { type ServiceDefinition, serviceDefinitions } from '@systole/diagnostics/services/service-rows';
 import { resourceIds } from '@systole/status/configured-resources';
 import type { Caller } from './backend.ts';
 
 interface Names {
   readonly resources: ReadonlySet<string>;
   readonly nodes: ReadonlySet<string>;
+  readonly services: readonly ServiceDefinition[];
 }
 
 const known = new WeakMap<Configuration, Map<string, Names>>();
@@ -37,5 +39,7 @@ function readNames(cib: Cib, caller: Caller): Names {
       ...seen.configuration.nodes.map(({ name }) => name),
       ...seen.status.nodes.flatMap(({ name }) => (name === undefined ? [] : [name])),
     ]),
+    // What a failover waits for may depend on settings and resources that are hidden.
+    services: serviceDefinitions(seen.configuration).map(({ failover: _failover, ...service }) => service),
   };
 }

@@ -1,5 +1,6 @@
 import { type Client, type RequestKind, requestSchemas, type Route, routes } from '@systole/api';
-import type { AclPermission, Change } from '@systole/cib';
+import { type AclPermission, type Change, emptyCib } from '@systole/cib';
+import { editByLines } from '@systole/language/edits/line';
 import { Create } from 'typebox/value';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { OneNode } from '../one-node.ts';
@@ -63,6 +64,29 @@ describe('ACLs', () => {
     });
     const { events } = await clientOf('root').listEvents();
     expect(events.find(({ event }) => event === 'access.refused')).toMatchObject({ fields: { user: 'bob' } });
+  });
+
+  test('show only the services, addresses and reasons that the user may read', async () => {
+    await enforce({ kind: 'read', reference: 'shop' });
+    const root = clientOf('root');
+    const { configuration } = await root.cib();
+    const statements = [
+      'primitive shop-server ocf:systole:dummy',
+      'clone shop shop-server',
+      'primitive secret-ip ocf:systole:vip params ip=10.9.9.9',
+      'colocation secret-with-shop inf: secret-ip shop',
+      'primitive secret-db ocf:systole:dummy',
+    ];
+    const facts = { now: 0, node: 'n1', nodes: ['n1'], resources: [] };
+    const lines = statements.map((line) => `configure ${line}`);
+    await root.replace(editByLines({ ...emptyCib, configuration }, lines, facts).draft.finish());
+    expect((await root.status()).services).toMatchObject([
+      { name: 'shop', addresses: [{ ip: '10.9.9.9' }], failover: {} },
+      { name: 'secret-db' },
+    ]);
+    const status = await clientOf('bob').status();
+    expect(status.services).toMatchObject([{ name: 'shop', addresses: [] }]);
+    expect(JSON.stringify(status)).not.toMatch(/secret|10\.9\.9\.9|failover/);
   });
 
   test('accept a permitted change', async () => {

@@ -1,0 +1,73 @@
+/** The services of a status report. It imports no code, so the console's page and the shell can load it cheaply. */
+import type { RecoveryClass } from '@systole/cib';
+
+/**
+ * Most urgent first.
+ *
+ * - `down`: a part of it is stopped, has failed, has no primary, or keeps failing its health check.
+ * - `unknown`: it may be running on a node that cannot be reached, or its stop has failed.
+ * - `degraded`: it is running, but an instance or address has a problem.
+ * - `changing`: it is unavailable while it is being started, stopped, moved or promoted.
+ * - `healthy`: it is running, and nothing is wrong with it.
+ * - `stopped`: it is not meant to run.
+ */
+export const serviceStates = ['down', 'unknown', 'degraded', 'changing', 'healthy', 'stopped'] as const;
+
+/** An `unhealthy` instance fails its health check. A `degraded` one works, but its agent reports a problem. */
+export const instanceStates = ['failed', 'unknown', 'unhealthy', 'degraded', 'changing', 'healthy'] as const;
+
+export interface ServiceRow {
+  readonly name: string;
+  readonly state: (typeof serviceStates)[number];
+  /** Why it is not healthy: `failed on n2`, `db has no primary`. */
+  readonly reason?: string;
+  /** It runs on several nodes at the same time. */
+  readonly isCloned: boolean;
+  /** The IDs of its resources, including groups and clones. */
+  readonly resources: readonly string[];
+  /** `node` is absent while no node is known to have the address. */
+  readonly addresses: readonly { readonly resource: string; readonly ip: string; readonly node?: string }[];
+  /** Sorted by node. A cloned service also lists the nodes on which it is stopped because of a failure. */
+  readonly instances: readonly ServiceInstance[];
+  /** Absent if the caller may read only part of the configuration. */
+  readonly failover?: FailoverRequirements;
+}
+
+/** The resources of a service on one node, without its addresses. */
+export interface ServiceInstance {
+  readonly node: string;
+  readonly state: (typeof instanceStates)[number];
+  /** For a promotable clone. */
+  readonly role?: 'primary' | 'replica';
+  /** The cause of its state, or the state of its replication. */
+  readonly detail?: string;
+}
+
+export interface FailoverRequirements {
+  readonly recoveryClass: RecoveryClass;
+  /** Absent if the failover waits for nothing. */
+  readonly waitsFor?: string;
+  readonly reason: string;
+}
+
+export const isRunning = ({ state }: ServiceInstance): boolean => ['healthy', 'degraded', 'unhealthy'].includes(state);
+
+/** The states that occur, most urgent first. */
+export function countServices(services: readonly ServiceRow[]): readonly (readonly [ServiceRow['state'], number])[] {
+  const groups = Map.groupBy(services, ({ state }) => state);
+  return serviceStates.flatMap((state) =>
+    groups.has(state) ? [[state, groups.get(state)?.length ?? 0] as const] : [],
+  );
+}
+
+/** How many services are healthy, of those that are meant to run. */
+export const healthyShare = (services: readonly ServiceRow[]): readonly [healthy: number, expected: number] => [
+  services.filter(({ state }) => state === 'healthy').length,
+  services.filter(({ state }) => state !== 'stopped').length,
+];
+
+/** `10.0.0.100, fd00::100 on n1`, with one such part for each node. */
+export const describeAddresses = ({ addresses }: Pick<ServiceRow, 'addresses'>): string =>
+  [...Map.groupBy(addresses, ({ node = 'no node' }) => node)]
+    .map(([node, own]) => `${own.map(({ ip }) => ip).join(', ')} on ${node}`)
+    .join('; ');

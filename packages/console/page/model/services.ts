@@ -1,0 +1,47 @@
+/** How the console presents services. Their states come from the daemon. */
+import type { ServiceInstance, ServiceRow } from '@systole/api';
+import { serviceStates } from '@systole/api/service-rows';
+import type { Tone } from './states.ts';
+
+export const stateStyles: Readonly<
+  Record<ServiceRow['state'] | ServiceInstance['state'], { readonly label: string; readonly tone: Tone }>
+> = {
+  down: { label: 'Down', tone: 'error' },
+  failed: { label: 'Failed', tone: 'error' },
+  unknown: { label: 'Unknown', tone: 'error' },
+  unhealthy: { label: 'Unhealthy', tone: 'error' },
+  degraded: { label: 'Degraded', tone: 'warning' },
+  changing: { label: 'In progress', tone: 'busy' },
+  healthy: { label: 'Healthy', tone: 'ok' },
+  stopped: { label: 'Stopped', tone: 'neutral' },
+};
+
+/** Services with problems come first; otherwise the order of the configuration is kept. */
+export const byUrgency = (services: readonly ServiceRow[]): readonly ServiceRow[] =>
+  services.toSorted((a, b) => serviceStates.indexOf(a.state) - serviceStates.indexOf(b.state));
+
+export const serviceOf = (services: readonly ServiceRow[], resource: string): ServiceRow | undefined =>
+  services.find(({ resources }) => resources.includes(resource));
+
+/**
+ * The nodes that a move would leave, and those to which it can go. A cloned service moves its primary role or its addresses,
+ * which need a healthy instance. Undefined if there is nothing to move.
+ */
+export function moveOf(
+  { isCloned, instances, addresses }: ServiceRow,
+  onlineNodes: readonly string[],
+): { readonly what: 'service' | 'primary' | 'address'; readonly targets: readonly string[] } | undefined {
+  const hasRoles = instances.some(({ role }) => role !== undefined);
+  const what = !isCloned ? 'service' : hasRoles ? 'primary' : 'address';
+  const holders = {
+    service: instances,
+    primary: instances.filter(({ role }) => role === 'primary'),
+    address: addresses,
+  }[what].flatMap(({ node }) => node ?? []);
+  const targets = onlineNodes.filter(
+    (node) =>
+      holders.some((holder) => holder !== node) &&
+      (!isCloned || instances.some((one) => one.node === node && one.state === 'healthy')),
+  );
+  return targets.length === 0 || (what !== 'address' && holders.length > 1) ? undefined : { what, targets };
+}

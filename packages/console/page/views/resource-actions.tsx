@@ -1,0 +1,70 @@
+/** The buttons that the pages of resources and services share. */
+import { ArrowRightLeft, Eraser, Hand, Play, RotateCw, Square } from 'lucide';
+import type { ComponentChildren, JSX } from 'preact';
+import { useCluster } from '../cluster.ts';
+import { Action } from '../components/action.tsx';
+import { Icon } from '../components/icon.tsx';
+import { quoted } from '../model/form-lines.ts';
+import { baseName, type Instance, nodesOf } from '../model/states.ts';
+
+interface Props {
+  readonly name: string;
+  readonly instances: readonly Instance[];
+  /** The first buttons. */
+  readonly children: ComponentChildren;
+}
+
+export function ResourceActions({ name, instances, children }: Props): JSX.Element {
+  const { failures } = useCluster().status;
+  const rows = instances.map(({ row }) => row);
+  const hasFailed = failures.some(({ resource }) => instances.some((one) => one.name === baseName(resource)));
+  const id = quoted(name);
+  return (
+    <div class="actions">
+      {children}
+      {nodesOf(instances).length > 0 && (
+        <Action label={`Restart ${name}`} text="Restart" icon={RotateCw} does={`resource restart ${id}`} />
+      )}
+      {hasFailed && (
+        <Action label={`Clean up ${name}`} text="Clean up" icon={Eraser} does={{ act: 'cleanUp', resource: name }} />
+      )}
+      {rows.every(({ managed }) => managed) ? (
+        <Action label={`Unmanage ${name}`} text="Unmanage" icon={Hand} does={`resource unmanage ${id}`} />
+      ) : (
+        <Action label={`Manage ${name}`} text="Manage" icon={Hand} does={`resource manage ${id}`} />
+      )}
+      {rows.some(({ flags }) => flags.includes('disabled')) ? (
+        <Action label={`Start ${name}`} text="Start" icon={Play} variant="primary" does={`resource start ${id}`} />
+      ) : (
+        <Action label={`Stop ${name}`} text="Stop" icon={Square} does={`resource stop ${id}`} />
+      )}
+    </div>
+  );
+}
+
+interface MoveProps {
+  readonly text: string;
+  /** The resources to move, and how the preview refers to them. */
+  readonly resources: readonly string[];
+  readonly what: string;
+  readonly targets: readonly string[];
+}
+
+export const MoveMenu = ({ text, resources, what, targets }: MoveProps): JSX.Element => (
+  <details class="dropdown">
+    <summary class="button">
+      <Icon of={ArrowRightLeft} />
+      {text}
+    </summary>
+    <div onClick={({ currentTarget }) => currentTarget.parentElement?.removeAttribute('open')}>
+      {targets.map((node) => (
+        <Action
+          key={node}
+          label={`Move ${what} to ${node}`}
+          text={`to ${node}`}
+          does={{ lines: resources.map((id) => `resource move ${quoted(id)} ${quoted(node)}`) }}
+        />
+      ))}
+    </div>
+  </details>
+);

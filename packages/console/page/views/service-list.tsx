@@ -1,0 +1,50 @@
+/** The services on the overview, with problems first. */
+import type { ServiceRow } from '@systole/api';
+import { describeAddresses, isRunning } from '@systole/api/service-rows';
+import type { JSX } from 'preact';
+import { useCluster } from '../cluster.ts';
+import { Card, ShortList } from '../components/layout.tsx';
+import { Badge } from '../components/status.tsx';
+import { Command } from '../components/text.tsx';
+import { listOf } from '../format.ts';
+import { byUrgency, stateStyles } from '../model/services.ts';
+import { pathTo } from '../router.ts';
+
+export function ServiceList(): JSX.Element {
+  const { services, isPartial } = useCluster().status;
+  return (
+    <Card title="Services" aside={<a href="/resources">View resources</a>}>
+      {services.length === 0 && (
+        <p class="muted">
+          {isPartial === true ? (
+            'Your roles give access to no services.'
+          ) : (
+            <>
+              No services are configured. Add one with <Command text="systole service add" />
+            </>
+          )}
+        </p>
+      )}
+      <ShortList>
+        {byUrgency(services).map((service) => (
+          <ServiceLine key={service.name} service={service} />
+        ))}
+      </ShortList>
+    </Card>
+  );
+}
+
+function ServiceLine({ service }: { readonly service: ServiceRow }): JSX.Element {
+  const { name, state, reason, instances } = service;
+  const nodes = instances.filter(isRunning).map(({ node }) => node);
+  return (
+    <li class="service-line">
+      <a href={pathTo('resource', name)}>{name}</a>
+      <span>
+        <Badge tone={stateStyles[state].tone}>{stateStyles[state].label}</Badge>
+      </span>
+      <span class="muted">{[nodes.length > 0 && `runs on ${listOf(nodes)}`, reason].filter(Boolean).join('; ')}</span>
+      <span class="muted">{describeAddresses(service)}</span>
+    </li>
+  );
+}

@@ -1,0 +1,157 @@
+/** One service: its instances and addresses, what its failover waits for, its logs, and the actions on it. */
+import type { FailoverRequirements, ServiceInstance, ServiceRow } from '@systole/api';
+import { describeAddresses, isRunning } from '@systole/api/service-rows';
+import type { JSX } from 'preact';
+import { useCluster } from '../cluster.ts';
+import { Card, PageHeader, ShortList } from '../components/layout.tsx';
+import { Placement, WhyHere } from '../components/placement.tsx';
+import { Problems } from '../components/problems.tsx';
+import { Badge } from '../components/status.tsx';
+import { listOf } from '../format.ts';
+import { moveOf, stateStyles } from '../model/services.ts';
+import { instancesNamed, nodeState, onlineNodes, worstOf } from '../model/states.ts';
+import { pathTo } from '../router.ts';
+import { InstanceRow, RelatedLinks } from './related.tsx';
+import { MoveMenu, ResourceActions } from './resource-actions.tsx';
+import { ResourceLogs } from './resource-logs.tsx';
+
+interface Props {
+  readonly service: ServiceRow;
+}
+
+export function Service({ service }: Props): JSX.Element {
+  const { status, instances } = useCluster();
+  const { name, state, reason, isCloned, resources, addresses, failover } = service;
+  const { tone, label } = stateStyles[state];
+  const own = instancesNamed(instances, name);
+  const names = new Set([...resources, ...own.map((one) => one.name)]);
+  const problems = status.incidents.filter((problem) => problem.resources.some((one) => names.has(one)));
+  const offered = problems.flatMap(({ remedies }) => remedies.map(({ command }) => command));
+  const placed = [...(isCloned ? addresses.slice(0, 1).map(({ resource }) => resource) : []), name];
+  return (
+    <>
+      <PageHeader
+        title={name}
+        badge={<Badge tone={tone}>{label}</Badge>}
+        description={[describeAddresses(service), reason].filter(Boolean).join(' · ')}
+      >
+        {own.length > 0 && (
+          <ResourceActions name={name} instances={own}>
+            <Move service={service} />
+          </ResourceActions>
+        )}
+      </PageHeader>
+      <Problems problems={problems} subject={name} />
+      <div class="columns">
+        <div class="stack">
+          <Instances service={service} />
+          {addresses.length > 0 && <Addresses service={service} />}
+          <WhyHere isRunning={service.instances.some(isRunning)}>
+            {placed.map((one) => (
+              <Placement key={one} name={one} offered={offered} />
+            ))}
+          </WhyHere>
+        </div>
+        <div class="stack">
+          {failover !== undefined && <Failover failover={failover} />}
+          {resources.length > 1 && <Parts service={service} />}
+          <RelatedLinks name={name} isResource />
+        </div>
+      </div>
+      {own.length > 0 && <ResourceLogs key={name} name={name} />}
+    </>
+  );
+}
+
+function Move({ service }: Props): JSX.Element | null {
+  const { status, instances } = useCluster();
+  const move = moveOf(service, onlineNodes(status.nodes));
+  if (move === undefined) return null;
+  const { name, addresses } = service;
+  const part = move.what === 'address' && addresses.length > 1 ? 'addresses' : move.what;
+  const [text, what] = move.what === 'service' ? ['Move', name] : [`Move ${part}`, `the ${part} of ${name}`];
+  const tops = addresses.map(({ resource }) => instancesNamed(instances, resource)[0]?.row.within ?? resource);
+  const moved = move.what === 'address' ? [...new Set(tops)] : [name];
+  return <MoveMenu text={text} resources={moved} what={what} targets={move.targets} />;
+}
+
+function Instances({ service: { instances, isCloned, state } }: Props): JSX.Element {
+  const { nodes } = useCluster().status;
+  const vacant = nodes
+    .filter(({ name, kind }) => kind === 'member' && !instances.some(({ node }) => node === name))
+    .map((node) =>
+      nodeState(node).tone === 'ok' ? node.name : `${node.name} (${nodeState(node).label.toLowerCase()})`,
+    );
+  return (
+    <Card title="Instances">
+      <ShortList>
+        {instances.map((instance) => (
+          <InstanceLine key={instance.node} instance={instance} />
+        ))}
+      </ShortList>
+      {instances.length === 0 && (
+        <p class="muted">{state === 'stopped' ? 'It is not meant to run.' : 'None is running.'}</p>
+      )}
+      {isCloned && instances.length > 0 && vacant.length > 0 && <p class="muted">Not running on {listOf(vacant)}.</p>}
+    </Card>
+  );
+}
+
+const InstanceLine = ({
+  instance: { node, state, role, detail },
+}: {
+  readonly instance: ServiceInstance;
+}): JSX.Element => (
+  <li>
+    <div class="split">
+      <span>
+        <a href={pathTo('node', node)}>{node}</a> {role !== undefined && <span class="tag">{role}</span>}
+      </span>
+      <Badge tone={stateStyles[state].tone}>{stateStyles[state].label}</Badge>
+    </div>
+    {detail !== undefined && <p class="muted">{detail}</p>}
+  </li>
+);
+
+const Addresses = ({ service: { addresses, state } }: Props): JSX.Element => (
+  <Card title="Addresses">
+    <ShortList>
+      {addresses.map(({ resource, ip, node }) => (
+        <li key={resource} class="split">
+          <code>{ip}</code>
+          {node === undefined ? (
+            <Badge tone={state === 'stopped' ? 'neutral' : 'error'}>Not assigned</Badge>
+          ) : (
+            <span>
+              on <a href={pathTo('node', node)}>{node}</a>
+            </span>
+          )}
+        </li>
+      ))}
+    </ShortList>
+  </Card>
+);
+
+const Failover = ({ failover: { waitsFor, reason } }: { readonly failover: FailoverRequirements }): JSX.Element => (
+  <Card title="Failover">
+    <p>
+      <strong>Waits for {waitsFor ?? 'neither quorum nor fencing'}</strong>
+    </p>
+    <p class="muted">Reason: {reason}</p>
+  </Card>
+);
+
+/** One line for each primitive, with the state of its worst instance. */
+function Parts({ service: { resources } }: Props): JSX.Element {
+  const own = useCluster().instances.filter(({ name, row }) => resources.includes(row.within ?? name));
+  const worst = [...Map.groupBy(own, ({ row }) => row.id).values()].flatMap((copies) => worstOf(copies) ?? []);
+  return (
+    <Card title="Resources">
+      <ShortList>
+        {worst.map((one) => (
+          <InstanceRow key={one.row.id} instance={one} note={one.row.agent} />
+        ))}
+      </ShortList>
+    </Card>
+  );
+}

@@ -1,0 +1,71 @@
+/** The instances of a service: the state of its resources on each node. */
+import type { FailureRow, ResourceRow, ServiceInstance, StatusReport } from '@systole/api';
+import { replicationLabel } from '@systole/api/resource-rows';
+import { byCodeUnit, defined } from '@systole/kernel';
+import { isKnownToRun, type Service } from '@systole/pe/services';
+
+/** What the status reports about the primitives of one service, other than its addresses. */
+export interface Servers {
+  readonly primitives: readonly Service<ResourceRow>[];
+  readonly failures: readonly FailureRow[];
+  readonly degraded: NonNullable<StatusReport['degraded']>;
+  /** The cluster has nothing left to do, apart from retrying failed resources. */
+  readonly isSteady: boolean;
+}
+
+export function activeInstances(servers: Servers): readonly ServiceInstance[] {
+  const placed = servers.primitives.flatMap(({ rows }) =>
+    rows.flatMap((row) => row.nodes.map((node) => ({ node, row }))),
+  );
+  return [...Map.groupBy(placed, ({ node }) => node)].map(([node, own]) => {
+    const rows = own.map(({ row }) => row);
+    return { node, ...defined({ role: roleOf(rows) }), ...stateOn(node, rows, servers) };
+  });
+}
+
+/** The status has no row for a stopped instance of a clone, so only its failure shows that it is missing. */
+export const stoppedByFailure = (servers: Servers, nodes: readonly string[]): readonly ServiceInstance[] =>
+  nodes.flatMap((node) => {
+    const detail = lastFailureOn(node, servers);
+    return detail === undefined ? [] : { node, state: 'failed', detail };
+  });
+
+export const byNode = (a: ServiceInstance, b: ServiceInstance): number => byCodeUnit(a.node, b.node);
+
+function roleOf(rows: readonly ResourceRow[]): ServiceInstance['role'] {
+  if (rows.some(({ role }) => role === 'Promoted')) return 'primary';
+  return rows.some(({ role }) => role === 'Unpromoted') ? 'replica' : undefined;
+}
+
+function stateOn(node: string, rows: readonly ResourceRow[], servers: Servers): Omit<ServiceInstance, 'node'> {
+  const has = (flag: string): boolean => rows.some(({ flags }) => flags.includes(flag));
+  const failure = lastFailureOn(node, servers);
+  if (has('unclean')) return { state: 'unknown', detail: `${node} cannot be reached` };
+  if (has('crash-loop')) return { state: 'failed', detail: `crash loop${failure === undefined ? '' : `; ${failure}`}` };
+  if (rows.some(({ failed }) => failed)) return { state: 'failed', ...defined({ detail: failure }) };
+  const pending = rows.find((row) => !isKnownToRun(row));
+  const missing = servers.primitives.find(
+    ({ state, rows: all }) => state !== 'unwanted' && !all.some(({ nodes }) => nodes.includes(node)),
+  );
+  const incomplete = pending
+    ? `${pending.id} is ${pending.role.toLowerCase()}`
+    : missing && `${missing.name} is stopped`;
+  if (incomplete !== undefined) {
+    // An instance that is being recovered has not proved that it works again.
+    if (failure !== undefined) return { state: 'failed', detail: `${failure}; ${incomplete}` };
+    return { state: pending === undefined && servers.isSteady ? 'failed' : 'changing', detail: incomplete };
+  }
+  const reports = servers.degraded.filter((one) => one.node === node);
+  const report = reports.find(({ healthCheck }) => healthCheck !== undefined) ?? reports[0];
+  if (report !== undefined)
+    return { state: report.healthCheck === undefined ? 'degraded' : 'unhealthy', detail: report.reason };
+  const [replication] = rows.flatMap((row) => row.replication ?? []);
+  if (replication === undefined) return { state: 'healthy' };
+  const isBroken = replication.state === 'broken' || replication.state === 'invalid';
+  return { state: isBroken ? 'degraded' : 'healthy', detail: replicationLabel(replication) };
+}
+
+function lastFailureOn(node: string, { failures }: Servers): string | undefined {
+  const [last] = failures.filter((one) => one.node === node).toSorted((a, b) => b.last - a.last);
+  return last && `${last.operation} failed${last.reason === undefined ? '' : `: ${last.reason}`}`;
+}
