@@ -1,6 +1,7 @@
 /** Global options. They may appear anywhere on the command line before `--`. */
 import { defined } from '@systole/kernel';
 import { durationArgument } from './arguments.ts';
+import { repetitionWarnings } from './command-options.ts';
 import { UsageError } from './failure.ts';
 
 export interface GlobalOptions {
@@ -66,8 +67,10 @@ export function readOptions(
 ): {
   readonly options: GlobalOptions;
   readonly words: readonly string[];
+  readonly warnings: readonly string[];
 } {
   const words: string[] = [];
+  const given: string[] = [];
   const values: { -readonly [Name in 'socket' | 'config' | 'format' | 'file' | 'cib' | 'display']?: string } = {};
   let waitMs: number | undefined = defaults.waits === true ? WAIT_MS : undefined;
   const flags = { isForced: false, isDryRun: false, wantsHelp: false, wantsVersion: false };
@@ -85,6 +88,7 @@ export function readOptions(
       const value = equals === -1 ? args[at] : arg.slice(equals + 1);
       if (value === undefined) throw new UsageError(`${name} requires a value`);
       values[key] = value;
+      given.push(key);
     } else if (name === '--wait' || arg === '-w')
       waitMs = equals === -1 ? WAIT_MS : durationArgument(arg.slice(equals + 1), '--wait');
     else if (arg === '--json') values.format = 'json';
@@ -99,5 +103,9 @@ export function readOptions(
   const { display = 'color' } = values;
   if (!/^(?:plain|color|color-always)$/.test(display))
     throw new UsageError(`--display must be plain or color, not "${display}"`);
-  return { options: { ...others, format, ...defined({ waitMs }), ...flags }, words };
+  return {
+    options: { ...others, format, ...defined({ waitMs }), ...flags },
+    words,
+    warnings: repetitionWarnings(given),
+  };
 }

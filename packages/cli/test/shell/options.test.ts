@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { repeatedOptions } from '../../src/shell/command-options.ts';
 import { UsageError } from '../../src/shell/failure.ts';
 import { readOptions } from '../../src/shell/options.ts';
 
@@ -29,5 +30,22 @@ describe('options', () => {
     expect(() => readOptions(['--socket'])).toThrow(UsageError);
     expect(() => readOptions(['--wait=soon'])).toThrow(UsageError);
     expect(() => readOptions(['--format', 'html'])).toThrow(UsageError);
+  });
+});
+
+test('an option that takes one value warns when it is repeated, and the last value is used', () => {
+  const table = [
+    ['--check URL', ''],
+    ['--env PAIR', '', 'repeatable'],
+    ['--stateless', ''],
+  ] as const;
+  const warnings = (line: string) => repeatedOptions(line.split(' '), table);
+  expect(warnings('web --check a --check=b --unknown')).toEqual([
+    'warning: --check takes one value, but is given 2 times; the last value is used',
+  ]);
+  expect(warnings('web --check a --env A=1 --env B=2 --stateless --stateless -inf: n1')).toEqual([]);
+  expect(readOptions(['-c', 'a', '--cib', 'b'])).toMatchObject({
+    options: { cib: 'b' },
+    warnings: [expect.stringContaining('--cib takes one value')],
   });
 });
