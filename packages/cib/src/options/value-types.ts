@@ -35,12 +35,18 @@ export const invalid = (reason: string, advice: string): Parsed<never> => ({
 
 export const text: ValueType<string> = { kind: 'text', description: 'text', parse: (value) => ({ value }) };
 
-/** Separated by spaces or commas. The paths are read without a trailing slash. */
+/**
+ * Separated by commas, or by spaces before the next path's slash. Other spaces are part of a path, so it needs no quotes.
+ * The paths are read without a trailing slash.
+ */
 export const absolutePaths: ValueType<readonly string[]> = {
   kind: 'text',
   description: 'absolute paths',
   parse(written) {
-    const paths = written.match(/[^\s,]+/g) ?? [];
+    const paths = written
+      .split(/,|\s(?=\/)/)
+      .map((path) => path.trim())
+      .filter((path) => path !== '');
     const value = paths.filter((path) => /^\/[^*?]+$/.test(path)).map((path) => path.replace(/(?<=.)\/+$/, ''));
     const advice = 'list files and directories without wildcards, as in "/etc/nginx /etc/ssl/www.pem"';
     return value.length === paths.length ? { value } : { ...invalid('is not a list of absolute paths', advice), value };

@@ -229,7 +229,7 @@ async function filesOf(
   const key = await subtle.importKey('raw', Buffer.from(name), { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
   const configuration: Record<string, string> = {};
   for (const path of paths) {
-    if (!/^\/etc\/\S+$/.test(path) || paths.some((other) => other !== '' && path.startsWith(`${other}/`))) continue;
+    if (!/^\/etc\/[^,*?]+$/.test(path) || paths.some((other) => other !== '' && path.startsWith(`${other}/`))) continue;
     // What a standby check could not read, such as a very large directory, is not proposed for one.
     const facts = await new FileScan({ key, volumes: [], previous: new Map() }).read([path]).catch(() => []);
     if ((facts[0]?.type ?? 'missing') === 'missing') continue;
