@@ -125,5 +125,8 @@ export const knowsReloads = 13;
 /** Members run the tasks of stored procedures, and answer the cluster query for a replication password. */
 export const runsTasks = 14;
 
+/** Members keep feeding their watchdogs without quorum while node checks run there (`dc/only-stateless.ts`). */
+export const knowsStatelessChecks = 14;
+
 /** The DC keeps other resources off a member that may run only stateless ones (`statelessOnlyAttribute`). */
 export const knowsStatelessOnly = 14;
