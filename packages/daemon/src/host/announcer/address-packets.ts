@@ -30,6 +30,7 @@ const icmp = 58;
 const solicitation = 135;
 const advertisement = 136;
 const solicited = 0x40;
+const overrides = 0x20;
 const sourceHardware = 1;
 const targetHardware = 2;
 
@@ -96,7 +97,6 @@ const solicitedNode = (address: Uint8Array): Uint8Array =>
   Uint8Array.from([0xff, 0x02, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff, ...address.slice(13)]);
 
 function neighbourAdvertisement({ address, hardware, isRouter }: Claim): Uint8Array {
-  const overrides = 0x20;
   const router = 0x80;
   const flags = overrides | (isRouter ? router : 0);
   return icmpPacket(address, allNodes, [
@@ -168,9 +168,17 @@ export function answerFilter(protocol: number): readonly FilterStep[] {
 
 export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-/** The address (in hexadecimal) that a packet claims, and the hardware address of the host that claims it. */
-export function claimIn(packet: Uint8Array, protocol: number): (AddressClaim & { address: string }) | undefined {
-  const claim = (address: Uint8Array, hardware: Uint8Array, isUnsolicited: boolean): ReturnType<typeof claimIn> => ({
+export interface ReceivedClaim extends AddressClaim {
+  /** In hexadecimal. */
+  readonly address: string;
+  /** An IPv6 answer without the override flag, which the address's owner would set (RFC 4861, section 7.2.8). */
+  readonly isByProxy: boolean;
+}
+
+/** The address that a packet claims, and the hardware address of the host that claims it. */
+export function claimIn(packet: Uint8Array, protocol: number): ReceivedClaim | undefined {
+  const claim = (address: Uint8Array, hardware: Uint8Array, isUnsolicited: boolean): ReceivedClaim => ({
+    isByProxy: protocol !== arp && !isUnsolicited && ((packet[44] ?? 0) & overrides) === 0,
     kind: isUnsolicited ? 'announcement' : 'answer',
     address: hex(address),
     hardware: hex(hardware).replaceAll(/..(?=.)/gu, '$&:'),

@@ -4,6 +4,7 @@ import type { PacketSockets } from '@systole/linux/native/packet-socket';
 import type { AddressEffect, AddressInput } from '@systole/node';
 import type { PlacedAddress } from './announcement-file.ts';
 import { ClaimListener } from './claim-listener.ts';
+import { gatewaysFor, readRouting } from './gateways.ts';
 import { Links } from './links.ts';
 
 /** How often the sockets are read while the node waits for a claim. Well below its interval between probes. */
@@ -96,9 +97,11 @@ export class AddressProber {
   #listen(resource: string, links: Links): void {
     const { placed: [first] = [], hasLink = false } = this.#addresses.get(resource) ?? {};
     if (first === undefined || !hasLink || this.#subscriptions.has(resource)) return;
-    const end = this.#claims.subscribe(links, first, (hardware, kind) =>
-      this.#parts.give({ type: 'addressClaimed', resource, hardware, kind }),
-    );
+    const end = this.#claims.subscribe(links, first, ({ hardware, kind, isByProxy }) => {
+      // A proxy also answers for an address that nobody has.
+      if (isByProxy || (kind === 'answer' && gatewaysFor(first, readRouting()).has(hardware))) return;
+      this.#parts.give({ type: 'addressClaimed', resource, hardware, kind });
+    });
     this.#subscriptions.set(resource, end);
   }
 

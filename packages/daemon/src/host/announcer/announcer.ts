@@ -229,7 +229,7 @@ export class Announcer {
     const subscriptions: (() => void)[] = [];
     try {
       for (const placed of addresses)
-        subscriptions.push(this.#claims.subscribe(links, placed, (hardware) => holders.set(placed, hardware)));
+        subscriptions.push(this.#claims.subscribe(links, placed, ({ hardware }) => holders.set(placed, hardware)));
       for (const waitMs of probeWaitsMs) {
         for (const placed of addresses) if (!holders.has(placed)) links.send('probe', placed);
         await sleep(waitMs);

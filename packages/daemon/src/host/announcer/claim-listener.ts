@@ -1,14 +1,13 @@
 /** Listens for other hosts that claim one of this host's floating addresses, with one socket per interface and protocol. */
 import type { PacketSockets } from '@systole/linux/native/packet-socket';
-import type { AddressClaim } from '@systole/node';
-import { answerFilter, claimIn, hex, protocolOf } from './address-packets.ts';
+import { answerFilter, claimIn, hex, protocolOf, type ReceivedClaim } from './address-packets.ts';
 import type { PlacedAddress } from './announcement-file.ts';
 import { bytesOf, Links } from './links.ts';
 
 /** The sockets are read at this interval, and also on demand. */
 const readIntervalMs = 1000;
 
-type Heard = (hardware: string, kind: AddressClaim['kind']) => void;
+type Heard = (claim: ReceivedClaim) => void;
 
 interface Socket {
   readonly protocol: number;
@@ -61,7 +60,7 @@ export class ClaimListener {
         const claim = claimIn(packet, protocol);
         const interested = subscribers.get(claim?.address ?? '');
         if (claim === undefined || interested === undefined || isOwn(links, claim.hardware)) continue;
-        for (const heard of interested) heard(claim.hardware, claim.kind);
+        for (const heard of interested) heard(claim);
       }
     }
   }

@@ -14,6 +14,7 @@ import {
   protocolOf,
   question,
 } from '../../../src/host/announcer/address-packets.ts';
+import { gatewaysFor } from '../../../src/host/announcer/gateways.ts';
 import { type Announcement, pauses, readAnnouncement } from '../../../src/host/announcer/announcement-file.ts';
 
 function claimant(packet: Uint8Array, address: Uint8Array): string | undefined {
@@ -107,6 +108,25 @@ describe('a duplicate address', () => {
     const kindOf = (packet: Uint8Array) => claimIn(packet, protocolOf(inBytes(address)))?.kind;
     for (const packet of announcements(claim(address)))
       expect([kindOf(packet), kindOf(packet.with(offset, inAnswer))]).toEqual(['announcement', 'answer']);
+  });
+
+  test('is answered by an IPv6 proxy without the override flag', () => {
+    const [packet = new Uint8Array()] = announcements(claim('fd77::100'));
+    const isByProxy = (flags: number) => claimIn(packet.with(44, flags), protocolOf(inBytes('fd77::100')))?.isByProxy;
+    expect([0x20, 0x60, 0x40, 0xc0].map(isByProxy)).toEqual([false, false, true, true]);
+  });
+
+  test.for([
+    ['10.0.0.100', 'eth0', ['02:00:00:00:00:fe']],
+    ['10.0.0.100', 'eth1', []],
+    ['10.0.0.10', 'eth0', []],
+  ] as const)('may be answered by a gateway with proxy ARP: %s on %s', ([address, name, expected]) => {
+    const routing = {
+      routes: 'Iface\tDestination\tGateway\neth0\t00000000\t0A00000A\t0003\neth0\t0000000A\t00000000\t0001\n',
+      neighbours:
+        'IP address\n10.0.0.10  0x1  0x2  02:00:00:00:00:fe  *  eth0\n10.0.0.2  0x1  0x2  02:00:00:00:00:02  *  eth0\n',
+    };
+    expect([...gatewaysFor({ address, interface: name }, routing)]).toEqual(expected);
   });
 
   test.for(['10.0.0.100', 'fd77::100'])('is detected from packets about %s only', (address) => {
