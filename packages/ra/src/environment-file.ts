@@ -32,8 +32,16 @@ const restOfLine = /([^\n]*)\n?/y;
 const singleQuoted = /('[^']*')[ \t]*(?:\n|$)/y;
 const doubleQuoted = /("(?:[^"\\]|\\.)*")[ \t]*(?:\n|$)/sy;
 const unquoted = /((?:[ \t]*(?:[^\\ \t\n]|\\.|\\$))*)[ \t]*\n?/sy;
+/** The same, but a backslash does not join a line that is blank, a comment or an assignment. */
+const unquotedForCommand =
+  /((?:[ \t]*(?:\\\\|\\\n(?![ \t]*(?:[#;\n]|$|(?:export[ \t]+)?[A-Za-z_]\w*=))|[^ \t\n]))*)[ \t]*\n?/y;
 
-export function parseEnvironment(file: string): ParsedEnvironment {
+export const parseEnvironment = (file: string): ParsedEnvironment => parse(file, unquoted);
+
+/** For the `command` agent, whose existing files may have a password that ends with a backslash. */
+export const parseCommandEnvironment = (file: string): ParsedEnvironment => parse(file, unquotedForCommand);
+
+function parse(file: string, unquotedValue: RegExp): ParsedEnvironment {
   const text = file.replaceAll(/\r\n?/g, '\n');
   let position = 0;
   let nextLine = 1;
@@ -53,7 +61,7 @@ export function parseEnvironment(file: string): ParsedEnvironment {
     if (take(emptyLine) !== undefined) continue;
     const name = take(nameAndEquals)?.trimEnd();
     if (name === undefined) take(restOfLine);
-    const value = name === undefined ? undefined : readValue(text.charAt(position), take);
+    const value = name === undefined ? undefined : readValue(text.charAt(position), take, unquotedValue);
     if (name !== undefined && value !== undefined && /^[A-Za-z_]\w*$/.test(name) && !value.source.includes('\0'))
       assignments.push({ line, name, ...value });
     else ignored.push({ line, text: text.slice(start, position).trim() });
@@ -61,10 +69,10 @@ export function parseEnvironment(file: string): ParsedEnvironment {
   return { assignments, ignored };
 }
 
-function readValue(first: string, take: (pattern: RegExp) => string | undefined): Value {
+function readValue(first: string, take: (pattern: RegExp) => string | undefined, unquotedValue: RegExp): Value {
   const unescape = (escape: string): string => (escape === '\\\n' ? '' : escape.slice(1));
   if (first !== '"' && first !== "'") {
-    const source = take(unquoted) ?? '';
+    const source = take(unquotedValue) ?? '';
     return { source, quoting: 'none', value: source.replaceAll(/\\(?:[\t\n -$&-*;<>?[-^`{-~]|$)/g, unescape) };
   }
   const source = take(first === '"' ? doubleQuoted : singleQuoted);
@@ -77,7 +85,7 @@ function readValue(first: string, take: (pattern: RegExp) => string | undefined)
   return { source, quoting: 'double', value: inner.replaceAll(/\\["\\$`\n]/g, unescape) };
 }
 
-/** The value that a command receives. Backslashes within one line are literal, because existing passwords may contain them. */
+/** The value with the backslashes of a single line kept, because existing passwords may contain them. */
 export function literalValue({ quoting, source, value }: Assignment): string {
   if (source.includes('\n') || quoting === 'unbalanced') return value;
   return quoting === 'none' ? source : source.slice(1, -1);
@@ -90,9 +98,7 @@ export function checkedEnvironment(text: string): {
 } {
   const { assignments, ignored } = parseEnvironment(text);
   const isMisquoted = ({ quoting, source }: Assignment): boolean => quoting === 'unbalanced' || /^[“‘]/.test(source);
-  // Backslashes in an unquoted value on one line are literal here, because existing credentials may contain them.
-  const valueOf = ({ quoting, source, value }: Assignment): string =>
-    quoting === 'none' && !source.includes('\n') ? source.trim() : value;
+  const valueOf = (one: Assignment): string => (one.quoting === 'none' ? literalValue(one).trim() : one.value);
   return {
     variables: Object.fromEntries(
       assignments.filter((one) => !isMisquoted(one)).map((one) => [one.name, valueOf(one)]),
@@ -111,7 +117,10 @@ export function possibleValues(text: string): readonly { readonly name: string; 
     const [, name = '', rest = line] = /^([\w.-]+)[ \t]*[=:](.*)$/s.exec(line) ?? [];
     return parseEnvironment(`_=${rest}`).assignments.map((one) => ({ ...one, name }));
   });
-  return [...assignments, ...others].flatMap(({ name, value, source, quoting }) => {
+  const forCommand = parseCommandEnvironment(text).assignments.filter(({ line, source }) =>
+    assignments.every((one) => one.line !== line || one.source !== source),
+  );
+  return [...assignments, ...forCommand, ...others].flatMap(({ name, value, source, quoting }) => {
     const unwrapped = (written: string): string => written.replace(/^(["'])(.*)\1$/s, '$2');
     const readings = [
       value,

@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { checkedEnvironment, formatEnvironment, parseEnvironment, possibleValues } from '../src/environment-file.ts';
+import {
+  checkedEnvironment,
+  formatEnvironment,
+  literalValue,
+  parseCommandEnvironment,
+  parseEnvironment,
+  possibleValues,
+} from '../src/environment-file.ts';
 
 const valuesOf = (text: string) => parseEnvironment(text).assignments.map(({ name, value }) => `${name}=${value}`);
 
@@ -28,6 +35,20 @@ test.for([
   ['# not continued \\\nA=1', '1'],
 ])('%j keeps the meaning that it has in existing files', ([text, value]) => {
   expect(valuesOf(`${text}\nZ="z"`)).toEqual([`A=${value}`, 'Z=z']);
+});
+
+test.for([
+  ['A=pass\\\nB=2', ['pass\\', '2']],
+  ['A=pass\\ \nexport B=2', ['pass\\', '2']],
+  ['A=pass\\\n# comment\nB=C:\\\n\n', ['pass\\', 'C:\\']],
+  ['A=pass\\\n', ['pass\\']],
+  ['A=-Xmx1g \\\n  -Dmode=fast\nB=2', ['-Xmx1g   -Dmode=fast', '2']],
+] as const)('for a command, a backslash joins only a line that means nothing by itself: %j', ([text, values]) => {
+  expect(parseCommandEnvironment(text).assignments.map(literalValue)).toEqual(values);
+});
+
+test('masking covers the assignment after a trailing backslash', () => {
+  expect(possibleValues('DIR=C:\\\nPASSWORD=secret')).toContainEqual({ name: 'PASSWORD', value: 'secret' });
 });
 
 test('an invalid name is ignored with all lines of its value', () => {

@@ -1,13 +1,13 @@
 /** Converts the environment file on standard input to shell commands. Warnings never quote a line, which may hold a secret. */
 import { readFileSync } from 'node:fs';
 import process from 'node:process';
-import { literalValue, parseEnvironment } from '../../src/environment-file.ts';
+import { literalValue, parseCommandEnvironment } from '../../src/environment-file.ts';
 
 const warn = (line: number, text: string): void =>
   void process.stderr.write(`warning: line ${line} of the environment file ${text}\n`);
 
 // Latin-1 preserves every byte, whatever the file's encoding is.
-const { assignments, ignored } = parseEnvironment(readFileSync(0, 'latin1').replace(/^\u00EF\u00BB\u00BF/, ''));
+const { assignments, ignored } = parseCommandEnvironment(readFileSync(0, 'latin1').replace(/^\u00EF\u00BB\u00BF/, ''));
 for (const { line } of ignored)
   warn(line, 'is ignored: expected NAME=VALUE, with only letters, digits and _ in the name');
 const commands = assignments.map((assignment) => {
