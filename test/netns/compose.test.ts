@@ -89,7 +89,7 @@ test(
       release_link: '0 0 0 0 0 [0] [1] 0 0 [0]',
       subdirectory: '7 0 0 0 0 [0] [1]',
       removed_containers: '0 0 0 1 0 0 1 0',
-      health_and_profile: '0 0 1 0',
+      health_and_profile: '0 0 190 0',
       slow_database: '0 0 [1] 0 0 0 [1] 0 /srv/slow/data /var/lib/docker/volumes/slow_store/_data',
     });
   },

@@ -37,7 +37,12 @@ test.for([
   ['a replaced container', ['replicas web 1'], ['z running 0 web'], 'ok'],
   ['an inactive profile', ['ignored b'], [web, 'b exited 137 debug'], 'ok'],
   ['a stopped container of another release', [], [web, 'b exited 137 web - /r2'], 'ok'],
-  ['a check that has stopped passing', ['healthy a'], [`${web} unhealthy`], 'failed service web has become unhealthy'],
+  [
+    'a check that has stopped passing',
+    ['healthy a'],
+    [`${web} unhealthy`],
+    'degraded service web has become unhealthy',
+  ],
   ['a check that has never passed', [], [`${web} unhealthy`], 'degraded'],
   ['a crash during the start', starting, [web, 'b exited 1 job'], 'starting'],
   ['a crash during the start, without a restart policy', starting, [web, 'b exited 1 other'], 'failed'],
@@ -45,6 +50,13 @@ test.for([
   ['a crash after the start', ['retry job', 'starting 99 95'], [web, 'b exited 1 job'], 'failed'],
 ] as const)('the verdict on %s', ([, record, containers, verdict]) => {
   expect(judge([own, ...record], ...containers).verdict).toMatch(new RegExp(`^${verdict}`));
+});
+
+test('an unhealthy container fails its project only on request, and only if its check has passed before', () => {
+  const row = 'a running 0 no web unhealthy - shop /r1\n';
+  const verdict = (record: string) => awk('judge.awk', row, ['on_unhealthy=fail'], record)[0];
+  expect(verdict(`${own}\nhealthy a`)).toBe('failed service web has become unhealthy');
+  expect(verdict(own)).toMatch(/^degraded/);
 });
 
 test('the first judgement records what runs, and a later one forgets a job that has finished', () => {

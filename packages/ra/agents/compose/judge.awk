@@ -1,6 +1,7 @@
 # Judges a Compose project by its containers, in the format of `describe` in containers.sh.
 #
-# `lasting` lists the services that must never exit, and `now` is the uptime in seconds. RECORD in the environment has these lines:
+# `lasting` lists the services that must never exit, `now` is the uptime in seconds, and `on_unhealthy` is the agent's parameter.
+# RECORD in the environment has these lines:
 #   root DIRECTORY           The project's directory at the start, without symbolic links
 #   project NAME DIRECTORY   The labels of the containers that the cluster runs
 #   replicas SERVICE COUNT   How many of the service's containers have not finished
@@ -53,7 +54,11 @@ END {
 		if (state == "running") {
 			running[service]++
 			if (health == "healthy") add("healthy " id)
-			if (health == "unhealthy" && ("healthy " id) in written) fail(id, "service " service " has become unhealthy")
+			if (health == "unhealthy" && ("healthy " id) in written) {
+				what = "service " service " has become unhealthy"
+				if (on_unhealthy == "fail") fail(id, what)
+				else { warning = what; warned_id = id }
+			}
 			# A check that has never passed may itself be broken, and a restart would not fix it.
 			else if (health == "unhealthy") { warning = "service " service " has not passed its container's health check yet"; warned_id = id }
 		} else if (has_finished && !(service in is_lasting)) {
