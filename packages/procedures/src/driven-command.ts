@@ -9,6 +9,8 @@ import { type Claim, isOnline, refused, retrying, type Run, turnIsTaken } from '
 /** Until a daemon has entered the first step. */
 const startTimeoutS = 60;
 const pollMs = 200;
+/** The original command and `cluster cancel` may both be watching a rollback, and each must see its result. */
+const rollbackResultMs = 2000;
 
 const inBackground =
   'The cluster continues the procedure. To follow it, run "systole status"; to roll it back, "systole cluster cancel".';
@@ -111,6 +113,7 @@ function* watch(run: Run, runId: string): Steps<Progress> {
       throw refused('another command has ended this procedure; for the result, run: systole status');
     const { step, failure, deadline = Infinity, data } = procedure;
     if (progress.hasEnded === true) {
+      if (progress.rollback !== undefined) yield* call('sleep', rollbackResultMs);
       yield* release(run, runId, step);
       return progress;
     }
