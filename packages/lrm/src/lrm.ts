@@ -25,12 +25,20 @@ import {
   type Subsystem,
   unreachable,
 } from '@systole/kernel';
-import { executionStatus, exitCode, isSameAgent, locateAgent, unitName, unitOfScript } from '@systole/ra';
+import {
+  type AgentDescription,
+  executionStatus,
+  exitCode,
+  isSameAgent,
+  locateAgent,
+  unitName,
+  unitOfScript,
+} from '@systole/ra';
 import { LrmContext } from './lrm-context.ts';
 import type { Execute, Forget, LrmEffect, LrmInput, LrmOptions, Restore, StraySuspected } from './contract.ts';
 import { Descriptions, readsDescription } from './descriptions.ts';
 import { markedAsFailed, cancelled, type RunOutcome, withoutRun } from './run-outcome.ts';
-import { hasSucceeded, lastFailureId } from './record.ts';
+import { hasSucceeded, lastFailureId, withRestartDigest } from './record.ts';
 import { announcePending, healthAfter, refuse, report, seenRecord } from './reporting.ts';
 import { changesState, isOwnProbe, isProbe, isSameRun, markedFailed, ownProbe, withoutDelay } from './request.ts';
 import {
@@ -440,7 +448,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
     const isChange = mayHaveChanged(state, current);
     const description = this.#descriptions.of(current.run.agent);
     if (current.makesRoom === true) this.#madeRoom(state, current, outcome);
-    else if (current.isAdoption) this.#adopted(state, current, outcome);
+    else if (current.isAdoption) this.#adopted(state, current, outcome, description);
     else if (current.request.intervalMs > 0) this.#recurringEnded(state, current, outcome);
     else report(this.#context, { state, current: asSeen(current, outcome), outcome, description });
     if (isChange && (isRunning(outcome.result) || current.check === 'unhealthy')) this.#watch(state);
@@ -699,7 +707,7 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
    * Keeps the history if the recovery probe confirms it. Otherwise replaces it with the probe's result, preserving the
    * last failure.
    */
-  #adopted(state: ResourceState, current: Current, outcome: RunOutcome): void {
+  #adopted(state: ResourceState, current: Current, outcome: RunOutcome, description?: AgentDescription): void {
     const saved = this.#recovery?.probed(state.name);
     if (saved === undefined || !matchesExpectedState(expectedStateOf(saved), outcome.result)) {
       const seen = seenRecord(this.#context, state, current, outcome);
@@ -711,6 +719,8 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       }
       for (const record of failure === undefined ? [seen] : [failure, seen]) state.records.set(record.id, record);
     }
+    for (const [id, record] of state.records)
+      state.records.set(id, withRestartDigest(record, current.run, description));
     noteResult(state, current, outcome.result);
     this.#context.save(state);
     this.#continueRecovery();

@@ -236,3 +236,17 @@ function digests(request: Execute, description: AgentDescription | undefined): D
       : { secureDigest: digestWithout(parameters, new Set(described)), secureParameters: withBlanks(described) }),
   };
 }
+
+/**
+ * Without a restart digest, any changed parameter restarts the resource. A record from before an upgrade has none if the agent
+ * could not reload then. `probe` has the parameters that the resource was started with.
+ */
+export function withRestartDigest(
+  record: OperationRecord,
+  probe: Execute,
+  description: AgentDescription | undefined,
+): OperationRecord {
+  const { digest, restartDigest, forceRestart } = digests(probe, description);
+  const isMissing = record.restartDigest === undefined && record.intervalMs === 0 && record.digest === digest;
+  return isMissing ? { ...record, ...defined({ restartDigest, forceRestart }) } : record;
+}

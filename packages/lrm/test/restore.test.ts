@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { endedOf, execute, VirtualHost } from './virtual-host.ts';
+import { operationDigest } from '@systole/cib';
+import { dummyDescription, endedOf, execute, VirtualHost } from './virtual-host.ts';
 
 /**
  * The saved state of a daemon that was killed while running and monitoring `web`, optionally with an operation in
@@ -46,6 +47,18 @@ describe('a restarted daemon', () => {
     expect(host.lrm.history()).toEqual(before.lrm.history());
     expect(host.timers.get('lrm/interval/web/monitor_10000')).toBe(10_000);
     expect(host.agents).toEqual([]);
+  });
+
+  test.for([0, 8])('can reload a resource whose agent could not when it was started (probe result %i)', (code) => {
+    const before = new VirtualHost();
+    before.description = dummyDescription.replace('reload-agent', 'monitor');
+    before.give(execute('start', { parameters: { slow: '1', fast: '2' } }));
+    expect(endedOf(before.finish('web', 0))[0]?.record).not.toHaveProperty('restartDigest');
+    const host = restarted(before);
+    host.finish('web', code);
+    expect(host.lrm.history()[0]?.operations).toMatchObject([
+      { restartDigest: operationDigest({ slow: '1' }), forceRestart: ' slow pin ' },
+    ]);
   });
 
   test('replaces the history of a stopped resource with the probe result', () => {
