@@ -43,6 +43,8 @@ export class LocalPair implements AsyncDisposable {
         printf '%s\\n' "listen_addresses = ''" "fsync = off" "shared_buffers = 8MB" >>$DATA/postgresql.conf`,
       );
     }
+    // Autovacuum does this to a server that has been running for a while.
+    await pair.sh('n2', 'echo ANALYZE | owner postgres --single -D $DATA postgres');
     // The agent only tests whether the daemon's socket exists.
     await pair.sh('n1', `${process.execPath} -e 'net.createServer().listen("${work}/daemon", process.exit)'`);
     pair.setStatus('n1', 'FORCED');

@@ -3,6 +3,8 @@
 
 # PostgreSQL numbers the objects that users create from here on.
 first_user_oid=16384
+# The catalog pg_largeobject.
+large_objects_oid=2613
 # The end of a timeline that is still open.
 endless=9223372036854775807
 
@@ -83,10 +85,12 @@ find_commit() {
 	[ -z "$commit" ] || commit_end=$(($(position "${commit% *}") + ${commit#* }))
 }
 
-# Whether nothing has been created since initdb. Only a graceful shutdown records that exactly.
+# Whether this is another database cluster, without a user's databases, tablespaces, tables or large objects. Only after a graceful
+# shutdown do the files show that. The next OID does not, because autovacuum advances it.
 is_unused() {
 	case $(control_value 'Database cluster state') in 'shut down'*) ;; *) return 1 ;; esac
-	[ "$(control_value "Latest checkpoint's NextOID")" -le "$first_user_oid" ] && [ "$system_id" != "$primary_id" ]
+	[ "$system_id" != "$primary_id" ] && entries=$(find "$data/base/" "$data/pg_tblspc/" ! -name $large_objects_oid -o -size +0) &&
+		echo "$entries" | awk -F / "\$NF + 0 >= $first_user_oid || \$NF == $large_objects_oid { exit 1 }"
 }
 
 # Whether the primary has lost the directory of a tablespace that is intact here.
