@@ -91,6 +91,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'quorum.lost': 'This partition has no quorum.',
   'quorum.setting': 'A quorum setting is risky.',
   'quorum.witness': 'A witness is unreachable or has failed its check, so the loss of a node may stop the cluster.',
+  'redis.keptData':
+    'A Redis server has kept a data set that replication would have replaced. It stays until you delete it.',
   'replica.broken': 'A replica does not receive the changes of its primary, and cannot be promoted.',
   'replica.catchingUp': 'A replica is behind its primary. It is only a note while another replica is in sync.',
   'replica.invalid': "An agent's replication report is malformed, so the replica counts as out of sync.",

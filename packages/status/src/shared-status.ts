@@ -8,6 +8,7 @@
  */
 import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
+import { redisFindings } from '@systole/diagnostics/findings/kept-data';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { type ServiceDefinition, serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
@@ -183,7 +184,7 @@ export class SharedStatus {
       networkProblems: networkProblemsOf(this.#sources),
       settingsProblems: settingsProblems(node.memberSettings),
       ...promotionFacts(node.cib),
-      postgresql: postgresqlFindings(node.cib),
+      databases: [...postgresqlFindings(node.cib), ...redisFindings(node.cib)],
       ...memberFacts(messaging, (id) => node.nodeName(id)),
       ...(isOverCorosync && messaging.links.every(({ up }) => !up) ? { isWithoutCorosync: true } : {}),
     };

@@ -49,8 +49,8 @@ export interface FindingFacts {
   readonly leftovers: readonly Leftover[];
   /** The errors that admission control finds in the current configuration. */
   readonly violations?: readonly Finding[];
-  /** What the servers of PostgreSQL pairs have published in node attributes. */
-  readonly postgresql?: readonly StatusFinding[];
+  /** What the servers of PostgreSQL and Redis have published in node attributes. */
+  readonly databases?: readonly StatusFinding[];
   /** Present if the CIB is close to its size limit, or above it. */
   readonly cibSize?: Finding;
   /** Links that are down to peers that are still reachable. `isOneWay`: the peer's packets still arrive on it. */

@@ -64,7 +64,7 @@ export function collectFindings(
     ...resourceFindings(report, facts),
     ...interruptionFindings(report, now, facts),
     ...replicaFindings(report),
-    ...(facts.postgresql ?? []),
+    ...(facts.databases ?? []),
     ...procedureFindings(report, now),
     ...moveNotes(report, facts),
     ...startingNotes(report),

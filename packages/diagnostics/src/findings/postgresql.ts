@@ -4,6 +4,7 @@ import { allPrimitives, type Cib, unconditionalValues } from '@systole/cib';
 import { printable, sh } from '@systole/kernel';
 import { postgresqlPairs } from '../lint/postgresql.ts';
 import { listed } from '../text/listed.ts';
+import { keptDataFindings } from './kept-data.ts';
 
 /** Set on a node whose replication password has been in the CIB. */
 export const exposedPasswordAttribute = (resource: string): string => `#password-exposed-${resource}`;
@@ -153,17 +154,10 @@ function failingArchive(server: Server): readonly StatusFinding[] {
 }
 
 function keptData(server: Server): readonly StatusFinding[] {
-  const [bytes, ...paths] = factOf(server, 'kept')?.split(':') ?? [];
-  if (paths.length === 0) return [];
-  const { resource, node } = server;
   // WAL that is still waiting for the archive is in the same directory.
   const when = factOf(server, 'archive-failing') === undefined ? '' : ' and WAL archiving works again';
-  return [
-    finding('postgresql.keptData', 'note', server, {
-      text: `${resource} on ${node} has kept ${Math.ceil(Number(bytes) / 2 ** 20)} MiB of data that the primary may not have, in ${paths.join(' and ')}`,
-      advice: `each subdirectory has a README; if you do not need the data${when}, run on ${node}: rm -r ${paths.map((path) => sh`${path}`).join(' ')}`,
-    }),
-  ];
+  const advice = `each subdirectory has a README; if you do not need the data${when}`;
+  return keptDataFindings('postgresql.keptData', server, factOf(server, 'kept'), advice);
 }
 
 function staleSlots(server: Server): readonly StatusFinding[] {

@@ -1,5 +1,6 @@
 import { type Cib, emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
+import { redisFindings } from '../../src/findings/kept-data.ts';
 import { isExposedPassword, logicalSlotWarnings, postgresqlFindings } from '../../src/findings/postgresql.ts';
 import { configured } from '../support.ts';
 
@@ -60,4 +61,12 @@ test('a password is exposed if release 0.6.0 generated it, or passed it in an at
   expect(isExposedPassword('chosen', [passed])).toBe(true);
   expect(isExposedPassword('other', [passed])).toBe(false);
   expect(isExposedPassword('chosen', [{ name: 'password', value: 'chosen' }])).toBe(false);
+});
+
+test('data that Redis has kept is reported in the same way', () => {
+  const cib = pair({}, { 'db-kept': '4096:/redis/systole-kept-1Z' });
+  expect(redisFindings(cib)).toEqual([]);
+  expect(redisFindings({ ...cib, configuration: configured('primitive db ocf:systole:redis') })).toMatchObject([
+    { level: 'note', advice: 'if you do not need the data, run on n2: rm -r /redis/systole-kept-1Z' },
+  ]);
 });

@@ -47,3 +47,13 @@ keep_own_data() {
 	esac
 	: >"$runtime/kept"
 }
+
+# Publishes the kept data sets as the node attribute NAME-kept, in the form BYTES:PATH[:PATH...], until an operator deletes them.
+report_kept() {
+	set -- "$data"/systole-kept-*Z
+	if [ -d "$1" ]; then
+		attrd_updater -n "$name-kept" -U "$(du -skc "$@" | awk 'END { printf "%.0f", $1 * 1024 }')$(printf ':%s' "$@")" && : >"$state_dir/redis-kept-$name"
+	elif [ -e "$state_dir/redis-kept-$name" ]; then
+		attrd_updater -n "$name-kept" -D && rm "$state_dir/redis-kept-$name"
+	fi
+}
