@@ -95,6 +95,25 @@ test.for([
   expect(readFileSync(join(work, 'report'), 'utf8')).toMatch(new RegExp(`^${state}`, 'u'));
 });
 
+const primary = '<resource id="db" role="Promoted" failed="false">';
+
+test.for([
+  ['has outlived the connection', primary, primary, 0, true],
+  ['does not acknowledge a change', primary, primary, 1, false],
+  ['was lost meanwhile', primary, `<node name="n1" unclean="true"/> ${primary}`, 0, false],
+  ['was demoted meanwhile', primary, primary.replace('Promoted', 'Unpromoted'), 0, false],
+  ['has failed', primary.replace('false', 'true'), primary, 0, false],
+  ['is that of another resource', primary.replace('db', 'db2'), primary, 0, false],
+] as const)('a disconnected DRBD copy whose primary %s', slow, async ([, before, after, code, isOutdated]) => {
+  const { code: result } = await check('OCF_RESOURCE_INSTANCE=db:0 check-drbd', {
+    drbdadm: `case $1 in dstate) echo UpToDate/DUnknown;; cstate) echo WFConnection;; *) touch ${work}/$1;; esac`,
+    crm_mon: `if [ -e ${work}/changed ]; then echo '${after}'; else echo '${before}'; fi`,
+    crm_attribute: `touch ${work}/changed; exit ${code}`,
+    attrd_updater: ':',
+  });
+  expect([result, existsSync(join(work, 'outdate'))]).toEqual([0, isOutdated]);
+});
+
 const settings = (row: string): string => `echo 'settings|${row}'`;
 const rejection = 'echo FATAL: pg_hba.conf rejects connection; exit 2';
 const refusal = 'echo Connection refused; exit 2';
