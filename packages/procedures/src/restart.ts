@@ -1,7 +1,7 @@
 /** `cluster restart`: restarts the local daemon in turn, so that a restart on all nodes at once is a rolling restart. */
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption } from '@systole/cib';
-import { refusalOfBrokenPromotion } from '@systole/diagnostics/questions/broken-promotions';
+import { checkPromotions } from '@systole/diagnostics/questions/broken-promotions';
 import { SystoleError } from '@systole/kernel';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { call, type Observation, type Steps } from './host.ts';
@@ -66,12 +66,9 @@ function* prepare(run: Run, node: string): Steps {
   let found = yield* check(run, node);
   if (run.procedure !== undefined && canMove(found, node)) {
     const { cib, present } = factsOf(found.seen);
-    const refusal = refusalOfBrokenPromotion(
-      cib,
-      withAttributeUpdate(cib, { node, values: { standby: 'on' } }),
-      present,
-    );
-    if (refusal !== undefined && !run.options.isForced) throw refused(`${refusal}, or accept the risk with --force`);
+    const drained = withAttributeUpdate(cib, { node, values: { standby: 'on' } });
+    const warning = checkPromotions(cib, drained, present, run.options.isForced);
+    if (warning !== undefined) yield* call('remark', warning);
     const stranded = firstOf(found.obstacles, 'soleCopy', 'placement');
     if (stranded !== undefined) yield* call('remark', `warning: ${stranded}`);
     const watched = { ...watching(found.seen, found.stranded), ...run.procedure.data };

@@ -165,11 +165,24 @@ test.for([
   [['node standby n1'], 'in-sync', false],
   [['node standby n2'], 'broken', false],
   [['resource stop dbs'], 'broken', false],
+  [['resource demote dbs'], 'broken', false],
+  [['node standby n1 n2 n3'], 'broken', false],
 ] as const)('%j, with n2 broken and n3 %s, is refused: %s', ([lines, n3, isRefused]) => {
-  const cib = replicated({ n2: 'broken: StandAlone', n3 }, true);
-  expect(refusalOfBrokenPromotion(cib, edited(cib, lines), present)).toBe(
-    isRefused
-      ? 'db would be promoted on n2 and could fail or lose data, because the replica on n2 is broken (StandAlone). Repair the replication first'
-      : undefined,
+  for (const isScored of [true, false]) {
+    const cib = replicated({ n2: 'broken: StandAlone', n3 }, isScored);
+    expect(refusalOfBrokenPromotion(cib, edited(cib, lines), present)).toEqual(
+      isRefused ? expect.stringMatching(/promoted on n2.*n2 is broken \(StandAlone\)\. Repair/) : undefined,
+    );
+  }
+});
+
+test('the fix for a standby that is not set up yet is its setup', async () => {
+  const bans = ['location dbs-not-set-up-on-n2 dbs -inf: n2', 'location dbs-not-on-n3 dbs -inf: n3'];
+  const cib = edited(
+    replicated({}),
+    bans.map((ban) => `configure ${ban}`),
   );
+  const resilience = JSON.stringify(await resilienceOf(settled(cib, present)));
+  expect(resilience).toContain('on n2, run: systole postgresql setup');
+  expect(resilience).not.toContain('configure edit');
 });

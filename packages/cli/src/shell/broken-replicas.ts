@@ -4,14 +4,16 @@ import { SystoleError } from '@systole/kernel';
 import { present } from '../host/time-zone.ts';
 import type { Context } from './context.ts';
 
-/** `--force` only turns the refusal into a warning. The agent may still refuse the promotion. */
 export async function refuseBrokenPromotion(context: Context, before: Cib, after: Cib): Promise<void> {
   if (!hasBrokenReplica(before.status)) return;
-  const { refusalOfBrokenPromotion } = await import('@systole/diagnostics/questions/broken-promotions');
-  const refusal = refusalOfBrokenPromotion(withQuorum(before, true), withQuorum(after, true), present());
-  if (refusal === undefined) return;
-  if (!context.options.isForced) throw new SystoleError('refused', `${refusal}, or accept the risk with --force`);
-  if (!context.remarks.includes(`warning: ${refusal}`)) context.remark(`warning: ${refusal}`);
+  const { checkPromotions } = await import('@systole/diagnostics/questions/broken-promotions');
+  const warning = checkPromotions(
+    withQuorum(before, true),
+    withQuorum(after, true),
+    present(),
+    context.options.isForced,
+  );
+  if (warning !== undefined && !context.remarks.includes(warning)) context.remark(warning);
 }
 
 /** The cluster would keep the primary where it is, so the move could never finish. */

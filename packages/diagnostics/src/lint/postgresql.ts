@@ -18,6 +18,9 @@ export const postgresqlPairs = ({ resources }: Configuration): readonly Postgres
     return { id, nodes: parameters.get('node_list')?.trim().split(/\s+/) ?? [], parameters };
   });
 
+/** The constraint that keeps the cluster away from a node's server until that node has been set up. */
+export const notSetUp = (clone: string, node: string): string => `${clone}-not-set-up-on-${node}`;
+
 export function manualRejoins({ resources }: Configuration): readonly Finding[] {
   const delayed = fenceDevicesIn(resources).filter(
     ({ parameters }) => values(parameters, 'pcmk_delay_base') !== undefined,

@@ -1,5 +1,7 @@
 /** Finds the planned moves that would hand a primary's role to a replica that is reported as broken. */
 import { type Cib, policyInput } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { observedRows, readClusterState } from '@systole/pe';
 import { serviceNameOf } from '@systole/pe/services';
 import { describeReplicas, type Replica, replicasIn } from '../findings/replicas.ts';
@@ -21,14 +23,21 @@ export const brokenReplicas = (rows: readonly ObservedRow[]): readonly Replica[]
   );
 
 export const brokenPromotionRefusal = (replica: Replica): string =>
-  `${replica.resource} would be promoted on ${replica.node} and could fail or lose data, because ${describeReplicas([replica])}. Repair the replication first`;
+  `${replica.resource} would have to be promoted on ${replica.node}, and could lose data or be left without a primary, because ${describeReplicas([replica])}. Repair the replication first`;
+
+/** A replica that its agent has ruled out is no better a destination: the service would then have no primary at all. */
+const asIfPromotable = (cib: Cib, replicas: readonly Replica[]): Cib =>
+  replicas.reduce(
+    (all, { resource, node }) => withAttributeUpdate(all, { node, values: { [`master-${resource}`]: '1' } }),
+    cib,
+  );
 
 /** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica is broken. */
 export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Present): string | undefined {
   const broken = brokenReplicas(rowsIn(before, present));
   if (broken.length === 0) return undefined;
   const promotedIn = (cib: Cib): readonly Replica[] => {
-    const rows = rowsIn(settled(cib, present), present);
+    const rows = rowsIn(settled(asIfPromotable(cib, broken), present), present);
     return broken.filter(({ resource, node }) =>
       rows.some((row) => isPrimaryOf(resource, row) && row.nodes.includes(node)),
     );
@@ -37,4 +46,12 @@ export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Prese
   const anyway = promoted.length === 0 ? [] : promotedIn(before);
   const replica = promoted.find((one) => !anyway.includes(one));
   return replica && brokenPromotionRefusal(replica);
+}
+
+/** @returns a warning if the step is forced. @throws SystoleError `refused` otherwise. The agent may still refuse the promotion. */
+export function checkPromotions(before: Cib, after: Cib, present: Present, isForced: boolean): string | undefined {
+  const refusal = refusalOfBrokenPromotion(before, after, present);
+  if (refusal !== undefined && !isForced)
+    throw new SystoleError('refused', `${refusal}, or accept the risk with --force`);
+  return refusal && `warning: ${refusal}`;
 }

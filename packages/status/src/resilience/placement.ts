@@ -8,6 +8,7 @@ import {
   withBans,
 } from '@systole/diagnostics/decision/prediction';
 import { describeReplicas, replicaAdvice, staleReplicas } from '@systole/diagnostics/findings/replicas';
+import { notSetUp } from '@systole/diagnostics/lint/postgresql';
 import { sh } from '@systole/kernel';
 import { listed, type LossFacts, namesListedMax } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';
@@ -183,6 +184,7 @@ function obstacleFix(
       // The constraint keeps the resource off nodes that cannot serve it, so removing it is never the fix.
       if (check !== undefined)
         return `make the check ${check} pass on ${node}; if it passes on only one node by design, run: ${sh`systole resource meta ${check} set role-check true`}`;
+      if (constraint.endsWith(notSetUp('', node))) return `add the standby: on ${node}, run: systole postgresql setup`;
       const left = temporaryConstraint(constraint);
       return left === undefined ? edit : `remove the ban: ${sh`systole resource clear ${left.resource}`}`;
     }

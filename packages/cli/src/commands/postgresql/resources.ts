@@ -1,5 +1,6 @@
 /** The changes that `postgresql setup` makes to the cluster's configuration. */
 import { emptyConfiguration } from '@systole/cib';
+import { notSetUp } from '@systole/diagnostics/lint/postgresql';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { readValue, withValue } from '@systole/language/model/values';
@@ -16,9 +17,6 @@ export type SetupOptions = OptionValues<typeof postgresqlSetupOptions>;
 
 const recipeText = (words: readonly string[]): string =>
   fill(postgresqlRecipe, readParameters(postgresqlRecipe, words));
-
-/** The constraint that keeps the cluster away from a node's server until that node has been set up. */
-export const notSetUp = (clone: string, node: string): string => `${clone}-not-set-up-on-${node}`;
 
 function chooseStandby(members: readonly string[], self: string, wanted: string | undefined): string {
   const others = members.filter((node) => node !== self);

@@ -1,5 +1,6 @@
 /** `systole postgresql rotate-password`: gives the replication user a new random password, on both nodes. */
 import { parseBoolean } from '@systole/cib';
+import { notSetUp } from '@systole/diagnostics/lint/postgresql';
 import { SystoleError } from '@systole/kernel';
 import { readValue } from '@systole/language/model/values';
 import type { PasswordRotation } from '@systole/procedures/driven/postgresql';
@@ -8,7 +9,6 @@ import { runDriven } from '../../shell/driven.ts';
 import { query } from './local-server.ts';
 import { isCurrent, memberOf, primaryOf } from './pair.ts';
 import { readPair } from './recovery.ts';
-import { notSetUp } from './resources.ts';
 
 export async function rotatePassword(context: Context, args: readonly string[]): Promise<void> {
   const { report, draft, pair } = await readPair(context, args);
