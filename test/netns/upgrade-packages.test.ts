@@ -1,4 +1,4 @@
-/** The package of release 0.5.0 is upgraded as the manual describes it, under a client: with a database, and with a real watchdog. */
+/** The package of release 0.6.0 is upgraded as the manual describes it, under a client: with a database, and with a real watchdog. */
 import { copyFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
@@ -6,6 +6,7 @@ import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { debianRoot } from '../lab/debian-roots.ts';
 import { labPackages, openInstalledKernelMachines } from '../lab/installed-kernel-machines.ts';
 import { addArbiter } from '../lab/server-setup.ts';
+import type { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { type Fault, faults } from '../service-faults/faults.ts';
 import type { Setup } from '../service-faults/setup.ts';
 import { postgresql, setUpPair } from '../service-faults/setups/postgresql.ts';
@@ -38,18 +39,38 @@ property fencing-watchdog-timeout=30s
 
 const eventually = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 240_000, interval: 1000 });
 
-describe('the package of 0.5.0', { ...skipIf(tooSlow, notHere, await withoutRelease()), timeout: 1_800_000 }, () => {
+const rollingUpgrade = (cluster: SystemdCluster): Promise<unknown> =>
+  cluster.onAll(blocksIn(guide, 'Upgrade Systole').join('\n'));
+
+/** Neither the upgrade nor the first use of a new parameter restarts a server. */
+async function upgradeInPlace(cluster: SystemdCluster): Promise<void> {
+  const servers = (): Promise<string[]> =>
+    Promise.all(members.map((node) => cluster.sh(node, 'head -n 3 /var/lib/postgresql/15/main/postmaster.pid')));
+  const before = await servers();
+  const [, ...restart] = blocksIn(guide, 'Upgrade without moving services');
+  for (const node of members)
+    await cluster.sh(node, ['apt-get -y install /root/systole.deb', ...restart].join('\n').replaceAll('n1', node));
+  expect(await servers()).toEqual(before);
+  for (const value of ['true', 'false'])
+    await cluster.sh('n1', `systole --wait resource param pgsql set strict_sync ${value}`);
+  expect(await servers()).toEqual(before);
+}
+
+describe('the package of 0.6.0', { ...skipIf(tooSlow, notHere, await withoutRelease()), timeout: 1_800_000 }, () => {
   let oldPackage: string;
   let newPackage: string;
   beforeAll(async () => {
-    oldPackage = (await buildReleased('856b967f')).debianPackage;
+    oldPackage = (await buildReleased()).debianPackage;
     newPackage = await buildDebianPackage();
   }, 600_000);
 
-  test(
-    'is upgraded under a PostgreSQL pair, which loses no row and then recovers without an operator',
+  test.for([
+    ['node by node', rollingUpgrade],
+    ['without a restart', upgradeInPlace],
+  ] as const)(
+    'is upgraded %s under a PostgreSQL pair, which loses no row and then recovers without an operator',
     skipIf(needs('ipmi_sim', 'fence_ipmilan', ...postgresql.needs).unmet),
-    async () => {
+    async ([name, upgrade]) => {
       const setup: Setup = {
         ...postgresql,
         install: async (cluster, cleanUp) => {
@@ -63,9 +84,9 @@ describe('the package of 0.5.0', { ...skipIf(tooSlow, notHere, await withoutRele
       };
       const steps: readonly Fault[] = [
         {
-          name: 'rolling upgrade',
+          name: `upgrade ${name}`,
           inject: async ({ cluster }) => {
-            await cluster.onAll(blocksIn(guide, 'Upgrade Systole').join('\n'));
+            await upgrade(cluster);
             const version = await cluster.sh(
               'n1',
               'systole cluster diff >/dev/null; dpkg-deb --field /root/systole.deb Version',
@@ -74,8 +95,8 @@ describe('the package of 0.5.0', { ...skipIf(tooSlow, notHere, await withoutRele
           },
         },
         {
-          name: 'automatic rejoin',
-          inject: ({ cluster, active }) => cluster.sh(active, 'systole --force postgresql setup'),
+          name: 'new replication password',
+          inject: ({ cluster, active }) => cluster.sh(active, 'systole postgresql rotate-password'),
         },
         ...faults.filter(({ name }) => /^power cut|^then the other/u.test(name)),
       ];
