@@ -34,6 +34,7 @@ describe('postgresql setup', { ...skipIf(tooSlow, notHere, unmet), timeout: 900_
     const startTime = (): Promise<string> => sql('SELECT pg_postmaster_start_time()');
     const footprint = async (): Promise<readonly string[]> => [
       await cluster.sh('n1', `cd ${settings}; grep -r . . | sort; systemctl is-enabled postgresql postgresql@15-main`),
+      await cluster.sh('n1', 'ls -A ~postgres'),
       await cluster.sh('n1', 'systemctl is-active postgresql@15-main; systole configure show | grep -v ^#'),
       await sql('SELECT rolname FROM pg_roles UNION SELECT slot_name FROM pg_replication_slots ORDER BY 1'),
       await sql('CREATE TABLE written (); DROP TABLE written'),
@@ -47,6 +48,9 @@ printf '%s\\n' 'ssl = on' "ssl_cert_file = '$PWD/certificate'" "ssl_key_file = '
 
     await cluster.sh('n1', `printf 'wal_level = minimal\\nmax_wal_senders = 0\\n' >${settings}/conf.d/tuning.conf`);
     expect(await output('n1', setup)).toMatch(/nothing was changed:\s+wal_level is minimal[^]*max_wal_senders is 0/);
+    const missingLibrary = `echo "shared_preload_libraries = 'missing'" >${settings}/conf.d/tuning.conf`;
+    await cluster.sh('n1', missingLibrary);
+    expect(await output('n1', setup)).toMatch(/would not start again: could not access file "missing"/);
     await cluster.sh('n1', `rm ${settings}/conf.d/tuning.conf`);
     expect(await startTime()).toBe(started);
 
@@ -56,6 +60,15 @@ printf '%s\\n' 'ssl = on' "ssl_cert_file = '$PWD/certificate'" "ssl_key_file = '
     expect(await footprint()).toEqual(before);
     await cluster.sh('n1', 'umount /var/lib/pgsql');
 
+    const cancelled = await cluster.sh(
+      'n1',
+      `${setup} 2>&1 &
+until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; systole cluster cancel; ! wait $!`,
+    );
+    expect(cancelled).toContain('All its changes were rolled back');
+    expect(cancelled).toMatch(/was cancelled\s+All changes were rolled back/);
+    expect(await footprint()).toEqual(before);
+
     await cluster.sh(
       'n1',
       `${setup} --strict &
@@ -64,12 +77,16 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     await eventually(async () => expect(await login('require')).toMatch(/^1$/m));
     expect(await login('disable')).toContain('no pg_hba.conf entry');
 
+    await eventually(async () =>
+      expect(await output('n1', 'systole status')).toContain('on n2, run: systole postgresql setup'),
+    );
     await cluster.sh('n2', 'runuser -u postgres -- createdb precious');
     expect(await output('n2', 'systole postgresql setup')).toContain('contains the database precious');
-    await cluster.sh('n2', 'runuser -u postgres -- dropdb precious');
+    await cluster.sh('n2', 'runuser -u postgres -- dropdb precious; test ! -e ~postgres/.pgpass');
     expect(await output('n2', 'systole postgresql setup')).toMatch(/synchronous standby[^]*Strict mode is on/);
     const onBoth = (script: string): Promise<string[]> =>
       Promise.all(cluster.nodes.map((one) => cluster.sh(one, script)));
+    expect(await cluster.sh('n2', 'ls /var/lib/postgresql/15')).toBe('main');
     expect(new Set(await onBoth(`cat ${settings}/pg_hba.conf`)).size).toBe(1);
     const passwords = (): Promise<string[]> => onBoth('head -n 1 ~postgres/.pgpass | cut -d : -f 5');
     const [password] = await passwords();
@@ -94,6 +111,28 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     await eventually(async () => expect(await output('n1', 'systole status')).not.toContain('rotate-password'));
     await sql('SELECT pg_terminate_backend(pid) FROM pg_stat_replication');
     await eventually(async () => expect(await sql('SELECT sync_state FROM pg_stat_replication')).toBe('sync'));
+
+    await cluster.sh('n2', missingLibrary);
+    for (const restart of [
+      'systole resource restart database',
+      '/usr/lib/systole/packages/ra/helpers/crm_resource --restart -r database',
+    ])
+      expect(await output('n1', restart)).toMatch(/nothing was stopped:\s+n2: could not access file "missing"/);
     expect(await startTime()).toBe(since);
+    await cluster.sh('n2', `rm ${settings}/conf.d/tuning.conf`);
+    await cluster.sh('n1', 'systole resource restart database');
+
+    // The primary is lost during a rotation, when only the server has the new password.
+    await cluster.sh(
+      'n1',
+      "echo '*:5432:*:replicator:next' | install -o postgres -m 600 /dev/stdin ~postgres/.pgpass-next-5432",
+    );
+    const isSynchronous = async (node: string): Promise<void> =>
+      expect(await output(node, 'runuser -u postgres -- psql -c "TABLE pg_stat_replication"')).toContain(' sync ');
+    await eventually(async () => expect(await output('n1', 'systole resilience')).toMatch(/^Survives/m));
+    await sql("ALTER ROLE replicator PASSWORD 'next'");
+    await cluster.sh('n1', 'systole resource move database n2');
+    await eventually(() => isSynchronous('n2'));
+    expect((await passwords())[0]).toBe('next');
   });
 });

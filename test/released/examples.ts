@@ -359,6 +359,7 @@ export const queries = {
   likeness: { what: 'likeness' },
   directors: { what: 'directors' },
   replicationLogin: { what: 'replicationLogin', request: { resource: 'pgsql', node: 'n1' } },
+  restartCheck: { what: 'restartCheck', resource: 'pgsql' },
   logs: { what: 'logs', resource: 'web', lines: 30 },
   standby: { what: 'standby' },
   events: { what: 'events', since: 1, topic: 'timeline' },

@@ -15,6 +15,8 @@ export interface StandAloneState {
   readonly hasListenFile: boolean;
   /** The agent has managed this server before. */
   readonly hasAgentState: boolean;
+  /** `.pgpass` has the replication password. */
+  readonly hasPassword: boolean;
 }
 
 export interface ServerSetup extends PairMember {
@@ -36,6 +38,7 @@ export interface StandbySetup extends ServerSetup {
 
 interface TaskInputs {
   readonly 'postgresql-read-login': Pick<PairMember, 'parameters'>;
+  readonly 'postgresql-check-restart': Pick<PairMember, 'parameters'>;
   readonly 'postgresql-prepare-primary': PrimarySetup;
   readonly 'postgresql-restore-primary': PrimarySetup;
   readonly 'postgresql-prepare-standby': StandbySetup;

@@ -10,8 +10,9 @@ host    all  all  ::1/128       scram-sha-256
 const tlsOnly = `${packaged}hostssl app app 10.0.0.0/24 scram-sha-256\n`;
 const user = 'replicator';
 const replication = `replication,postgres ${user} samenet`;
+const includesSelf = (address: string): boolean => ['10.0.0.1/32', '10.0.0.0/24', 'fd00::/64', 'n1'].includes(address);
 const setUp = (text: string, networks?: readonly string[]): string =>
-  withRules(text, missingRules(text, { user, networks }));
+  withRules(text, missingRules(text, { user, includesSelf, networks }));
 
 describe('pg_hba.conf', () => {
   test.each([
@@ -23,20 +24,41 @@ describe('pg_hba.conf', () => {
     ['include_dir rules.d', undefined, [`host ${replication}`]],
     ['hostssl all all 127.0.0.1/32 md5', undefined, [`hostssl ${replication}`]],
     ['hostssl app app all cert', ['samenet'], [`hostssl ${replication}`, 'hostssl all all samenet']],
-    ['hostssl replication replicator 10.0.0.2/32 cert', undefined, []],
+    ['hostssl replication replicator 10.0.0.2/32 cert', undefined, [`hostssl ${replication}`]],
   ])('with the rule "%s" and the networks %j gets %j', (rule, networks, added) => {
-    const rules = missingRules(`${packaged}${rule}\n`, { user, networks });
+    const rules = missingRules(`${packaged}${rule}\n`, { user, includesSelf, networks });
     expect(rules.map((line) => line.replace(/ scram.*/, ''))).toEqual(added);
   });
 
+  test.each([
+    [['10.0.0.2/32'], 1],
+    [['10.0.0.1/32'], 1],
+    [['10.0.0.1 255.255.255.255'], 1],
+    [['10.0.0.2/32', '10.0.0.3/32'], 1],
+    [['10.9.0.0/24'], 1],
+    [['n2'], 1],
+    [['10.0.0.1/32', '10.0.0.2/32'], 0],
+    [['n1', 'n2'], 0],
+    [['10.0.0.0/24'], 0],
+    [['10.0.0.0 255.255.255.0'], 0],
+    [['fd00:: ffff:ffff:ffff:ffff::'], 0],
+    [['samenet'], 0],
+  ])('with replication from %j gets %i more rule, after those and before a rejection', (addresses, count) => {
+    const own = packaged + addresses.map((address) => `host replication ${user} ${address} md5\n`).join('');
+    const added = `host ${replication} scram-sha-256 # added by systole postgresql setup\n`.repeat(count);
+    expect(setUp(`${own}host all all all reject\n`)).toBe(`${own}${added}host all all all reject\n`);
+  });
+
   test('needs nothing the second time, and is the same after a rollback', () => {
-    expect(missingRules(setUp(packaged), { user, networks: undefined })).toEqual([]);
-    expect(withoutRules(setUp(packaged), missingRules(packaged, { user, networks: undefined }))).toBe(packaged);
+    expect(missingRules(setUp(packaged), { user, includesSelf, networks: undefined })).toEqual([]);
+    expect(withoutRules(setUp(packaged), missingRules(packaged, { user, includesSelf, networks: undefined }))).toBe(
+      packaged,
+    );
   });
 
   test('of a working pair gets no rule for replication', () => {
     const custom = `${packaged}hostssl replication all 10.0.0.0/24 cert\n`;
-    expect(standbyRules(custom, custom, undefined)).toBe(custom);
+    expect(standbyRules(custom, custom, { user: undefined, includesSelf })).toBe(custom);
   });
 
   test('admits the requested clients before a final rule that rejects everyone', () => {
@@ -48,9 +70,9 @@ describe('pg_hba.conf', () => {
   });
 
   test("of a standby becomes the primary's, unless it has rules of its own", () => {
-    expect(standbyRules(packaged, setUp(tlsOnly), user)).toBe(setUp(tlsOnly));
-    expect(standbyRules(tlsOnly, setUp(tlsOnly), user)).toBe(setUp(tlsOnly));
-    expect(standbyRules(tlsOnly, setUp(packaged), user)).not.toMatch(/^host .*samenet/m);
+    expect(standbyRules(packaged, setUp(tlsOnly), { user, includesSelf })).toBe(setUp(tlsOnly));
+    expect(standbyRules(tlsOnly, setUp(tlsOnly), { user, includesSelf })).toBe(setUp(tlsOnly));
+    expect(standbyRules(tlsOnly, setUp(packaged), { user, includesSelf })).not.toMatch(/^host .*samenet/m);
   });
 });
 

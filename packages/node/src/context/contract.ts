@@ -133,6 +133,7 @@ export type ClusterQuery =
   | { readonly what: 'logs'; readonly resource: string; readonly lines: number }
   | { readonly what: 'service'; readonly request: ServiceSurveyRequest }
   | { readonly what: 'replicationLogin'; readonly request: ReplicationLoginRequest }
+  | { readonly what: 'restartCheck'; readonly resource: string }
   | { readonly what: 'input'; readonly transition: string }
   | { readonly what: 'takeover'; readonly orders: readonly TakeoverOrder[] };
 

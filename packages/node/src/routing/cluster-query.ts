@@ -33,6 +33,7 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
     const isSound = typeof resource === 'string' && Number.isInteger(count) && count >= 1 && count <= logLinesMax;
     return isSound ? { what, resource, lines: count } : undefined;
   }
+  if (what === 'restartCheck') return typeof resource === 'string' ? { what, resource } : undefined;
   if (what === 'takeover') {
     const checked = checkRequest<TakeoverRequest>('takeover', { orders });
     return checked.ok ? { what, orders: checked.value.orders } : undefined;

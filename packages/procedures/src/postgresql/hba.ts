@@ -10,6 +10,7 @@ interface Rule {
   readonly type: string;
   readonly databases: readonly string[];
   readonly users: readonly string[];
+  /** A separate netmask is converted to a prefix length. */
   readonly address: string;
   readonly method: string;
 }
@@ -32,9 +33,17 @@ function rulesIn(text: string): readonly Rule[] {
     if (type === 'local') return [];
     const hasMask = /^[\d.]+$|:/.test(rest[0] ?? '');
     const method = rest[hasMask ? 1 : 0] ?? '';
-    return [{ index, line, type, databases: databases.split(','), users: users.split(','), address, method }];
+    const network = hasMask ? `${address}/${prefixLength(rest[0] ?? '')}` : address;
+    return [{ index, line, type, databases: databases.split(','), users: users.split(','), address: network, method }];
   });
 }
+
+const prefixLength = (mask: string): number =>
+  mask
+    .split(/[.:]/)
+    .map((part) => Number.parseInt(part || '0', mask.includes(':') ? 16 : 10).toString(2))
+    .join('')
+    .replaceAll('0', '').length;
 
 const isLoopback = ({ address }: Rule): boolean =>
   /^(?:127\.[\d.]+(?:\/(?:[89]|[1-3]\d))?|::1(?:\/128)?|localhost|samehost)$/.test(address);
@@ -57,7 +66,26 @@ const requiresTls = (text: string): boolean =>
   rulesIn(text).some(({ type }) => type === 'hostssl' || type === 'hostnossl') &&
   !networkRules(text).some((rule) => admits(rule) && (rule.type === 'host' || rule.type === 'hostnossl'));
 
+const replicationRules = (text: string, user: string): readonly Rule[] =>
+  networkRules(text).filter(
+    (rule) => admits(rule) && rule.databases.includes('replication') && rule.users.includes(user),
+  );
+
+const isEveryNode = ({ address }: Rule): boolean => address === 'all' || address === 'samenet';
+
+/** A name that begins with a dot matches a whole domain. */
+const isSingleHost = ({ address }: Rule): boolean => /^[\d.]+\/32$|\/128$|^[^./][^/]*$/.test(address);
+
+/** The nodes swap roles and share their rules, so a rule for the present standby alone is not enough. */
+function admitsBothNodes(rules: readonly Rule[], includesSelf: AccessRequest['includesSelf']): boolean {
+  const own = rules.filter(({ address }) => includesSelf(address));
+  const hasOtherHost = rules.some((rule) => isSingleHost(rule) && !own.includes(rule));
+  return rules.some(isEveryNode) || own.some((rule) => !isSingleHost(rule) || hasOtherHost);
+}
+
 export interface AccessRequest {
+  /** Whether a rule's network or host name matches this node. */
+  readonly includesSelf: (address: string) => boolean;
   /** The replication user. Undefined if replication already works, because a new rule could override the one that it uses. */
   readonly user: string | undefined;
   /** The networks of the clients. Undefined means directly connected ones, if the file has no decision about them. */
@@ -65,32 +93,34 @@ export interface AccessRequest {
 }
 
 /** The lines that the file needs for replication, and for the clients. */
-export function missingRules(text: string, { user, networks }: AccessRequest): readonly string[] {
+export function missingRules(text: string, { user, networks, includesSelf }: AccessRequest): readonly string[] {
   const type = requiresTls(text) ? 'hostssl' : 'host';
-  const hasReplication =
-    user === undefined ||
-    networkRules(text).some(
-      (rule) => admits(rule) && rule.databases.includes('replication') && rule.users.includes(user),
-    );
+  const existing = user === undefined ? [] : replicationRules(text, user);
+  const hasReplication = user === undefined || admitsBothNodes(existing, includesSelf);
+  const replicationType = existing.length > 0 && existing.every((rule) => rule.type === 'hostssl') ? 'hostssl' : type;
   const clients = networks ?? (isLocalOnly(text) ? ['samenet'] : []);
   return [
     // pg_rewind connects to the database postgres.
-    ...(hasReplication ? [] : [`${type} replication,postgres ${user} samenet`]),
+    ...(hasReplication ? [] : [`${replicationType} replication,postgres ${user} samenet`]),
     ...clients.map((network) => `${type} all all ${network}`),
   ]
     .map((rule) => `${rule} scram-sha-256 ${marker}`)
     .filter((line) => !text.split('\n').includes(line));
 }
 
-/** The replication rule concerns only its own user, and comes first. The operator's rules precede those for clients. */
+/**
+ * The replication rule concerns only its own user. It comes first, or right after the operator's rules for that user's replication.
+ * The operator's rules precede those for clients.
+ */
 export function withRules(text: string, rules: readonly string[]): string {
   return rules.reduce((before, rule) => {
     const lines = before.replace(/\n$/, '').split('\n');
     if (lines.includes(rule)) return before;
-    const isReplication = /^\S+ replication,/.test(rule);
-    const next = isReplication
-      ? rulesIn(before)[0]
-      : networkRules(before).find((one) => one.type === 'host' && rejectsEveryone(one));
+    const [, user] = /^\S+ replication,\S+ (\S+)/.exec(rule) ?? [];
+    const next =
+      user === undefined
+        ? networkRules(before).find((one) => one.type === 'host' && rejectsEveryone(one))
+        : rulesIn(before).find(({ index }) => replicationRules(before, user).every((one) => one.index < index));
     return `${lines.toSpliced(next?.index ?? lines.length, 0, rule).join('\n')}\n`;
   }, text);
 }
@@ -102,11 +132,11 @@ export const withoutRules = (text: string, rules: readonly string[]): string =>
     .join('\n');
 
 /** The file for a new standby, which must serve the primary's clients after a failover. Its own decisions are kept. */
-export function standbyRules(own: string, primary: string, user: AccessRequest['user']): string {
+export function standbyRules(own: string, primary: string, request: Omit<AccessRequest, 'networks'>): string {
   if (isLocalOnly(own)) return primary;
   const added = rulesIn(primary).flatMap((rule) => (isOwn(rule) ? rule.line : []));
   const shared = withRules(own, requiresTls(own) ? added.map((line) => line.replace(/^host /, 'hostssl ')) : added);
-  return withRules(shared, missingRules(shared, { user, networks: [] }));
+  return withRules(shared, missingRules(shared, { ...request, networks: [] }));
 }
 
 /** Whether any rule could admit a client on another machine. */

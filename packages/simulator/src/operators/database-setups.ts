@@ -53,7 +53,14 @@ export class DatabaseSetups {
       .flatMap((name) => ['db', 'address'].map((id) => `configure location ${id}-not-on-${name} ${id} -inf: ${name}`));
     const facts = { now: machine.wall(), node: machine.name, nodes: names, resources: [] };
     const configuration = editByLines({ ...cib, configuration: created }, bans, facts).draft.finish();
-    const before = { isRunning: true, startConf: 'auto', enabledUnits: [], hasListenFile: false, hasAgentState: false };
+    const before = {
+      isRunning: true,
+      hasPassword: false,
+      startConf: 'auto',
+      enabledUnits: [],
+      hasListenFile: false,
+      hasAgentState: false,
+    };
     const input: NewPrimary = {
       server: { resource: 'db-p', parameters: {}, peer: '', before, rules: [], hasRole: false },
       clone: 'db',

@@ -7,6 +7,7 @@ import type { StandAloneState } from '@systole/procedures/task';
 import { oldestPostgresql } from '../../recipes/services.ts';
 import { readConfig, replaceConfig, replaceHba } from './config-files.ts';
 import { isRunning, type LocalServer, reload, runAs, start } from './local-server.ts';
+import { removePassword, storedPassword } from './replication-user.ts';
 
 const settingsRoot = '/etc/postgresql';
 
@@ -107,11 +108,13 @@ export const standAloneState = (server: LocalServer): Omit<StandAloneState, 'has
     (unit) => hasSystemd() && spawnSync('systemctl', ['is-enabled', unit], { encoding: 'utf8' }).stdout === 'enabled\n',
   ),
   hasListenFile: existsSync(listenFile(server)),
+  hasPassword: storedPassword(server) !== undefined,
 });
 
 /** Gives the server back to systemd, and starts it if it was running. */
 export function restoreStandAlone(server: LocalServer, before: StandAloneState): void {
   const { startConf, enabledUnits, hasListenFile } = before;
+  if (!before.hasPassword) removePassword(server);
   if (!hasListenFile) rmSync(listenFile(server), { force: true });
   replaceConfig(server, startFile(server), startConf);
   if (enabledUnits.length > 0) systemctl('enable', ...enabledUnits);

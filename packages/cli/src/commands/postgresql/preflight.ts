@@ -21,10 +21,11 @@ import {
   whileRunning,
 } from './local-server.ts';
 import { hasUser, storedPassword } from './replication-user.ts';
+import { startupErrors } from './startup-check.ts';
 
 type ServerFacts = Pick<
   PrimaryFacts,
-  'isInRecovery' | 'running' | 'fileErrors' | 'senders' | 'slots' | 'logicalSlots' | 'tablespaces'
+  'isInRecovery' | 'running' | 'senders' | 'slots' | 'logicalSlots' | 'tablespaces'
 > & { readonly standbyNames: string | null };
 
 const tablespaces = `ARRAY(SELECT pg_tablespace_location(oid) FROM pg_tablespace WHERE pg_tablespace_location(oid) LIKE '/%')`;
@@ -32,8 +33,6 @@ const tablespaces = `ARRAY(SELECT pg_tablespace_location(oid) FROM pg_tablespace
 const primaryQuery = `SELECT json_build_object(
   'isInRecovery', pg_is_in_recovery(),
   'running', json_build_object('wal_level', current_setting('wal_level')),
-  'fileErrors', ARRAY(SELECT 'pg_hba.conf, line ' || line_number || ': ' || error FROM pg_hba_file_rules
-    WHERE error IS NOT NULL AND type IS NULL),
   'senders', (SELECT count(*) FROM pg_stat_replication),
   'slots', (SELECT count(*) FROM pg_replication_slots WHERE slot_name <> 'systole_standby'),
   'logicalSlots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'),
@@ -49,6 +48,7 @@ export function inspectPrimary(server: LocalServer, hba: string): PrimaryFacts &
     user,
     data,
     configured,
+    fileErrors: startupErrors(server),
     hba,
     freeBytes: freeBytesIn([data]),
     hasRole: hasUser(server),

@@ -8,23 +8,39 @@ const scramIterations = 4096;
 
 const entryOf = ({ port, user }: LocalServer): string => `*:${port}:*:${user}:`;
 
-const readPasswordFile = ({ owner }: LocalServer): readonly string[] =>
-  runAs(owner, ['sh', '-c', '[ ! -e ~/.pgpass ] || cat ~/.pgpass']).split('\n').filter(Boolean);
+const readPasswordFile = ({ owner }: LocalServer, name = '.pgpass'): readonly string[] =>
+  runAs(owner, ['sh', '-c', '[ ! -e ~/"$1" ] || cat ~/"$1"', 'sh', name]).split('\n').filter(Boolean);
 
-export function storedPassword(server: LocalServer): string | undefined {
+export function storedPassword(server: LocalServer, name?: string): string | undefined {
   const entries = [entryOf(server), `*:*:*:${server.user}:`];
-  const lines = readPasswordFile(server).flatMap((line) =>
+  const lines = readPasswordFile(server, name).flatMap((line) =>
     entries.flatMap((entry) => (line.startsWith(entry) ? line.slice(entry.length) : [])),
   );
   return lines[0]?.replaceAll(/\\(.)/g, '$1');
 }
 
-export function storePassword(server: LocalServer, password: string): void {
+function writePasswordFile(server: LocalServer, name: string, password: string | undefined): void {
   const entry = entryOf(server);
-  const others = readPasswordFile(server).filter((line) => !line.startsWith(entry));
-  const lines = [entry + password.replaceAll(/[\\:]/g, String.raw`\$&`), ...others];
-  const write = 'umask 077 && cat >~/.pgpass.new && sync ~/.pgpass.new && mv ~/.pgpass.new ~/.pgpass && sync ~';
-  runAs(server.owner, ['sh', '-c', write], `${lines.join('\n')}\n`);
+  const own = password === undefined ? [] : [entry + password.replaceAll(/[\\:]/g, String.raw`\$&`)];
+  const lines = [...own, ...readPasswordFile(server).filter((line) => !line.startsWith(entry))];
+  const write = lines.length === 0 ? 'rm -f "$1"' : 'cat >"$1.new" && sync "$1.new" && mv "$1.new" "$1"';
+  runAs(
+    server.owner,
+    ['sh', '-c', `umask 077 && cd && ${write} && sync .`, 'sh', name],
+    lines.map((line) => `${line}\n`).join(''),
+  );
+}
+
+/** A password that the server may already have. The agent tries it if the one in `.pgpass` is rejected. */
+const nextPasswordFile = ({ port }: LocalServer): string => `.pgpass-next-${port}`;
+
+export function storePassword(server: LocalServer, password: string): void {
+  writePasswordFile(server, '.pgpass', password);
+  runAs(server.owner, ['sh', '-c', 'rm -f ~/"$1"', 'sh', nextPasswordFile(server)]);
+}
+
+export function removePassword(server: LocalServer): void {
+  if (storedPassword(server) !== undefined) writePasswordFile(server, '.pgpass', undefined);
 }
 
 /** What the server stores instead of a password (RFC 5803). Sending this keeps the password out of its log. */
@@ -79,9 +95,13 @@ export function dropUser(server: LocalServer): void {
   if (hasUser(server)) execute(server, `REVOKE EXECUTE ON ${rewindFunctions} FROM ${user};\nDROP ROLE ${user}`);
 }
 
-/** The change waits for the standby, so that a failover does not bring the old password back. */
+/**
+ * The password is on disk before the server has it, and a repeated attempt uses the same one. The change waits for the standby,
+ * so that a failover does not bring the old password back.
+ */
 export function replacePassword(server: LocalServer): void {
-  const password = newPassword();
+  const password = storedPassword(server, nextPasswordFile(server)) ?? newPassword();
+  writePasswordFile(server, nextPasswordFile(server), password);
   const change = `ALTER ROLE ${identifier(server.user)} PASSWORD '${scramVerifier(password)}'`;
   query(server, `SET synchronous_commit = on;\n${change}`);
   storePassword(server, password);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
 import { type Cib, clusterOption, diff, unconditionalValues } from '@systole/cib';
 import { plannedChanges } from '@systole/diagnostics/decision/plan';
+import { notSetUp } from '@systole/diagnostics/lint/postgresql';
 import { defined, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { readValue, withValue } from '@systole/language/model/values';
@@ -35,6 +36,7 @@ import {
   stopUnit,
 } from './debian.ts';
 import { needRoot } from './local-server.ts';
+import { matchingSelf } from './own-address.ts';
 import {
   attributeOf,
   findPair,
@@ -46,8 +48,8 @@ import {
   setDataStatus,
 } from './pair.ts';
 import { enforce, inspectPrimary, inspectStandby } from './preflight.ts';
-import { allowRewind, provideUser, storedPassword, storePassword } from './replication-user.ts';
-import { idsFor, notSetUp, type SetupOptions, withAutomaticRejoin, withNewPair } from './resources.ts';
+import { allowRewind, provideUser, removePassword, storedPassword, storePassword } from './replication-user.ts';
+import { idsFor, type SetupOptions, withAutomaticRejoin, withNewPair } from './resources.ts';
 import { fetchLogin } from './tasks.ts';
 
 const command = 'postgresql setup';
@@ -105,7 +107,7 @@ function announceRules(context: Context, rules: readonly string[]): void {
 function allowClients(context: Context, { server, peer }: Pair, options: SetupOptions): void {
   const networks = networksOf(options);
   if (networks === undefined) return;
-  const rules = missingRules(readHba(server), { user: undefined, networks });
+  const rules = missingRules(readHba(server), { user: undefined, networks, includesSelf: matchingSelf(server) });
   editHba(server, (text) => withRules(text, rules));
   announceRules(context, rules);
   if (rules.length > 0) context.remark(`pg_hba.conf must be the same on ${peer}; run "systole ${command}" there too`);
@@ -153,7 +155,11 @@ async function createPair(context: Context, cib: Cib, self: string, options: Set
     context.remark('warning: fencing is disabled, so a split brain can leave two primaries');
 
   const own = readHba(server);
-  const rules = missingRules(own, { user: server.user, networks: networksOf(options) });
+  const rules = missingRules(own, {
+    user: server.user,
+    networks: networksOf(options),
+    includesSelf: matchingSelf(server),
+  });
   const facts = inspectPrimary(server, withRules(own, rules));
   enforce(context, self, checkPrimary(facts));
   setDataStatus(draft, pair, self, 'FORCED');
@@ -229,8 +235,12 @@ async function addStandby(context: Context, cib: Cib, pair: Pair, options: Setup
   const isNew = isBanned || needsCopy;
   if (isNew) await needDrivenProcedures(context);
   const own = readHba(server);
+  const state = standAloneState(server);
   const primaryHba = (await obtainLogin(context, draft, pair, isNew)) ?? own;
-  const hba = standbyRules(own, primaryHba, isNew ? server.user : undefined);
+  const hba = standbyRules(own, primaryHba, {
+    user: isNew ? server.user : undefined,
+    includesSelf: matchingSelf(server),
+  });
   if (isBanned) draft.remove([ban]);
   if (needsCopy) setDataStatus(draft, pair, self, 'REJOIN');
   setAttribute(draft, pair, self, 'setup-password');
@@ -238,8 +248,12 @@ async function addStandby(context: Context, cib: Cib, pair: Pair, options: Setup
 
   if (isNew) {
     const hasSameRules = networkAccess(hba) === networkAccess(primaryHba);
-    enforce(context, self, checkStandby({ ...inspectStandby(server, needsCopy), primary: peer, hasSameRules }));
-    const state = standAloneState(server);
+    try {
+      enforce(context, self, checkStandby({ ...inspectStandby(server, needsCopy), primary: peer, hasSameRules }));
+    } catch (error) {
+      if (!state.hasPassword) removePassword(server);
+      throw error;
+    }
     // Without the ban, a running server may be the cluster's, which only the cluster may stop.
     const before = { ...state, isRunning: isBanned && state.isRunning, hasAgentState: hasRecord(primitive.id) };
     const input: NewStandby = {

@@ -8,7 +8,9 @@ import type { PairMember, PrimarySetup, StandbySetup, Task } from '@systole/proc
 import { agentDirectories } from './agent-state.ts';
 import { disableUnit, editHba, listenEverywhere, readHba, restoreStandAlone, stopUnit } from './debian.ts';
 import { isRunning, type LocalServer, query, runAs, serverOf, stop, whileRunning } from './local-server.ts';
+import { matchingSelf } from './own-address.ts';
 import { dropUser, provideUser, replacePassword, storedPassword, storePassword } from './replication-user.ts';
+import { startupErrors } from './startup-check.ts';
 
 export interface TaskHost {
   readonly client: Client;
@@ -16,11 +18,13 @@ export interface TaskHost {
   readonly state: string;
 }
 
-export async function runTask(task: Task, host: TaskHost): Promise<ReplicationLogin | void> {
+export async function runTask(task: Task, host: TaskHost): Promise<ReplicationLogin | readonly string[] | void> {
   const server = serverOf(new Map(Object.entries(task.input.parameters)));
   switch (task.name) {
     case 'postgresql-read-login':
       return defined({ password: storedPassword(server), hba: readableHba(server) });
+    case 'postgresql-check-restart':
+      return isRunning(server) ? startupErrors(server, task.input.parameters['start_opt']) : [];
     case 'postgresql-prepare-primary':
       whileRunning(server, () => provideUser(server));
       listenEverywhere(server);
@@ -78,7 +82,7 @@ async function prepareStandby(server: LocalServer, setup: StandbySetup, host: Ta
     writeFileSync(saved, own, { flush: true, mode: 0o600 });
   };
   const { hba = own } = await fetchLogin(host.client, server, setup);
-  const wanted = standbyRules(own, hba, server.user);
+  const wanted = standbyRules(own, hba, { user: server.user, includesSelf: matchingSelf(server) });
   // A repeated run finds the file already changed, and must not replace the saved one.
   if (wanted !== own) save();
   editHba(server, () => wanted);

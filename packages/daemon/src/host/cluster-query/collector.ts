@@ -27,6 +27,7 @@ import { directorReports } from './director-reports.ts';
 import { nodeProfile, type NodeProfileParts } from './node-profile.ts';
 import { readReplicationLogin } from './replication-login.ts';
 import { resourceLogs } from './resource-logs.ts';
+import { restartProblem } from './restart-problem.ts';
 import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 
 const compress = promisify(zstdCompress);
@@ -101,6 +102,12 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
         (error: unknown) => pack({ problem: (error as Error).message }),
       );
     }
+    case 'restartCheck':
+      return await pack(
+        defined({
+          problem: await restartProblem(parts.tasks, parts.node.cib.configuration, question.resource, parts.node.self),
+        }),
+      );
     case 'console':
       return await pack({ console: await parts.answerConsole(question.notice) });
     case 'remote':

@@ -25,6 +25,7 @@ import type { NodeRequest, ClusterQuery } from '@systole/node';
 import { isDriven } from '@systole/procedures/driven-record';
 import type { Backend, Caller } from './backend.ts';
 import { changesRefused } from '@systole/status/disk-problems';
+import { refusalOfFailingRestart } from './failing-restart.ts';
 import { visibleNames, withoutHistories } from './visible-names.ts';
 
 export class CallerAccess {
@@ -194,7 +195,7 @@ export class CallerAccess {
         code: 'refused',
         message: `nothing was changed: ${lost}; free some space or repair the disk`,
       };
-    const answer = await this.#backend.request(request);
+    const answer = (await refusalOfFailingRestart(this.#backend, request)) ?? (await this.#backend.request(request));
     if (answer.ok || answer.code !== 'conflict' || !this.isBound) return answer;
     return { ok: false, code: answer.code, message: answer.message };
   }
@@ -213,7 +214,7 @@ export class CallerAccess {
         return { type: 'cleanUp', ...defined({ resource, node }) };
       }
       case 'gather':
-        if (['takeover', 'console', 'service', 'replicationLogin'].includes(request.question.what))
+        if (['takeover', 'console', 'service', 'replicationLogin', 'restartCheck'].includes(request.question.what))
           return { type: 'all', right: 'write', what: describeRequest(request) };
         return { type: 'all', right: 'read', what: describeRequest(request) };
       case 'findDevices':
@@ -276,6 +277,7 @@ function attributed(request: NodeRequest, user: string): NodeRequest {
 const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
   service: 'prepare the nodes for a new service',
   replicationLogin: 'read the replication password',
+  restartCheck: 'check whether a database would start again',
   events: 'read the events of all nodes',
   files: 'read the files of all nodes',
   inputs: 'list the stored policy engine inputs of all nodes',
