@@ -67,17 +67,24 @@ function hasNoNode({ placement, manages }: Outcomes, goal: Goal): boolean {
 
 /** The goal lacks a prerequisite on whose placement it has no influence, or one that placement cannot help. */
 function isRefusedEverywhere(plan: Outcomes, goal: Goal, colocated: Relatives): boolean {
-  const causes = instancesOf(goal)
-    .filter((one) => plan.targetOf(one) !== undefined && (!goal.isPromoted || plan.roleOf(one) === 'Promoted'))
-    .map((one) => refusalOf(plan, one, goal.isPromoted ? 'promote' : 'start'));
+  const placed = instancesOf(goal).filter(
+    (one) => plan.targetOf(one) !== undefined && (!goal.isPromoted || plan.roleOf(one) === 'Promoted'),
+  );
   return (
-    causes.length > 0 &&
-    causes.every((cause) => {
-      if (cause?.type !== 'lacks') return false;
+    placed.length > 0 &&
+    placed.every((one) => {
+      const cause = refusalOf(plan, one, goal.isPromoted ? 'promote' : 'start');
+      if (cause?.type !== 'lacks' || providesNode(plan, cause.other, one)) return false;
       if (cause.isLocal === true) return isStalled(plan, topOf(cause.other, true));
       return colocated.of(cause.other) !== colocated.of(goal.instance) || isStalled(plan, cause.other);
     })
   );
+}
+
+/** Whether `provider` is the connection or the machine of the instance's node, which another node would not need. */
+function providesNode(plan: Outcomes, provider: Instance, instance: PrimitiveInstance): boolean {
+  const connection = plan.targetOf(instance)?.connection;
+  return instance.replica === undefined && (provider === connection || provider === connection?.launcher);
 }
 
 /** The resource has a node, but must wait for quorum, fencing, a probe or an operator. */

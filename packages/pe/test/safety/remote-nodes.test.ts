@@ -115,6 +115,13 @@ describe('a guest node', () => {
     },
   );
 
+  test('follows a resource that could also run inside it', () => {
+    const script = 'primitive disk ocf:test:disk\nprimitive vm ocf:test:vm meta critical=false remote-node=g1';
+    const cluster = running(`${script}\ncolocation with inf: vm disk\nlocation home disk 1: n1`);
+    const { changes } = next(cluster.setAttribute('n1', 'standby', 'on'));
+    expect(changes).toEqual(expect.arrayContaining(['start disk n2', 'start vm n2']));
+  });
+
   test('that is disconnected in the middle of a migration keeps its resources', () => {
     const cluster = execute(
       guest('allow-migrate=true').configure('location moved vm inf: n2'),
