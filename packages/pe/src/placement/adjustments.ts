@@ -16,6 +16,8 @@ export interface Restriction {
   /** Only the promoted role is withheld. */
   readonly isForPromotion: boolean;
   readonly nodes: readonly Node[];
+  /** The resource is pinned to its other nodes, so it claims their capacity before any other resource. */
+  readonly isPin?: true;
   /** A clause that can follow "because". */
   readonly reason: string;
 }

@@ -1,6 +1,7 @@
 /** Decides who chooses first. Choices are final, so important resources come early and primaries precede dependents. */
 import { INFINITY, type Score } from '@systole/cib';
-import { type GroupInstance, type Instance, type Node, topOf } from '../observe/cluster-state.ts';
+import { type GroupInstance, type Instance, type Node, primitivesOf, topOf } from '../observe/cluster-state.ts';
+import { restrictionsOn } from './adjustments.ts';
 import type { Context } from './context.ts';
 import { askingPrimaries, considerDependents, wishOf } from './dependents.ts';
 import { leadOf, type Link, tailOf, unitsIn } from './links.ts';
@@ -22,8 +23,13 @@ export function placementSequence(context: Context): readonly Turn[] {
   const ranked = options.placementStrategy === 'default' ? roots : byClaimToCapacity(context);
   // Connections decide which remote and guest nodes the other resources can use.
   const connections = ranked.filter((root) => root.kind === 'primitive' && root.isConnection);
-  return primariesFirst(context, [...connections, ...ranked]);
+  const pinned = options.placementStrategy === 'default' ? [] : ranked.filter((root) => isPinned(context, root));
+  return primariesFirst(context, [...connections, ...pinned, ...ranked]);
 }
+
+const isPinned = ({ restrictions }: Context, root: Instance): boolean =>
+  restrictions.size > 0 &&
+  primitivesOf(root).some((one) => restrictionsOn(restrictions, one).some(({ isPin }) => isPin));
 
 function primariesFirst(context: Context, roots: readonly Instance[]): readonly Turn[] {
   const waiting = roots

@@ -4,6 +4,7 @@
  */
 import { temporaryConstraint } from '@systole/cib';
 import type { Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import { hasSucceeded } from '../observe/records.ts';
 import type { Restriction } from '../placement/adjustments.ts';
 import { inherited } from '../placement/scope.ts';
 import { hostOf } from '../plan/decide/configured-dependencies.ts';
@@ -21,7 +22,7 @@ export interface Pin {
 export function pinsIn(plan: Outcomes): readonly Pin[] {
   const { primitives } = plan.state;
   const unmanaged = primitives.filter(
-    ({ isManaged, isRemoved, activeNodes }) => !isManaged && !isRemoved && activeNodes.some(isUp),
+    (one) => !one.isManaged && !one.isRemoved && [...one.activeNodes, ...stoppedManuallyOn(one)].some(isUp),
   );
   if (unmanaged.length === 0 || !primitives.some(plan.manages)) return [];
   const needed = new Map<string, { readonly goal: Goal; readonly by: PrimitiveInstance }>();
@@ -42,7 +43,8 @@ export function pinsIn(plan: Outcomes): readonly Pin[] {
         .map((rival) =>
           confinement(plan, rival, elsewhere, `it would evict ${goal.instance.configId}, which ${by.configId} needs`),
         );
-      return [confinement(plan, goal, homes, reason), ...rivals].map((restriction) => ({ goal, restriction }));
+      const own: Restriction = { ...confinement(plan, goal, homes, reason), isPin: true };
+      return [own, ...rivals].map((restriction) => ({ goal, restriction }));
     });
 }
 
@@ -56,9 +58,17 @@ export function isKeptIn(plan: Outcomes, { goal }: Pin): boolean {
 
 const isUp = ({ isOnline, isUnclean }: Node): boolean => isOnline && !isUnclean;
 
+/** Where an unmanaged resource was running until its monitor found it stopped. The operator will start it there again. */
+const stoppedManuallyOn = ({ isManaged, histories }: PrimitiveInstance): readonly Node[] =>
+  histories.flatMap(({ node, observation: { role, current } }) =>
+    !isManaged && role === 'Stopped' && current.some((one) => one.operation === 'start' && hasSucceeded(one))
+      ? node
+      : [],
+  );
+
 /** A resource that runs apart from one of its primaries relies on nothing, so that the primary can still join it. */
 function reliedOnBy(plan: Outcomes, goal: Goal): readonly Goal[] {
-  const homes = homesOf(goal);
+  const homes = [...homesOf(goal), ...stoppedManuallyOn(goal.instance)];
   const running = prerequisitesOf(plan, goal).filter((one) => one.neededFor !== 'start' && homesOf(one).length > 0);
   const isApart = running.some((one) => one.neededFor === 'node' && !homesOf(one).some((node) => homes.includes(node)));
   return isApart ? [] : running;

@@ -85,12 +85,12 @@ describe('with infinite stickiness, the promoted role', () => {
 });
 
 describe('a promoted role that must run with an address', () => {
-  const following = (): Scenario =>
+  const following = (score = 'inf'): Scenario =>
     idle(
       primitive('ip'),
       'location home ip 10: n1',
       clone('db', 'promotable=true'),
-      'colocation with inf: dbs:Promoted ip',
+      `colocation with ${score}: dbs:Promoted ip`,
     );
   const withoutN1 = (cluster: Scenario): Scenario =>
     cluster
@@ -100,6 +100,10 @@ describe('a promoted role that must run with an address', () => {
 
   test('follows it if its agent sets no scores', () => {
     expect(primaryOf(withoutN1(following()))).toEqual(['n2']);
+  });
+
+  test('needs a score if the colocation is only advisory', () => {
+    expect(primaryOf(withoutN1(following('500').setAttribute('n1', 'master-db', '5').settle()))).toEqual([]);
   });
 
   test('takes it to the replica that has a score', () => {
@@ -245,6 +249,30 @@ describe('a resource that the cluster may not touch', () => {
     expect(next(without(pinned, 'priority=0').configure(`location away ${other}2 -inf: n1`)).changes).toContain(
       'start store2 n2',
     );
+  });
+
+  test('keeps the capacity of a prerequisite from a service with a higher priority', () => {
+    const script = (meta: string): string =>
+      [primitive('disk', 'utilization mem=1'), primitive('db', meta), 'colocation c inf: db disk']
+        .concat('node n1 utilization mem=2', 'node n2 utilization mem=1', 'property placement-strategy=utilization')
+        .concat('location home disk 1: n1')
+        .join('\n');
+    const arrival = primitive('erp', 'meta priority=10 utilization mem=2');
+    const changesWith = (meta: string): readonly string[] =>
+      next(idle(script('')).replace(`${basics}${script(meta)}\n${arrival}`)).changes;
+    expect(changesWith('')).toContain('stop disk n1');
+    expect(changesWith('meta maintenance=true')).toEqual([]);
+  });
+
+  test('pins its prerequisites while it is stopped manually', () => {
+    const script = (meta: string): string =>
+      [primitive('disk'), primitive('db', `op monitor interval=10s ${meta}`), primitive('web')]
+        .concat('colocation a inf: db disk', 'colocation b inf: web disk')
+        .join('\n');
+    const cluster = idle(script(''), 'location home disk 1: n1')
+      .replace(`${basics}${script('meta is-managed=false')}\nlocation no web -inf: n1`)
+      .inject({ results: ['db_monitor_10000@n1=7'] });
+    expect(next(cluster).changes).toEqual(['stop web n1']);
   });
 
   test('pins the prerequisites of its prerequisites, also through orders', () => {
