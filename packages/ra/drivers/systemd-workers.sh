@@ -14,6 +14,10 @@ describe_processes() {
 		awk '{ pid = $1; sub(/.*\) /, "") } NF >= 20 && ($1 != "Z" || $18 > 1) { print "process", pid, $4, $20 }'
 }
 
+describe_listeners() {
+	ss -Hlnpt 2>/dev/null | tr ',' '\n' | sed -n 's/^pid=/listens /p'
+}
+
 # Prints the start time of the oldest of these processes.
 oldest_start() {
 	describe_processes "$@" | awk 'NR == 1 || $4 < oldest { oldest = $4 } END { print oldest }'
@@ -26,7 +30,8 @@ list_workers() {
 	# The helper processes of a container engine may serve other containers.
 	! runs_container || scope=main
 	# shellcheck disable=SC2046 # one argument for each process
-	describe_processes $(list_processes) | awk -v scope="$scope" -f "${0%/*}/systemd-workers.awk" "$state_dir/unit-$unit.started" -
+	{ describe_listeners && describe_processes $(list_processes); } |
+		awk -v scope="$scope" -f "${0%/*}/systemd-workers.awk" "$state_dir/unit-$unit.started" -
 }
 
 has_workers() {
@@ -36,6 +41,10 @@ has_workers() {
 # record_start FROM UNTIL
 record_start() {
 	need_state_dir && echo "start ${main_pid:-0} $1 $2" >>"$state_dir/unit-$unit.started" || return
+	record_sessions
+}
+
+record_sessions() {
 	sessions=$(list_workers | awk '!seen[$2]++ { print "session", $2 }')
 	printf '%s\n' "$sessions" >>"$state_dir/unit-$unit.started"
 }
@@ -72,6 +81,8 @@ forget_starts() {
 signal_workers() {
 	workers=$(list_workers | cut -d ' ' -f 1 | tr '\n' ' ')
 	[ -n "$workers" ] || return 0
+	# A server closes its port before its workers exit.
+	record_sessions
 	log "$unit has KillMode=$kill_mode: sending SIG$1 to its remaining processes: $workers"
 	# shellcheck disable=SC2086 # one argument for each process
 	for signal; do kill "-$signal" $workers 2>/dev/null; done

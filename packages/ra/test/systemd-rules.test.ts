@@ -43,7 +43,7 @@ test.for([
 
 const selected = (scope: string, ...lines: readonly string[]): readonly string[] =>
   execFileSync('awk', ['-v', `scope=${scope}`, '-f', join(drivers, 'systemd-workers.awk')], {
-    input: `start 10 1000 1500\nsession 20\n${lines.map((line) => `process ${line}\n`).join('')}`,
+    input: `start 10 1000 1500\nsession 20\nlistens 60\n${lines.map((line) => `process ${line}\n`).join('')}`,
     encoding: 'utf8',
   }).match(/^\d+/gm) ?? [];
 
@@ -51,6 +51,7 @@ test.for([
   ['the main process, and a worker that it forked much later', ['10 10 1000', '11 10 9000'], ['10', '11']],
   ['a worker of a recorded session, without the main process', ['21 20 9000'], ['21']],
   ['a worker that detached during the start, and its child', ['30 30 1400', '31 30 9000'], ['30', '31']],
+  ['a server that detached much later, and its worker', ['60 60 9000', '61 60 9100'], ['60', '61']],
   ['a login after the start', ['40 40 1600', '41 40 1700'], []],
   ['a login from before the start, with a new process', ['50 50 500', '51 50 1200'], []],
 ] as const)('the workers among %s', ([, processes, expected]) => {
@@ -58,5 +59,5 @@ test.for([
 });
 
 test('a service that hosts sessions loses only its main process', () => {
-  expect(selected('main', '10 10 1000', '11 10 1100', '30 30 1400')).toEqual(['10']);
+  expect(selected('main', '10 10 1000', '11 10 1100', '30 30 1400', '60 60 9000')).toEqual(['10']);
 });
