@@ -93,6 +93,7 @@ class MessagingEngine implements Engine {
   #staleSince = never;
   /** The reachable peers, as last reported to the host. */
   #heard: readonly NodeId[] = [];
+  #deaf: readonly NodeId[] = [];
   #staleLast = never;
   #reconfiguredAt = never;
 
@@ -601,10 +602,12 @@ class MessagingEngine implements Engine {
 
   /** Reports the set of reachable peers to the host if it has changed. */
   #reportHeard(): void {
-    const nodes = this.#peers.all.filter((peer) => this.#peers.isHeard(peer)).map(({ node }) => node);
-    if (nodes.length === this.#heard.length && nodes.every((node, index) => node === this.#heard[index])) return;
-    this.#heard = nodes;
-    this.#context.emit({ type: 'heard', nodes });
+    const heard = this.#peers.all.filter((peer) => this.#peers.isHeard(peer));
+    const nodes = heard.map(({ node }) => node);
+    const deaf = heard.filter(({ listsMe }) => !listsMe).map(({ node }) => node);
+    if (isSameList(nodes, this.#heard) && isSameList(deaf, this.#deaf)) return;
+    [this.#heard, this.#deaf] = [nodes, deaf];
+    this.#context.emit({ type: 'heard', nodes, deaf });
   }
 
   #flushOrder(): void {
@@ -644,3 +647,6 @@ class MessagingEngine implements Engine {
     return Math.min(next, this.#gracefulLeave.nextDeadline());
   }
 }
+
+const isSameList = (a: readonly NodeId[], b: readonly NodeId[]): boolean =>
+  a.length === b.length && a.every((node, index) => node === b[index]);

@@ -229,11 +229,12 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     this.#powerWatch.offered(operation, peer, devices);
   }
 
-  #membersChanged({ members, isQuorate, heard = [], nodes }: MembersChanged): void {
+  #membersChanged({ members, isQuorate, heard = [], deaf = [], nodes }: MembersChanged): void {
     const { members: before, self } = this.#context;
     this.#context.members = members;
     this.#context.isQuorate = isQuorate;
     this.#context.heard = heard;
+    this.#context.deaf = deaf;
     // Levels select nodes by name or by attribute.
     const usesAttributes = this.#context.levels.some(({ target }) => target.type === 'attribute');
     const namesOf = (list: readonly FencerNode[]): string => list.map(({ name }) => name).join();

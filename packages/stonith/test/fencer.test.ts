@@ -687,6 +687,19 @@ describe('the watchdog', () => {
     expect(fencers.fence('alpha', 'gamma')).toMatchObject({ outcome: 'ok', devices: ['watchdog'], tookMs: 10_003 });
   });
 
+  test.for([
+    [['gamma'], 'ok'],
+    [[], 'failed'],
+  ] as const)(
+    'counts a node whose heartbeats arrive as unreachable only if it receives none: %j',
+    ([deaf, outcome]) => {
+      const fencers = cluster();
+      fencers.options({ watchdogTimeoutMs: 10_000 });
+      fencers.give('alpha', { type: 'membersChanged', members: ['alpha'], isQuorate: true, heard: ['gamma'], deaf });
+      expect(fencers.fence('alpha', 'gamma').outcome).toBe(outcome);
+    },
+  );
+
   test('confirms nothing without quorum, without a watchdog, or while the node responds', () => {
     const fencers = cluster();
     fencers.options({ watchdogTimeoutMs: 10_000, watchdogNodes: ['delta', 'beta'] });

@@ -237,9 +237,9 @@ export type EngineEffect =
   | { readonly type: 'keyInUse'; readonly keyId: number; readonly node: NodeId }
   /**
    * The peers that are currently reachable, in ascending order. A reachable node may be a non-member and still be
-   * running.
+   * running. `deaf` are those of them that do not receive this node's heartbeats.
    */
-  | { readonly type: 'heard'; readonly nodes: readonly NodeId[] }
+  | { readonly type: 'heard'; readonly nodes: readonly NodeId[]; readonly deaf: readonly NodeId[] }
   /**
    * This node has left and the host may stop. `isKnown` is true if the departure was confirmed, false if waiting for
    * that timed out.

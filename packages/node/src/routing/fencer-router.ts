@@ -22,6 +22,12 @@ interface FencerRouterOptions {
   readonly outdatedQuorumMs: number;
 }
 
+/** The nodes whose heartbeats are arriving, and those of them that do not receive this node's. */
+export interface Contact {
+  readonly heard: readonly string[];
+  readonly deaf: readonly string[];
+}
+
 /** The systemd unit does not restart a daemon that exits with this code. */
 const fencedExitCode = 100;
 
@@ -101,7 +107,7 @@ export class FencerRouter {
       );
   }
 
-  membersChanged(members: readonly string[], isQuorate: boolean, heard: readonly string[], cib: Cib): void {
+  membersChanged(members: readonly string[], isQuorate: boolean, contact: Contact, cib: Cib): void {
     const { wallClock, timeZone, outdatedQuorumMs } = this.#options;
     // The wait for a reset is extended by the same amount (`fencerOptions`).
     const nodes = fencerNodes(cib, { at: wallClock(), timeZone }).map((node) =>
@@ -109,7 +115,7 @@ export class FencerRouter {
         ? node
         : { ...node, watchdogMs: node.watchdogMs + outdatedQuorumMs },
     );
-    this.#context.enqueue({ for: 'stonith', input: { type: 'membersChanged', members, isQuorate, heard, nodes } });
+    this.#context.enqueue({ for: 'stonith', input: { type: 'membersChanged', members, isQuorate, ...contact, nodes } });
   }
 
   take(effect: StonithEffect): void {

@@ -8,7 +8,7 @@ import type { EngineEffect, EngineInput, View } from '@systole/messaging';
 import { votersWithVotes } from '@systole/quorum';
 import { announcedFencing } from '@systole/stonith';
 import type { CleanDepartures } from '../quorum/clean-departures.ts';
-import type { FencerRouter } from './fencer-router.ts';
+import type { Contact, FencerRouter } from './fencer-router.ts';
 import { readFileMessage } from '../network/file-change.ts';
 import { readIntroduction } from '../network/introductions.ts';
 import { readAnnouncement } from '../network/settings-replica.ts';
@@ -42,7 +42,7 @@ export class MessagingRouter {
   readonly #context: NodeContext;
   readonly #submissions = new Submissions();
   #view: View | undefined;
-  #heard: readonly string[] = [];
+  #contact: Contact = { heard: [], deaf: [] };
   /** Whether any node has joined, or returned from another view, since the last view that became active. */
   #hasNewMembers = false;
 
@@ -137,8 +137,8 @@ export class MessagingRouter {
         persistence.joinGeneration(effect.number);
         break;
       case 'heard':
-        this.#heard = effect.nodes.map(nameOf);
-        enqueue({ for: 'network', input: { type: 'heard', nodes: this.#heard } });
+        this.#contact = { heard: effect.nodes.map(nameOf), deaf: effect.deaf.map(nameOf) };
+        enqueue({ for: 'network', input: { type: 'heard', nodes: this.#contact.heard } });
         this.updateFencer();
         break;
       case 'drained':
@@ -170,7 +170,7 @@ export class MessagingRouter {
   updateFencer(): void {
     const { self, fencerRouter, quorumGrace, crm, nameOf } = this.#parts;
     const members = this.#view?.members.map(({ node }) => nameOf(node)) ?? [self];
-    fencerRouter.membersChanged(members, quorumGrace.isQuorate, this.#heard, crm.cib);
+    fencerRouter.membersChanged(members, quorumGrace.isQuorate, this.#contact, crm.cib);
   }
 
   #delivered(delivery: Extract<EngineEffect, { type: 'deliver' }>): void {

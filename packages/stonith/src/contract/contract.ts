@@ -57,6 +57,8 @@ export interface MembersChanged {
    * still running.
    */
   readonly heard?: readonly string[];
+  /** Those of them that do not receive this node's heartbeats. */
+  readonly deaf?: readonly string[];
   readonly nodes?: readonly FencerNode[];
 }
 

@@ -33,6 +33,7 @@ export class FencerContext extends StepContext<StonithEffect> {
   members: readonly string[];
   /** Nodes whose heartbeats are arriving, whether or not they are members. */
   heard: readonly string[] = [];
+  deaf: readonly string[] = [];
   nodes: readonly FencerNode[] = [];
   levels: readonly FencingLevel[] = [];
   isQuorate = false;
@@ -79,6 +80,14 @@ export class FencerContext extends StepContext<StonithEffect> {
     return this.isMember(name) || this.heard.some((one) => sameName(one, name));
   }
 
+  /**
+   * Whether the node is a member, or exchanges heartbeats in both directions. One that only sends cannot tell its situation
+   * from a partition, so its watchdog acts in the same way.
+   */
+  isInContact(name: string): boolean {
+    return this.isMember(name) || (this.isAlive(name) && !this.deaf.some((one) => sameName(one, name)));
+  }
+
   /** Whether the target's daemon may have disarmed the watchdog with resources still running. */
   isUnguarded(target: string): boolean {
     return this.nodes.some(({ name, isUnguarded }) => isUnguarded === true && sameName(name, target));
@@ -102,7 +111,7 @@ export class FencerContext extends StepContext<StonithEffect> {
   /** Must be called whenever the members, quorum or options change. */
   trackSilence(): void {
     const isProof = (name: string): boolean =>
-      this.fencer.watchdogTimeoutMs > 0 && !this.isAlive(name) && this.watchdogDoubt(name) === undefined;
+      this.fencer.watchdogTimeoutMs > 0 && !this.isInContact(name) && this.watchdogDoubt(name) === undefined;
     const silent = new Set(this.nodes.map(({ name }) => name.toLowerCase()).filter(isProof));
     for (const name of this.#silentSince.keys()) if (!silent.has(name)) this.#silentSince.delete(name);
     for (const name of silent) if (!this.#silentSince.has(name)) this.#silentSince.set(name, this.now);

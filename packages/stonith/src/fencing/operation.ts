@@ -49,6 +49,8 @@ export interface FencingContext {
   readonly members: readonly string[];
   /** Whether the target is a member or its heartbeats are arriving. */
   readonly isTargetAlive: boolean;
+  /** Whether it also receives this node's heartbeats. */
+  readonly isTargetInContact: boolean;
   /** The target's watchdog timeout if its watchdog can be relied on; otherwise 0. */
   readonly watchdogMs: number;
   /** The part of `watchdogMs` that passed before this operation began to wait. */
@@ -194,7 +196,7 @@ export class FencingOperation {
     this.#stop('watchdog');
     const { target, client } = this.request;
     // Quorum lapses while the view changes, which is after the target's first heartbeat and before it is a member.
-    const isJoining = this.#around().isTargetAlive && !this.#members.some((name) => sameName(name, target));
+    const isJoining = this.#around().isTargetInContact && !this.#members.some((name) => sameName(name, target));
     const signOfLife = isBack ? 'has rejoined' : isJoining ? 'is responding again' : undefined;
     // The view changes when the target resets. That is not a failure, and the DC asks again as soon as there is quorum.
     const isInterrupted = !this.#around().isQuorate && this.#failures.length === 0;
@@ -427,11 +429,11 @@ export class FencingOperation {
 
   #watchdogPassed(): void {
     if (this.#phase !== 'awaitingWatchdog' || this.#plan === undefined) return;
-    const { isTargetAlive, watchdogMs } = this.#around();
+    const { isTargetInContact, watchdogMs } = this.#around();
     // Silence proves a reset only if it was unbroken and this partition has quorum.
-    if (isTargetAlive || watchdogMs === 0) {
+    if (isTargetInContact || watchdogMs === 0) {
       this.#failures.push(
-        failedAttempt(watchdogDevice, isTargetAlive ? 'the target is still responding' : this.#whyUnconfirmed),
+        failedAttempt(watchdogDevice, isTargetInContact ? 'the target is still responding' : this.#whyUnconfirmed),
       );
       this.#giveUp();
       return;

@@ -183,6 +183,7 @@ export class Requests {
         self: this.#context.self,
         members: this.#context.members,
         isTargetAlive: this.#context.isAlive(target),
+        isTargetInContact: this.#context.isInContact(target),
         watchdogMs: action === 'on' ? 0 : this.#watchdogMs(target),
         silentMs: input.countsSilence === true ? this.#context.silentMs(target) : 0,
         watchdogDoubt: this.#context.watchdogDoubt(target),
