@@ -144,3 +144,22 @@ describe('a removed resource, on a pair without fencing', () => {
     expect([...next(cluster).messages, ...next(cluster.settle()).messages]).toEqual([]);
   });
 });
+
+test.for([true, false])('notify scripts follow their address without a fence device, with quorum: %s', (hasQuorum) => {
+  const cluster = withoutFencing(`
+primitive ip ocf:systole:vip params ip=10.0.0.100 meta allow-duplicates=true
+location home ip 50: n1
+primitive scripts ocf:systole:notify op monitor interval=10s role=Promoted op monitor interval=11s role=Unpromoted
+clone roles scripts meta promotable=true requires=nothing allow-duplicates=true interleave=true
+location eligible roles rule role=Promoted 1: defined #uname
+colocation with-ip inf: roles:Promoted ip
+order after-ip Optional: ip:start roles:promote symmetrical=false
+node n1 attributes master-scripts=1
+node n2 attributes master-scripts=1
+`).inject({ nodesFailed: ['n1'], hasQuorum });
+  expect(changes(cluster).filter((one) => !/^(?:cancel|notify)/.test(one))).toEqual([
+    'promote scripts n2',
+    'start ip n2',
+  ]);
+  expect(changes(cluster.settle())).toEqual([]);
+});

@@ -6,7 +6,7 @@ import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
 import type { Resource } from '../model/resources.ts';
-import { metaAttribute } from '../options/read.ts';
+import { metaAttribute, unconditionalValues } from '../options/read.ts';
 import { references } from '../rules/references.ts';
 import { isRemoteAgent } from './connections.ts';
 import { type Allowance, allowancesIn, isNodeCheckAgent } from './duplicates.ts';
@@ -60,6 +60,12 @@ function contradicts({ name, value = '' }: AttributeSet['pairs'][number]): boole
   return name === 'requires' ? value !== 'nothing' : name === 'remote-node' || name === 'container';
 }
 
+/** keepalived's notify scripts only follow an address. With an explicit `requires=nothing`, their roles protect no data. */
+const onlyNotifies = (resource: Resource): boolean =>
+  resource.kind === 'clone' &&
+  unconditionalValues(resource.meta).get('requires') === 'nothing' &&
+  allPrimitives([resource]).every(({ agent }) => agent?.provider === 'systole' && agent.type === 'notify');
+
 /** Returns a function that finds what, in the definition of a top-level resource, keeps it from being stateless. */
 function obstacleFinder(configuration: Configuration): (tree: readonly Resource[]) => RecoveryObstacle | undefined {
   const templates = templatesIn(configuration.resources);
@@ -71,6 +77,7 @@ function obstacleFinder(configuration: Configuration): (tree: readonly Resource[
     return pair?.name === undefined ? undefined : { type: 'attribute', name: pair.name };
   };
   const inPart = (part: Resource): RecoveryObstacle | undefined => {
+    if (onlyNotifies(part)) return undefined;
     if (part.kind !== 'primitive') return inSets(part.meta);
     const template = templates.get(part.template ?? '');
     const agent = part.agent ?? template?.agent;

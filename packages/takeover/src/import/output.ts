@@ -44,7 +44,6 @@ export class Output {
   readonly #lines: string[] = [];
   readonly #ids: Set<string>;
   readonly #nodes: readonly string[];
-  #hasPromotable = false;
 
   /** @param nodes The nodes whose files are imported. Empty if the files apply to any node. */
   constructor(nodes: readonly string[]) {
@@ -88,15 +87,14 @@ export class Output {
   /** Adds a primitive that runs on each node in `parameters`. @returns the id of its clone. */
   cloned(id: string, agent: string, parameters: NodeParameters, kind?: 'promotable' | 'role-check'): string {
     const isPromotable = kind === 'promotable';
-    this.#hasPromotable ||= isPromotable;
     const monitors = isPromotable
       ? ['op monitor interval=10s role=Promoted', 'op monitor interval=11s role=Unpromoted']
       : ['op monitor interval=10s'];
     this.#primitive(id, agent, parameters, ...monitors);
     const clone = this.id(`${id}-clone`);
-    this.statement(
-      `clone ${clone} ${id} meta ${kind === undefined ? '' : `${kind}=true `}interleave=true ${selfHealing}`,
-    );
+    // `requires=nothing` keeps notify scripts stateless despite their roles, so that they need no fence device.
+    const traits = kind === undefined ? '' : `${kind}=true ${isPromotable ? 'requires=nothing ' : ''}`;
+    this.statement(`clone ${clone} ${id} meta ${traits}interleave=true ${selfHealing}`);
     this.restrict(clone, [...parameters.keys()]);
     return clone;
   }
@@ -109,11 +107,6 @@ export class Output {
   }
 
   finish(): string {
-    // A promotable clone is not stateless, so it would not start without a fence device.
-    if (this.#hasPromotable) {
-      this.section('The role scripts need either fencing or this property. Remove it if the cluster has fencing.');
-      this.statement('property fencing-enabled=false');
-    }
     return `${this.#lines.join('\n')}\n`;
   }
 }

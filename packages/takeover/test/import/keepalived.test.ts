@@ -229,7 +229,8 @@ test.each([
   expect(imported({ a: file }).configuration.includes('role-check=true')).toBe(isRoleCheck);
 });
 
-test('an import disables fencing only for its role scripts, which are not stateless', () => {
-  expect(imported({ a: instance() }).configuration).not.toContain('fencing-enabled');
-  expect(imported({ a: instance('notify /bin/true') }).configuration).toContain('property fencing-enabled=false');
+test('an import leaves fencing alone, and declares that notify scripts do not need it', () => {
+  const { configuration } = imported({ a: instance('notify /bin/true') });
+  expect(configuration).not.toContain('fencing-enabled');
+  expect(configuration).toContain('promotable=true requires=nothing');
 });

@@ -80,8 +80,10 @@ function whyNoStop(survey: Survey, instance: PrimitiveInstance): Cause | undefin
   if (instance.isBlocked) return { type: 'blocked' };
   if (!manages(instance)) return whyStuck(survey, instance);
   // The operator has accepted a second copy, so one that cannot be reached is left behind.
-  if (instance.recoveryClass !== 'exclusive' && instance.requires === 'nothing' && !instance.isPromotable)
-    return undefined;
+  const mayRemain = instance.isPromotable
+    ? instance.recoveryClass === 'stateless'
+    : instance.recoveryClass !== 'exclusive';
+  if (mayRemain && instance.requires === 'nothing') return undefined;
   const node = instance.activeNodes.find((one) => accessOf(one).type === 'unreachable');
   return node === undefined ? undefined : { type: 'unreachable', node };
 }

@@ -37,11 +37,6 @@ export function importLdirectord(file: string, text: string, names: Names): Impo
 
   const output = new Output([]);
   writeDirectors(new Map([['', { services }]]), output);
-  report.add(
-    'different',
-    { file, line: 1 },
-    'the result disables fencing; remove that property before you load it into a cluster that has other resources',
-  );
   return { configuration: output.finish(), findings: report.findings };
 }
 
