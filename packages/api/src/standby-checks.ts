@@ -16,6 +16,8 @@ export interface StandbyResult {
   /** The command failed, or the files could not be read. */
   readonly failure?: { readonly kind: 'command' | 'unreadable'; readonly text: string };
   readonly files?: readonly FileFacts[];
+  /** The other files that `files` refer to, such as certificates. Release 0.6.0 does not report them. */
+  readonly referencedFiles?: readonly FileFacts[];
 }
 
 export interface FileFacts {

@@ -114,6 +114,9 @@ export const resourceMetaEffects: Effects = {
   }),
   'standby-check': effect('false', [], ['exit status 1'], standbyResults),
   'standby-files': effect('/dev/null', [], ['/dev/null'], standbyResults),
+  'standby-files-exclude': effect('/dev/null', ['/dev/null'], [], (setting) =>
+    standbyResults(`standby-files=/dev/null ${setting}`),
+  ),
   'target-role': effect('Stopped', ['n3'], [], whereIsWeb),
   'is-managed': effect('false', ['n3'], [], whereIsWeb),
   maintenance: effect('true', ['n3'], [], whereIsWeb),

@@ -156,6 +156,10 @@ export const resourceMeta = {
     type: absolutePaths,
     help: 'Files and directories that must have the same content, mode and owner on all nodes that may run the resource',
   },
+  'standby-files-exclude': {
+    type: absolutePaths,
+    help: 'Files and directories that may differ between nodes, although standby-files contains them or refers to them',
+  },
   collocated: { type: boolean, default: 'true', help: 'Keep the members of a group on the same node' },
   provides: { type: choice(['unfencing']), help: 'The fence device must unfence a node before resources start there' },
   ...cloneMeta,

@@ -32,7 +32,7 @@ export function compareReports(
     ...results.flatMap(failureOf),
     ...(keys.size > 1
       ? earlier.filter(({ kind, node }) => kind === 'files' && reports.get(node) !== undefined)
-      : [...withFiles.values()].flatMap((nodes) => driftAmong(nodes, earlier, now))),
+      : [...withFiles.values()].flatMap((nodes) => driftAmong(withReferencedFiles(nodes), earlier, now))),
     ...earlier.filter(({ node }) => reports.has(node) && reports.get(node) === undefined),
   ];
 }
@@ -46,6 +46,12 @@ function failureOf({ resource, primitives, node, failure }: NodeResult): readonl
       : [`the files of ${resource} cannot be compared on ${node}`, `correct standby-files of ${resource}`];
   return [{ kind, resource, primitives, node, text: printable(`${text}: ${failure.text}`), fix: `${fix}, ${recheck}` }];
 }
+
+/** Referenced files are compared once all nodes report them. */
+const withReferencedFiles = (nodes: readonly NodeResult[]): readonly NodeResult[] =>
+  nodes.some(({ referencedFiles }) => referencedFiles === undefined)
+    ? nodes
+    : nodes.map((one) => ({ ...one, files: [...(one.files ?? []), ...(one.referencedFiles ?? [])] }));
 
 const versionOf = ({ files = [] }: NodeResult): string =>
   JSON.stringify(files.map(({ path, type, content, mode, owner }) => [path, type, content, mode, owner]));

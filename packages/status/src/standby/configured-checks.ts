@@ -20,6 +20,7 @@ export interface ConfiguredCheck {
   readonly isRunning: boolean;
   readonly command?: string;
   readonly paths?: readonly string[];
+  readonly excluded?: readonly string[];
 }
 
 export const hasStandbyChecks = ({ configuration }: Cib): boolean =>
@@ -48,7 +49,12 @@ export function checksOn(node: string, cib: Cib, present: Present): readonly Con
         resource,
         primitives,
         isRunning: primitives.some((id) => running.has(id)),
-        ...(name === 'standby-check' ? { command: meta.get(name) ?? '' } : { paths: metaAttribute(meta, name) ?? [] }),
+        ...(name === 'standby-check'
+          ? { command: meta.get(name) ?? '' }
+          : {
+              paths: metaAttribute(meta, name) ?? [],
+              excluded: instances.flatMap((one) => metaAttribute(one.meta, 'standby-files-exclude') ?? []),
+            }),
       };
     });
   });

@@ -4,25 +4,36 @@
  */
 import { subtle, type webcrypto } from 'node:crypto';
 import type { Stats } from 'node:fs';
-import { opendir, readFile, realpath, stat } from 'node:fs/promises';
+import { glob, opendir, readFile, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { FileFacts } from '@systole/api';
 import { ignoreCodes } from '@systole/kernel';
+import { isCertificate, isInEtc, isPerNode, referencesIn } from './file-references.ts';
 
 /** For all resources of a node together. The results are sent to another node in one message. */
 export const filesMax = 2000;
 /** Enough for configuration files and certificates, and too little for data that was listed by mistake. */
 export const fileBytesMax = 4 * 1024 * 1024;
 const digestBytes = 12;
+/** For each resource. Further references are not followed, which is no failure, because nobody has listed them. */
+const lookupsMax = 1000;
 
-/** Digests by path, each with the file's identity and times when it was read. */
-export type DigestCache = Map<string, { readonly stamp: string; readonly digest: string }>;
+interface Digested {
+  /** The file's identity and times when it was read. */
+  readonly stamp: string;
+  readonly digest: string;
+  readonly references: readonly string[];
+}
+
+/** By path. */
+export type DigestCache = Map<string, Digested>;
 
 export interface FileScanOptions {
   readonly key: webcrypto.CryptoKey;
   /** Mount points of cluster file systems. Their content moves with them, and reading it could make an unmount fail. */
   readonly volumes: readonly string[];
   readonly previous: DigestCache;
+  readonly nodeNames?: readonly string[];
 }
 
 /** One round of checks. */
@@ -37,13 +48,50 @@ export class FileScan {
   }
 
   /** Follows symbolic links. @throws if a file cannot be read, or a limit is exceeded. */
-  async read(paths: readonly string[], ancestors: readonly string[] = []): Promise<readonly FileFacts[]> {
+  async read(
+    paths: readonly string[],
+    excluded: readonly string[] = [],
+    ancestors: readonly string[] = [],
+  ): Promise<readonly FileFacts[]> {
     const facts: FileFacts[] = [];
-    for (const path of paths) facts.push(...(await this.#describe(path, ancestors)));
+    for (const path of paths)
+      if (!isWithin(path, excluded)) facts.push(...(await this.#describe(path, excluded, ancestors)));
     return facts;
   }
 
-  async #describe(path: string, ancestors: readonly string[]): Promise<readonly FileFacts[]> {
+  /** The other files that these refer to, directly or through includes. Those that are missing or unreadable are left out. */
+  async referencedBy(files: readonly FileFacts[], excluded: readonly string[]): Promise<readonly FileFacts[]> {
+    const { volumes, nodeNames = [] } = this.#options;
+    const isSkipped = (path: string): boolean =>
+      isWithin(path, [...excluded, ...volumes]) || isPerNode(path, nodeNames);
+    const listed = new Set(files.map(({ path }) => path));
+    const queue = new Set<string>();
+    const enqueue = (paths: readonly string[] = []): void => {
+      for (const path of paths) if (queue.size < lookupsMax && !listed.has(path) && !isSkipped(path)) queue.add(path);
+    };
+    const found: FileFacts[] = [];
+    const visit = async (path: string): Promise<void> => {
+      if (path.includes('*'))
+        return enqueue(isInEtc(path.slice(0, path.indexOf('*') + 1)) ? await matchesOf(path) : []);
+      const real = await realpath(path);
+      if (isSkipped(real)) return;
+      const stats = await stat(real);
+      if (stats.isDirectory()) enqueue((await matchesOf(`${path}/*`)).filter(isCertificate));
+      if (!stats.isFile() || stats.size > fileBytesMax) return;
+      found.push({ ...(await this.#factsOf(path, stats)), type: 'file', content: await this.#digestOf(path, stats) });
+      enqueue(this.digests.get(path)?.references);
+    };
+    for (const path of listed) enqueue(this.digests.get(path)?.references);
+    for (const path of queue)
+      await visit(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'EACCES', 'ELOOP', 'ENAMETOOLONG'));
+    return found;
+  }
+
+  async #describe(
+    path: string,
+    excluded: readonly string[],
+    ancestors: readonly string[],
+  ): Promise<readonly FileFacts[]> {
     if (++this.#count > filesMax) throw new Error(`${path} exceeds the limit of ${filesMax} files`);
     const { volumes } = this.#options;
     const isOnVolume = (one: string): boolean => volumes.some((volume) => one.startsWith(`${volume}/`));
@@ -56,31 +104,36 @@ export class FileScan {
       if (ancestors.length > 0 || (real !== undefined && isOnVolume(real))) return [];
       return [{ path, type: 'missing', ageMs: ageOf(await ifPresent(stat(dirname(path)))) }];
     }
-    const common = {
-      path,
-      ageMs: ageOf(stats),
-      mode: (stats.mode & 0o7777).toString(8),
-      owner: await this.#ownerOf(stats),
-    };
+    const common = await this.#factsOf(path, stats);
     if (stats.isFile()) return [{ ...common, type: 'file', content: await this.#digestOf(path, stats) }];
     if (!stats.isDirectory() || ancestors.includes(real)) return [{ ...common, type: 'other' }];
     const children: string[] = [];
     for await (const { name } of await opendir(path)) if (children.push(join(path, name)) > filesMax) break;
-    return [{ ...common, type: 'directory' }, ...(await this.read(children.toSorted(), [...ancestors, real]))];
+    return [
+      { ...common, type: 'directory' },
+      ...(await this.read(children.toSorted(), excluded, [...ancestors, real])),
+    ];
+  }
+
+  async #factsOf(path: string, stats: Stats): Promise<Omit<FileFacts, 'type'>> {
+    return { path, ageMs: ageOf(stats), mode: (stats.mode & 0o7777).toString(8), owner: await this.#ownerOf(stats) };
   }
 
   async #digestOf(path: string, { dev, ino, size, ctimeMs }: Stats): Promise<string> {
     if (size > fileBytesMax) throw new Error(`${path} is larger than ${fileBytesMax / 1024 / 1024} MiB`);
     const stamp = [dev, ino, size, ctimeMs].join();
-    const known = this.#options.previous.get(path);
-    let digest = known?.stamp === stamp ? known.digest : undefined;
-    if (digest === undefined) {
+    let known = this.#options.previous.get(path);
+    if (known?.stamp !== stamp) {
+      const content = await readFile(path);
       // The path is part of the digest, so that equal files in different places cannot be recognized.
-      const data = Buffer.concat([Buffer.from(`${path}\0`), await readFile(path)]);
-      digest = Buffer.from(await subtle.sign('HMAC', this.#options.key, data), 0, digestBytes).toString('base64url');
+      const data = Buffer.concat([Buffer.from(`${path}\0`), content]);
+      const digest = Buffer.from(await subtle.sign('HMAC', this.#options.key, data), 0, digestBytes).toString(
+        'base64url',
+      );
+      known = { stamp, digest, references: referencesIn(path, content).slice(0, lookupsMax) };
     }
-    this.digests.set(path, { stamp, digest });
-    return digest;
+    this.digests.set(path, known);
+    return known.digest;
   }
 
   /** System users get different numeric ids on different machines, so names are compared. */
@@ -89,6 +142,16 @@ export class FileScan {
     const [users, groups] = await this.#names;
     return `${users?.get(uid) ?? uid}:${groups?.get(gid) ?? gid}`;
   }
+}
+
+const isWithin = (path: string, roots: readonly string[]): boolean =>
+  roots.some((root) => path === root || path.startsWith(`${root}/`));
+
+/** Sorted, so that all nodes reach the limit at the same file. Empty if there are too many. */
+async function matchesOf(pattern: string): Promise<readonly string[]> {
+  const paths: string[] = [];
+  for await (const path of glob(pattern)) if (paths.push(path) > lookupsMax) return [];
+  return paths.toSorted();
 }
 
 async function namesIn(file: string): Promise<ReadonlyMap<number, string>> {

@@ -33,7 +33,7 @@ export interface LocalCheckParts {
 export class LocalStandbyChecks {
   readonly #parts: LocalCheckParts;
   readonly #runner: ProcessRunner;
-  #onEnded: (ended: ProcessEnded) => void = () => undefined;
+  readonly #onEnded = new Map<string, (ended: ProcessEnded) => void>();
   #commands = 0;
   #latest: StandbyReport | undefined;
   #digests: DigestCache = new Map();
@@ -43,7 +43,7 @@ export class LocalStandbyChecks {
 
   constructor(parts: LocalCheckParts) {
     this.#parts = parts;
-    this.#runner = new ProcessRunner((ended) => this.#onEnded(ended), undefined, parts.launch);
+    this.#runner = new ProcessRunner((ended) => this.#onEnded.get(ended.id)?.(ended), undefined, parts.launch);
   }
 
   /** The results of a round that starts after this call. Only one round runs at a time. */
@@ -68,6 +68,16 @@ export class LocalStandbyChecks {
     return { keyId: this.#latest?.keyId ?? 0, results: [{ resource, primitives, isRunning, failure }] };
   }
 
+  /** Runs the commands of these primitives now, even if they are running here, and describes the failures. */
+  async commandFailures(ids: readonly string[]): Promise<readonly string[]> {
+    const { self, cib, present } = this.#parts;
+    const own = checksOn(self, cib(), present()).filter(({ primitives }) => primitives.some((id) => ids.includes(id)));
+    const failures: (string | undefined)[] = [];
+    for (const command of new Set(own.flatMap((one) => one.command ?? [])))
+      failures.push(await this.#failureOf(command));
+    return failures.filter((text) => text !== undefined);
+  }
+
   async #round(): Promise<StandbyReport> {
     const { self, cib, present } = this.#parts;
     const key = await this.#parts.key();
@@ -76,14 +86,15 @@ export class LocalStandbyChecks {
       volumes: configuredServices(cib().configuration).flatMap(({ agent, parameters }) =>
         agent.type === 'Filesystem' ? (parameters.get('directory')?.replace(/\/+$/, '') ?? []) : [],
       ),
+      nodeNames: cib().configuration.nodes.map(({ name }) => name),
       previous: key.id === this.#latest?.keyId ? this.#digests : new Map(),
     });
     const failures = new Map<string, string | undefined>();
     const results: StandbyResult[] = [];
     for (const check of checksOn(self, cib(), present())) {
-      const { command, paths, ...result } = check;
+      const { command, paths, excluded = [], ...result } = check;
       this.#current = { check, since: performance.now() };
-      if (paths !== undefined) results.push({ ...result, ...(await filesOf(scan, paths)) });
+      if (paths !== undefined) results.push({ ...result, ...(await filesOf(scan, paths, excluded)) });
       if (command === undefined || result.isRunning) continue;
       if (!failures.has(command)) failures.set(command, await this.#failureOf(command));
       const text = failures.get(command);
@@ -97,11 +108,12 @@ export class LocalStandbyChecks {
 
   async #failureOf(command: string): Promise<string | undefined> {
     const timeoutMs = this.#parts.commandTimeoutMs ?? commandTimeoutMs;
+    const id = String(++this.#commands);
     const { outcome, stdout, stderr } = await new Promise<ProcessEnded>((resolve) => {
-      this.#onEnded = resolve;
+      this.#onEnded.set(id, resolve);
       this.#runner.start({
         type: 'startProcess',
-        id: String(++this.#commands),
+        id,
         argv: ['/bin/sh', '-c', command],
         environment: this.#parts.environment ?? {},
         stdin: '',
@@ -110,6 +122,7 @@ export class LocalStandbyChecks {
         outputLimitBytes: 4096,
       });
     });
+    this.#onEnded.delete(id);
     if (outcome.type === 'exited' && outcome.code === 0) return undefined;
     const masked = withoutCredentials(
       withoutSecrets(`${stderr}\n${stdout}`, secretsIn(this.#parts.cib().configuration)),
@@ -126,8 +139,15 @@ function describeEnd(outcome: ProcessEnded['outcome'], timeoutMs: number): strin
   return outcome.type === 'signalled' ? `killed by ${outcome.signal}` : outcome.message;
 }
 
-const filesOf = (scan: FileScan, paths: readonly string[]): Promise<Pick<StandbyResult, 'files' | 'failure'>> =>
-  scan.read(paths).then(
-    (files) => ({ files }),
-    (error: unknown) => ({ failure: { kind: 'unreadable', text: (error as Error).message } }),
-  );
+async function filesOf(
+  scan: FileScan,
+  paths: readonly string[],
+  excluded: readonly string[],
+): Promise<Pick<StandbyResult, 'files' | 'referencedFiles' | 'failure'>> {
+  try {
+    const files = await scan.read(paths, excluded);
+    return { files, referencedFiles: await scan.referencedBy(files, excluded) };
+  } catch (error) {
+    return { failure: { kind: 'unreadable', text: (error as Error).message } };
+  }
+}

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { StandbyReport } from '@systole/api';
 import { launchByFork } from '@systole/linux/processes/launch';
 import { compareReports, deploymentMs } from '@systole/status/standby/compare-reports';
@@ -95,6 +95,60 @@ describe('standby-files', () => {
     const volume = `primitive data ocf:heartbeat:Filesystem params device=/dev/x fstype=xfs directory=${at('conf')}`;
     const { results } = await check('n2', `standby-files="${at('conf')} ${at('conf/main')}"`, [volume]);
     expect(results[0]?.files).toEqual([{ path: at('conf'), type: 'directory', ageMs: expect.any(Number) as number }]);
+  });
+});
+
+describe('files that the configuration refers to', () => {
+  const put = (name: string, text = ''): void => {
+    mkdirSync(dirname(at(name)), { recursive: true });
+    writeFileSync(at(name), text.replaceAll('@', directory));
+  };
+  const report = (node: string, more = '') => check(node, `standby-files="${at('etc/web')}" ${more}`);
+  const referenced = async (more?: string) =>
+    (await report('n1', more)).results[0]?.referencedFiles?.map(({ path }) => path.slice(directory.length + 1));
+
+  test('a certificate behind an include and a link is compared, once all nodes report it', async () => {
+    put('etc/web/web.conf', 'include @/etc/sites/*.inc;');
+    put('etc/sites/shop.inc', 'ssl_certificate @/etc/acme/live.pem; # renewed monthly');
+    put('archive/1', 'old');
+    mkdirSync(at('etc/acme'));
+    symlinkSync(at('archive/1'), at('etc/acme/live.pem'));
+    const n1 = await report('n1');
+    put('archive/1', 'new');
+    const n2 = await report('n2');
+    const problems = (other: StandbyReport) => compareReports(new Map(Object.entries({ n1, n2: other })), [], 0);
+    expect(problems(n2)).toMatchObject([{ text: `${at('etc/acme/live.pem')} on n2 differs from n1` }]);
+    expect(problems({ ...n2, results: n2.results.map(({ referencedFiles: _new, ...old }) => old) })).toEqual([]);
+    expect(await referenced(`standby-files-exclude=${at('etc/acme')}`)).toEqual(['etc/sites/shop.inc']);
+  });
+
+  test.for([
+    ['SSLCertificateFile "@/srv/my site/a.crt"', 'srv/my site/a.crt'],
+    ['bind :443 ssl crt @/etc/certs/', 'etc/certs/a.pem'],
+    ['crt-base @/etc/certs\nbind :443 ssl crt a.pem', 'etc/certs/a.pem'],
+    ['ssl_certificate @/etc/live/$host/a.pem;', 'etc/live/shop/a.pem'],
+    ['ssl_cert = <@/etc/a.pem', 'etc/a.pem'],
+    ['include @/etc/loop', 'etc/loop'],
+  ] as const)('%j uses %s', async ([text, file]) => {
+    put('etc/web/web.conf', text);
+    put(file, text);
+    expect(await referenced()).toEqual([file]);
+  });
+
+  test.for([
+    ['web.conf', '# key @/etc/a.pem', 'etc/a.pem'],
+    ['web.conf', 'crt-base @/etc/certs', 'etc/certs/a.pem'],
+    ['web.conf', 'error_log @/etc/error.log;', 'etc/error.log'],
+    ['web.conf', 'root @/srv/index.html;', 'srv/index.html'],
+    ['web.conf', 'name @/etc/hostname', 'etc/hostname'],
+    ['web.conf', 'key @/etc/ssl-cert-snakeoil.key', 'etc/ssl-cert-snakeoil.key'],
+    ['web.conf', 'key @/etc/n2.example.com.key', 'etc/n2.example.com.key'],
+    ['web.conf.bak', 'key @/etc/a.pem', 'etc/a.pem'],
+    ['sites-available/old', 'key @/etc/a.pem', 'etc/a.pem'],
+  ] as const)('%s with %j does not use %s', async ([name, text, file]) => {
+    put(`etc/web/${name}`, `${text}\nkey @/etc/missing.pem`);
+    put(file);
+    expect(await referenced()).toEqual([]);
   });
 });
 
