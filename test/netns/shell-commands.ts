@@ -357,6 +357,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   asks('service list', /worker/),
   asks('service logs worker', /worker/),
   of('service deploy worker --min-uptime 0', { says: /worker was restarted on n\d/ }),
+  fails('service reload worker', 1, /cannot be reloaded/),
   of('service remove worker', { says: /stopped and removed/ }),
   asks('script list'),
   asks('script show vip', /ip/),

@@ -360,6 +360,7 @@ export const queries = {
   directors: { what: 'directors' },
   replicationLogin: { what: 'replicationLogin', request: { resource: 'pgsql', node: 'n1' } },
   restartCheck: { what: 'restartCheck', resource: 'pgsql' },
+  reload: { what: 'reload', request: { name: 'web', id: 'a', step: 'reload', nodes: ['n1'] } },
   logs: { what: 'logs', resource: 'web', lines: 30 },
   standby: { what: 'standby' },
   events: { what: 'events', since: 1, topic: 'timeline' },

@@ -59,6 +59,7 @@ const reviewed = {
     'enableConsole',
     'disableConsole',
     'surveyService',
+    'reloadService',
   ],
   root: ['fetchReplicationLogin', 'takeOver'],
 };

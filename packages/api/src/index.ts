@@ -17,6 +17,7 @@ export type { Permission, Route } from './route.ts';
 export type { JsonRouteId, ParametersOf, RequestOf, ResponseOf, RouteId, Versioned } from './routes.ts';
 export * from './shared-settings.ts';
 export type { FailoverRequirements, ServiceInstance, ServiceRow } from './service-rows.ts';
+export * from './service-reload.ts';
 export * from './service-survey.ts';
 export * from './status.ts';
 export * from './takeover.ts';

@@ -6,6 +6,7 @@ import { Type } from 'typebox';
 import { consoleSchemas } from './console-requests.ts';
 import { consoleSettingsSchemas } from './console-settings.ts';
 import { replicationLoginSchema } from './replication-login.ts';
+import { serviceReloadSchema } from './service-reload.ts';
 import { serviceSurveySchema } from './service-survey.ts';
 import { strictObject } from './strict-object.ts';
 import { takeoverSchema } from './takeover.ts';
@@ -272,6 +273,7 @@ export const requestSchemas = {
   takeover: takeoverSchema,
   serviceSurvey: serviceSurveySchema,
   replicationLogin: replicationLoginSchema,
+  serviceReload: serviceReloadSchema,
   ...consoleSchemas,
   ...consoleSettingsSchemas,
   empty: strictObject({}),

@@ -47,6 +47,7 @@ import type {
   TransitionRow,
 } from './status.ts';
 import type { ReplicationLogin, ReplicationLoginRequest } from './replication-login.ts';
+import type { ServiceReloadRequest } from './service-reload.ts';
 import type { ServiceSurveyRequest } from './service-survey.ts';
 import type { TakeoverRequest } from './takeover.ts';
 
@@ -462,6 +463,15 @@ export const routes = {
     summary: 'Inspect and prepare the members for a new service',
     permission: 'write',
     request: body<ServiceSurveyRequest>('serviceSurvey'),
+    response: json<Gathered>(),
+    timeoutMs: gatherTimeoutMs,
+  },
+  reloadService: {
+    method: 'POST',
+    path: '/v1/services/reload',
+    summary: "Check a service's configuration, or reload it, on some members",
+    permission: 'write',
+    request: body<ServiceReloadRequest>('serviceReload'),
     response: json<Gathered>(),
     timeoutMs: gatherTimeoutMs,
   },

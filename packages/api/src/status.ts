@@ -8,6 +8,7 @@ import type { DirectorReport } from './load-balancers.ts';
 import type { ResourceLog } from './resource-logs.ts';
 import type { ReplicationLogin } from './replication-login.ts';
 import type { ServiceRow } from './service-rows.ts';
+import type { ReloadResult } from './service-reload.ts';
 import type { ServiceSurvey } from './service-survey.ts';
 import type { TakeoverFacts } from './takeover.ts';
 import type { StandbyReport } from './standby-checks.ts';
@@ -540,6 +541,7 @@ export interface GatheredPart {
   readonly takeover?: TakeoverFacts;
   readonly service?: ServiceSurvey;
   readonly replicationLogin?: ReplicationLogin;
+  readonly reload?: ReloadResult;
   readonly remote?: RemoteReach;
   readonly logs?: readonly ResourceLog[];
   readonly directors?: readonly DirectorReport[];

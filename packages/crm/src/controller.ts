@@ -33,6 +33,7 @@ import {
   knowsStatelessChecks,
   knowsStatelessOnly,
   changesQuorumOnline,
+  reloadsServices,
   reportsDirectors,
   reportsOutages,
   runsHealthChecks,
@@ -334,6 +335,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get runsHealthChecks(): boolean {
     return this.#agreement.commonFeatureSet >= runsHealthChecks;
+  }
+
+  get reloadsServices(): boolean {
+    return this.#agreement.commonFeatureSet >= reloadsServices;
   }
 
   get runsTasks(): boolean {

@@ -34,7 +34,13 @@ export interface HealthCheckJob extends HealthCheck {
   readonly remainingMs: number;
   /** The agent's monitor, which shows whether waiting is still worthwhile. */
   readonly monitor: readonly string[];
+  /** See `reloadMarkerOf`. */
+  readonly reloadMarker?: string;
 }
+
+/** Until this file's modification time, the resource is being reloaded, and a failed check only makes it degraded. */
+export const reloadMarkerOf = (resource: string, { agentState = '/run/resource-agents' }: AgentPlaces): string =>
+  `${agentState}/reloading-${resource.replace(/:\d+$/, '')}`;
 
 /** Agents take a monitor without an interval for a probe. */
 const monitorIntervalMs = 1000;
@@ -47,6 +53,11 @@ export function healthCheckCommand(
 ): AgentCommand {
   const intervalMs = context.intervalMs || monitorIntervalMs;
   const { argv, environment } = agentCommand({ ...context, operation: 'monitor', intervalMs }, located, places);
-  const job: HealthCheckJob = { ...check, remainingMs: context.timeoutMs, monitor: argv };
+  const job: HealthCheckJob = {
+    ...check,
+    remainingMs: context.timeoutMs,
+    monitor: argv,
+    ...(located.kind !== 'ocf' && { reloadMarker: reloadMarkerOf(context.resource, places) }),
+  };
   return { argv: [driverPath(places, 'health-check')], environment, stdin: JSON.stringify(job) };
 }

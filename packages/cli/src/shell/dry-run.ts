@@ -9,10 +9,12 @@ export class DryRunStop extends Error {
 
 function isReadOnly({ method, path, body = '{}' }: TransportRequest): boolean {
   if (method === 'GET' || path === routes.previewResilience.path || path === routes.queryDevice.path) return true;
-  const { isDryRun, orders } = JSON.parse(body) as {
+  const { isDryRun, orders, step } = JSON.parse(body) as {
     readonly isDryRun?: boolean;
     readonly orders?: readonly unknown[];
+    readonly step?: string;
   };
+  if (path === routes.reloadService.path) return step === 'check';
   if (path === routes.surveyService.path) return orders === undefined;
   return (
     (path === routes.changeNetwork.path && isDryRun === true) || (path === routes.takeOver.path && orders?.length === 0)

@@ -1,6 +1,7 @@
 /** The `service` level: makes a unit, a command or a Compose project highly available, without the configuration language. */
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
 import { logOptions } from '../options/resource-logs.ts';
+import { reloadOptions } from '../options/service-reload.ts';
 import { addOptions, deployOptions } from '../options/service.ts';
 
 export const service: Level = {
@@ -48,6 +49,23 @@ export const service: Level = {
       arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/service/deploy.ts')).deploy(context, args),
+    },
+    {
+      word: 'reload',
+      summary: "reload a service's configuration files and certificates gracefully, one node at a time",
+      safety: 'harmless',
+      needsCluster: true,
+      usage: ['NAME [--node NODE]'],
+      details:
+        'Copy the files to all nodes first. The command runs the configuration check (standby-check) on every node, and ' +
+        'reloads nothing if it fails, unless you use --force. It then runs "systemctl reload" on the standbys, and on the ' +
+        'active node last, and stops at the first node whose health check fails. The address does not move.\n\n' +
+        'If a unit has no reload command, use "service deploy".',
+      options: reloadOptions,
+      examples: ['systole service reload web'],
+      arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
+      isRaw: true,
+      run: async (context, args) => (await import('../commands/service/reload.ts')).reload(context, args),
     },
     {
       word: 'list',

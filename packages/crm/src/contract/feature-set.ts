@@ -125,6 +125,9 @@ export const knowsReloads = 13;
 /** Members run the tasks of stored procedures, and answer the cluster query for a replication password. */
 export const runsTasks = 14;
 
+/** Members answer the cluster query that reloads a service. */
+export const reloadsServices = 14;
+
 /** Members keep feeding their watchdogs without quorum while node checks run there (`dc/only-stateless.ts`). */
 export const knowsStatelessChecks = 14;
 

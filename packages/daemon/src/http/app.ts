@@ -17,6 +17,7 @@ import { historyHandlers } from './routes/history.ts';
 import { networkHandlers } from './routes/network.ts';
 import { postgresqlHandlers } from './routes/postgresql.ts';
 import { resilienceHandlers } from './routes/resilience.ts';
+import { serviceReloadHandlers } from './routes/service-reload.ts';
 import { serviceHandlers } from './routes/services.ts';
 
 /** Maximum request size. A configuration with several thousand resources has a few megabytes. */
@@ -45,6 +46,7 @@ export function createApp(backend: Backend): App {
     ...networkHandlers(backend),
     ...resilienceHandlers(backend),
     ...postgresqlHandlers(backend),
+    ...serviceReloadHandlers(backend),
     ...serviceHandlers,
   } satisfies Omit<Handlers, 'getHealth' | 'isResourceHere'>);
   return app;

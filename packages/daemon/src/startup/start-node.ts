@@ -24,6 +24,7 @@ import { inputDirectory } from '../host/policy/policy-inputs.ts';
 import { fileDigestKey } from '../host/console/derived-secrets.ts';
 import { LocalStandbyChecks } from '../host/readiness/local-standby-checks.ts';
 import { TaskRunner } from '../host/tasks/task-runner.ts';
+import { ServiceReloader } from '../host/readiness/service-reloader.ts';
 import { ServiceSurveyor } from '../host/readiness/service-surveyor.ts';
 import { DiskWatch } from '../host/storage/disk-watch.ts';
 import { saveSettingsRevision } from '../host/storage/settings-revision.ts';
@@ -219,14 +220,14 @@ export async function startNode(
     (input) => later.daemon?.give(input),
     hostNames.resolver.lookup,
   );
+  const member = { self, cib: () => node.cib, present: () => ({ now: systemClock.wall(), timeZone }) };
   const standbyChecks = new LocalStandbyChecks({
+    ...member,
     environment: { SYSTOLE_AGENTS: places.own },
-    self,
-    cib: () => node.cib,
-    present: () => ({ now: systemClock.wall(), timeZone }),
     key: async () => fileDigestKey((await readKeys(configuration.key))[0] as ClusterKey),
     launch,
   });
+  const reloader = new ServiceReloader({ ...member, places, standbyChecks });
   const availability = new AvailabilityRecorder(
     { node, timeZone, wall: () => systemClock.wall(), events: history.events, problem: availabilityProblem },
     availabilityFile,
@@ -253,6 +254,7 @@ export async function startNode(
         metrics: () => metrics.metrics(),
         takeover,
         standbyChecks,
+        reloader,
         surveyor,
         tasks,
         answerConsole: (notice) => consolePeers.answer(notice),

@@ -229,6 +229,7 @@ export class OneNode {
           inputs: this.inputs,
           availability: () => Promise.resolve({ observed: [], services: [] }),
           standbyChecks: { reply: () => Promise.resolve(undefined) },
+          reloader: { reply: () => Promise.resolve(undefined) },
           surveyor: { reply: () => Promise.resolve({ isBusy: false, listeners: [] }) },
           tasks: { query: <Result>() => Promise.resolve({ password: 'from-pgpass' } as Result) },
           answerConsole: (notice) => Promise.resolve(notice),

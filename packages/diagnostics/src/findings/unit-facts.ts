@@ -27,6 +27,7 @@ interface UnitFacts {
   readonly runsContainer: boolean;
   /** A timer that makes up for missed runs. */
   readonly isPersistent: boolean;
+  readonly canReload: boolean;
 }
 
 export type Units = ReadonlyMap<string, UnitFacts>;
@@ -37,7 +38,7 @@ export type Systemctl = (...args: readonly string[]) => Promise<string>;
 const pullingProperties = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'];
 const properties = [
   'Id,Names,LoadState,ActiveState,SubState,UnitFileState,ExecStart,Type,RemainAfterExit,MainPID,Restart,TimeoutStopUSec',
-  'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers,KillMode,Persistent',
+  'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers,KillMode,Persistent,CanReload',
   ...pullingProperties,
 ].join();
 
@@ -107,5 +108,6 @@ function parseUnit(name: string, text: string): UnitFacts {
     runsContainer:
       /^ExecStart=.*[/ =](?:docker|docker-compose|podman|podman-compose|nerdctl|ctr|lxc|incus|virsh) /m.test(text),
     isPersistent: value('Persistent') === 'yes',
+    canReload: value('CanReload') === 'yes',
   };
 }

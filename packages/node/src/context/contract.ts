@@ -14,6 +14,7 @@ import type {
   Override,
   SharedSettings,
   ReplicationLoginRequest,
+  ServiceReloadRequest,
   ServiceSurveyRequest,
   TakeoverOrder,
 } from '@systole/api';
@@ -134,6 +135,7 @@ export type ClusterQuery =
   | { readonly what: 'service'; readonly request: ServiceSurveyRequest }
   | { readonly what: 'replicationLogin'; readonly request: ReplicationLoginRequest }
   | { readonly what: 'restartCheck'; readonly resource: string }
+  | { readonly what: 'reload'; readonly request: ServiceReloadRequest }
   | { readonly what: 'input'; readonly transition: string }
   | { readonly what: 'takeover'; readonly orders: readonly TakeoverOrder[] };
 

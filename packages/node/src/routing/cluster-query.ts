@@ -10,6 +10,7 @@ import {
   type ConsoleNotice,
   logLinesMax,
   type ReplicationLoginRequest,
+  type ServiceReloadRequest,
   type ServiceSurveyRequest,
   type TakeoverRequest,
 } from '@systole/api';
@@ -44,6 +45,10 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
   }
   if (what === 'replicationLogin') {
     const checked = checkRequest<ReplicationLoginRequest>('replicationLogin', request);
+    return checked.ok ? { what, request: checked.value } : undefined;
+  }
+  if (what === 'reload') {
+    const checked = checkRequest<ServiceReloadRequest>('serviceReload', request);
     return checked.ok ? { what, request: checked.value } : undefined;
   }
   if (what === 'console') {

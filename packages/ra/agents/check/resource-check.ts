@@ -3,7 +3,7 @@
  * agent, with an exit code and an exit reason.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { checkExitCode, HealthCheckJob } from '../../src/health-check.ts';
@@ -92,6 +92,9 @@ const hasTimedOut = ({ reason }: CheckResult): boolean => timeoutIn(reason) !== 
 const explained = (result: CheckResult, timeoutMs: number): string =>
   hasTimedOut(result) && timeoutMs === job.timeoutMs ? `${result.reason} (health-check-timeout)` : result.reason;
 
+const isReloading = (): boolean =>
+  job.reloadMarker !== undefined && (statSync(job.reloadMarker, { throwIfNoEntry: false })?.mtimeMs ?? 0) > Date.now();
+
 /** The second attempt ends with the first, so confirming a hang takes no extra time. Either one may pass the check. */
 async function checkOnce(): Promise<void> {
   const timeoutMs = attemptMs();
@@ -100,6 +103,7 @@ async function checkOnce(): Promise<void> {
   const isSlow = job.confirmsHang === true && (await Promise.race([first, sleep(halfMs)])) === undefined;
   const attempts = isSlow ? [first, attempt(halfMs)] : [first];
   if ((await Promise.race(attempts)).ok || (await Promise.all(attempts)).some(({ ok }) => ok)) return;
+  if (isReloading()) exit(codes.degraded, `a reload is in progress: ${explained(await first, timeoutMs)}`);
   markHung(job.confirmsHang === true && hasTimedOut(await first));
   exit(isSlow ? codes.confirmed : codes.failed, explained(await first, timeoutMs));
 }

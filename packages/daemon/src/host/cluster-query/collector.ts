@@ -19,6 +19,7 @@ import type {
 import { eventFilter } from '@systole/diagnostics/history/topics';
 import { defined, type Instant } from '@systole/kernel';
 import { type ClusterNode, partCharactersMax, type ClusterQuery } from '@systole/node';
+import type { ServiceReloader } from '../readiness/service-reloader.ts';
 import { runFile } from '../runtime/run-file.ts';
 import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
@@ -58,6 +59,7 @@ interface CollectorParts {
   readonly takeover: Takeover;
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
   readonly surveyor: { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
+  readonly reloader: Pick<ServiceReloader, 'reply'>;
   readonly tasks: Pick<TaskRunner, 'query'>;
   readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;
   readonly probeRemote: (wanted: Extract<ClusterQuery, { what: 'remote' }>) => Promise<RemoteReach>;
@@ -94,6 +96,8 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
         (service) => pack({ service }),
         (error: unknown) => pack({ problem: (error as Error).message }),
       );
+    case 'reload':
+      return await pack(defined({ reload: await parts.reloader.reply(question.request) }));
     case 'replicationLogin': {
       const { resource, node } = question.request;
       if (node !== parts.node.self) return await pack({});

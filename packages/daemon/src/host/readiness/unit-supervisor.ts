@@ -7,11 +7,11 @@ import { type Units, withParts } from '@systole/diagnostics/findings/unit-facts'
 import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
 import type { Logger } from '@systole/linux/system/log';
 import type { StraySuspected } from '@systole/lrm';
-import { type AgentPlaces, executionStatus, healthCheckCommand } from '@systole/ra';
+import { type AgentPlaces, executionStatus } from '@systole/ra';
 import type { StatusSources } from '@systole/status/status-sources';
-import { runFile } from '../runtime/run-file.ts';
 import { canGuard, GuardDropIns, type Presence, updateLocks } from './start-guards.ts';
 import { invocationOf, StrayWatch } from './stray-copies.ts';
+import { healthCheckProblem } from './unit-health-check.ts';
 import { UnitWatch } from './units.ts';
 
 export const daemonUnit = 'systoled.service';
@@ -19,8 +19,6 @@ export const daemonUnit = 'systoled.service';
 const lookEveryMs = 1000;
 /** A rule with a date can begin or end maintenance without a change of the CIB. */
 const settingsValidMs = 30_000;
-/** Time for the checker to start, in addition to the timeout of its check. */
-const checkerStartMs = 5000;
 
 interface SupervisorParts {
   readonly sources: Pick<StatusSources, 'node' | 'now' | 'wall' | 'timeZone'>;
@@ -176,35 +174,10 @@ export class UnitSupervisor {
   }
 
   /** A check that cannot run says nothing about the service, and the active node reports it. */
-  async #passesCheck({ id, agent, healthCheck }: UnitService): Promise<boolean> {
-    if (healthCheck === undefined) return false;
+  async #passesCheck(service: UnitService): Promise<boolean> {
     const { places, sources } = this.#parts;
-    const timeoutMs = healthCheck.timeoutMs + checkerStartMs;
-    const { self } = sources.node;
-    const { argv, environment, stdin } = healthCheckCommand(
-      { ...healthCheck, waits: false, isPromoted: false },
-      {
-        agent,
-        resource: id,
-        operation: 'monitor',
-        intervalMs: 0,
-        timeoutMs,
-        parameters: {},
-        meta: {},
-        node: self,
-        nodeId: self,
-      },
-      { kind: 'systemd', path: places.systemdDriver },
-      places,
-    );
-    try {
-      const run = runFile(argv[0] ?? '', argv.slice(1), { env: environment, timeout: timeoutMs });
-      run.child.stdin?.on('error', () => run.child.kill()).end(stdin);
-      await run;
-      return true;
-    } catch {
-      return false;
-    }
+    if (service.healthCheck === undefined) return false;
+    return (await healthCheckProblem(service, { node: sources.node.self, places })) === undefined;
   }
 
   #attempt(work: () => void): void {

@@ -214,7 +214,11 @@ export class CallerAccess {
         return { type: 'cleanUp', ...defined({ resource, node }) };
       }
       case 'gather':
-        if (['takeover', 'console', 'service', 'replicationLogin', 'restartCheck'].includes(request.question.what))
+        if (
+          ['takeover', 'console', 'service', 'reload', 'replicationLogin', 'restartCheck'].includes(
+            request.question.what,
+          )
+        )
           return { type: 'all', right: 'write', what: describeRequest(request) };
         return { type: 'all', right: 'read', what: describeRequest(request) };
       case 'findDevices':
@@ -278,6 +282,7 @@ const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
   service: 'prepare the nodes for a new service',
   replicationLogin: 'read the replication password',
   restartCheck: 'check whether a database would start again',
+  reload: 'reload a service',
   events: 'read the events of all nodes',
   files: 'read the files of all nodes',
   inputs: 'list the stored policy engine inputs of all nodes',

@@ -1,0 +1,155 @@
+/** `systole service reload`: reloads a service's units gracefully, one node at a time. It changes nothing in the CIB. */
+import { randomUUID } from 'node:crypto';
+import type { ReloadResult, ResourceRow, ServiceReloadRequest } from '@systole/api';
+import { resourceIdOf, type ServiceParts } from '@systole/cib';
+import { sh, SystoleError } from '@systole/kernel';
+import { noNode } from '@systole/language/edits/operation';
+import { isKnownToRun } from '@systole/pe/services';
+import { serviceNamed } from '@systole/procedures/service-parts';
+import { reloadOptions } from '../../options/service-reload.ts';
+import { readCommandOptions } from '../../shell/command-options.ts';
+import type { Context } from '../../shell/context.ts';
+import { UsageError } from '../../shell/failure.ts';
+import { until } from '../../shell/until.ts';
+import { indented, logAfter } from './report.ts';
+
+/** The members enforce shorter timeouts. This only catches one that hangs. */
+const stepTimeoutMs = 600_000;
+
+/** The nodes that run the whole service: first the standbys, and then those with an address or the promoted role. */
+export function reloadOrder(
+  { servers, addresses, followers }: Pick<ServiceParts, 'servers' | 'addresses' | 'followers'>,
+  running: readonly Pick<ResourceRow, 'id' | 'role' | 'nodes'>[],
+): readonly string[] {
+  const rowsOf = (...ids: readonly string[]) => running.filter(({ id }) => ids.includes(resourceIdOf(id)));
+  const [first = [], ...others] = servers.map((id) => rowsOf(id).flatMap(({ nodes }) => nodes));
+  const active = [
+    ...rowsOf(...addresses.map(({ id }) => id), ...followers),
+    ...rowsOf(...servers).filter(({ role }) => role === 'Promoted'),
+  ].flatMap(({ nodes }) => nodes);
+  return [...new Set(first)]
+    .filter((node) => others.every((nodes) => nodes.includes(node)))
+    .toSorted((a, b) => Number(active.includes(a)) - Number(active.includes(b)) || (a < b ? -1 : 1));
+}
+
+export async function reload(context: Context, args: readonly string[]): Promise<void> {
+  const { values, positionals } = readCommandOptions(args, reloadOptions, { allowPositionals: true });
+  const [name, extra] = positionals;
+  if (name === undefined) throw new UsageError('service reload: missing argument NAME');
+  if (extra !== undefined) throw new UsageError(`service reload: unexpected argument "${extra}"`);
+  const [{ configuration }, { nodes }] = await Promise.all([context.client.cib(), context.client.status()]);
+  const service = serviceNamed(configuration, name);
+  const names = nodes.map((one) => one.name);
+  if (values.node !== undefined && !names.includes(values.node)) throw noNode(values.node, names);
+  const isWanted = (node: string): boolean => (values.node ?? node) === node;
+  const currentOrder = async (): Promise<readonly string[]> =>
+    reloadOrder(service, (await context.client.status()).resources.filter(isKnownToRun)).filter(isWanted);
+
+  if (service.servers.length === 0) throw new SystoleError('refused', `${name} has no server to reload`);
+  const order = await currentOrder();
+  if (order.length === 0) {
+    const where = values.node === undefined ? '' : ` on ${values.node}`;
+    return context.answer(
+      { service: name, reloaded: [] },
+      `${name} is not running${where}, so there is nothing to reload.`,
+    );
+  }
+  const online = nodes.filter((one) => one.state === 'online' && isWanted(one.name)).map((one) => one.name);
+  await checkConfiguration(context, name, online, order);
+  await warnOfDifferences(context, service);
+  if (context.options.isDryRun)
+    return context.answer({ service: name, order }, `${name} would be reloaded on ${order.join(', then on ')}.`);
+
+  const reloaded: string[] = [];
+  for (;;) {
+    // The order is decided again before each node, because the address may have moved.
+    const [node, ...left] = (await currentOrder()).filter((one) => order.includes(one) && !reloaded.includes(one));
+    if (node === undefined) break;
+    const result = (await runStep(context, { name, step: 'reload', nodes: [node] })).get(node);
+    const problems = result?.problems ?? ['the node did not respond'];
+    if (problems.length > 0) throw await failure(context, name, problems, { node, reloaded, left });
+    reloaded.push(node);
+  }
+  for (const node of order.filter((one) => !reloaded.includes(one)))
+    context.remark(`warning: ${name} has stopped on ${node}, and was not reloaded there`);
+  context.answer({ service: name, reloaded }, `${name} was reloaded on ${reloaded.join(', then on ') || 'no node'}.`);
+}
+
+/** Returns the results of the nodes that responded. */
+async function runStep(
+  context: Context,
+  step: Omit<ServiceReloadRequest, 'id'>,
+): Promise<ReadonlyMap<string, ReloadResult>> {
+  const id = randomUUID();
+  const results = new Map<string, ReloadResult>();
+  let { nodes } = step;
+  const what = `the ${step.step === 'check' ? 'configuration check' : 'reload'} of ${step.name} on ${nodes.join(', ')}`;
+  context.terminal.progress(`waiting for ${what}`);
+  await until({ what, timeoutMs: stepTimeoutMs, terminal: context.terminal }, async () => {
+    const { parts } = await context.client.reloadService({ ...step, id, nodes });
+    for (const part of parts) if (part.reload !== undefined) results.set(part.node, part.reload);
+    nodes = nodes.filter((node) => !results.has(node) && parts.some((part) => part.node === node));
+    return nodes.length === 0;
+  });
+  return results;
+}
+
+/** @throws SystoleError `refused`, unless the service can be reloaded on all the nodes that run it. */
+async function checkConfiguration(
+  context: Context,
+  name: string,
+  online: readonly string[],
+  running: readonly string[],
+): Promise<void> {
+  const results = await runStep(context, { name, step: 'check', nodes: [...new Set([...online, ...running])] });
+  const refusal = (text: string): SystoleError => new SystoleError('refused', `${name} was not reloaded${text}`);
+  const restart = sh`systole service deploy ${name}`;
+  const silent = running.filter((node) => !results.has(node));
+  if (silent.length > 0)
+    throw refusal(`: ${silent.join(', ')} did not respond, or is a remote node. To reload another node, use --node`);
+
+  const failed = [...results]
+    .flatMap(([node, { problems }]) => problems.map((text) => `on ${node}: ${text}`))
+    .toSorted();
+  if (failed.length > 0 && !context.options.isForced)
+    throw refusal(
+      `, because its configuration check fails:${indented(failed)}\nFix the configuration, or use --force.`,
+    );
+  for (const text of failed) context.remark(`warning: the configuration check of ${name} fails ${text}`);
+
+  const own = running.flatMap((node) => results.get(node) ?? []);
+  const unsupported = [...new Set(own.flatMap((one) => one.unsupported))].join(', ');
+  if (own.some(({ units }) => units.length === 0))
+    throw refusal(
+      `: ${unsupported} cannot be reloaded; that needs a systemd unit with ExecReload= on every node.\nTo restart it instead, run: ${restart}`,
+    );
+  if (unsupported !== '')
+    context.remark(`${unsupported} cannot be reloaded, and is skipped; to restart it, run: ${restart}`);
+}
+
+/** A certificate that was renewed on one node is still reloaded there, because the old one may be about to expire. */
+async function warnOfDifferences(context: Context, { servers }: ServiceParts): Promise<void> {
+  const { standbyProblems = [], recentDifferences = [] } = await context.client.getResilience({ wait: true });
+  for (const { kind, primitives, text } of [...standbyProblems, ...recentDifferences])
+    if (kind === 'files' && primitives.some((id) => servers.includes(id)))
+      context.remark(`warning: ${text}; Systole does not copy files`);
+}
+
+async function failure(
+  context: Context,
+  name: string,
+  problems: readonly string[],
+  details: { readonly node: string; readonly reloaded: readonly string[]; readonly left: readonly string[] },
+): Promise<SystoleError> {
+  const { node, reloaded, left } = details;
+  const error = new SystoleError('failed', `the reload of ${name} failed on ${node}: ${problems.join('; ')}`, {
+    details,
+  });
+  const lines = [
+    `${error.message}${await logAfter(context, name, error)}`,
+    ...(reloaded.length > 0 ? [`Reloaded: ${reloaded.join(', ')}`] : []),
+    ...(left.length > 0 ? [`Still running with the previous configuration: ${left.join(', ')}`] : []),
+    `Fix or restore the files on all nodes, and run: ${sh`systole service reload ${name}`}`,
+  ];
+  return new SystoleError('failed', lines.join('\n'), { details });
+}

@@ -1,0 +1,136 @@
+/** Runs this member's steps of `systole service reload`. A step finishes by itself, even if the command is interrupted. */
+import { mkdir, rm, utimes, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ReloadResult, ServiceReloadRequest } from '@systole/api';
+import { type Cib, secretsIn, withoutCredentials, withoutSecrets } from '@systole/cib';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import { type UnitService, unitServices } from '@systole/diagnostics/findings/service-units';
+import { inspectUnits, withParts } from '@systole/diagnostics/findings/unit-facts';
+import { printable } from '@systole/kernel';
+import { serviceNamed } from '@systole/procedures/service-parts';
+import { type AgentPlaces, checkExitCode, reloadMarkerOf } from '@systole/ra';
+import { runFile } from '../runtime/run-file.ts';
+import { systemctlOutput } from '../takeover/systemctl.ts';
+import type { LocalStandbyChecks } from './local-standby-checks.ts';
+import { invocationOf } from './stray-copies.ts';
+import { healthCheckProblem } from './unit-health-check.ts';
+
+/** A quick step is finished in the same reply. */
+const replyWithinMs = 4000;
+/** Longer than systemd's default timeout for a reload. */
+const reloadTimeoutMs = 120_000;
+/** Most reload commands only send a signal, and the old configuration keeps serving for a moment. */
+const settleMs = 2000;
+/** How long a reloaded service may take to pass its health check. */
+const recoveryMs = 5000;
+/** How long a result is kept for the command to fetch. */
+const resultKeptMs = 60_000;
+
+interface ReloaderParts {
+  readonly self: string;
+  readonly cib: () => Cib;
+  readonly present: () => Present;
+  readonly places: AgentPlaces;
+  readonly standbyChecks: Pick<LocalStandbyChecks, 'commandFailures'>;
+}
+
+export class ServiceReloader {
+  readonly #parts: ReloaderParts;
+  readonly #steps = new Map<string, Promise<ReloadResult>>();
+  /** The last step of each service. Steps run in sequence, because certificate hooks on several nodes may overlap. */
+  readonly #last = new Map<string, Promise<unknown>>();
+
+  constructor(parts: ReloaderParts) {
+    this.#parts = parts;
+  }
+
+  /** Undefined while the step is in progress, or if it is not for this member. */
+  async reply(request: ServiceReloadRequest): Promise<ReloadResult | undefined> {
+    if (!request.nodes.includes(this.#parts.self)) return undefined;
+    const step = this.#steps.get(request.id) ?? this.#begin(request);
+    return await Promise.race([step, sleep(replyWithinMs, undefined, { ref: false })]);
+  }
+
+  #begin(request: ServiceReloadRequest): Promise<ReloadResult> {
+    const { id, name } = request;
+    const step: Promise<ReloadResult> = (this.#last.get(name) ?? Promise.resolve())
+      .then(() => this.#run(request))
+      .catch((error: unknown) => ({ problems: [(error as Error).message], units: [], unsupported: [] }))
+      .then((result) => {
+        setTimeout(() => this.#steps.delete(id), resultKeptMs).unref();
+        if (this.#last.get(name) === step) this.#last.delete(name);
+        const secrets = secretsIn(this.#parts.cib().configuration);
+        const problems = result.problems.map((text) => printable(withoutCredentials(withoutSecrets(text, secrets))));
+        return { ...result, problems };
+      });
+    this.#steps.set(id, step);
+    this.#last.set(name, step);
+    return step;
+  }
+
+  async #run({ name, step }: ServiceReloadRequest): Promise<ReloadResult> {
+    const { self, cib, present, standbyChecks } = this.#parts;
+    const { servers } = serviceNamed(cib().configuration, name);
+    const all = unitServices(cib(), self, present());
+    const services = servers.flatMap((id) => all.filter((one) => one.id === id && one.unit !== undefined));
+    const names = services.flatMap(({ unit }) => unit ?? []);
+    const facts = await inspectUnits(names, systemctlOutput);
+    if (facts.size === 0 && names.length > 0) throw new Error('systemd did not respond');
+    const canReload = (unit: string): boolean => facts.get(unit)?.canReload === true;
+    // A part that is not running, such as a finished job, reads its configuration when it starts.
+    const reloadable = (unit: string): readonly string[] =>
+      withParts(unit, facts).filter((one) => canReload(one) && (one === unit || facts.get(one)?.isActive === true));
+    const units = [...new Set(names.flatMap(reloadable))];
+    const unsupported = [
+      ...names.filter((unit) => reloadable(unit).length === 0),
+      ...servers.filter((id) => !services.some((one) => one.id === id)),
+    ];
+    const problems =
+      step === 'check' ? await standbyChecks.commandFailures(servers) : await this.#reload(units, services);
+    return { problems, units, unsupported };
+  }
+
+  async #reload(units: readonly string[], services: readonly UnitService[]): Promise<readonly string[]> {
+    const { self: node, places } = this.#parts;
+    const invocations = units.map(invocationOf);
+    // One member's reload may also fail the check of another.
+    const markers = services.map(({ id }) => reloadMarkerOf(id, places));
+    try {
+      await markUntil(markers, Date.now() + units.length * reloadTimeoutMs);
+      for (const unit of units) await reloadUnit(unit);
+      await markUntil(markers, Date.now() + settleMs + recoveryMs);
+      await sleep(settleMs);
+      const checks = await Promise.all(
+        services.map((one) => healthCheckProblem(one, { node, places, waitMs: recoveryMs })),
+      );
+      const exited = units.filter((unit, index) => invocationOf(unit) !== invocations[index]);
+      if (exited.length > 0) return exited.map((unit) => `${unit} exited after its reload`);
+      return checks.flatMap((one) =>
+        one === undefined || one.code === checkExitCode.degraded ? [] : `the health check fails: ${one.reason}`,
+      );
+    } finally {
+      await Promise.all(markers.map((path) => rm(path, { force: true })));
+    }
+  }
+}
+
+/** A marker expires at its modification time, so one that outlives the daemon needs no cleanup. */
+async function markUntil(markers: readonly string[], at: number): Promise<void> {
+  for (const path of markers) {
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(path, '', { flag: 'a' });
+    await utimes(path, at / 1000, at / 1000);
+  }
+}
+
+/** The job mode keeps the reload from replacing a stop that the cluster has queued. */
+async function reloadUnit(unit: string): Promise<void> {
+  try {
+    await runFile('systemctl', ['reload', '--job-mode=fail', '--', unit], { timeout: reloadTimeoutMs });
+  } catch (error) {
+    const { stderr = '', killed, message } = error as Error & { readonly stderr?: string; readonly killed?: boolean };
+    const reason = killed === true ? `timed out after ${reloadTimeoutMs / 1000} s` : stderr.split('\n')[0] || message;
+    throw new Error(`systemctl reload ${unit} failed: ${reason}`, { cause: error });
+  }
+}
