@@ -34,7 +34,7 @@ vrrp_instance VI_1 {
 describe('systole import keepalived', skipIf(notHere), () => {
   test('the address follows weights, faults and links, and the notify script follows the address', async () => {
     let service: Network | undefined;
-    await using cluster = await openCluster('property fencing-enabled=true', {
+    await using cluster = await openCluster('property fencing-enabled=true fencing-grace=5min', {
       nodes,
       beforeDaemons: async (lab) => {
         service = new Network('eth1', lab.network);

@@ -14,10 +14,13 @@ import {
   fencingFailuresAttribute,
   INFINITY,
   type Location,
+  metaAttribute,
   type NodeState,
   presumedOnline,
   recoveryClass,
+  type Resource,
   type ResourceHistory,
+  unconditionalValues,
 } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { agentName, historyName } from '../contract/transition-action.ts';
@@ -40,9 +43,11 @@ export const asIfPresent = (cib: Cib, periods: readonly GracePeriod[]): Cib =>
 
 /** Shows the stateless resources as stopped, so that their recovery needs no action on the node. */
 function withoutStateless(state: NodeState, { configuration }: Cib): NodeState {
-  const singles = new Set(uncloned(configuration));
+  const movable = new Set(
+    allPrimitives([...singles(configuration), ...statelessRoles(configuration)]).map(({ id }) => id),
+  );
   const history = state.history.map((one): ResourceHistory => {
-    if (!singles.has(one.id) || recoveryClass(configuration, one.id) !== 'stateless') return one;
+    if (!movable.has(one.id) || recoveryClass(configuration, one.id) !== 'stateless') return one;
     const stop = { id: `${one.id}_last_0`, key: `${one.id}_stop_0`, operation: 'stop', intervalMs: 0 };
     return { ...one, operations: [{ ...stop, callId: 1, exitCode: 0, status: 0 }] };
   });
@@ -95,8 +100,17 @@ export function withConstraints(cib: Cib, added: readonly Location[]): Cib {
   return { ...cib, configuration: { ...configuration, constraints: [...configuration.constraints, ...added] } };
 }
 
-const uncloned = ({ resources }: Configuration): readonly string[] =>
-  allPrimitives(resources.filter(({ kind }) => kind === 'primitive' || kind === 'group')).map(({ id }) => id);
+const singles = ({ resources }: Configuration): readonly Resource[] =>
+  resources.filter(({ kind }) => kind === 'primitive' || kind === 'group');
+
+/** The stateless clones whose promoted role has to move, like a resource that runs on one node. */
+const statelessRoles = (configuration: Configuration): readonly Resource[] =>
+  configuration.resources.filter(
+    ({ kind, id, meta }) =>
+      kind === 'clone' &&
+      recoveryClass(configuration, id) === 'stateless' &&
+      metaAttribute(unconditionalValues(meta), 'promotable'),
+  );
 
 /**
  * Bans for `asIfPresent(cib)`. A resource that has gone down during the wait is recovered on a node that is really present,
@@ -109,9 +123,9 @@ export function recoveryBans({ configuration, status }: Cib, periods: readonly P
   const active = new Set(online.flatMap(({ history }) => history.filter(mayRun).map(({ id }) => id)));
   const isPermitted = (id: string): boolean =>
     members.some(({ permits }) => permits.counts.has(permitKey('started', id)));
-  const down = uncloned(configuration).filter(
-    (id) => recoveryClass(configuration, id) === 'stateless' || (!active.has(id) && isPermitted(id)),
-  );
+  const down = [...allPrimitives(singles(configuration)), ...statelessRoles(configuration)]
+    .map(({ id }) => id)
+    .filter((id) => recoveryClass(configuration, id) === 'stateless' || (!active.has(id) && isPermitted(id)));
   return members.flatMap(({ node }) =>
     down.map((resource): Location => ({
       kind: 'location',
