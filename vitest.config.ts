@@ -65,7 +65,7 @@ const slow = [
   'test/tidy/unused.test.ts',
   'test/transcripts/agent-state.test.ts',
   'test/transcripts/options/effects.test.ts',
-  'test/transcripts/{causes,long-move,parity,predictions,sick-service}.test.ts',
+  'test/transcripts/{causes,long-move,parity,predictions,service-changes,sick-service}.test.ts',
 ];
 
 const maySkip = (file: string): boolean => /\b(?:skip|skipIf|runIf)\b/u.test(readFileSync(file, 'utf8'));

@@ -356,6 +356,8 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   { words: ['service', 'add', 'worker', '--command', 'sleep 600', '--force'], says: /worker is running on n\d/ },
   asks('service list', /worker/),
   asks('service logs worker', /worker/),
+  asks('service show worker', /sleep 600/),
+  of('service set worker --start-timeout 2min', { says: /worker was changed/ }),
   of('service deploy worker --min-uptime 0', { says: /worker was restarted on n\d/ }),
   fails('service reload worker', 1, /cannot be reloaded/),
   of('service remove worker', { says: /stopped and removed/ }),

@@ -391,6 +391,7 @@ export const queries = {
       engine: 'docker',
       address: '10.0.0.100',
       url: 'http://localhost/',
+      connect: [{ host: '10.0.0.100', port: 80 }],
       isFull: true,
       orders: [{ node: 'n1', action: 'stop' }],
     },

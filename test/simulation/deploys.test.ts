@@ -37,8 +37,24 @@ test('a bad release is tried on one node only, and the same command succeeds onc
   expect(failed).toEqual([failed[0], failed[0]]);
 });
 
-test('the cluster finishes the restart of a killed command, and releases its turn', () => {
-  const { violation, text } = outcomeOf([20, deploy(1, { killedAfter: 4 })], [70, deploy(2, { mustSucceed: true })]);
+test('the cluster finishes the deploy of a killed command', () => {
+  const { violation, text } = outcomeOf([20, deploy(1, { killedAfter: 1 })]);
+  expect(violation).toBeUndefined();
+  expect(text).toMatch(/killed[^]*service deploy standby: finished/);
+});
+
+test('a release that only its own node can reach is tried on one standby, however often it is deployed', () => {
+  const { violation, text } = outcomeOf(
+    [20, deploy(1, { isUnreachable: true })],
+    [50, deploy(1, { isUnreachable: true })],
+  );
+  expect(violation).toBeUndefined();
+  expect(text).toMatch(/listens only on 127.0.0.1:80 on (\w+)[^]*listens only on 127.0.0.1:80 on \1/);
+});
+
+test('in a mixed cluster, the daemons finish the restart of a killed command, and release its turn', () => {
+  const killed = deploy(1, { killedAfter: 4, isDrivenByCommand: true });
+  const { violation, text } = outcomeOf([20, killed], [70, deploy(2, { mustSucceed: true, isDrivenByCommand: true })]);
   expect(violation).toBeUndefined();
   expect(text).toMatch(/killed[^]*resource restart standby \(done\)/);
 });

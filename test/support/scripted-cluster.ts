@@ -98,6 +98,11 @@ export class ScriptedCluster {
     return this.#now;
   }
 
+  /** The nodes' Unix time in milliseconds. */
+  get wall(): number {
+    return startEpochMs + this.#now;
+  }
+
   get cib(): Cib {
     return this.node(this.#reachable()).cib;
   }

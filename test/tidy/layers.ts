@@ -108,7 +108,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'graph observe',
     'configuration',
   ],
-  procedures: ['driven postgresql reboot', '.'],
+  procedures: ['driven postgresql reboot', 'service', '.'],
   quorum: ['arbiter decision tickets witness', 'voters'],
   status: ['.', 'resilience', 'standby'],
   simulator: [

@@ -122,6 +122,9 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'postgresql.passwordUnread': 'The daemon could not check whether a replication password was exposed. It tries again.',
   'procedure.error': 'The daemon could not advance a procedure, such as `systole postgresql setup`. It tries again.',
   'procedure.rolledBack': 'A procedure has failed or was cancelled, and the cluster has undone its changes.',
+  'procedure.stopped':
+    'A deploy has failed or was cancelled. The instances that it has restarted keep the new release.',
+  'procedure.warning': 'A procedure has ended with a problem, such as a unit that it could not enable again.',
   'reboot.error': 'The daemon could not advance `systole node reboot`. It tries again.',
   'readiness.failed': 'This node could not check its installed software and services for the resilience analysis.',
   'record.damaged': 'A state file is damaged.',

@@ -1,12 +1,13 @@
-/** What `systole service add` needs to know about each member, and the steps that it runs there outside the cluster's control. */
+/** What the `service` commands need to know about each member, and the steps that they run there outside the cluster's control. */
 import { Type } from 'typebox';
 import { strictObject } from './strict-object.ts';
 
 /**
  * `stop` ends a copy that was running before the service was added. If the service cannot be added, `restore` starts that
- * copy again, and `reset` clears what the attempt has left on another node. `disable` keeps a unit from starting at boot.
+ * copy again, and `reset` clears what the attempt has left on another node. `disable` keeps a unit from starting at boot,
+ * and `enable` undoes that. Release 0.6.0 does not know `enable`.
  */
-export type ServiceAction = 'stop' | 'restore' | 'reset' | 'disable';
+export type ServiceAction = 'stop' | 'restore' | 'reset' | 'disable' | 'enable';
 
 export interface ServiceSurveyRequest {
   readonly name: string;
@@ -22,6 +23,8 @@ export interface ServiceSurveyRequest {
   readonly address?: string;
   /** A health check URL to request once. */
   readonly url?: string;
+  /** TCP ports to connect to once. Release 0.6.0 ignores a request that has this field. */
+  readonly connect?: readonly { readonly host: string; readonly port: number }[];
   /** Also reports the `installation`, which takes longer. */
   readonly isFull?: boolean;
   readonly orders?: readonly { readonly node: string; readonly action: ServiceAction }[];
@@ -30,7 +33,12 @@ export interface ServiceSurveyRequest {
 const text = Type.Optional(Type.String({ minLength: 1, maxLength: 4096 }));
 const order = strictObject({
   node: Type.String({ maxLength: 255 }),
-  action: Type.Enum(['stop', 'restore', 'reset', 'disable']),
+  action: Type.Enum(['stop', 'restore', 'reset', 'disable', 'enable']),
+});
+
+const endpoint = strictObject({
+  host: Type.String({ minLength: 1, maxLength: 255 }),
+  port: Type.Integer({ minimum: 1, maximum: 65_535 }),
 });
 
 export const serviceSurveySchema = strictObject({
@@ -44,6 +52,7 @@ export const serviceSurveySchema = strictObject({
   engine: Type.Optional(Type.Enum(['docker', 'podman'])),
   address: text,
   url: text,
+  connect: Type.Optional(Type.Array(endpoint, { maxItems: 64 })),
   isFull: Type.Optional(Type.Boolean()),
   orders: Type.Optional(Type.Array(order, { maxItems: 64 })),
 });
@@ -57,6 +66,8 @@ export interface ServiceSurvey {
   readonly listeners: readonly ServiceListener[];
   /** Why the request to `url` has failed. */
   readonly checkProblem?: string;
+  /** The results of `connect`. */
+  readonly connections?: readonly { readonly host: string; readonly port: number; readonly isOpen: boolean }[];
   readonly installation?: Installation;
 }
 

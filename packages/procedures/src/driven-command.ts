@@ -1,37 +1,60 @@
 /** The command's part of a driven procedure: it stores the procedure, reports its progress, and may cancel it. */
 import { type Cib, describeProcedure, diff, type Procedure, withProcedure } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
-import { type Progress, progressOf, withProgress } from './driven-record.ts';
+import {
+  type DrivenClaim,
+  newProcedure,
+  type Progress,
+  progressOf,
+  startTimeoutS,
+  withProgress,
+} from './driven-record.ts';
 import { call, type Steps } from './host.ts';
-import { withData } from './record.ts';
+import { turnObstacle } from './obstacles.ts';
 import { type Claim, isOnline, refused, retrying, type Run, turnIsTaken } from './run.ts';
 
-/** Until a daemon has entered the first step. */
-const startTimeoutS = 60;
 const pollMs = 200;
 /** The original command and `cluster cancel` may both be watching a rollback, and each must see its result. */
 const rollbackResultMs = 2000;
+/** Until another member has taken over a procedure whose node is offline, if it can. */
+const takeoverMs = 2000;
 
 const inBackground =
   'The cluster continues the procedure. To follow it, run "systole status"; to roll it back, "systole cluster cancel".';
 
 /** Stores a procedure, and waits for it. @throws SystoleError if it has failed, with what was rolled back. */
 export function* drive(run: Run, claim: Claim, input: unknown): Steps {
-  const { runId, user, isForced } = run.options;
-  yield* retrying(function* () {
+  yield* store(run, { ...claim, input }, (other) => mayReplace(other, claim));
+  yield* awaitSuccess(run, run.options.runId);
+}
+
+/** @throws SystoleError `refused`, with the holder in its details, if the turn is taken. */
+export function store(run: Run, claim: DrivenClaim, replaces: (other: Procedure) => boolean = () => false): Steps {
+  return retrying(function* () {
     const { cib, status, wall } = yield* run.observe();
     if (!status.quorate) throw new SystoleError('noQuorum', `"${claim.command}" requires quorum`);
     const other = cib.status.procedure;
-    if (other?.runId === runId) return;
-    if (other !== undefined && !mayReplace(other, claim)) throw turnIsTaken(other);
-    const startedAt = Math.floor(wall / 1000);
-    const times = { startedAt, deadline: startedAt + startTimeoutS };
-    const stored = { ...claim, ...times, runId, user, holder: status.node, step: 'starting' };
-    const data = { input: JSON.stringify(input), override: isForced ? 'force' : undefined };
-    const procedure = withProgress(withData(stored, data), { position: 0 });
+    if (other?.runId === run.options.runId) return;
+    if (other !== undefined && !replaces(other)) throw turnIsTaken(other);
+    const procedure = newProcedure(claim, { ...run.options, holder: status.node }, wall);
     yield* call('change', diff(cib, withProcedure(cib, procedure)), `${claim.command}: starting`);
   });
-  yield* awaitSuccess(run, runId);
+}
+
+/** Waits until no procedure has the turn. Returns the one that has it if it is stuck, or not `isAwaited`. */
+export function* awaitFreeTurn(run: Run, isAwaited: (other: Procedure) => boolean): Steps<Procedure | undefined> {
+  for (let end: number | undefined, reported = ''; ; yield* call('sleep', pollMs)) {
+    const { cib, status, now, wall } = yield* run.observe();
+    const { procedure } = cib.status;
+    if (procedure === undefined || !status.quorate) return undefined;
+    end ??= now + run.timeoutMs;
+    if (now > end) return procedure;
+    // Its command or the daemons are about to release the turn.
+    if (progressOf(procedure)?.hasEnded === true) continue;
+    const { code, text } = turnObstacle(procedure, wall);
+    if (code === 'stuck' || !isAwaited(procedure)) return procedure;
+    if (text !== reported) yield* call('progress', `waiting: ${(reported = text)}`);
+  }
 }
 
 /** A procedure that cannot be rolled back is resumed by starting it again. */
@@ -50,12 +73,15 @@ function* awaitSuccess(run: Run, runId: string): Steps {
   if (rollback !== undefined) throw new SystoleError('failed', `${rollback.cause}\nAll changes were rolled back.`);
 }
 
-/** Ctrl-C cancels the procedure. */
-function* watchOrCancel(run: Run, runId: string): Steps<Progress> {
+export const isInterruption = (error: unknown): boolean =>
+  error instanceof SystoleError && error.details['isInterrupted'] === true;
+
+/** Returns the final progress of a stored procedure. Ctrl-C cancels it. */
+export function* watchOrCancel(run: Run, runId: string): Steps<Progress> {
   try {
     return yield* watch(run, runId);
   } catch (error) {
-    if (!(error instanceof SystoleError) || error.details['isInterrupted'] !== true) throw error;
+    if (!isInterruption(error)) throw error;
     yield* requestRollback(run, runId);
     return yield* watch(run, runId);
   }
@@ -71,13 +97,15 @@ export function* cancelDriven(run: Run, procedure: Procedure): Steps<readonly st
     return [`It was abandoned while ${step}, and its changes on ${node} were not rolled back.`];
   }
   yield* requestRollback(run, runId);
-  if (!isOnline(yield* run.observe(), node))
+  const later = yield* run.poll((one) => isOnline(one, one.cib.status.procedure?.node ?? node), takeoverMs);
+  if (!isOnline(later, later.cib.status.procedure?.node ?? node))
     throw refused(
       `${node} is offline, and rolls the procedure back when it returns. If it is lost permanently, run: systole --force cluster cancel`,
     );
-  const { rollback } = yield* watch(run, runId);
+  const { rollback, warnings = [] } = yield* watch(run, runId);
   if (rollback === undefined) throw refused(`${describeProcedure(procedure)} has already finished`);
-  return ['All its changes were rolled back.'];
+  if (procedure.kind === 'deploy') return ['The instances that it has restarted keep the new release.'];
+  return warnings.length === 0 ? ['All its changes were rolled back.'] : warnings.map((text) => `warning: ${text}`);
 }
 
 const requestRollback = (run: Run, runId: string): Steps =>

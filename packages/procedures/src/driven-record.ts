@@ -2,17 +2,59 @@
  * The stored form of a driven procedure: one whose steps the daemons execute, so that it is finished or rolled back whatever
  * happens to its command. The command only starts it and watches (`driven-command.ts`).
  */
-import type { Procedure } from '@systole/cib';
+import type { Procedure, TurnClaim } from '@systole/cib';
+import type { ErrorCode } from '@systole/kernel';
 import { withData } from './record.ts';
 
-export interface Progress {
+export interface Failure {
+  readonly cause: string;
+  /** The default is `failed`. */
+  readonly code?: ErrorCode;
+  /** The node on which a resource has failed. */
+  readonly node?: string;
+}
+
+export interface Progress<Memory = object> {
   /** The index of the current step. During a rollback, that of the step which has failed. */
   readonly position: number;
+  /** The number of commits that the current action has made without finishing. */
+  readonly round?: number;
   /** An operator has asked for a rollback. The node of the current step begins it, once its task has ended. */
   readonly isCancelled?: true;
-  readonly rollback?: { readonly cause: string; readonly undone: number };
+  readonly rollback?: Failure & { readonly undone: number };
   /** The procedure is over, and is kept only until its command has seen that. */
   readonly hasEnded?: true;
+  /** What the actions have recorded for later ones. */
+  readonly memory?: Memory;
+  /** Problems that have not stopped the procedure. */
+  readonly warnings?: readonly string[];
+}
+
+/** A procedure that is ready to start. */
+export interface DrivenClaim extends Pick<TurnClaim, 'kind' | 'node' | 'command'> {
+  /** Every node derives the same steps from it. */
+  readonly input: unknown;
+  /** The hot standby clone whose instances only this procedure may restart for a changed definition. */
+  readonly rolls?: string | undefined;
+}
+
+interface Author extends Pick<TurnClaim, 'runId' | 'user' | 'holder'> {
+  readonly isForced?: boolean;
+}
+
+/** Until a daemon has entered the first step. */
+export const startTimeoutS = 60;
+
+/** `now` is Unix time in milliseconds. */
+export function newProcedure(
+  { input, rolls, ...claim }: DrivenClaim,
+  { runId, user, holder, ...author }: Author,
+  now: number,
+): Procedure {
+  const startedAt = Math.floor(now / 1000);
+  const stored = { ...claim, runId, user, holder, startedAt, deadline: startedAt + startTimeoutS, step: 'starting' };
+  const data = { input: JSON.stringify(input), rolls, override: author.isForced === true ? 'force' : undefined };
+  return withProgress(withData(stored, data), { position: 0 });
 }
 
 export function progressOf({ data }: Procedure): Progress | undefined {
@@ -25,5 +67,6 @@ export const withProgress = (procedure: Procedure, progress: Progress): Procedur
 
 export const isDriven = (procedure: Procedure | undefined): boolean => procedure?.data?.['progress'] !== undefined;
 
-/** The input from which every node derives the same steps. */
+export const isForced = ({ data }: Procedure): boolean => data?.['override'] === 'force';
+
 export const inputOf = ({ data }: Procedure): unknown => JSON.parse(data?.['input'] ?? 'null');

@@ -3,8 +3,9 @@
  * time, and continues with the result, or with the SystoleError that the call failed with. The shell executes the calls
  * against a daemon, and the simulator against a simulated node.
  */
-import type { Loss, NetworkChange, NetworkReport, StandbyProblem, StatusReport } from '@systole/api';
+import type { Loss, NetworkChange, NetworkReport, StandbyProblem, StatusReport, WaitingAction } from '@systole/api';
 import type { Change, Cib } from '@systole/cib';
+import type { Reply, Request } from './driven-requests.ts';
 
 export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'members' | 'quorum'>>;
 
@@ -15,6 +16,8 @@ export interface Observation {
   };
   /** The cluster has nothing to do, apart from the retries that `isOnlyRetrying` accepts. */
   readonly isIdle: boolean;
+  /** The actions that the cluster has left to do, or undefined while that is unknown. */
+  readonly remaining: readonly WaitingAction[] | undefined;
   readonly settings: ClusterSettings;
   /** Milliseconds of a monotonic clock. */
   readonly now: number;
@@ -29,8 +32,6 @@ export interface ProcedureHost {
   /** Returns the new version of the CIB. */
   readonly change: (change: Change, command: string) => string;
   readonly changeSettings: (change: NetworkChange, isDryRun: boolean) => void;
-  /** Clears a resource's failures on one node, or on all. */
-  readonly cleanUp: (resource: string, node: string | undefined) => void;
   /** Makes the DC stop another node's daemon. */
   readonly shutDown: (node: string) => void;
   /** Takes the node down in the way that the command is named after, such as by restarting its daemon. */
@@ -58,7 +59,12 @@ interface RebootHost {
   readonly restart: (what: Exclude<Restart, 'nothing'>) => string | undefined;
 }
 
-export type Calls = ProcedureHost & RebootHost;
+/** What a command needs in addition if it executes the steps of a driven procedure itself. */
+interface DriverHost {
+  readonly request: (request: Request) => Reply;
+}
+
+export type Calls = ProcedureHost & RebootHost & DriverHost;
 
 interface Call {
   readonly name: keyof Calls;

@@ -1,5 +1,6 @@
 /** The daemon's part of the procedures that a command drives. The command may be killed, or go down with its machine. */
 import type { Cib, Procedure } from '@systole/cib';
+import { isDriven } from './driven-record.ts';
 import type { Predicting } from './prediction.ts';
 import { isTemporary, mayEndStandby, released } from './record.ts';
 import { rescueServices, type Snapshot, stateOf } from './services.ts';
@@ -13,11 +14,13 @@ export interface Supervisor {
 /** A deploy that has stopped renewing its turn loses it before it would be reported as stalled. */
 const deployMarginMs = 30_000;
 
-/** A reboot has a state machine of its own. */
+/** A reboot and a driven procedure have state machines of their own. */
 export const needsSupervision = (procedure: Procedure, self: string): boolean =>
-  procedure.kind === 'deploy' ||
-  (procedure.kind !== 'reboot' &&
-    ((procedure.node === self && mayEndStandby(procedure)) || (procedure.holder === self && isTemporary(procedure))));
+  procedure.kind !== 'reboot' &&
+  !isDriven(procedure) &&
+  (procedure.kind === 'deploy' ||
+    (procedure.node === self && mayEndStandby(procedure)) ||
+    (procedure.holder === self && isTemporary(procedure)));
 
 /** The next change, if any. */
 export function* supervise(snapshot: Snapshot, procedure: Procedure, self: Supervisor): Predicting<Cib | undefined> {

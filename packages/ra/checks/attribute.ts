@@ -27,6 +27,11 @@ type UrlCheck = NetworkCheck & { readonly warning?: Remark };
 export function parseHealthCheck(value: string): ParsedHealthCheck {
   const [url = '', ...options] = value.trim().split(/\s+/u);
   if (!/^\w+:\/\//u.test(url)) return { kind: 'command' };
+  if (!/^(?:https?:|tcp:)/iu.test(url))
+    return {
+      kind: 'invalid',
+      problem: 'the URL must begin with http://, https:// or tcp://; for any other protocol, use a command',
+    };
   const label = url.replace(/(?<=\/\/)[^/]*@/u, '').replace(/\?.*/u, '');
   try {
     return { ...(url.startsWith('tcp://') ? parseTcp(url, options) : parseHttp(url, options)), label };

@@ -15,6 +15,7 @@ import {
   policyInput,
   resourceIdOf,
   unmetChecks,
+  withoutInput,
   withQuorum,
 } from '@systole/cib';
 import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
@@ -229,7 +230,7 @@ export function statusReport(
       changesRefused: refused,
       gaveWay: lost,
       quorumEnding: node.controller.quorumEnding,
-      procedure: cib.status.procedure,
+      procedure: cib.status.procedure && withoutInput(cib.status.procedure),
       moving,
     }),
     ...(alerts.length === 0 ? {} : { alertFailures: alerts }),

@@ -57,6 +57,8 @@ export function maskSecrets<T>(data: T, replace: Replace = () => hidden): T {
   const { name, value } = data;
   if (typeof name === 'string' && typeof value === 'string') return { ...data, value: maskValue(name, value, replace) };
   const fields = Object.entries(data).map(([key, field]) => {
+    // A procedure's input is JSON in a string, and may contain changes of parameters.
+    if (key === 'input' && 'progress' in data) return [key, hidden];
     const masked = maskSecrets(field, replace);
     const isRecipients = key === 'recipients' && Array.isArray(masked);
     return [key, isRecipients ? masked.map((recipient) => maskRecipient(recipient, replace)) : masked];

@@ -32,6 +32,12 @@ export function withProcedure(cib: Cib, procedure: Procedure | undefined): Cib {
   return { ...cib, status: procedure === undefined ? status : { ...status, procedure } };
 }
 
+/** The input of a procedure may contain parameters of resources, which not every reader of the status may see. */
+export function withoutInput(procedure: Procedure): Procedure {
+  const { input, ...data } = procedure.data ?? {};
+  return input === undefined ? procedure : { ...procedure, data };
+}
+
 /** For example: `"cluster remove n3 --drain" (started by root on n1)`. */
 export const describeProcedure = ({ command, user, holder }: Procedure): string =>
   `"${command}" (started by ${user} on ${holder})`;

@@ -1,16 +1,17 @@
 /** Options of the `service` commands. */
 
 export const addOptions = [
-  ['--unit UNIT', 'a systemd unit, such as nginx or report.timer'],
-  ['--command COMMAND', 'a shell command line that stays in the foreground'],
+  ['--unit UNIT', 'a systemd unit, such as nginx or report.timer; may be repeated', 'repeatable'],
+  ['--command COMMAND', 'a shell command line that stays in the foreground; may be repeated', 'repeatable'],
   ['--compose DIRECTORY', 'the directory of a Docker or Podman Compose project'],
-  ['--ip IP[/PREFIX]', 'the floating IP address that clients connect to; a worker needs none'],
+  ['--ip IP[/PREFIX]', 'a floating IP address that clients connect to; may be repeated', 'repeatable'],
   ['--nic INTERFACE', 'its network interface (default: the one on the matching network)'],
   [
     '--check CHECK',
     'the health check: a URL such as http://localhost:8080/health or tcp://localhost:5432, or a command',
   ],
   ['--stateless', 'declare that the service stores no data: it runs on every node, and only the address moves'],
+  ['--needs SERVICE', 'another service that must be running before this one starts; may be repeated', 'repeatable'],
   ['--start-timeout DURATION', "time allowed for a start, including the warm-up (default: the unit's, or 100s)"],
   ['--stop-timeout DURATION', "time allowed for a graceful shutdown (default: the unit's, or 10s for a command)"],
   ['--standby-check COMMAND', 'a command that tests whether the service could start on a standby'],
@@ -24,6 +25,15 @@ export const addOptions = [
   ['--env-file FILE', 'a file on each node with variables for the command; use it for secrets'],
   ['--forking', 'the command starts a daemon and exits'],
   ['--engine docker|podman', 'the engine of the Compose project (default: docker if it is installed)'],
+] as const;
+
+export const setOptions = [
+  ...addOptions,
+  [
+    '--unset OPTION[=VALUE]',
+    'remove a setting, such as check, or one of its values, such as ip=10.0.0.100 or env=PORT; may be repeated',
+    'repeatable',
+  ],
 ] as const;
 
 export const deployOptions = [

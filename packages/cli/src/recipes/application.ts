@@ -61,7 +61,7 @@ export const supervision =
   '{url? meta health-check={url}}{files? meta standby-files={files}}{check? meta standby-check={check}}' +
   ' op start timeout={start_timeout} interval=0 op stop timeout={stop_timeout} interval=0';
 
-const optionalAddress: readonly Parameter[] = [
+export const optionalAddress: readonly Parameter[] = [
   { ...address, meaning: `${address.meaning}; a worker needs none`, isOptional: true },
   ...addressOptions.map((one) => ({ ...one, requires: 'ip' })),
 ];

@@ -1,6 +1,12 @@
 /** The recipe for a stateless service that runs on every node, so that a failover only moves its address. */
-import { address, addressOptions } from './address.ts';
-import { engine, program, programParameters, supervision, supervisionParameters } from './application.ts';
+import {
+  engine,
+  optionalAddress,
+  program,
+  programParameters,
+  supervision,
+  supervisionParameters,
+} from './application.ts';
 import type { Recipe } from './recipe.ts';
 
 export const hotStandby: Recipe = {
@@ -16,12 +22,11 @@ export const hotStandby: Recipe = {
     { name: 'compose', meaning: 'the directory of a Compose project', kind: 'pathWithSpaces', isOptional: true },
     { ...engine, requires: 'compose' },
     ...supervisionParameters('compose'),
-    address,
-    ...addressOptions,
+    ...optionalAddress,
   ],
   oneOf: ['command', 'compose', 'unit'],
   text: `primitive {id}-server ${program}{compose?ocf:systole:compose params directory={compose}}{engine? engine={engine}}${supervision} op monitor interval=2s timeout=100s
 clone {id} {id}-server meta hot-standby=true allow-duplicates=true interleave=true
-primitive {id}-ip ocf:systole:vip params ip={ip}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}} meta allow-duplicates=true resource-stickiness=100 op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=20s
-colocation {id}-ip-with-{id} 1000: {id}-ip {id}`,
+{ip?primitive {id}-ip ocf:systole:vip params ip={ip}}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}}{ip? meta allow-duplicates=true resource-stickiness=100 op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=20s}
+{ip?colocation {id}-ip-with-{id} 1000: {id}-ip {id}}`,
 };

@@ -67,7 +67,8 @@ export async function changeConfiguration(
   return undefined;
 }
 
-async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly string[]): Promise<boolean> {
+/** Asks for confirmation if the change would disturb resources other than `own`. */
+export async function isAgreed(context: Context, before: Cib, after: Cib, own: readonly string[]): Promise<boolean> {
   const { disturbances } = await import('@systole/diagnostics/decision/plan');
   const others = disturbances(before, after, present()).filter(({ resource = '' }) => !own.includes(resource));
   if (others.length === 0) return true;

@@ -6,12 +6,16 @@ import type { Context } from './context.ts';
 import { execute, startRun } from './procedure.ts';
 
 /** A daemon of an earlier release would store the procedure, but neither execute it nor roll it back. */
-export async function needDrivenProcedures({ client }: Context): Promise<void> {
+export async function daemonsDrive({ client }: Context): Promise<boolean> {
   const { runsTasks } = await client.getFeatures().catch((error: unknown) => {
     if (error instanceof SystoleError && error.code === 'notFound') return { runsTasks: false };
     throw error;
   });
-  if (!runsTasks)
+  return runsTasks;
+}
+
+export async function needDrivenProcedures(context: Context): Promise<void> {
+  if (!(await daemonsDrive(context)))
     throw new SystoleError(
       'refused',
       'finish the upgrade of Systole first, and restart the daemon on every node; see "systole cluster diff"',

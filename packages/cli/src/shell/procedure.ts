@@ -49,7 +49,17 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
       const isIdle =
         isCurrent &&
         (state === 'idle' || (compareVersions(shown, cib.version) === 0 && isOnlyRetrying(cib, remaining)));
-      return { cib, status, settings, isIdle, now: performance.now(), wall: Date.now() };
+      const isKnown = isCurrent && compareVersions(shown, cib.version) >= 0;
+      const left = state === 'idle' ? [] : remaining;
+      return {
+        cib,
+        status,
+        settings,
+        isIdle,
+        remaining: isKnown ? left : undefined,
+        now: performance.now(),
+        wall: Date.now(),
+      };
     },
     assess: async (node) => {
       const { losses, summary } = await client.getResilience({ wait: true });
@@ -62,8 +72,6 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
     },
     changeSettings: async (change, isDryRun) =>
       void (await client.changeNetwork({ change, ...(isDryRun ? { isDryRun } : {}) })),
-    cleanUp: async (resource, node) =>
-      void (await client.cleanUp({ resource, ...(node === undefined ? {} : { node }) })),
     // A node that shuts down sets this attribute itself. The DC then tells it to leave.
     shutDown: async (node) =>
       void (await client.setAttributes({ node, values: { shutdown: String(Math.floor(Date.now() / 1000)) } })),

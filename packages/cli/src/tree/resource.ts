@@ -204,7 +204,7 @@ export const resource: Level = {
       'set, show or delete a resource parameter',
       { simulatedAs: 'parameter' },
       one('RESOURCE', 'resource'),
-      async (context, args) => (await valueCommands()).resourceParameter(context, args),
+      async (context, args) => (await import('../commands/service/values.ts')).resourceParameter(context, args),
       { names: 'parameter' },
     ),
     valueCommand(
@@ -212,7 +212,7 @@ export const resource: Level = {
       'set, show or delete a meta attribute',
       { simulatedAs: 'managed' },
       one('RESOURCE', 'resource'),
-      async (context, args) => (await valueCommands()).resourceMeta(context, args),
+      async (context, args) => (await import('../commands/service/values.ts')).resourceMeta(context, args),
       { names: 'meta' },
     ),
     valueCommand(

@@ -2,7 +2,7 @@
 import { any, type Level, one, optional } from '../interpreter/command-tree.ts';
 import { logOptions } from '../options/resource-logs.ts';
 import { reloadOptions } from '../options/service-reload.ts';
-import { addOptions, deployOptions } from '../options/service.ts';
+import { addOptions, deployOptions, setOptions } from '../options/service.ts';
 
 export const service: Level = {
   word: 'service',
@@ -17,9 +17,12 @@ export const service: Level = {
         'NAME {--unit UNIT | --command COMMAND | --compose DIRECTORY} [--ip IP[/PREFIX]] [--check CHECK] [OPTION …]',
       ],
       details:
-        'Checks all nodes, shows the configuration that it creates, and waits until the service answers. Copies that are ' +
-        'already running are stopped first, and the unit is disabled, so that only the cluster starts it. If the service ' +
-        'does not start, or you interrupt the command, everything is rolled back.\n\n' +
+        'Checks all nodes, shows the configuration that it creates, and waits until the service answers. The unit is ' +
+        'disabled and its running copies are stopped first, so that only the cluster starts it. If the service does not ' +
+        'start, or you press Ctrl-C, everything is rolled back. If the command or its node dies, the cluster continues. ' +
+        'Repeating the command with the same options changes nothing.\n\n' +
+        'Several units and commands start in the given order, and the health check runs when the last one has started. ' +
+        'Several addresses stay on the same node.\n\n' +
         'The service runs on one node at a time, which requires fencing. With --stateless, it needs no fencing, and fails ' +
         'over without a warm-up. With --force, a failed check of the nodes is only a warning.',
       options: addOptions,
@@ -27,10 +30,42 @@ export const service: Level = {
         'systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/ --stateless',
         'systole service add worker --command "/opt/shop/worker --queue mail" --user shop',
         'systole service add report --unit report.timer',
+        'systole service add blog --unit php8.2-fpm --unit nginx --ip 10.0.0.100 --ip fd00::100 --needs db --stateless',
       ],
       arguments: [one('NAME', 'text'), any('OPTION', 'text')],
       isRaw: true,
       run: async (context, args) => (await import('../commands/service/add.ts')).add(context, args),
+    },
+    {
+      word: 'show',
+      summary: 'show the settings of a service',
+      safety: 'read-only',
+      details: 'The settings are read from its resources, so they include manual edits. Secrets are masked.',
+      arguments: [one('NAME', 'resource')],
+      run: async (context, [name = '']) => (await import('../commands/service/show.ts')).show(context, name),
+    },
+    {
+      word: 'set',
+      summary: 'change the settings of a service, and roll back if it then fails',
+      safety: { simulatedAs: 'import' },
+      needsCluster: true,
+      usage: ['NAME [OPTION …] [--unset OPTION[=VALUE] …]'],
+      details:
+        'Takes the options of "service add", runs the same checks, and changes only the settings that you name. The values of ' +
+        '--unit, --command, --ip and --needs replace the current ones, so repeat those that you want to keep. --env changes ' +
+        'only the named variable.\n\n' +
+        'If the change requires a restart, a stateless service is restarted one node at a time, as by "service deploy". It ' +
+        'gets a new address before it loses the old one. If the service fails or can no longer be reached from other nodes, ' +
+        'the previous settings are restored.',
+      options: setOptions,
+      examples: [
+        'systole service set web --check http://localhost/health',
+        'systole service set web --ip 10.0.0.100 --ip fd00::100',
+        'systole service set worker --env QUEUE=mail --unset needs=db',
+      ],
+      arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
+      isRaw: true,
+      run: async (context, args) => (await import('../commands/service/set.ts')).set(context, args),
     },
     {
       word: 'deploy',
@@ -41,8 +76,8 @@ export const service: Level = {
       details:
         'Install the release on the nodes first, without restarting it. A stateless service is restarted on one node at a ' +
         'time: first on the standbys, and then, after the address has moved, on the active node. The command stops at the ' +
-        'first node whose health check fails, and the others keep running the previous release. Established connections ' +
-        'break when the address moves.\n\n' +
+        'first instance that fails its health check or cannot be reached from another node, and the others keep running the ' +
+        'previous release. Established connections break when the address moves.\n\n' +
         'Any other service is restarted in place, and is unavailable until its health check passes.',
       options: deployOptions,
       examples: ['systole service deploy web'],

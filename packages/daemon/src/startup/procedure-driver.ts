@@ -1,11 +1,13 @@
 /** Executes this node's steps of a driven procedure (`driven/advance.ts` in `procedures`). */
-import { diff, withQuorum } from '@systole/cib';
+import { diff, type Procedure, withQuorum } from '@systole/cib';
 import type { Logger } from '@systole/linux/system/log';
-import { isDriven, progressOf } from '@systole/procedures/driven-record';
-import { advance, type Report } from '@systole/procedures/driven/advance';
+import { isDriven, isForced, progressOf } from '@systole/procedures/driven-record';
+import { Driver, isRefusal } from '@systole/procedures/driven/driver';
+import { nodeAddresses } from '@systole/status/membership';
 import type { PeriodicCheck } from '../host/periodic-check.ts';
 import type { TaskRunner } from '../host/tasks/task-runner.ts';
 import type { Backend } from '../http/request/backend.ts';
+import { fulfil } from './procedure-requests.ts';
 
 const tickMs = 100;
 /** A step that waits evaluates the whole CIB, which may take at most a twentieth of the daemon's time. */
@@ -19,38 +21,49 @@ export function procedureDriver(
   const { node, wall, timeZone, request, record } = backend;
   let isBusy = false;
   let restUntil = 0;
-  let report: Report | undefined;
+  const driver = new Driver(node.self);
+  const addressOf = (name: string): string | undefined =>
+    nodeAddresses(backend).find((one) => one.name === name)?.address;
 
   async function step(): Promise<void> {
     const begin = performance.now();
     const cib = withQuorum(node.cib, true);
     const remaining = node.isClusterIdle ? [] : node.remainingActions;
-    const next = advance({ cib, present: { now: wall(), timeZone }, remaining }, node.self, report);
+    const next = driver.next({ cib, present: { now: wall(), timeZone }, remaining, addressOf });
     restUntil = performance.now() + (next === undefined ? stepShare * (performance.now() - begin) : 0);
     const { procedure } = cib.status;
     if (next === undefined || procedure === undefined) return;
     const { key } = next;
     if ('task' in next) {
-      report = await tasks.execute(next.task).then(
+      const report = await tasks.execute(next.task).then(
         () => ({ key }),
         (error: unknown) => ({ key, problem: (error as Error).message }),
       );
-      return;
+      return driver.report(report);
     }
+    if ('request' in next) return driver.report({ key, reply: await fulfil(backend, next.request) });
     const after = next.cib.status.procedure;
     const answer = await request({
       type: 'change',
       change: diff(cib, next.cib),
       user: procedure.user,
-      command: `${procedure.command}: ${procedure.step}`,
-      ...(procedure.data?.['override'] === 'force' && { override: 'force' }),
+      command: `${procedure.command}: ${procedure.step}`.slice(0, 4000),
+      ...(isForced(procedure) && { override: 'force' }),
     });
-    const { rollback, hasEnded } = (after && progressOf(after)) ?? {};
-    if (answer.ok && hasEnded === true && rollback !== undefined)
-      record('warn', 'procedure.rolledBack', `"${procedure.command}" was rolled back: ${rollback.cause}`, {});
-    // After any other answer, the next tick tries again.
-    if (!answer.ok && (answer.code === 'invalid' || answer.code === 'refused'))
-      report = { key, problem: answer.message };
+    if (answer.ok && after !== undefined) recordResult(after);
+    if (!answer.ok && isRefusal(answer.code, answer.details)) driver.report({ key, problem: answer.message });
+  }
+
+  /** The command may no longer be there to report it. */
+  function recordResult(procedure: Procedure): void {
+    const { rollback, hasEnded, warnings = [] } = progressOf(procedure) ?? {};
+    if (hasEnded !== true) return;
+    const command = `"${procedure.command}"`;
+    if (rollback !== undefined && procedure.step === 'failed')
+      record('warn', 'procedure.stopped', `${command} has failed: ${rollback.cause}`, {});
+    else if (rollback !== undefined)
+      record('warn', 'procedure.rolledBack', `${command} was rolled back: ${rollback.cause}`, {});
+    for (const text of warnings) record('warn', 'procedure.warning', `${command}: ${text}`, {});
   }
 
   const run = (): void => {

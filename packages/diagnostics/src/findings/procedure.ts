@@ -8,10 +8,14 @@ export function procedureFindings(
   now: number,
 ): readonly StatusFinding[] {
   // The result of a procedure that the daemons have driven is kept briefly, for its command.
-  if (procedure === undefined || ['finished', 'rolled back'].includes(procedure.step)) return [];
+  if (procedure === undefined || ['finished', 'rolled back', 'failed'].includes(procedure.step)) return [];
   const { node, holder, command, step, startedAt, deadline = Infinity, failure } = procedure;
   const name = describeProcedure(procedure);
-  const advice = `resume it on ${holder}: systole ${command}; or cancel it: systole cluster cancel`;
+  // The daemons drive the procedures of services, so there is no command to resume.
+  const isSelfDriven = /^(?:service-|deploy$)/.test(procedure.kind) && procedure.data?.['progress'] !== undefined;
+  const advice = isSelfDriven
+    ? 'to cancel it, or to retry its rollback: systole cluster cancel'
+    : `resume it on ${holder}: systole ${command}; or cancel it: systole cluster cancel`;
   const common = { since: startedAt * 1000, about: { node }, cures: [] };
   if (failure !== undefined) {
     const text = `${name} failed while ${step}`;
@@ -22,5 +26,13 @@ export function procedureFindings(
   const needing = procedure.data?.['postponedFor']?.replaceAll(' ', ', ');
   const postponed = needing === undefined ? '' : `; the reboot is postponed, because ${node} is needed for ${needing}`;
   const text = `${name} is in progress: ${step}${postponed}`;
-  return [{ ...common, code: 'procedure.running', level: 'note', text, advice: `if it was interrupted, ${advice}` }];
+  return [
+    {
+      ...common,
+      code: 'procedure.running',
+      level: 'note',
+      text,
+      advice: isSelfDriven ? 'to cancel it: systole cluster cancel' : `if it was interrupted, ${advice}`,
+    },
+  ];
 }

@@ -1,19 +1,42 @@
-/** The daemons' part of a driven procedure. Each daemon that has quorum asks what to do next, one thing at a time. */
+/** Decides the next move of a driven procedure. Each daemon that has quorum asks for it, one move at a time (`driver.ts`). */
 import { type Cib, type Procedure, withProcedure } from '@systole/cib';
-import { inputOf, type Progress, progressOf, withProgress } from '../driven-record.ts';
+import { SystoleError } from '@systole/kernel';
+import type { ClusterState } from '@systole/pe';
+import { type Failure, inputOf, type Progress, progressOf, withProgress } from '../driven-record.ts';
+import type { Reply, Request } from '../driven-requests.ts';
+import {
+  type Action,
+  type Commit,
+  type Decision,
+  done,
+  type Round,
+  type Situation,
+  type Step,
+} from '../driven-steps.ts';
 import { failProcedure, withData } from '../record.ts';
 import { stateOf } from '../services.ts';
 import type { Task } from '../task.ts';
 import { stepsOf } from './kinds.ts';
-import type { Action, Situation, Step } from './steps.ts';
 
-/** How a task has ended, or why the cluster has refused an edit. It counts only for the action that has this `key`. */
+/** The result of a task or a request, or why the cluster has refused an edit. It counts only for the move that has this `key`. */
 export interface Report {
   readonly key: string;
   readonly problem?: string;
+  readonly reply?: Reply;
 }
 
-export type Next = { readonly key: string } & ({ readonly task: Task } | { readonly cib: Cib });
+export type Next = { readonly key: string } & (
+  | { readonly task: Task }
+  | { readonly request: Request }
+  | { readonly cib: Cib }
+);
+
+/** What a driver knows besides the CIB. */
+interface Local {
+  readonly self: string;
+  readonly report: Report | undefined;
+  readonly lasted: (condition: string) => number;
+}
 
 const defaultTimeoutMs = 60_000;
 /** A step that waits fails before it would be reported as stalled. */
@@ -21,76 +44,120 @@ const marginMs = 30_000;
 /** How long the result is kept for the command. */
 const endedMs = 10_000;
 
-export function advance(situation: Situation, self: string, report: Report | undefined): Next | undefined {
+export function advance(situation: Situation, { self, report, lasted }: Local): Next | undefined {
   const { cib, present } = situation;
   const { procedure } = cib.status;
   const progress = procedure && progressOf(procedure);
-  const steps = procedure && progress && stepsOf(procedure.kind, inputOf(procedure));
-  if (procedure === undefined || progress === undefined || steps === undefined) return undefined;
+  if (procedure === undefined || progress === undefined) return undefined;
   const { runId, node, deadline = Infinity, failure, data } = procedure;
-  const { position, rollback, isCancelled, hasEnded } = progress;
+  const { position, round = 0, rollback, isCancelled, hasEnded, memory = {}, warnings = [] } = progress;
   // The deadline changes when an operator retries a failed action.
-  const key = [runId, position, rollback?.undone, deadline].join(' ');
+  const key = [runId, position, rollback?.undone, round, deadline].join(' ');
   if (hasEnded === true) {
-    const isInCharge = node === self || stateOf(cib, present).nodeByName.get(node)?.isOnline !== true;
+    const isInCharge = node === self || successorOf(node, stateOf(cib, present)) === self;
     return isInCharge && present.now > deadline * 1000 ? { key, cib: withProcedure(cib, undefined) } : undefined;
   }
-  const action = actionAt(steps, progress);
-  if (action === undefined || failure !== undefined || (action.node ?? node) !== self) return undefined;
+  const steps = stepsOf(procedure.kind, inputOf(procedure));
+  const action = steps && actionAt(steps, progress);
+  if (steps === undefined || action === undefined || failure !== undefined) return undefined;
+  if ((action.node ?? node) !== self) {
+    // Only tasks tie a procedure to its machine.
+    const takesOver = steps.every((step) => !('task' in step)) && successorOf(node, stateOf(cib, present)) === self;
+    return takesOver ? { key, cib: withProcedure(cib, { ...procedure, node: self }) } : undefined;
+  }
 
-  const moveTo = (next: Progress, base = cib): Next => ({
+  const moveTo = (next: Progress, base = cib, text?: string): Next => ({
     key,
-    cib: withProcedure(base, entered(procedure, steps, next, present.now)),
+    cib: withProcedure(base, entered(procedure, steps, next, present.now, text)),
   });
-  const rollBack = (cause: string): Next => moveTo({ position, rollback: { cause, undone: 0 } });
-  const fail = (problem: string): Next =>
-    rollback === undefined && data?.['remains'] === undefined
-      ? rollBack(problem)
-      : { key, cib: failProcedure(cib, procedure, problem) };
-  const succeed = (base = cib): Next =>
-    moveTo(
-      rollback === undefined
-        ? { position: position + 1 }
-        : { position, rollback: { ...rollback, undone: rollback.undone + 1 } },
-      base,
-    );
+  const mayRollBack = rollback === undefined && data?.['remains'] === undefined;
+  const fail = (why: Failure): Next =>
+    mayRollBack
+      ? moveTo({ ...progress, round: 0, warnings: [], rollback: { ...why, undone: 0 } })
+      : { key, cib: failProcedure(cib, procedure, why.cause) };
+  const commit = (made: Commit<object>): Next => {
+    const kept = {
+      ...progress,
+      memory: { ...memory, ...made.memory },
+      warnings: [...warnings, ...(made.warnings ?? [])],
+    };
+    if (!made.isDone) return moveTo({ ...kept, round: round + 1 }, made.cib, made.text);
+    const next =
+      rollback === undefined ? { position: position + 1 } : { rollback: { ...rollback, undone: rollback.undone + 1 } };
+    return moveTo({ ...kept, ...next, round: 0 }, made.cib);
+  };
 
-  if (isCancelled === true && rollback === undefined && data?.['remains'] === undefined)
-    return rollBack('the procedure was cancelled');
+  if (isCancelled === true && mayRollBack) return fail({ cause: 'the procedure was cancelled', code: 'refused' });
   if (procedure.step === 'starting') return moveTo(progress);
   const result = report?.key === key ? report : undefined;
-  if (result?.problem !== undefined) return fail(result.problem);
-  if ('task' in action) return result === undefined ? { key, task: action.task } : succeed();
-  if ('edit' in action) {
-    try {
-      return succeed(action.edit(cib));
-    } catch (error) {
-      return fail((error as Error).message);
-    }
-  }
-  const verdict = action.until(situation, procedure);
-  if (verdict !== false) return verdict === true ? succeed() : fail(verdict);
+  if (result?.problem !== undefined) return fail({ cause: result.problem });
+  if ('task' in action) return result === undefined ? { key, task: action.task } : commit(done);
+
+  const isOverdue = present.now > deadline * 1000 - marginMs;
+  const decision = decide(action, {
+    ...situation,
+    state: stateOf(cib, present),
+    procedure,
+    memory,
+    reply: result?.reply,
+    lasted: (condition) => lasted(`${key} ${condition}`),
+    isOverdue,
+  });
+  if (decision !== undefined && 'cause' in decision) return fail(decision);
+  if (decision !== undefined && 'isDone' in decision) return commit(decision);
   // A rollback waits for as long as it takes, because its next action relies on this one.
-  const isOverdue = rollback === undefined && present.now > deadline * 1000 - marginMs;
-  return isOverdue ? fail(`timed out while ${action.text}`) : undefined;
+  if (isOverdue && rollback === undefined)
+    return fail({ cause: `timed out while ${procedure.step}`, code: 'timedOut' });
+  return decision && { key, ...decision };
+}
+
+function decide(action: Exclude<Action, { readonly task: Task }>, round: Round<object>): Decision<object> {
+  if ('until' in action) {
+    const verdict = action.until(round, round.procedure);
+    if (typeof verdict === 'string') return { cause: verdict };
+    return verdict ? done : undefined;
+  }
+  try {
+    return 'edit' in action ? { ...done, cib: action.edit(round.cib) } : action.decide(round);
+  } catch (error) {
+    // A bug must end the procedure too, or it would keep the turn.
+    return { cause: (error as Error).message, ...(error instanceof SystoleError && { code: error.code }) };
+  }
+}
+
+/** The member that continues the work of a node which is offline. */
+function successorOf(node: string, { nodes, nodeByName }: ClusterState): string | undefined {
+  if (nodeByName.get(node)?.isOnline === true) return undefined;
+  const members = nodes.filter(({ kind, isOnline }) => kind === 'member' && isOnline);
+  return members.map(({ name }) => name).toSorted()[0];
 }
 
 function actionAt(steps: readonly Step[], { position, rollback }: Progress): Action | undefined {
   if (rollback === undefined) return steps[position];
   // An edit that was not committed has changed nothing.
-  const begun = steps.filter((step, index) => index < position || (index === position && 'task' in step));
-  return begun.toReversed().flatMap(({ undo = [] }) => undo)[rollback.undone];
+  const begun = steps.filter((step, index) => index < position || (index === position && !('edit' in step)));
+  const explain = rollback.node === undefined ? undefined : steps[position]?.explain;
+  return [explain ?? [], ...begun.toReversed().map(({ undo = [] }) => undo)].flat()[rollback.undone];
 }
 
-function entered(procedure: Procedure, steps: readonly Step[], progress: Progress, now: number): Procedure {
+function entered(
+  procedure: Procedure,
+  steps: readonly Step[],
+  progress: Progress,
+  now: number,
+  text: string | undefined,
+): Procedure {
   const action = actionAt(steps, progress);
   const after = (ms: number): number => Math.ceil((now + ms) / 1000);
   const isForward = progress.rollback === undefined;
+  const isUndone = !isForward && steps.some(({ undo }) => undo !== undefined);
   if (action === undefined) {
-    const ended = { ...procedure, step: isForward ? 'finished' : 'rolled back', deadline: after(endedMs) };
-    return withProgress(withData(ended, { remains: undefined }), { ...progress, hasEnded: true });
+    const unsuccessful = isUndone ? 'rolled back' : 'failed';
+    const ended = { ...procedure, step: isForward ? 'finished' : unsuccessful, deadline: after(endedMs) };
+    const data = { remains: undefined, rolls: undefined, input: undefined };
+    return withProgress(withData(ended, data), { ...progress, hasEnded: true });
   }
-  const step = isForward ? action.text : `rolling back: ${action.text}`;
+  const step = `${isUndone ? 'rolling back: ' : ''}${text ?? action.text}`;
   const remains = (isForward ? steps[progress.position]?.remains : undefined) ?? procedure.data?.['remains'];
   const deadline = after((action.timeoutMs ?? defaultTimeoutMs) + marginMs);
   return withProgress(withData({ ...procedure, step, deadline }, { remains }), progress);

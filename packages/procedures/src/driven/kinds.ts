@@ -1,4 +1,15 @@
 /** The kinds of driven procedures. Stored positions refer to these steps, so a released kind must keep them. */
+import type { Step } from '../driven-steps.ts';
+import {
+  additionSteps,
+  changeSteps,
+  deploySteps,
+  removalSteps,
+  type ServiceAddition,
+  type ServiceChange,
+  type ServiceDeploy,
+  type ServiceRemoval,
+} from '../service/steps.ts';
 import {
   type NewPrimary,
   type NewStandby,
@@ -7,7 +18,6 @@ import {
   rotationSteps,
   standbySteps,
 } from './postgresql.ts';
-import type { Step } from './steps.ts';
 
 /** Undefined for a kind of a later release. */
 export function stepsOf(kind: string, input: unknown): readonly Step[] | undefined {
@@ -18,6 +28,14 @@ export function stepsOf(kind: string, input: unknown): readonly Step[] | undefin
       return standbySteps(input as NewStandby);
     case 'postgresql-password':
       return rotationSteps(input as PasswordRotation);
+    case 'service-add':
+      return additionSteps(input as ServiceAddition);
+    case 'service-set':
+      return changeSteps(input as ServiceChange);
+    case 'deploy':
+      return deploySteps(input as ServiceDeploy);
+    case 'service-remove':
+      return removalSteps(input as ServiceRemoval);
     default:
       return undefined;
   }

@@ -1,12 +1,12 @@
 /** The steps of `postgresql setup` on each of the two nodes, and of `postgresql rotate-password`. */
-import { applyChange, type Change, type Cib, type Procedure, resourceIdOf } from '@systole/cib';
+import { type Change, type Procedure, resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft/draft';
 import type { Item } from '@systole/language/model/items';
 import { readValues, withValue } from '@systole/language/model/values';
 import { observedRows } from '@systole/pe';
+import { applying, type Situation, type Step, stopAndRemove } from '../driven-steps.ts';
 import { failedTakeovers, stateOf } from '../services.ts';
 import type { PairMember, PrimarySetup, ServerSetup, StandbySetup } from '../task.ts';
-import { type Situation, type Step, stopAndRemove } from './steps.ts';
 
 export interface NewPrimary {
   readonly server: PrimarySetup;
@@ -38,14 +38,6 @@ const promotionTimeoutMs = 180_000;
 /** The node attributes of a pair are named after its primitive. */
 export const isAttributeOf = (resource: string, name: string): boolean =>
   ['data-status', 'alone-since', 'setup-password', 'setup-strict'].some((suffix) => name === `${resource}-${suffix}`);
-
-const applying =
-  (change: Change) =>
-  (cib: Cib): Cib => {
-    const applied = applyChange(cib, change);
-    if (applied.ok) return { ...cib, configuration: applied.value.configuration };
-    throw new Error(`another command has changed the configuration (${applied.error[0]?.path})`);
-  };
 
 const stopServer = (input: ServerSetup): Step => ({
   text: 'stopping the stand-alone server',

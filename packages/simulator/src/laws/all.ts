@@ -50,6 +50,7 @@ import { followsNoQuorumPolicy } from './membership/s9-policy.ts';
 import { selfHealingLaws } from './liveness/l7-self-healing.ts';
 import { deploysKeepServing } from './procedures/s74-deploys.ts';
 import { setupsFinishOrRollBack } from './procedures/s79-database-setups.ts';
+import { serviceChangesAreAtomic } from './procedures/s87-service-changes.ts';
 import { addressFollowsService } from './resources/s73-hot-standby.ts';
 import { clientsAreServed } from './resources/s75-clients.ts';
 import { joinKeepsQuorum } from './procedures/s80-joins.ts';
@@ -115,6 +116,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   sparesBootingNodes(),
   rebootsInTurn(),
   setupsFinishOrRollBack(),
+  serviceChangesAreAtomic(),
   currentCopyStays(),
   neededNodesServe(),
   dampensAttributes(),

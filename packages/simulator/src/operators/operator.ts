@@ -7,8 +7,6 @@ import type { Cib } from '@systole/cib';
 import { clusterStopAttribute, diff, fencingFailures, whyNotFenced } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
-import { deploy } from '@systole/procedures/deploy';
-import type { Run } from '@systole/procedures/run';
 import { firstMachines } from '../plan/machine-numbers.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';
 import { configurationFor } from '../configuration/cluster-configuration.ts';
@@ -24,12 +22,13 @@ import { isCarelessCommand, isLinkCommand, isMemberCommand, type OperatorCommand
 import { foundersOf } from '../plan/settings.ts';
 import { CarelessOperator } from './careless-operator.ts';
 import { DatabaseSetups } from './database-setups.ts';
+import { DrivenProcedures } from './driven-procedures.ts';
 import { MemberChanges } from './member-changes.ts';
 import { Reboots } from './reboots.ts';
 import { Roster } from './roster.ts';
 import { clashingEdits, withOperation } from './temporary-operations.ts';
-import { runProcedure } from './procedure.ts';
-import { mayHaveActed, Terminal, type TerminalParts } from './terminal.ts';
+import { ServiceCommands } from './service-commands.ts';
+import { mayHaveActed, type TerminalParts } from './terminal.ts';
 
 /** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
@@ -40,7 +39,6 @@ const SETUP_MAX_MS = 60_000;
 const CLEANUP_AFTER_MS = [5000, 20_000, 40_000, 80_000] as const;
 /** Time allowed for a link change to finish or fail. A new link is tried for five seconds. */
 const LINK_CHANGE_MS = 7000;
-const DEPLOY_UPTIME_MS = 1000;
 /** Number of the client's marker changes that stay in the configuration. */
 const MARKERS_KEPT = 40;
 
@@ -53,7 +51,9 @@ export class Operator {
   readonly roster: Roster;
   readonly members: MemberChanges;
   readonly reboots: Reboots;
-  readonly setups: DatabaseSetups;
+  readonly driven: DrivenProcedures;
+  readonly #setups: DatabaseSetups;
+  readonly #services: ServiceCommands;
   readonly careless: CarelessOperator | undefined;
   #isConfigured = false;
   #isStopped = false;
@@ -62,7 +62,12 @@ export class Operator {
   constructor(parts: OperatorParts) {
     this.#parts = parts;
     this.reboots = new Reboots(parts);
-    this.setups = new DatabaseSetups(parts);
+    this.#setups = new DatabaseSetups(parts);
+    this.#services = new ServiceCommands(parts);
+    this.driven = new DrivenProcedures(parts, {
+      task: (machine, task) => this.#setups.task(machine, task),
+      survey: (machine, request) => this.#services.survey(machine, request),
+    });
     const rosterParts = { ...parts, someMachine: () => this.#someNode('members', parts.events.now)?.[0] };
     this.roster = new Roster(rosterParts);
     this.members = new MemberChanges(rosterParts, this.roster);
@@ -126,12 +131,11 @@ export class Operator {
   command(command: OperatorCommand): void {
     const { daemons, events, plan } = this.#parts;
     if (command.type === 'reboot') return this.reboots.command(command);
-    if (command.type === 'setUpDatabase') return this.setups.command(command);
-    if (command.type === 'deploy') {
-      const { resource: name, node, killedAfter } = command;
-      const steps = (run: Run) => deploy(run, { name, minUptimeMs: DEPLOY_UPTIME_MS });
-      return runProcedure(new Terminal(this.#parts, node).command(`service deploy ${name}`, steps, { killedAfter }));
+    if (command.type === 'setUpDatabase') {
+      this.driven.start();
+      return this.#setups.command(command);
     }
+    if (command.type === 'deploy' || command.type === 'service') return this.#services.command(command, this.driven);
     if (isCarelessCommand(command)) return this.careless?.command(command);
     if (isMemberCommand(command) || (isLinkCommand(command) && plan.settings.spares !== undefined))
       return this.members.command(command);

@@ -181,11 +181,6 @@ export class Terminal {
         const text = `${isDryRun ? 'check ' : ''}${describe(change)}`;
         return yield* this.#send(text, { type: 'changeNetwork', change, isDryRun });
       }
-      case 'cleanUp': {
-        const [resource, node] = args as Arguments<'cleanUp'>;
-        const request = { type: 'cleanUp', resource, isWhole: false, ...(node === undefined ? {} : { node }) } as const;
-        return yield* this.#send(`cleanup ${resource}`, request);
-      }
       case 'shutDown': {
         const [node] = args as Arguments<'shutDown'>;
         const values = { shutdown: String(Math.floor(this.#machine.wall() / 1000)) };
@@ -260,6 +255,7 @@ export class Terminal {
       status,
       settings,
       isIdle: node.isClusterIdle || isOnlyRetrying(node.cib, node.remainingActions),
+      remaining: node.isClusterIdle ? [] : node.remainingActions,
       now: this.#parts.events.now,
       wall: machine.wall(),
     };

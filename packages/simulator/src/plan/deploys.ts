@@ -38,7 +38,8 @@ export function deployPlan(seed: number): FaultPlan {
       fault: { kind, resource: 'standby-p', operation: 'start' },
       forMs: ROUND_MS - 1000,
     };
-    const killed = has('deployKilled', 0.4) ? { killedAfter: between(1, 9, seed, 'deployKilledAfter', round) } : {};
+    const killed = has('deployKilled', 0.4) ? { killedAfter: between(1, 4, seed, 'deployKilledAfter', round) } : {};
+    const mode = has('deployInMixedCluster', 0.2) ? { isDrivenByCommand: true } : {};
     const loss = nodeFault(
       pick(['power', 'crash', 'leave'] as const, seed, 'deployLoss', round),
       between(1, nodes, seed, 'deployVictim', round),
@@ -46,9 +47,9 @@ export function deployPlan(seed: number): FaultPlan {
     );
     return [
       ...(has('deployBad', 0.5) ? [{ at, fault: release }] : []),
-      { at: at + 1, fault: deploy(`${round}`, killed) },
+      { at: at + 1, fault: deploy(`${round}`, { ...killed, ...mode }) },
       ...(has('deployTwice', 0.4)
-        ? [{ at: at + between(1, 5000, seed, 'deployGap', round), fault: deploy(`${round}b`) }]
+        ? [{ at: at + between(1, 5000, seed, 'deployGap', round), fault: deploy(`${round}b`, mode) }]
         : []),
       ...(has('deployTroubled', 0.15) ? [{ at: at + between(1, 8000, seed, 'deployLossAt', round), fault: loss }] : []),
     ];

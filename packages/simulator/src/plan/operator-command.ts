@@ -15,14 +15,7 @@ export type OperatorCommand =
     }
   /** Sends two changes through two nodes at the same moment. Each is valid, but they use the same id. */
   | { readonly type: 'clash' }
-  /** `service deploy`, run on `node`. `mustSucceed` tells the laws that the release is good and nothing is in the way. */
-  | {
-      readonly type: 'deploy';
-      readonly resource: string;
-      readonly node: number;
-      readonly killedAfter?: number;
-      readonly mustSucceed?: boolean;
-    }
+  | ServiceCommand
   | DatabaseSetupCommand
   | ResourceCommand
   | MemberCommand
@@ -181,6 +174,23 @@ export const cloneKinds = ['anonymous', 'unique', 'promotable'] as const;
 type CloneKind = (typeof cloneKinds)[number];
 export const simulatedAgents = ['sim:service', 'sim:mount', 'other:service'] as const;
 export type SimulatedAgent = (typeof simulatedAgents)[number];
+
+/** `systole service deploy`, `add`, `set` or `remove`, for a hot standby. */
+export type ServiceCommand =
+  /** `mustSucceed` tells the laws that the release is good and nothing is in the way. */
+  (
+    | { readonly type: 'deploy'; readonly mustSucceed?: boolean }
+    | { readonly type: 'service'; readonly verb: 'add' | 'set' | 'remove' }
+  ) & {
+    readonly resource: string;
+    readonly node: number;
+    readonly killedAfter?: number;
+    readonly cancelledAfterMs?: number;
+    /** The restarted instances pass their check, but listen only on the loopback interface. */
+    readonly isUnreachable?: boolean;
+    /** As in a cluster that has members of an earlier release. */
+    readonly isDrivenByCommand?: boolean;
+  };
 
 /** `postgresql setup` on `node`, which creates the deleted resources `db` and `address`. Another node may cancel it. */
 export interface DatabaseSetupCommand {

@@ -40,6 +40,15 @@ const rate = Type.Number({ minimum: 0, maximum: 1 });
 const flag = Type.Optional(Type.Boolean());
 const oneOf = (...words: readonly string[]) => Type.Enum([...words]);
 
+const serviceFields = {
+  resource: id,
+  node,
+  killedAfter: Type.Optional(whole),
+  cancelledAfterMs: Type.Optional(ms),
+  isUnreachable: flag,
+  isDrivenByCommand: flag,
+};
+
 const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   standby: Type.Object({ node }),
   online: Type.Object({ node }),
@@ -75,7 +84,8 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   renameCluster: Type.Object({}),
   heartbeat: Type.Object({ heartbeatMs: ms }),
   restore: Type.Object({ old: nodes, oldAfterMs: ms, isDamaged: flag }),
-  deploy: Type.Object({ resource: id, node, killedAfter: Type.Optional(whole), mustSucceed: flag }),
+  deploy: Type.Object({ ...serviceFields, mustSucceed: flag }),
+  service: Type.Object({ ...serviceFields, verb: oneOf('add', 'set', 'remove') }),
   setUpDatabase: Type.Object({
     node,
     killedAfter: Type.Optional(whole),

@@ -54,6 +54,8 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return `OPERATOR ${event.text}`;
     case 'standAlone':
       return `the stand-alone server is ${event.isEnabled ? 'started' : 'stopped'}`;
+    case 'unit':
+      return `the unit is ${event.isEnabled ? 'enabled' : 'disabled'} and ${event.isRunning ? 'running' : 'stopped'}`;
     case 'disaster':
       return 'OPERATOR restores the cluster from a backup';
     case 'reboot':

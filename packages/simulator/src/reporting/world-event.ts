@@ -48,6 +48,8 @@ export type WorldEvent =
     }
   /** The unit of a database outside the cluster was enabled and started, or stopped and disabled. */
   | { readonly type: 'standAlone'; readonly machine: number; readonly isEnabled: boolean }
+  /** The state of a service's unit outside the cluster, after an order. */
+  | { readonly type: 'unit'; readonly machine: number; readonly isEnabled: boolean; readonly isRunning: boolean }
   /** A recipient accepted an alert about these events. */
   | {
       readonly type: 'alertSent';

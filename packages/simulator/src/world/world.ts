@@ -274,11 +274,11 @@ export class World {
 
   /** What the operator has yet to finish, if anything. */
   get unfinishedWork(): string | undefined {
-    const { members, careless, reboots, setups } = this.#parts.operator;
+    const { members, careless, reboots, driven } = this.#parts.operator;
     return (
       careless?.unfinished ??
       reboots.unfinished ??
-      setups.unfinished ??
+      driven.unfinished ??
       (members.unfinished && JSON.stringify(members.unfinished))
     );
   }

@@ -140,7 +140,7 @@ const isRestartPending = async ({ node, nodes }: StatusReport): Promise<boolean>
     ({ name, outdatedUnits, pendingRestart }) => name === node && (outdatedUnits ?? pendingRestart) !== undefined,
   ) || (await neededRestart()) !== 'nothing';
 
-function rebootHost({ context, session, update = '', isIfNeeded, say }: Reboot): Host<Calls> {
+function rebootHost({ context, session, update = '', isIfNeeded, say }: Reboot): Host<Omit<Calls, 'request'>> {
   const { client } = context;
   return {
     ...hostOf(context),

@@ -1,5 +1,5 @@
 /** Sets, shows and deletes individual attributes, parameters and utilization values of nodes and resources. */
-import type { Cib } from '@systole/cib';
+import type { Cib, Configuration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { didYouMean } from '@systole/language/text/suggest';
@@ -15,27 +15,41 @@ export const nodeAttribute = (context: Context, args: readonly string[]): Promis
   valueOf(context, 'node attribute', 'attributes', args, findNode);
 export const nodeUtilization = (context: Context, args: readonly string[]): Promise<void> =>
   valueOf(context, 'node utilization', 'utilization', args, findNode);
-export const resourceParameter = (context: Context, args: readonly string[]): Promise<void> =>
-  valueOf(context, 'resource param', 'parameters', args, findResource);
-export const resourceMeta = (context: Context, args: readonly string[]): Promise<void> =>
-  valueOf(context, 'resource meta', 'meta', args, findResource);
 export const resourceUtilization = (context: Context, args: readonly string[]): Promise<void> =>
   valueOf(context, 'resource utilization', 'utilization', args, findResource);
 
-async function valueOf(
+export interface Value {
+  readonly subject: string;
+  readonly name: string;
+  /** Otherwise it is shown or deleted. */
+  readonly isSet: boolean;
+}
+
+/** The items that have a value, which may differ from the subject that the operator has named. */
+export interface Route {
+  readonly ids: readonly string[];
+  readonly remark?: string;
+}
+
+type Router = (configuration: Configuration, value: Value) => Route;
+
+export async function valueOf(
   context: Context,
   command: string,
   field: ValueField,
   args: readonly string[],
   find: Find,
+  route: Router = (_, { subject }) => ({ ids: [subject] }),
 ): Promise<void> {
   const [subject = '', action = '', name, value] = args;
-  if (action === 'show') return await showValues(context, field, subject, name, find);
+  if (action === 'show') return await showValues(context, field, subject, name, find, route);
   if (name === undefined) throw new UsageError(`${command} ${action}: missing argument NAME`);
   if (action === 'set' && value === undefined) throw new UsageError(`${command} set: missing value for ${name}`);
-  await changeConfiguration(context, [command, ...args].join(' '), (draft) =>
-    assignValue(draft, find(draft, subject), field, name, action === 'set' ? value : undefined),
-  );
+  await changeConfiguration(context, [command, ...args].join(' '), (draft, { configuration }) => {
+    const { ids, remark } = route(configuration, { subject, name, isSet: action === 'set' });
+    for (const id of ids) assignValue(draft, find(draft, id), field, name, action === 'set' ? value : undefined);
+    if (remark !== undefined) draft.remark(remark);
+  });
 }
 
 async function showValues(
@@ -44,9 +58,11 @@ async function showValues(
   subject: string,
   name: string | undefined,
   find: Find,
+  route: Router,
 ): Promise<void> {
   const cib: Cib = await context.client.cib();
-  const item = find(new Draft(cib.configuration), subject);
+  const [id = subject] = name === undefined ? [] : route(cib.configuration, { subject, name, isSet: false }).ids;
+  const item = find(new Draft(cib.configuration), id);
   const values = readValues(item, field);
   if (name === undefined) {
     context.answerExactly(Object.fromEntries(values), [...values].map(([key, value]) => `${key}=${value}`).join('\n'));

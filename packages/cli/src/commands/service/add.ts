@@ -1,330 +1,236 @@
 /** `systole service add`: checks the nodes, creates a service from a recipe, and rolls back if it does not start. */
-import process from 'node:process';
-import {
-  allPrimitives,
-  type Cib,
-  clusterOption,
-  type Configuration,
-  emptyConfiguration,
-  recoveryClass,
-  unconditionalValues,
-} from '@systole/cib';
-import { ownUnit } from '@systole/diagnostics/findings/service-units';
-import { slowStop, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
-import { defined, formatDiagnostic, sh, SystoleError } from '@systole/kernel';
+import type { StatusReport } from '@systole/api';
+import { type Configuration, diff, recoveryClass, resourceIdOf, servicesOfConfiguration } from '@systole/cib';
+import { sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
-import { operationTimeouts, serviceNamed } from '@systole/procedures/service-parts';
+import { serviceNamed } from '@systole/procedures/service-parts';
+import { endpointsOf } from '@systole/procedures/service/clients';
+import { labelOf, type OutsideCopies } from '@systole/procedures/service/copies-outside';
+import type { ServiceAddition } from '@systole/procedures/service/steps';
 import { fitted } from '../../recipes/fitted.ts';
-import { admitLocally, overrideOf } from '../../shell/admission.ts';
-import { commit, liveCib } from '../../shell/change.ts';
+import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
-import { interrupt, onInterrupt } from '../../shell/interrupt.ts';
-import { withoutWaiting } from '../../shell/operations.ts';
-import { definitionOf, differingConfiguration } from './definition.ts';
+import { ignoreRequestError } from '../../shell/failure.ts';
+import { startupOf } from './change-plan.ts';
+import { checkService, refuseDuplicates } from './checks.ts';
+import { definitionOf } from './definition.ts';
+import { edited } from './draft-edits.ts';
+import { withSettings } from './edit.ts';
 import { describeService, serviceRow } from './list.ts';
 import { warnOfLocalData } from './local-data.ts';
-import { order, survey } from './nodes.ts';
-import { loopbackOnly, preflight, type SurveyedNode } from './preflight.ts';
-import { stopAndDelete } from './remove.ts';
-import { announce, indented, logAfter, withMessage } from './report.ts';
-import { type NewService, readNewService } from './request.ts';
-import { awaitStartup, isReachable } from './startup.ts';
-import { aliasedUnit, disableUnit, nodesToDisable } from './unit-installation.ts';
+import { survey, surveyNodes, targetOf } from './nodes.ts';
+import type { SurveyedProgram } from './preflight.ts';
+import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
+import { announce, indented, needSuccess } from './report.ts';
+import { readNewService, type ServiceRequest } from './request.ts';
+import {
+  describeDifference,
+  differences,
+  noSettings,
+  readSettings,
+  type Setting,
+  singleOptions,
+  variableName,
+} from './settings.ts';
+import { nodesToDisable, outsideCopies } from './unit-installation.ts';
 
-/** For probes and the address, in addition to the service's own timeouts. */
-const clusterMarginMs = 120_000;
+const explainEveryMs = 5000;
 
-/** The options that fix common causes of a failed start. */
-const hints: readonly (readonly [RegExp, string])[] = [
-  [/must stay in the foreground/, 'If the program starts a daemon, add --forking.'],
-  [/not ready within/, 'If the service needs longer to warm up, raise --start-timeout. Otherwise, correct --check.'],
-];
+/** Their defaults depend on the nodes, so a repeated command compares them only if it names them. */
+const derived: readonly string[] = ['startTimeoutMs', 'stopTimeoutMs', 'standbyCheck', 'standbyFiles'];
 
-interface Plan {
-  readonly service: NewService;
-  readonly text: string;
-  readonly nodes: readonly SurveyedNode[];
-  /** The nodes on which a copy is running outside the cluster. */
-  readonly running: readonly string[];
-  readonly timeoutMs: number;
+const refused = (message: string): SystoleError => new SystoleError('refused', message);
+
+export async function add(context: Context, args: readonly string[]): Promise<void> {
+  const requested = readNewService(args);
+  await inTurn(context, 'service-add', (turn) => addService(context, turn, requested, args));
 }
 
-const refused = (message: string, details = {}): SystoleError => new SystoleError('refused', message, { details });
-
-export async function add(given: Context, args: readonly string[]): Promise<void> {
-  const context = withoutWaiting(given);
-  const requested = readNewService(args);
+async function addService(
+  context: Context,
+  turn: Turn,
+  requested: ServiceRequest,
+  args: readonly string[],
+): Promise<void> {
   const cib = await liveCib(context);
   if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service add" requires quorum');
-  const { service, nodes, unchecked } = await surveyWithoutAlias(context, requested, cib.configuration);
-  const { name, unit, compose } = service.target;
-  const text = definitionOf(service, nodes);
-  const own = fitted(emptyConfiguration, name, text);
-  if (isDefinedAs(cib.configuration, own, name))
-    return given.answer(
+  const { request, surveys } = await surveyNodes(context, requested, cib.configuration);
+  const { name, settings } = request;
+  if (isDefinedAs(cib.configuration, request, surveys.programs)) {
+    if (!settings.isStateless && recoveryClass(cib.configuration, name) !== 'exclusive')
+      context.remark(
+        `warning: ${name} has or inherits allow-duplicates=true, so it can run twice; to prevent that, run: ${sh`systole resource meta ${name} set allow-duplicates false`}`,
+      );
+    return context.answer(
       { service: name, changed: false },
       `${name} already exists with these settings; nothing to change`,
     );
-  refuseDuplicates(cib.configuration, service);
-  const after = { ...cib, configuration: fitted(cib.configuration, name, text) };
-  await check(context, service, cib, nodes, unchecked);
-  await remarkOnStopLimit(context, service, after.configuration);
-  // The daemon would refuse the same, but only after the running copies have been stopped.
-  await admitLocally(cib, after, overrideOf(context));
+  }
+  refuseDuplicates(cib.configuration, request);
+  const { configuration, text } = withNewService(cib.configuration, request, surveys.programs);
+  await checkService(context, request, surveys, [cib, { ...cib, configuration }]);
 
-  const running = nodes.filter(({ installation }) => installation.isRunning).map(({ node }) => node);
-  const enabled = unit === undefined ? [] : nodesToDisable(nodes).enabled;
-  const steps = [
-    ...(running.length === 0
-      ? []
-      : [`stop ${unit ?? compose} on ${running.join(', ')}, so that the cluster can start it`]),
-    `create these resources:${indented(text.split('\n').map((line) => `  ${line}`))}`,
-    ...(enabled.length === 0 ? [] : [`disable ${unit} on ${enabled.join(', ')}, so that it does not start at boot`]),
-  ];
+  const outside = surveys.programs.flatMap(({ program, nodes }) =>
+    outsideCopies(targetOf(name, settings, program), nodes),
+  );
+  const steps = describeSteps(outside, text, turn.isUpgraded);
+  const all = (key: 'running' | 'enabled'): readonly string[] => [...new Set(outside.flatMap((one) => one[key]))];
   if (context.options.isDryRun)
-    return given.answer(
-      { service: name, changed: true, text, stops: running, disables: enabled },
+    return context.answer(
+      { service: name, changed: true, text, stops: all('running'), disables: all('enabled') },
       `The command would:${indented(steps)}`,
     );
   announce(context, `The command will:${indented(steps)}`);
-  const { startMs, stopMs } = operationTimeouts(own, name);
-  await create(
-    context,
-    { service, text, nodes, running, timeoutMs: Math.max(startMs, stopMs) + clusterMarginMs },
-    args,
-  );
-  given.committed = context.committed;
-  await disableUnit(context, service, nodes, clusterMarginMs);
-  // Only a running service shows which files it writes.
-  if (service.options.stateless !== true)
-    warnOfLocalData(context, service, (await survey(context, { ...service.target, isFull: true })).nodes);
-  const row = serviceRow(serviceNamed((await context.client.cib()).configuration, name), await context.client.status());
-  given.answer({ ...row, changed: true, text }, describeService(row));
-}
-
-async function surveyWithoutAlias(context: Context, requested: NewService, configuration: Configuration) {
-  const found = await surveyNodes(context, requested);
-  const { unit: given } = requested.target;
-  const unit = given === undefined ? undefined : aliasedUnit(given, found.nodes, configuration);
-  if (unit === undefined) return { service: requested, ...found };
-  context.remark(
-    `note: ${given} is an alias of ${unit}. Disabling the unit removes the alias, so use ${unit} from now on`,
-  );
-  const service = { ...requested, target: { ...requested.target, unit } };
-  return { service, ...(await surveyNodes(context, service)) };
-}
-
-async function surveyNodes(context: Context, { target, ip, options }: NewService) {
   const status = await context.client.status();
-  const members = status.nodes.filter(({ kind }) => kind === 'member');
-  announce(context, `Checking ${members.map(({ name }) => name).join(', ')} …`);
-  const found = await survey(context, { ...target, isFull: true, ...defined({ address: ip, url: options.check }) });
-  const nodes = found.nodes.flatMap(({ installation, ...rest }) => (installation ? { ...rest, installation } : []));
-  const unchecked = members.flatMap(({ name, maintenance }) => {
-    if (maintenance === true) return `${name} is in maintenance`;
-    if (nodes.some(({ node }) => node === name)) return [];
-    return `${name} cannot be checked: ${found.missing.find(({ node }) => node === name)?.reason ?? 'it is offline'}`;
+  const { tops, ids } = serviceNamed(configuration, name);
+  const placed = settings.isStateless ? configuration : nearItsData(configuration, name, all('running'), status);
+  const input: ServiceAddition = {
+    ...startupOf(configuration, name),
+    change: diff(cib, { ...cib, configuration: placed }),
+    tops,
+    ids,
+    outside,
+    canEnable: turn.isUpgraded,
+    endpoints: endpointsOf(configuration, name),
+  };
+  const claim = { kind: 'service-add', node: status.node, command: commandLine('add', args, configuration), input };
+  const watcher = { progress: announcing(context, /^starting /), poll: explainingTheWait(context, request, ids) };
+  const restored = outside
+    .filter(({ running }) => running.length > 0)
+    .map((one) => `, and ${labelOf(one)} was started again on ${one.running.join(', ')}`);
+  await needSuccess(context, name, await runService(context, turn, claim, watcher), {
+    verb: 'added',
+    restored: restored.join(''),
   });
-  return { nodes, unchecked };
+  await warnAfterStart(context, request, surveys.programs);
+  const row = serviceRow(serviceNamed((await context.client.cib()).configuration, name), await context.client.status());
+  context.answer({ ...row, changed: true, text }, describeService(row));
 }
 
-/** Whether the service exists as `wanted` defines it. @throws SystoleError if something else has its name. */
-export function isDefinedAs(current: Configuration, wanted: Configuration, name: string): boolean {
-  const draft = new Draft(current);
-  const items = fromConfiguration(wanted);
-  const found = items.flatMap(({ id }) => draft.find(id) ?? []);
-  if (found[0] === undefined) return false;
-  if (printItems(found) === printItems(items)) return true;
-  // Releases up to 0.6.0 did not write the attribute, which matters only if the service inherits another value.
-  const isExclusive = items.every(({ id }) => recoveryClass(current, id) === 'exclusive');
-  if (isExclusive && printItems(found) === printItems(items).replace(' allow-duplicates=false', '')) return true;
-  const taken = draft.find(name)?.id ?? found[0].id;
+/** The recipe defines the last program and the first address. The rest is added as `service set` would add it. */
+export function withNewService(
+  before: Configuration,
+  request: ServiceRequest,
+  programs: readonly SurveyedProgram[],
+): { readonly configuration: Configuration; readonly text: string } {
+  const { name, settings } = request;
+  const [last] = programs.slice(-1);
+  const text = last === undefined ? '' : definitionOf(name, settings, last, settings.addresses[0]);
+  const known = new Draft(before);
+  const taken = [...text.matchAll(/^\w+ (\S+)/gm)].find(([, id = '']) => known.find(id) !== undefined)?.[1];
+  if (taken !== undefined)
+    throw refused(
+      `${taken} already exists with other settings. Choose another name, or edit it (${sh`systole configure edit ${taken}`})`,
+    );
+  const base = fitted(before, name, text);
+  if (programs.length === 1 && settings.addresses.length <= 1 && settings.needs.length === 0)
+    return { configuration: base, text };
+  const configuration = withSettings(base, request, programs);
+  const items = fromConfiguration(configuration);
+  const added = items.filter(
+    ({ id, kind }) => ['primitive', 'group', 'clone', 'constraint'].includes(kind) && !known.find(id),
+  );
+  return {
+    configuration,
+    text: printItems(added, items)
+      .replaceAll(/ *\\\n\s*/g, ' ')
+      .trimEnd(),
+  };
+}
+
+/** Whether the service exists with these settings. @throws SystoleError if it has others. */
+export function isDefinedAs(
+  configuration: Configuration,
+  request: ServiceRequest,
+  programs: readonly SurveyedProgram[],
+): boolean {
+  const { name, settings } = request;
+  const service = servicesOfConfiguration(configuration).find((one) => one.name === name);
+  if (service === undefined) return false;
+  const current = readSettings(configuration, service);
+  const exists = `${name} already exists with other settings`;
+  const remove = `Choose another name, or remove it first (${sh`systole service remove ${name}`})`;
+  if (current.isStateless !== settings.isStateless || current.programs.length === 0)
+    throw refused(`${exists} (see: ${sh`systole service show ${name}`}). ${remove}`);
+  const all = Object.keys({ ...noSettings, ...singleOptions }) as Setting[];
+  const named = new Set(all.filter((one) => request.named.has(one) || !derived.includes(one)));
+  const after = withSettings(configuration, { ...request, named }, programs);
+  const wanted = readSettings(after, serviceNamed(after, name));
+  const found = differences(current, wanted);
+  if (found.length === 0) return true;
+  const kept = new Set(wanted.environment.map(variableName));
+  const unset = [
+    ...found.flatMap(({ option, after: values }) => (values.length === 0 && option !== 'env' ? option : [])),
+    ...current.environment.map(variableName).flatMap((variable) => (kept.has(variable) ? [] : `env=${variable}`)),
+  ].map((option) => ` --unset ${option}`);
   throw refused(
-    `${taken} already exists with other settings. Choose another name, edit it (${sh`systole configure edit ${taken}`}), or remove it first (${sh`systole service remove ${name}`})`,
+    `${exists}:${indented(found.map(describeDifference))}\n` +
+      `To change it, run ${sh`systole service set ${name}`} with the same options${unset.length === 0 ? '' : `, and add${unset.join('')}`}`,
   );
 }
 
-function refuseDuplicates({ resources }: Configuration, { target: { unit, compose }, ip }: NewService): void {
-  for (const { id, agent, parameters } of allPrimitives(resources)) {
-    const values = unconditionalValues(parameters);
-    const used = [agent && ownUnit(agent), values.get('ip'), agent?.type === 'compose' && values.get('directory')];
-    const taken = [unit, ip, compose].find((one) => one !== undefined && used.includes(one));
-    if (taken !== undefined) throw refused(`${taken} already belongs to the resource ${id}`);
-  }
+function describeSteps(outside: readonly OutsideCopies[], text: string, disablesFirst: boolean): readonly string[] {
+  const each = (key: 'running' | 'enabled', describe: (label: string, nodes: string) => string): readonly string[] =>
+    outside.filter((one) => one[key].length > 0).map((one) => describe(labelOf(one), one[key].join(', ')));
+  const disable = each('enabled', (unit, nodes) => `disable ${unit} on ${nodes}, so that it does not start at boot`);
+  const start = [
+    ...each('running', (unit, nodes) => `stop ${unit} on ${nodes}, so that the cluster can start it`),
+    `create these resources:${indented(text.split('\n').map((line) => `  ${line}`))}`,
+  ];
+  return disablesFirst ? [...disable, ...start] : [...start, ...disable];
 }
 
-/** @throws SystoleError `refused` with all problems, unless the command is forced. */
-async function check(
-  context: Context,
-  service: NewService,
-  { configuration }: Cib,
-  nodes: readonly SurveyedNode[],
-  unchecked: readonly string[],
-): Promise<void> {
-  const { target, options } = service;
-  if (clusterOption(configuration, 'maintenance-mode'))
-    throw refused('the cluster is in maintenance mode, and starts nothing; run: systole maintenance off');
-  const found = preflight(service, nodes);
-  const warnings = [...found.warnings];
-  const problems = [...unchecked, ...found.problems];
-  if (options.stateless !== true && nodes.length + unchecked.length > 1) {
-    if (clusterOption(configuration, 'fencing-enabled'))
-      problems.push(...(await fencingProblems(context, service, nodes)));
-    else warnings.push(`fencing is disabled, so ${target.name} can run twice if a node hangs or is cut off`);
-  }
-  const differing = options['standby-files'] === undefined ? differingConfiguration(nodes) : [];
-  if (differing.length > 0) warnings.push(`these files differ between the nodes: ${differing.join(', ')}`);
-  if (problems.length > 0 && !context.options.isForced)
-    throw refused(`cannot add ${target.name}; nothing was changed:${indented(problems)}`, { problems });
-  for (const text of [...problems, ...warnings]) context.remark(`warning: ${text}`);
-  warnOfLocalData(context, service, nodes);
-}
-
-/** An explicit `--stop-timeout` is evidence that the service needs that long. A unit's timeout is usually systemd's default. */
-async function remarkOnStopLimit(
-  context: Context,
-  { target: { name }, options, stopTimeoutMs = 0 }: NewService,
+/** The service stays where it was running, because its data may be there. */
+function nearItsData(
   configuration: Configuration,
-): Promise<void> {
-  const limit = options.stateless === true ? undefined : stopLimit(configuration, await context.client.status());
-  if (limit === undefined) return;
-  const slow = slowStop(name, stopTimeoutMs, 'may take', limit);
-  const note = stopLimitNote(configuration, limit, (id) => id === name);
-  if (slow !== undefined) context.remark(formatDiagnostic(slow));
-  else if (note !== undefined) context.remark(`note: ${note}`);
-}
-
-async function fencingProblems(
-  { client }: Context,
-  { ip }: NewService,
-  nodes: readonly SurveyedNode[],
-): Promise<readonly string[]> {
-  for (const { node } of nodes) {
-    const { problem } = await client.listDevices({ target: node });
-    if (problem === undefined) continue;
-    const stateless = ip === undefined ? '' : 'If the service stores no data, add --stateless. Otherwise, ';
-    return [
-      `a service that runs on one node at a time needs fencing, but ${problem.text}.\n    → ${stateless}${problem.fix}`,
-    ];
-  }
-  return [];
-}
-
-async function create(context: Context, plan: Plan, args: readonly string[]): Promise<void> {
-  const { name } = plan.service.target;
-  let isInterrupted = false;
-  // A closed terminal or a timeout of the caller is handled like Ctrl-C.
-  const onHangUp = (): void => {
-    // The signal comes from both the kernel and the shell.
-    if (!isInterrupted) interrupt();
-  };
-  const stopListening = onInterrupt(() => (isInterrupted = true));
-  const throwIfInterrupted = (): void => {
-    if (isInterrupted) throw new SystoleError('timedOut', 'interrupted');
-  };
-  process.on('SIGTERM', interrupt).on('SIGHUP', onHangUp);
-  const progress = { mayExist: false };
-  try {
-    await start(context, plan, args, throwIfInterrupted, progress);
-  } catch (error) {
-    if (!(error instanceof SystoleError)) throw error;
-    const log = await logAfter(context, name, error);
-    announce(context, 'Rolling back …');
-    const advice = hints
-      .flatMap(([pattern, text]) =>
-        pattern.test(error.message)
-          ? `
-${text}`
-          : [],
-      )
-      .join('');
-    throw withMessage(error, `${error.message}${log}${advice}\n${await rollBack(context, plan, progress.mayExist)}`);
-  } finally {
-    process.off('SIGTERM', interrupt).off('SIGHUP', onHangUp);
-    stopListening();
-  }
-}
-
-async function start(
-  context: Context,
-  { service, text, running, timeoutMs }: Plan,
-  args: readonly string[],
-  throwIfInterrupted: () => void,
-  progress: { mayExist: boolean },
-): Promise<void> {
-  const { target, ip, port, options } = service;
-  const { name } = target;
-  const unstopped = await order(context, target, 'stop', running, timeoutMs);
-  if (unstopped.length > 0) throw new SystoleError('failed', `cannot stop the running copies:${indented(unstopped)}`);
-  const before = await survey(context, { name });
-  const [cib, status] = [await liveCib(context), await context.client.status()];
-  const draft = new Draft(fitted(cib.configuration, name, text));
-  // The service stays where it was running, because its data may be there.
+  name: string,
+  running: readonly string[],
+  status: StatusReport,
+): Configuration {
   const usable = running.filter((node) => status.nodes.some((row) => row.name === node && row.standby !== true));
   const node = usable.includes(status.node) ? status.node : usable[0];
-  if (node !== undefined && options.stateless !== true) moveResource(draft, name, { node, at: [], isTemporary: true });
-  const configuration = draft.finish();
-  throwIfInterrupted();
-  const shown = args.map((arg) => sh`${arg.replace(/^((?:--env=)?\w+=).*/, '$1***')}`);
-  progress.mayExist = true;
-  await commit(context, `service add ${shown.join(' ')}`, cib, { ...cib, configuration }).catch((error: unknown) => {
-    // The resources of a concurrent command must not be rolled back.
-    if (error instanceof SystoleError && error.code === 'conflict') progress.mayExist = false;
-    throw error;
-  });
-  announce(context, `Starting ${name} …`);
-  const parts = serviceNamed(configuration, name);
-  const report = await awaitStartup(context, service, parts.ids, timeoutMs, throwIfInterrupted);
-  if (ip === undefined) return;
-  const holder = serviceRow(parts, report).activeNode;
-  const [was, is] = [before, await survey(context, { name })].map(({ nodes }) =>
-    nodes.find((one) => one.node === holder),
-  );
-  const local = was && is ? loopbackOnly(was, is) : [];
-  const isLocal = local.some((one) => port === undefined || one.endsWith(`:${port}`));
-  if (isLocal && !context.options.isForced)
-    throw new SystoleError(
-      'failed',
-      `${name} listens only on ${local.join(', ')}, so clients cannot reach it at ${ip}. Make it listen on all addresses (0.0.0.0), or use --force`,
-    );
-  if (port !== undefined && !(await isReachable(ip, port)))
-    context.remark(
-      `warning: this node cannot connect to port ${port} of ${ip}; if clients use that port, check the firewall`,
-    );
+  if (node === undefined) return configuration;
+  return edited(configuration, (draft) => void moveResource(draft, name, { node, at: [], isTemporary: true }));
 }
 
-/** Returns a sentence about the result. */
-async function rollBack(
+/** Reports why the health check of a service that is still starting does not pass. */
+function explainingTheWait(context: Context, { name, settings: { check } }: ServiceRequest, ids: readonly string[]) {
+  let [explainedAt, explained] = [performance.now(), ''];
+  const explain = async (url: string): Promise<void> => {
+    const { resources, procedure } = await context.client.status();
+    const [node] = resources.flatMap(({ id, role, nodes }) =>
+      role === 'Starting' && ids.includes(resourceIdOf(id)) ? nodes : [],
+    );
+    if (node === undefined || procedure?.step.startsWith('rolling back') === true) return;
+    const problem = (await survey(context, { name, url })).nodes.find((one) => one.node === node)?.checkProblem;
+    const text = `Waiting for the health check on ${node}${problem === undefined ? '' : ` (${problem})`}. Press Ctrl-C to roll back.`;
+    if (text !== explained) announce(context, (explained = text));
+  };
+  return async (): Promise<void> => {
+    if (check === undefined || performance.now() - explainedAt < explainEveryMs) return;
+    await explain(check).catch(ignoreRequestError);
+    explainedAt = performance.now();
+  };
+}
+
+async function warnAfterStart(
   context: Context,
-  { service: { target }, nodes, running, timeoutMs }: Plan,
-  mayExist: boolean,
-): Promise<string> {
-  const { name, unit, compose } = target;
-  const restart = running.length === 0 ? '' : `, and start ${unit ?? compose} again on ${running.join(', ')}`;
-  try {
-    const exists = new Draft((await context.client.cib()).configuration).find(name) !== undefined;
-    if (exists && !mayExist) return `Another command has created ${name}.`;
-    if (exists) await stopAndDelete(context, name, `service add ${name} (rolled back)`);
-    const isNew = ({ node, installation }: SurveyedNode): boolean =>
-      !running.includes(node) && (unit !== undefined || !installation.isSetUp);
-    const problems = [
-      ...(await order(context, target, 'restore', running, timeoutMs)),
-      ...(await order(
-        context,
-        target,
-        'reset',
-        nodes.filter(isNew).map(({ node }) => node),
-        timeoutMs,
-      )),
-    ];
-    if (problems.length > 0)
-      return `${name} was not added, but its previous state was not restored:${indented(problems)}`;
-    return `${name} was not added${running.length === 0 ? '' : `, and ${unit ?? compose} was started again on ${running.join(', ')}`}.`;
-  } catch (error) {
-    if (!(error instanceof SystoleError)) throw error;
-    return `The rollback is incomplete: ${error.message}\nTo finish it, run ${sh`systole service remove ${name}`}${restart}.`;
+  request: ServiceRequest,
+  programs: readonly SurveyedProgram[],
+): Promise<void> {
+  const { name, settings } = request;
+  for (const { program, nodes } of programs) {
+    const { skipped } = nodesToDisable(nodes);
+    if (program.kind === 'unit' && skipped.length > 0)
+      context.remark(
+        `warning: ${program.value} is still enabled on ${skipped.join(', ')}: an earlier release would remove the link to its file`,
+      );
+    // Only a running service shows which files it writes.
+    if (settings.isStateless) continue;
+    const found = await survey(context, { ...targetOf(name, settings, program), isFull: true });
+    warnOfLocalData(context, request, found.nodes);
   }
 }

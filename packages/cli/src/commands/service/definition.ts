@@ -1,54 +1,57 @@
-/** Chooses the recipe for a new service, and fills it in from the options and from what the nodes have installed. */
+/** Fills in the recipe for one program and one address, from the settings and from what the nodes have installed. */
 import { fill, readParameters } from '../../recipes/recipe.ts';
 import { application, compose } from '../../recipes/application.ts';
 import { hotStandby } from '../../recipes/hot-standby.ts';
 import { standbyChecks } from '../../recipes/recipes.ts';
 import type { SurveyedNode } from './preflight.ts';
-import type { NewService } from './request.ts';
+import { type Address, type Program, type Settings, stopFactor, unitMarginMs } from './settings.ts';
 
 /** systemd's default of 90 s, and the margin. */
 const defaultTimeoutMs = 100_000;
-/** The cluster's timeout must expire after the unit's own. */
-const marginMs = 10_000;
 /** A database asks for a far longer timeout so that it is never killed. That is no estimate of how long it takes. */
 const unitTimeoutMaxMs = 900_000;
 
 const seconds = (ms: number): number => Math.ceil(ms / 1000);
 
-export function definitionOf(service: NewService, nodes: readonly SurveyedNode[]): string {
-  const { target, options, ip, prefix, environment, startTimeoutMs, stopTimeoutMs } = service;
+export const knownChecks = ({ kind, value }: Program): ReturnType<typeof standbyChecks.get> =>
+  kind === 'unit' ? standbyChecks.get(value.replace(/\.service$/, '')) : undefined;
+
+export function definitionOf(
+  name: string,
+  settings: Settings,
+  { program, nodes }: { readonly program: Program; readonly nodes: readonly SurveyedNode[] },
+  address?: Address,
+): string {
+  const { isStateless, startTimeoutMs, stopTimeoutMs } = settings;
+  const { kind, value } = program;
   const installations = nodes.map(({ installation }) => installation);
   const fromUnit = (key: 'startTimeoutMs' | 'stopTimeoutMs'): number =>
-    Math.max(defaultTimeoutMs, ...installations.map((one) => Math.min(one[key] ?? 0, unitTimeoutMaxMs) + marginMs));
-  const unit = target.unit?.replace(/\.service$/, '');
-  const known = standbyChecks.get(unit);
-  const isCommand = target.command !== undefined;
-  // A command gets at most three quarters of its stop timeout, and Compose two thirds.
-  const stopMs = stopTimeoutMs && (unit === undefined ? stopTimeoutMs * 1.5 : stopTimeoutMs + marginMs);
+    Math.max(defaultTimeoutMs, ...installations.map((one) => Math.min(one[key] ?? 0, unitTimeoutMaxMs) + unitMarginMs));
+  const known = knownChecks(program);
+  const stopMs = stopTimeoutMs && (kind === 'unit' ? stopTimeoutMs + unitMarginMs : stopTimeoutMs * stopFactor);
   const values = {
-    id: target.name,
-    unit,
-    command: target.command,
-    user: target.user,
-    directory: target.directory,
-    ...(target.compose !== undefined && { [options.stateless === true ? 'compose' : 'directory']: target.compose }),
-    environment,
-    environment_file: target.environmentFile,
-    forking: options.forking,
-    kill_after: isCommand ? stopTimeoutMs && seconds(stopTimeoutMs) : undefined,
-    engine: target.engine,
-    url: options.check?.trim(),
-    files: options['standby-files']?.trim() ?? known?.files ?? sharedConfiguration(nodes).join(' '),
-    check: options['standby-check']?.trim() ?? known?.check,
+    id: name,
+    ...(kind === 'unit' && { unit: value.replace(/\.service$/, '') }),
+    ...(kind === 'compose' && { [isStateless ? 'compose' : 'directory']: value, engine: settings.engine }),
+    ...(kind === 'command' && {
+      command: value,
+      user: settings.user,
+      directory: settings.directory,
+      environment: settings.environment.join(' '),
+      environment_file: settings.environmentFile,
+      forking: settings.isForking,
+      kill_after: stopTimeoutMs && seconds(stopTimeoutMs),
+    }),
+    url: settings.check,
+    files: settings.standbyFiles ?? known?.files ?? sharedConfiguration(nodes).join(' '),
+    check: settings.standbyCheck ?? known?.check,
     start_timeout: `${seconds(startTimeoutMs ?? fromUnit('startTimeoutMs'))}s`,
     stop_timeout: `${seconds(stopMs === undefined ? fromUnit('stopTimeoutMs') : Math.max(stopMs, defaultTimeoutMs))}s`,
-    ip,
-    cidr_netmask: prefix,
-    nic: options.nic,
+    ...(address && { ip: address.ip, cidr_netmask: address.prefix, nic: settings.nic }),
   };
-  const single = target.compose === undefined ? application : compose;
-  const recipe = options.stateless === true ? hotStandby : single;
-  const words = Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`));
+  const single = kind === 'compose' ? compose : application;
+  const recipe = isStateless ? hotStandby : single;
+  const words = Object.entries(values).flatMap(([key, text]) => (text === undefined ? [] : `${key}=${text}`));
   return fill(recipe, readParameters(recipe, words));
 }
 

@@ -1,21 +1,19 @@
 /** `systole service deploy`: runs the procedure, and explains the state in which a failed release has left the service. */
-import type { StatusReport } from '@systole/api';
 import { resourceIdOf, type ServiceParts } from '@systole/cib';
-import { sh, SystoleError } from '@systole/kernel';
-import { deploy as deploySteps, type DeployFailure, planDeploy } from '@systole/procedures/deploy';
-import { call, type Steps } from '@systole/procedures/host';
+import { defined, sh, SystoleError } from '@systole/kernel';
+import type { Failure } from '@systole/procedures/driven-record';
 import { serviceNamed } from '@systole/procedures/service-parts';
+import { deployClaim, planRoll } from '@systole/procedures/service/begin-deploy';
+import { present } from '../../host/time-zone.ts';
 import { deployOptions } from '../../options/service.ts';
 import { durationArgument } from '../../shell/arguments.ts';
+import { liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
-import { ignoreRequestError, UsageError } from '../../shell/failure.ts';
-import { execute, startRun } from '../../shell/procedure.ts';
+import { UsageError } from '../../shell/failure.ts';
 import { serviceRow } from './list.ts';
-import { announce, indented, logAfter } from './report.ts';
-
-/** Longer than two monitor intervals of a hot standby. */
-const minUptimeMs = 5000;
+import { inTurn, runService } from './procedure.ts';
+import { announce, indented, logOf } from './report.ts';
 
 export async function deploy(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readCommandOptions(args, deployOptions, { allowPositionals: true });
@@ -23,56 +21,40 @@ export async function deploy(context: Context, args: readonly string[]): Promise
   if (name === undefined) throw new UsageError('service deploy: missing argument NAME');
   if (extra !== undefined) throw new UsageError(`service deploy: unexpected argument "${extra}"`);
   const uptime = values['min-uptime'];
-  const request = {
-    name,
-    node: values.node,
-    minUptimeMs: uptime === undefined ? minUptimeMs : durationArgument(uptime, '--min-uptime'),
-  };
-  const seen = await execute(context, call('observe'));
-  const order = planDeploy(seen, request);
-  const service = serviceNamed(seen.cib.configuration, name);
-  await checkStandbys(context, service);
-  if (!service.isCloned) context.remark(`${name} runs on one node at a time, so it is unavailable while it restarts`);
-  if (context.options.isDryRun)
-    return context.answer(
-      { service: name, order },
-      `${name} would be restarted on ${order.join(', then on ') || 'no node'}.`,
+  const minUptimeMs = uptime === undefined ? undefined : durationArgument(uptime, '--min-uptime');
+  await inTurn(context, 'deploy', async (turn) => {
+    const cib = await liveCib(context);
+    const plan = planRoll(cib, present(), { name, node: values.node, minUptimeMs });
+    const service = serviceNamed(cib.configuration, name);
+    await checkStandbys(context, service);
+    if (!service.isCloned) context.remark(`${name} runs on one node at a time, so it is unavailable while it restarts`);
+    if (context.options.isDryRun)
+      return context.answer(
+        { service: name, order: plan.nodes },
+        `${name} would be restarted on ${plan.nodes.join(', then on ') || 'no node'}.`,
+      );
+    const claim = deployClaim(cib, plan, (await context.client.status()).node);
+    // Prints the steps even without a terminal, so that the log of a pipeline shows them.
+    const progress = (step: string): void =>
+      /^(?:restarting|waiting)/.test(step) ? announce(context, `${step} …`) : undefined;
+    const result = await runService(context, turn, claim, { progress });
+    const restarted = Object.keys(result.memory?.roll?.restarted ?? {});
+    for (const text of result.warnings ?? []) context.remark(`warning: ${text}`);
+    if (result.rollback !== undefined)
+      throw await explained(context, service, result.rollback, logOf(result), restarted);
+    const report = await context.client.status();
+    const skipped = report.nodes.filter(
+      (one) => (values.node ?? one.name) === one.name && !restarted.includes(one.name),
     );
-  let restarted: readonly string[];
-  try {
-    restarted = await execute(context, announced(context, deploySteps(startRun(context), request)));
-  } catch (error) {
-    throw error instanceof SystoleError && 'restarted' in error.details
-      ? await explained(context, service, error)
-      : error;
-  }
-  const report = await context.client.status();
-  const row = serviceRow(service, report);
-  const skipped = report.nodes.filter((one) => (values.node ?? one.name) === one.name && !restarted.includes(one.name));
-  if (service.isCloned && skipped.length > 0)
-    context.remark(
-      `${name} was not running on ${skipped.map((one) => one.name).join(', ')}; it will start there with the release that is installed then`,
+    if (service.isCloned && skipped.length > 0)
+      context.remark(
+        `${name} was not running on ${skipped.map((one) => one.name).join(', ')}; it will start there with the release that is installed then`,
+      );
+    context.answer(
+      { ...serviceRow(service, report), restarted },
+      restarted.length === 0 ? 'nothing to restart' : `${name} was restarted on ${restarted.toSorted().join(', ')}.`,
     );
-  context.answer(
-    { ...row, restarted },
-    restarted.length === 0 ? 'nothing to restart' : `${name} was restarted on ${restarted.toSorted().join(', ')}.`,
-  );
-}
-
-/** Prints the steps even without a terminal, so that the log of a pipeline shows them. */
-function* announced<Result>(context: Context, steps: Steps<Result>): Steps<Result> {
-  for (let next = steps.next(); ;) {
-    if (next.done === true) return next.value;
-    let answer: unknown;
-    try {
-      if (next.value.name === 'progress') announce(context, `${String(next.value.args[0])} …`);
-      else answer = yield next.value;
-    } catch (error) {
-      next = steps.throw(error);
-      continue;
-    }
-    next = steps.next(answer);
-  }
+  });
 }
 
 /** A standby that fails its check has the same release, so the restart would probably fail too. */
@@ -94,25 +76,15 @@ async function checkStandbys(context: Context, { name, servers }: ServiceParts):
   for (const { text } of own) context.remark(`warning: ${text}`);
 }
 
-function causeOn(
-  node: string,
-  { servers }: ServiceParts,
-  { failures, degraded = [] }: StatusReport,
-): string | undefined {
-  const isOwn = (one: { readonly resource: string; readonly node: string }): boolean =>
-    one.node === node && servers.includes(resourceIdOf(one.resource));
-  const last = failures
-    .filter(isOwn)
-    .toSorted((a, b) => a.last - b.last)
-    .at(-1);
-  return degraded.find(isOwn)?.reason ?? (last?.result?.exitReason || last?.reason);
-}
-
-async function explained(context: Context, service: ServiceParts, error: SystoleError): Promise<SystoleError> {
-  const report = await context.client.status().catch(ignoreRequestError);
-  if (report === undefined) return error;
+async function explained(
+  context: Context,
+  service: ServiceParts,
+  { cause, code = 'failed', node: failedNode }: Failure,
+  log: string,
+  restarted: readonly string[],
+): Promise<SystoleError> {
+  const report = await context.client.status();
   const { name } = service;
-  const { node: failedNode, restarted } = error.details as unknown as DeployFailure;
   const { nodes, activeNode, addresses } = serviceRow(service, report);
   const states = report.nodes.flatMap(({ name: node, state, standby }) => {
     const address = node === activeNode && addresses.length > 0 ? `, and has ${addresses.join(', ')}` : '';
@@ -124,19 +96,23 @@ async function explained(context: Context, service: ServiceParts, error: Systole
     if (state !== 'online') return { node, state: 'stopped', text: 'is offline' };
     return { node, state: 'stopped', text: standby === true ? 'is in standby' : 'is stopped, or still starting' };
   });
-  const cause = failedNode && causeOn(failedNode, service, report);
   const again = sh`systole service deploy ${name}`;
   const advice =
     failedNode === undefined
-      ? `To ${error.code === 'refused' ? 'try again' : 'continue'}, run: ${again}`
+      ? `To ${code === 'refused' ? 'try again' : 'continue'}, run: ${again}`
       : `Install a fixed release, or the previous one, on all nodes, and run: ${again}\n` +
         (service.isCloned
           ? 'Do that soon: an instance that restarts for another reason would also load the failed release.'
           : 'Meanwhile, the cluster keeps trying to start it on all nodes.');
   return new SystoleError(
-    error.code,
-    `${error.message}${cause ? `: ${cause}` : ''}${await logAfter(context, name, error)}\n` +
-      `State of ${name}:${indented(states.map(({ node, text }) => `${node} ${text}`))}\n${advice}`,
-    { details: { ...error.details, nodes: states.map(({ node, state }) => ({ node, state })) } },
+    code,
+    `${cause}${log}\n` + `State of ${name}:${indented(states.map(({ node, text }) => `${node} ${text}`))}\n${advice}`,
+    {
+      details: {
+        ...defined({ node: failedNode }),
+        restarted,
+        nodes: states.map(({ node, state }) => ({ node, state })),
+      },
+    },
   );
 }

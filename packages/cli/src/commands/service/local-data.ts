@@ -2,18 +2,18 @@
 import type { ServiceSurvey } from '@systole/api';
 import { printable } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
-import type { NewService } from './request.ts';
+import type { ServiceRequest } from './request.ts';
 
 /** Names each directory once, although the nodes are surveyed before and after the start. */
 export function warnOfLocalData(
   context: Context,
-  { target, options }: NewService,
+  { name, settings }: ServiceRequest,
   nodes: readonly ServiceSurvey[],
 ): void {
-  if (options.stateless === true || nodes.length < 2) return;
+  if (settings.isStateless || nodes.length < 2) return;
   for (const directory of new Set(nodes.flatMap(({ installation }) => installation?.stateDirectories ?? []))) {
     const warning = printable(
-      `warning: ${target.name} keeps data in ${directory} on a local disk, and Systole does not copy it. After a failover or a move, it ` +
+      `warning: ${name} keeps data in ${directory} on a local disk, and Systole does not copy it. After a failover or a move, it ` +
         'runs without that data. Put the directory on shared or replicated storage (docs/how-to/applications.md#keep-the-data-with-the-service)',
     );
     if (!context.remarks.includes(warning)) context.remark(warning);

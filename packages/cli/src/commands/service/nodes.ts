@@ -1,16 +1,22 @@
-/** Asks all members about a new service, and has them stop or restore the copies that ran before it. */
-import type { ServiceAction, ServiceSurvey, ServiceSurveyRequest } from '@systole/api';
+/** Asks all members about the programs and the addresses of a service. */
+import type { ServiceSurveyRequest } from '@systole/api';
+import type { Configuration } from '@systole/cib';
+import { defined } from '@systole/kernel';
+import type { NodeSurvey } from '@systole/procedures/driven-requests';
 import type { Context } from '../../shell/context.ts';
-import { until } from '../../shell/until.ts';
-import { byText } from './preflight.ts';
+import type { SurveyedNode, Surveys } from './preflight.ts';
+import { announce } from './report.ts';
+import { isSameIp, type ServiceRequest } from './request.ts';
+import type { Program, Settings } from './settings.ts';
+import { aliasedUnit } from './unit-installation.ts';
 
-interface Surveys {
-  readonly nodes: readonly (ServiceSurvey & { readonly node: string })[];
+interface Replies {
+  readonly nodes: readonly NodeSurvey[];
   /** The members without a survey, and why. */
   readonly missing: readonly { readonly node: string; readonly reason: string }[];
 }
 
-export async function survey({ client }: Context, request: ServiceSurveyRequest): Promise<Surveys> {
+export async function survey({ client }: Context, request: ServiceSurveyRequest): Promise<Replies> {
   const { parts, missing } = await client.surveyService(request);
   const sorted = parts.toSorted((a, b) => (a.node < b.node ? -1 : 1));
   const silent = 'it did not respond, or runs an earlier release';
@@ -25,25 +31,67 @@ export async function survey({ client }: Context, request: ServiceSurveyRequest)
   };
 }
 
-/** Returns the problems, once all of these nodes have finished. */
-export async function order(
+export function targetOf(name: string, settings: Settings, { kind, value }: Program): ServiceSurveyRequest {
+  const { user, directory, environmentFile, engine } = settings;
+  if (kind === 'unit') return { name, unit: value };
+  if (kind === 'command') return { name, command: value, ...defined({ user, directory, environmentFile }) };
+  return { name, compose: value, ...((engine === 'docker' || engine === 'podman') && { engine }) };
+}
+
+/** A survey reports the networks only together with a program. */
+const anyProgram = { command: 'true' };
+
+/**
+ * Surveys each program, and each address that the request names. Returns the request with the real names of its units.
+ *
+ * @param current The settings of the service, if it exists.
+ */
+export async function surveyNodes(
   context: Context,
-  target: ServiceSurveyRequest,
-  action: ServiceAction,
-  names: readonly string[],
-  timeoutMs: number,
-): Promise<readonly string[]> {
-  if (names.length === 0) return [];
-  let last = await survey(context, { ...target, orders: names.map((node) => ({ node, action })) });
-  const isBusy = (): boolean => last.nodes.some((one) => names.includes(one.node) && one.isBusy);
-  const wait = { what: `${names.join(', ')} to ${action} ${target.name}`, timeoutMs, terminal: context.terminal };
-  if (isBusy()) await until(wait, async () => (last = await survey(context, target)) && !isBusy());
-  return byText(
-    names.map((node) => ({ node })),
-    ({ node }) => {
-      const found = last.nodes.find((one) => one.node === node);
-      if (found === undefined) return ['it did not respond'];
-      return found.isBusy ? [`timed out after ${Math.round(timeoutMs / 1000)} s`] : [found.actionProblem ?? []].flat();
-    },
-  );
+  request: ServiceRequest,
+  configuration: Configuration,
+  current?: Settings,
+): Promise<{ readonly request: ServiceRequest; readonly surveys: Surveys }> {
+  const { name, settings, named } = request;
+  const members = (await context.client.status()).nodes.filter(({ kind }) => kind === 'member');
+  announce(context, `Checking ${members.map((one) => one.name).join(', ')} …`);
+  const unchecked = new Set<string>();
+  const ask = async (question: ServiceSurveyRequest): Promise<readonly SurveyedNode[]> => {
+    const found = await survey(context, { ...question, isFull: true });
+    const nodes = found.nodes.flatMap(({ installation, ...rest }) => (installation ? { ...rest, installation } : []));
+    for (const { name: member, maintenance } of members) {
+      const reason = found.missing.find(({ node }) => node === member)?.reason ?? 'it is offline';
+      if (maintenance === true) unchecked.add(`${member} is in maintenance`);
+      else if (!nodes.some(({ node }) => node === member)) unchecked.add(`${member} cannot be checked: ${reason}`);
+    }
+    return nodes;
+  };
+  const isNew = (ip: string): boolean => current?.addresses.some((one) => isSameIp(one.ip, ip)) !== true;
+  const ips = settings.addresses.map(({ ip }) => ip).filter((ip) => isNew(ip) || named.has('nic'));
+  const programs: Surveys['programs'][number][] = [];
+  for (const [index, given] of settings.programs.entries()) {
+    // The check of an existing service may be meant for its new settings.
+    const url = current === undefined && index === settings.programs.length - 1 ? settings.check : undefined;
+    const about = (program: Program) =>
+      ask({ ...targetOf(name, settings, program), ...defined({ address: ips[index], url }) });
+    const nodes = await about(given);
+    const unit = given.kind === 'unit' ? aliasedUnit(given.value, nodes, configuration) : undefined;
+    if (unit !== undefined)
+      context.remark(
+        `note: ${given.value} is an alias of ${unit}. Disabling the unit removes the alias, so use ${unit} from now on`,
+      );
+    const program = { ...given, value: unit ?? given.value };
+    programs.push({ program, nodes: unit === undefined ? nodes : await about(program) });
+  }
+  const addresses: Surveys['addresses'][number][] = [];
+  for (const [index, ip] of ips.entries())
+    addresses.push({
+      ip,
+      isNew: isNew(ip),
+      nodes: programs[index]?.nodes ?? (await ask({ name, ...anyProgram, address: ip })),
+    });
+  return {
+    request: { ...request, settings: { ...settings, programs: programs.map(({ program }) => program) } },
+    surveys: { programs, addresses, unchecked: [...unchecked] },
+  };
 }

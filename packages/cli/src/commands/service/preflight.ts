@@ -1,11 +1,30 @@
-/** Judges from the members' surveys whether a new service can run on all of them. */
+/** Judges from the members' surveys whether a service can run on all of them. */
 import { BlockList, isIPv6 } from 'node:net';
 import type { Installation, ServiceSurvey } from '@systole/api';
-import { isLoopback, type NewService } from './request.ts';
+import { byText } from '@systole/procedures/by-text';
+import { checkedPort } from '@systole/procedures/service/clients';
+import type { Program, Settings } from './settings.ts';
 
 export interface SurveyedNode extends ServiceSurvey {
   readonly node: string;
   readonly installation: Installation;
+}
+
+export interface SurveyedProgram {
+  readonly program: Program;
+  readonly nodes: readonly SurveyedNode[];
+}
+
+export interface Surveys {
+  readonly programs: readonly SurveyedProgram[];
+  /** `isNew` is false for an address that the service already has. */
+  readonly addresses: readonly {
+    readonly ip: string;
+    readonly isNew: boolean;
+    readonly nodes: readonly SurveyedNode[];
+  }[];
+  /** The members that could not be checked, and why. */
+  readonly unchecked: readonly string[];
 }
 
 export interface Preflight {
@@ -16,43 +35,54 @@ export interface Preflight {
 /** Higher ports are chosen by the kernel, and differ at every start. */
 const fixedPortMax = 32_767;
 
-export function preflight(service: NewService, nodes: readonly SurveyedNode[]): Preflight {
-  const files = new Set(nodes.flatMap(({ installation }) => installation.namedFiles));
+/** `active` are the nodes on which the cluster already runs the service. */
+export function preflight(
+  settings: Settings,
+  { programs, addresses }: Surveys,
+  active: readonly string[] = [],
+): Preflight {
+  const all = programs.flatMap(({ nodes }) => nodes);
   const ports = new Set([
-    service.port,
-    ...nodes.flatMap(({ listeners }) =>
+    checkedPort(
+      settings.check ?? '',
+      settings.addresses.map(({ ip }) => ip),
+    ),
+    ...all.flatMap(({ listeners }) =>
       listeners.filter(({ isOwn, port }) => isOwn === true && port <= fixedPortMax).map(({ port }) => port),
     ),
   ]);
-  const problems = byText(nodes, (node) => [
-    ...node.installation.problems,
-    ...(node.installation.problems.length > 0 ? [] : files.difference(new Set(node.installation.namedFiles)))
-      .values()
-      .map((path) => `${path} is missing, but other nodes have it`),
-    ...addressProblems(service, node.installation),
-    ...portProblems(node, ports),
-    // Any other failure may be that of a service that is still starting.
-    ...(node.installation.isRunning && /\bstatus 4\d\d\b/.test(node.checkProblem ?? '')
-      ? [`the service is running, but its health check fails: ${node.checkProblem}; correct --check`]
-      : []),
+  // Where the service is running, it holds its ports itself.
+  const running = new Set([
+    ...active,
+    ...all.flatMap(({ node, installation }) => (installation.isRunning ? node : [])),
   ]);
-  const hasCheck = service.options.check !== undefined || service.ip === undefined;
+  const problems = [
+    ...programs.flatMap(({ nodes }) => installationProblems(nodes)),
+    ...addresses.flatMap(({ ip, isNew, nodes }) =>
+      byText(nodes, ({ installation }) => addressProblems(ip, settings.nic, installation, isNew)),
+    ),
+    ...byText(programs[0]?.nodes ?? [], (one) => (running.has(one.node) ? [] : portProblems(one, ports))),
+  ];
+  const hasCheck = settings.check !== undefined || settings.addresses.length === 0 || programs.length === 0;
   const warnings = [
-    ...byText(nodes, ({ installation }) => installation.warnings),
+    ...programs.flatMap(({ nodes }) => byText(nodes, ({ installation }) => installation.warnings)),
     ...(hasCheck ? [] : ['without --check, a crash is detected, but a hang, an error or a slow start is not']),
   ];
-  return { problems, warnings };
+  return { problems: [...new Set(problems)], warnings };
 }
 
-/** Reports each text once, with the nodes that have it. */
-export function byText<Node extends { readonly node: string }>(
-  nodes: readonly Node[],
-  textsOf: (node: Node) => readonly string[],
-): readonly string[] {
-  const all = nodes.flatMap((one) => [...new Set(textsOf(one))].map((text) => ({ text, node: one.node })));
-  return [...Map.groupBy(all, ({ text }) => text)].map(
-    ([text, rows]) => `on ${rows.map(({ node }) => node).join(', ')}: ${text}`,
-  );
+function installationProblems(nodes: readonly SurveyedNode[]): readonly string[] {
+  const files = new Set(nodes.flatMap(({ installation }) => installation.namedFiles));
+  return byText(nodes, ({ installation, checkProblem = '' }) => [
+    ...installation.problems,
+    ...(installation.problems.length > 0 ? [] : files.difference(new Set(installation.namedFiles)))
+      .values()
+      .map((path) => `${path} is missing, but other nodes have it`),
+    // Any other failure may be that of a service that is still starting.
+    ...(installation.isRunning && /\bstatus 4\d\d\b/.test(checkProblem)
+      ? [`the service is running, but its health check fails: ${checkProblem}; correct --check`]
+      : []),
+  ]);
 }
 
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');
@@ -63,31 +93,19 @@ function isWithin(ip: string, address: string, prefix = isIPv6(address) ? 128 : 
   return familyOf(ip) === familyOf(address) && network.check(ip, familyOf(ip));
 }
 
-function addressProblems({ ip, options: { nic } }: NewService, found: Installation): readonly string[] {
-  if (ip === undefined) return [];
+function addressProblems(ip: string, nic: string | undefined, found: Installation, isNew: boolean): readonly string[] {
   const { networks, addressOwner } = found;
   const own = networks.find(({ address }) => isWithin(ip, address));
-  if (own !== undefined) return [`${ip} is already assigned to ${own.nic}; choose an unused address`];
-  if (addressOwner !== undefined) return [`${ip} is in use by the host with MAC address ${addressOwner}`];
+  if (isNew && own !== undefined) return [`${ip} is already assigned to ${own.nic}; choose an unused address`];
+  if (isNew && addressOwner !== undefined) return [`${ip} is in use by the host with MAC address ${addressOwner}`];
   if (nic !== undefined) return networks.some((one) => one.nic === nic) ? [] : [`the interface ${nic} has no address`];
   const usable = networks.filter((one) => one.nic !== 'lo' && familyOf(one.address) === familyOf(ip));
   if (usable.some(({ address, prefix }) => isWithin(ip, address, prefix))) return [];
   return [`${ip} is not on a connected network (see: ip -brief address); choose an address on one, or specify --nic`];
 }
 
-/** Where the service is running, it holds its ports itself. So does the socket unit that starts it. */
-const portProblems = ({ installation, listeners }: SurveyedNode, ports: ReadonlySet<unknown>): readonly string[] =>
+/** A socket unit holds the ports of the service that it starts. */
+const portProblems = ({ listeners }: SurveyedNode, ports: ReadonlySet<unknown>): readonly string[] =>
   listeners
-    .filter(({ port, process }) => !installation.isRunning && ports.has(port) && process !== 'systemd')
+    .filter(({ port, process }) => ports.has(port) && process !== 'systemd')
     .map(({ port, process = 'another process' }) => `port ${port} is in use by ${process}; stop it first`);
-
-/**
- * The ports on which the started service listens, if it can be reached only from its own node. They are the ports of the
- * processes that were not listening before.
- */
-export function loopbackOnly(before: ServiceSurvey, after: ServiceSurvey): readonly string[] {
-  const nameOf = ({ address, port }: ServiceSurvey['listeners'][number]): string => `${address}:${port}`;
-  const known = new Set(before.listeners.map(nameOf));
-  const added = after.listeners.filter((one) => !known.has(nameOf(one)));
-  return added.every(({ address }) => isLoopback(address)) ? added.map(nameOf) : [];
-}

@@ -1,5 +1,8 @@
 /** Output that the `service` commands share. */
-import { printable, SystoleError } from '@systole/kernel';
+import { defined, printable, SystoleError } from '@systole/kernel';
+import type { Progress } from '@systole/procedures/driven-record';
+import { notStarted } from '@systole/procedures/service/health';
+import type { ServiceMemory } from '@systole/procedures/service/memory';
 import type { Context } from '../../shell/context.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
 
@@ -15,11 +18,50 @@ export const indented = (lines: readonly string[]): string => lines.map((line) =
 export async function logAfter(context: Context, name: string, { details: { node } }: SystoleError): Promise<string> {
   if (typeof node !== 'string') return '';
   const found = await context.client.getResourceLogs({ resource: name, lines: logLines }).catch(ignoreRequestError);
-  return (found?.logs ?? [])
-    .filter((log) => log.node === node && log.lines.length > 0)
-    .map(({ source, lines }) => `\nThe log on ${node} (${printable(source)}):${indented(lines)}`)
-    .join('');
+  return paragraphs(node, found?.logs.filter((log) => log.node === node && log.lines.length > 0) ?? []);
 }
 
-export const withMessage = (error: SystoleError, message: string): SystoleError =>
-  new SystoleError(error.code, message, { details: error.details });
+const paragraphs = (node: string, logs: NonNullable<ServiceMemory['logs']>): string =>
+  logs.map(({ source, lines }) => `\nThe log on ${node} (${printable(source)}):${indented(lines)}`).join('');
+
+/** What the service logged on the node where it failed, as a paragraph to append to the error. */
+export const logOf = ({ rollback, memory }: Progress<ServiceMemory>): string =>
+  paragraphs(rollback?.node ?? '', memory?.logs ?? []);
+
+/** The options that fix common causes of a failed start. */
+const hints: readonly (readonly [RegExp, string])[] = [
+  [/must stay in the foreground/, 'If the program starts a daemon, add --forking.'],
+  [/not ready within/, 'If the service needs longer to warm up, raise --start-timeout. Otherwise, correct --check.'],
+];
+
+/** Prints the warnings of a procedure that has succeeded. @throws SystoleError with the cause and `outcome` if it was rolled back. */
+export async function needSuccess(
+  context: Context,
+  name: string,
+  progress: Progress<ServiceMemory>,
+  outcome: { readonly verb: string; readonly restored?: string },
+): Promise<void> {
+  const { rollback, warnings = [] } = progress;
+  if (rollback === undefined) {
+    for (const text of warnings) context.remark(`warning: ${text}`);
+    return;
+  }
+  const { cause, code = 'failed', node } = rollback;
+  const details = cause === notStarted(name) ? await whyNotStarted(context) : logOf(progress);
+  const advice = hints.flatMap(([pattern, text]) => (pattern.test(cause) ? `\n${text}` : [])).join('');
+  const result =
+    warnings.length === 0
+      ? `${outcome.restored ?? ''}.`
+      : `, but its previous state was not restored:${indented(warnings)}`;
+  throw new SystoleError(code, `${cause}${details}${advice}\n${name} was not ${outcome.verb}${result}`, {
+    details: defined({ node }),
+  });
+}
+
+async function whyNotStarted(context: Context): Promise<string> {
+  const { troubles = [] } = await context.client.status();
+  const causes = troubles.filter(({ level }) => level === 'error').map(({ text }) => text);
+  return causes.length === 0
+    ? '; check for standby nodes and cluster properties with systole status'
+    : `:${indented(causes)}`;
+}

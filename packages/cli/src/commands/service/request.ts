@@ -1,101 +1,171 @@
-/** Reads the command line of `service add`. */
-import { isIP } from 'node:net';
+/** Reads the command lines of `service add` and `service set`. */
+import { existsSync } from 'node:fs';
+import { isIP, SocketAddress } from 'node:net';
 import { dirname, resolve } from 'node:path';
-import type { ServiceSurveyRequest } from '@systole/api';
-import { defined, sh } from '@systole/kernel';
+import { defined, sh, SystoleError } from '@systole/kernel';
+import { didYouMean } from '@systole/language/text/suggest';
+import { isLoopback } from '@systole/procedures/service/clients';
 import { unitName } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
-import { addOptions } from '../../options/service.ts';
+import { addOptions, setOptions } from '../../options/service.ts';
 import { durationArgument, pairArgument } from '../../shell/arguments.ts';
 import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';
 import { UsageError } from '../../shell/failure.ts';
+import {
+  type Address,
+  isSameProgram,
+  noSettings,
+  type Program,
+  type Setting,
+  type Settings,
+  singleOptions,
+  variableName,
+} from './settings.ts';
 
-export interface NewService {
-  /** What the nodes are asked about. */
-  readonly target: ServiceSurveyRequest;
-  readonly options: OptionValues<typeof addOptions>;
-  readonly ip?: string;
-  readonly prefix?: number;
-  /** In shell syntax. */
-  readonly environment?: string;
-  /** The port of a health check that connects to the service's own node. */
-  readonly port?: number;
-  readonly startTimeoutMs?: number;
-  readonly stopTimeoutMs?: number;
+export interface ServiceRequest {
+  readonly name: string;
+  readonly settings: Settings;
+  /** The settings that the command line gives or removes. */
+  readonly named: ReadonlySet<Setting>;
 }
 
-export const isLoopback = (host: string): boolean => /^(?:localhost$|127\.|\[::1\]$|\[::ffff:127\.)/.test(host);
-
 const example = '  For example: systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/';
-const requiredOptions = {
-  user: 'command',
-  directory: 'command',
-  env: 'command',
-  'env-file': 'command',
-  forking: 'command',
-  engine: 'compose',
-  nic: 'ip',
-  stateless: 'ip',
-} as const;
+const setExample = '  For example: systole service set web --check http://localhost/health';
 
 /** @throws UsageError */
-export function readNewService(args: readonly string[]): NewService {
-  const { values: options, positionals } = readCommandOptions(args, addOptions, { allowPositionals: true });
-  const [name, extra] = positionals;
-  if (name === undefined) throw new UsageError('service add: missing argument NAME', example);
-  if (extra !== undefined)
-    throw new UsageError(`service add: unexpected argument "${extra}"; put a command with arguments in quotes`);
+export function readNewService(args: readonly string[]): ServiceRequest {
+  const { values, positionals } = readCommandOptions(args, addOptions, { allowPositionals: true });
+  const name = nameIn(positionals, 'service add', example);
   if (!/^[A-Za-z_][\w.-]{0,63}$/.test(name))
     throw new UsageError(`invalid name "${name}": start with a letter, and use letters, digits, dots and hyphens`);
-  for (const [option, value] of Object.entries(options))
-    if (typeof value === 'string' && option !== 'standby-files' && !/^.*\S.*$/.test(value))
+  const given = givenSettings(values, args);
+  if (given.programs === undefined) throw new UsageError('specify --unit, --command or --compose', example);
+  return validated({ name, settings: { ...noSettings, ...given }, named: new Set(Object.keys(given) as Setting[]) });
+}
+
+/** Returns the name, and a function that applies the options to the current settings. @throws UsageError */
+export function readChange(args: readonly string[]): readonly [string, (current: Settings) => ServiceRequest] {
+  const { values, positionals } = readCommandOptions(args, setOptions, { allowPositionals: true });
+  const name = nameIn(positionals, 'service set', setExample);
+  const { unset = [], ...options } = values;
+  const given = givenSettings(options, args);
+  if (Object.keys(values).length === 0) throw new UsageError('service set: specify the settings to change', setExample);
+  const apply = (current: Settings): ServiceRequest => {
+    const named = new Set(Object.keys(given) as Setting[]);
+    let settings: Settings = {
+      ...current,
+      ...given,
+      programs: replacedPrograms(current.programs, given.programs),
+      environment: withVariables(current.environment, given.environment ?? []),
+    };
+    for (const word of unset) {
+      const [option = '', value] = word.replace(/^--/, '').split(/=(.*)/s);
+      if (option in options && value === undefined) throw new UsageError(`--${option} contradicts --unset ${option}`);
+      const removal = without(settings, option, value);
+      for (const key of Object.keys(removal)) named.add(key as Setting);
+      settings = { ...settings, ...removal };
+    }
+    if (settings.programs.length === 0 && current.programs.length > 0)
+      throw new UsageError(
+        `${name} needs a unit, a command or a Compose project; to delete it, run: ${sh`systole service remove ${name}`}`,
+      );
+    if (settings.isStateless !== current.isStateless)
+      throw new SystoleError(
+        'refused',
+        `${name} cannot be changed to ${settings.isStateless ? 'a stateless service' : 'run on one node at a time'} in place. Run ${sh`systole service remove ${name}`}, and add it again`,
+      );
+    refuseStaleCheck(current, settings);
+    return validated({ name, settings, named });
+  };
+  return [name, apply];
+}
+
+function nameIn([name, extra]: readonly string[], command: string, hint: string): string {
+  if (name === undefined) throw new UsageError(`${command}: missing argument NAME`, hint);
+  if (extra !== undefined)
+    throw new UsageError(`${command}: unexpected argument "${extra}"; put a command with arguments in quotes`);
+  return name;
+}
+
+function givenSettings(options: OptionValues<typeof addOptions>, args: readonly string[]): Partial<Settings> {
+  for (const [option, values] of Object.entries(options))
+    if (option !== 'standby-files' && option !== 'env' && [values].flat().some((one) => !/^.*\S.*$/.test(String(one))))
       throw new UsageError(`--${option} requires a value of one line`);
-  const { unit, command, compose, engine, check } = options;
-  if ([unit, command, compose].filter((one) => one !== undefined).length !== 1)
-    throw new UsageError('specify exactly one of --unit, --command and --compose', example);
-  for (const [option, required] of Object.entries(requiredOptions))
-    if (option in options && !(required in options)) throw new UsageError(`--${option} requires --${required}`);
-  if (unit !== undefined && !/^\w[\w:.\\@-]*$/.test(unit))
-    throw new UsageError(`--unit: "${unit}" is not the name of a unit, such as nginx or report.timer`);
+  const { engine } = options;
   if (engine !== undefined && engine !== 'docker' && engine !== 'podman')
     throw new UsageError(`--engine: expected docker or podman, not "${engine}"`);
-  const address = options.ip === undefined ? undefined : readAddress(options.ip);
-  const path = (text: string | undefined): string | undefined => text && resolve(text);
   const duration = (option: 'start-timeout' | 'stop-timeout'): number | undefined => {
     const ms = options[option] === undefined ? undefined : durationArgument(options[option], `--${option}`);
     if (ms !== undefined && ms < 1000) throw new UsageError(`--${option} must be at least 1s`);
     return ms;
   };
-  return {
-    options,
-    ...address,
-    target: {
-      name,
-      ...defined({
-        unit: unit && unitName(unit),
-        command: command?.trim(),
-        compose: path(compose !== undefined && /\bcompose\.ya?ml$/.test(compose) ? dirname(compose) : compose),
-        engine,
-        user: options.user,
-        directory: path(options.directory),
-        environmentFile: path(options['env-file']),
-      }),
-    },
-    ...defined({
-      environment: options.env?.map(variable).join(' '),
-      port: check === undefined ? undefined : checkedPort(check, address?.ip, options.stateless === true),
-      startTimeoutMs: duration('start-timeout'),
-      stopTimeoutMs: duration('stop-timeout'),
-    }),
-  };
+  return defined({
+    programs: programsIn(options, args),
+    addresses: options.ip
+      ?.map(readAddress)
+      .filter((one, index, all) => all.findLastIndex(({ ip }) => isSameIp(ip, one.ip)) === index),
+    nic: options.nic,
+    check: options.check?.trim(),
+    isStateless: options.stateless,
+    needs: options.needs && [...new Set(options.needs)],
+    startTimeoutMs: duration('start-timeout'),
+    stopTimeoutMs: duration('stop-timeout'),
+    standbyCheck: options['standby-check']?.trim(),
+    standbyFiles: options['standby-files']?.trim(),
+    user: options.user,
+    directory: options.directory && resolve(options.directory),
+    environment: options.env && withVariables([], options.env.map(variable)),
+    environmentFile: options['env-file'] && resolve(options['env-file']),
+    isForking: options.forking,
+    engine,
+  });
 }
 
-function readAddress(text: string): { readonly ip: string; readonly prefix?: number } {
+function program(kind: Program['kind'], text: string): Program {
+  if (kind === 'compose') return { kind, value: resolve(/\bcompose\.ya?ml$/.test(text) ? dirname(text) : text) };
+  // The shell would split a path with spaces.
+  if (kind === 'command') return { kind, value: /^\/.* /.test(text) && existsSync(text) ? sh`${text}` : text.trim() };
+  if (!/^\w[\w:.\\@-]*$/.test(text))
+    throw new UsageError(`--unit: "${text}" is not the name of a unit, such as nginx or report.timer`);
+  return { kind, value: unitName(text) };
+}
+
+/** Units and commands start in the order of the command line, which the parsed options do not show. */
+function programsIn(options: OptionValues<typeof addOptions>, args: readonly string[]): readonly Program[] | undefined {
+  const values = { unit: (options.unit ?? []).values(), command: (options.command ?? []).values() };
+  const all = args
+    .flatMap((arg) => (['unit', 'command'] as const).filter((kind) => arg.split('=', 1)[0] === `--${kind}`))
+    .map((kind) => program(kind, values[kind].next().value ?? ''))
+    .filter((one, index, list) => list.findIndex((other) => isSameProgram(other, one)) === index);
+  if (options.compose === undefined) return all.length === 0 ? undefined : all;
+  if (all.length > 0) throw new UsageError('--compose cannot be combined with --unit or --command', example);
+  return [program('compose', options.compose)];
+}
+
+/** In a service that has both, `--unit` alone keeps the commands, and `--command` alone keeps the units. */
+function replacedPrograms(current: readonly Program[], given: readonly Program[] | undefined): readonly Program[] {
+  if (given === undefined) return current;
+  const [kind, other] = new Set(given.map((one) => one.kind));
+  if (other !== undefined || !current.some((one) => one.kind === kind)) return given;
+  const slots = current.flatMap((one, index) => (one.kind === kind ? index : []));
+  return current.flatMap((one, index) => {
+    const slot = slots.indexOf(index);
+    if (slot < 0) return [one];
+    return given.slice(slot, slot === slots.length - 1 ? undefined : slot + 1);
+  });
+}
+
+function readAddress(text: string): Address {
   const [, ip = '', prefix] = /^([^/%]+)(?:\/([1-9]\d*))?$/.exec(text) ?? [];
   if (isIP(ip) === 0 || Number(prefix ?? 0) > (isIP(ip) === 4 ? 32 : 128))
     throw new UsageError(`--ip: expected an IP address such as 10.0.0.100 or 10.0.0.100/24, not "${text}"`);
   return prefix === undefined ? { ip } : { ip, prefix: Number(prefix) };
 }
+
+const canonical = (address: string): string =>
+  isIP(address) === 6 ? new SocketAddress({ address, family: 'ipv6' }).address : address;
+
+export const isSameIp = (a: string, b: string): boolean => canonical(a) === canonical(b);
 
 function variable(word: string): string {
   const [name, value] = pairArgument(word);
@@ -103,16 +173,79 @@ function variable(word: string): string {
   return `${name}=${sh`${value}`}`;
 }
 
-function checkedPort(check: string, ip: string | undefined, isStateless: boolean): number | undefined {
+/** A variable that already exists keeps its place. */
+const withVariables = (current: readonly string[], given: readonly string[]): readonly string[] => [
+  ...new Map([...current, ...given].map((word) => [variableName(word), word])).values(),
+];
+
+/** Removing what a service does not have is no error, so that a script can repeat it. */
+function without(settings: Settings, option: string, value: string | undefined): Partial<Settings> {
+  const kept = <Each>(list: readonly Each[], matches: (one: Each, text: string) => boolean): readonly Each[] =>
+    list.filter((one) => value !== undefined && !matches(one, value));
+  switch (option) {
+    case 'unit':
+    case 'command':
+    case 'compose': {
+      const unwanted = value === undefined ? undefined : program(option, value);
+      return {
+        programs: settings.programs.filter((one) => (unwanted ? !isSameProgram(one, unwanted) : one.kind !== option)),
+      };
+    }
+    case 'ip':
+      return { addresses: kept(settings.addresses, ({ ip }, text) => isSameIp(ip, readAddress(text).ip)) };
+    case 'needs':
+      return { needs: kept(settings.needs, (other, text) => other === text) };
+    case 'env':
+      return { environment: kept(settings.environment, (word, text) => variableName(word) === variableName(text)) };
+    case 'stateless':
+      return { isStateless: false };
+    default: {
+      const [setting] = Object.entries(singleOptions).find(([, name]) => name === option) ?? [];
+      const names = addOptions.map(([syntax]) => syntax.slice(2).replace(/ .*/, ''));
+      if (setting === undefined)
+        throw new UsageError(`--unset: there is no option "${option}"${didYouMean(option, names)}`);
+      if (value !== undefined) throw new UsageError(`--unset: ${option} has only one value; use --unset ${option}`);
+      return { [setting]: undefined };
+    }
+  }
+}
+
+const hostOf = (check = ''): string => URL.parse(check.split(/\s/, 1)[0] ?? '')?.hostname ?? '';
+
+function refuseStaleCheck(current: Settings, { check, addresses }: Settings): void {
+  const host = hostOf(check).replace(/^\[|\]$/g, '');
+  const has = (list: readonly Address[]): boolean => list.some(({ ip }) => isSameIp(ip, host));
+  if (has(current.addresses) && !has(addresses))
+    throw new UsageError(`the health check connects to ${host}, which the service would lose; also specify --check`);
+}
+
+function validated(request: ServiceRequest): ServiceRequest {
+  const { settings, named } = request;
+  const has = (kind: Program['kind']): boolean => settings.programs.some((one) => one.kind === kind);
+  const requirements = [
+    ['command', has('command'), ['user', 'directory', 'environmentFile', 'isForking']],
+    ['compose', has('compose'), ['engine']],
+    ['ip', settings.addresses.length > 0, ['nic']],
+  ] as const;
+  for (const [required, isMet, dependents] of requirements)
+    for (const setting of dependents)
+      if (!isMet && named.has(setting) && settings[setting] !== undefined)
+        throw new UsageError(`--${singleOptions[setting]} requires --${required}`);
+  if (!has('command') && named.has('environment') && settings.environment.length > 0)
+    throw new UsageError('--env requires --command');
+  if (named.has('check') && settings.check !== undefined) validateCheck(settings.check, settings.isStateless);
+  return request;
+}
+
+function validateCheck(check: string, isStateless: boolean): void {
   const parsed = parseHealthCheck(check);
   if (parsed.kind === 'invalid') throw new UsageError(`--check: ${parsed.problem}`);
   if (parsed.kind === 'command') {
-    if (!/^(?:localhost|[\d.]+)(?::\d+)?(?:\/\S*)?$/.test(check)) return undefined;
+    if (!/^(?:localhost|[\d.]+)(?::\d+)?(?:\/\S*)?$/.test(check)) return;
     throw new UsageError(`--check: "${check}" is neither a URL nor a command; did you mean http://${check}?`);
   }
-  const { hostname = '', port = '', protocol } = URL.parse(parsed.label) ?? {};
-  if (isStateless && !isLoopback(hostname))
-    throw new UsageError(`--check: each node must check its own instance, so use localhost instead of ${hostname}`);
-  if (!isLoopback(hostname) && hostname.replace(/^\[|\]$/g, '') !== ip) return undefined;
-  return Number(port || (protocol === 'https:' ? 443 : 80));
+  if (isStateless && !isLoopback(hostOf(check)))
+    throw new UsageError(
+      `--check: each node must check its own instance, so use localhost instead of ${hostOf(check)}`,
+    );
 }

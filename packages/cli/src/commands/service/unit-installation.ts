@@ -1,12 +1,12 @@
-/** The parts of `service add` that depend on how a unit is installed: resolving an alias, and disabling the unit. */
+/** How the units of a new or changed service are installed: their aliases, and the copies that the cluster takes over. */
+import type { ServiceSurveyRequest } from '@systole/api';
 import { allPrimitives, type Configuration } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
-import { sh, SystoleError } from '@systole/kernel';
-import type { Context } from '../../shell/context.ts';
-import { order, survey } from './nodes.ts';
-import { byText, type SurveyedNode } from './preflight.ts';
+import { SystoleError } from '@systole/kernel';
+import { byText } from '@systole/procedures/by-text';
+import type { OutsideCopies } from '@systole/procedures/service/copies-outside';
+import type { SurveyedNode } from './preflight.ts';
 import { indented } from './report.ts';
-import type { NewService } from './request.ts';
 
 /**
  * The real name if `unit` is an alias on any node. An alias may exist only while its unit is enabled, so a new resource cannot use it.
@@ -42,36 +42,18 @@ export function nodesToDisable(nodes: readonly SurveyedNode[]): {
   return { enabled: safe.map(({ node }) => node), skipped: unsafe.map(({ node }) => node) };
 }
 
-/** The problems that the nodes did not have `before`. */
-export const newProblems = (
-  before: readonly SurveyedNode[],
-  after: readonly { readonly node: string; readonly installation?: SurveyedNode['installation'] }[],
-): readonly string[] =>
-  byText(after, ({ node, installation }) => {
-    const known = before.find((one) => one.node === node)?.installation.problems ?? [];
-    return (installation?.problems ?? []).filter((problem) => !known.includes(problem));
-  });
-
-/** @throws SystoleError if the service could no longer start on a node. */
-export async function disableUnit(
-  context: Context,
-  { target }: NewService,
-  nodes: readonly SurveyedNode[],
-  timeoutMs: number,
-): Promise<void> {
-  const { name, unit } = target;
-  if (unit === undefined) return;
-  const { enabled, skipped } = nodesToDisable(nodes);
-  const old =
-    skipped.length === 0 ? [] : [`on ${skipped.join(', ')}: an earlier release would remove the link to its file`];
-  for (const problem of [...old, ...(await order(context, target, 'disable', enabled, timeoutMs))])
-    context.remark(`warning: ${unit} is still enabled ${problem}`);
-  if (enabled.length === 0) return;
-  const problems = newProblems(nodes, (await survey(context, { ...target, isFull: true })).nodes);
-  if (problems.length > 0)
-    throw new SystoleError(
-      'failed',
-      `${name} was added, but cannot be restarted or moved since ${unit} was disabled:${indented(problems)}\n` +
-        `Install the unit file again without enabling it (systemctl link FILE), and run ${sh`systole resource cleanup ${name}`}.`,
-    );
+/** Nothing is known about the copies of a command. */
+export function outsideCopies(target: ServiceSurveyRequest, nodes: readonly SurveyedNode[]): readonly OutsideCopies[] {
+  if (target.command !== undefined) return [];
+  const isUnit = target.unit !== undefined;
+  const where = (holds: (found: SurveyedNode['installation']) => boolean): readonly string[] =>
+    nodes.filter(({ installation }) => holds(installation)).map(({ node }) => node);
+  const copies = {
+    target,
+    running: where(({ isRunning }) => isRunning),
+    enabled: isUnit ? nodesToDisable(nodes).enabled : [],
+    unused: where(({ isRunning, isSetUp }) => !isRunning && (isUnit || !isSetUp)),
+    problems: [...new Set(nodes.flatMap(({ installation }) => installation.problems))],
+  };
+  return [copies];
 }

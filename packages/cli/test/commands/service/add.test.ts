@@ -3,41 +3,25 @@ import { recoveryClass } from '@systole/cib';
 import { lint } from '@systole/diagnostics/lint/lint';
 import { describe, expect, test } from 'vitest';
 import { isDefinedAs } from '../../../src/commands/service/add.ts';
-import { definitionOf, differingConfiguration } from '../../../src/commands/service/definition.ts';
-import { loopbackOnly, preflight, type SurveyedNode } from '../../../src/commands/service/preflight.ts';
-import { readNewService } from '../../../src/commands/service/request.ts';
-import { aliasedUnit, newProblems, nodesToDisable } from '../../../src/commands/service/unit-installation.ts';
+import { differingConfiguration } from '../../../src/commands/service/definition.ts';
+import { preflight, type SurveyedNode } from '../../../src/commands/service/preflight.ts';
+import type { ServiceRequest } from '../../../src/commands/service/request.ts';
+import { aliasedUnit, nodesToDisable } from '../../../src/commands/service/unit-installation.ts';
 import { configured } from '../../support.ts';
+import { added, node, service, surveyed } from './support.ts';
 
-const service = (line: string, ...more: readonly string[]) => readNewService([...line.split(' '), ...more]);
 const shop = service('shop --unit shop --ip 10.0.0.100 --check http://localhost:8080/');
-
-const node = (name: string, found: Partial<Installation> = {}, rest: Partial<SurveyedNode> = {}): SurveyedNode => ({
-  node: name,
-  isBusy: false,
-  listeners: [],
-  installation: {
-    problems: [],
-    warnings: [],
-    isRunning: false,
-    isSetUp: false,
-    namedFiles: [],
-    configuration: {},
-    networks: [{ nic: 'eth0', address: `10.0.0.${name.slice(1)}`, prefix: 24 }],
-    ...found,
-  },
-  ...rest,
-});
+const definitionOf = (request: ServiceRequest, nodes: SurveyedNode[]): string => added(request, undefined, nodes).text;
 
 describe('the command line of service add', () => {
   test.each([
-    ['shop', 'specify exactly one of'],
-    ['shop --unit a --command b', 'specify exactly one of'],
+    ['shop', 'specify --unit, --command or --compose'],
+    ['shop --unit a --compose /b', 'cannot be combined'],
     ['shop --command sleep 5', 'put a command with arguments in quotes'],
     ['1shop --unit a', 'invalid name'],
     ['shop --unit /etc/a.service', 'is not the name of a unit'],
     ['shop --unit a --user b', '--user requires --command'],
-    ['shop --unit a --stateless', '--stateless requires --ip'],
+    ['shop --unit a --check udp://localhost:53', 'or tcp://; for any other protocol, use a command'],
     ['shop --unit a --ip 10.0.0.300', 'expected an IP address'],
     ['shop --unit a --ip 10.0.0.1/33', 'expected an IP address'],
     ['shop --unit a --check localhost:80/health', 'did you mean http://localhost:80/health'],
@@ -47,12 +31,17 @@ describe('the command line of service add', () => {
   ])('refuses %s', (line, message) => expect(() => service(line)).toThrow(message));
 
   test('accepts the Compose file in place of its directory', () => {
-    expect(service('a --compose /srv/a/docker-compose.yml').target.compose).toBe('/srv/a');
+    expect(service('a --compose /srv/a/docker-compose.yml').settings.programs).toEqual([
+      { kind: 'compose', value: '/srv/a' },
+    ]);
   });
 });
 
 describe('the checks of the nodes', () => {
-  const problems = (nodes: readonly SurveyedNode[], wanted = shop) => preflight(wanted, nodes).problems;
+  const problems = (nodes: SurveyedNode[], wanted = shop) => {
+    const addresses = wanted.settings.addresses.map(({ ip }) => ({ ip, isNew: true, nodes }));
+    return preflight(wanted.settings, { programs: surveyed(wanted, nodes), addresses, unchecked: [] }).problems;
+  };
   const listener = { address: '*', port: 8080, process: 'python3' };
 
   test('accept a unit that is running on every node, and may still be warming up', () => {
@@ -89,15 +78,6 @@ describe('the checks of the nodes', () => {
     expect(at('fd00::9')).toContain('not on a connected network');
     expect(at('10.0.1.9/32 --nic eth0')).toBe('');
   });
-
-  test('notice a service that listens only on the loopback interface', () => {
-    const listening = (...addresses: readonly string[]) => ({
-      isBusy: false,
-      listeners: [{ address: '*', port: 22 }, ...addresses.map((address) => ({ address, port: 80 }))],
-    });
-    expect(loopbackOnly(listening(), listening('127.0.0.1'))).toEqual(['127.0.0.1:80']);
-    expect(loopbackOnly(listening(), listening('127.0.0.1', '10.0.0.100'))).toEqual([]);
-  });
 });
 
 describe('the installation of a unit', () => {
@@ -126,11 +106,6 @@ describe('the installation of a unit', () => {
     expect(nodesToDisable(nodes({ isLinked: true }))).toEqual({ enabled: ['n1'], skipped: ['n2'] });
     expect(nodesToDisable(nodes({}))).toEqual({ enabled: ['n1', 'n2'], skipped: [] });
   });
-
-  test('is checked again afterwards', () => {
-    const [before, after] = [[node('n1', { problems: ['forced'] })], [node('n1', { problems: ['forced', 'gone'] })]];
-    expect(newProblems(before, after)).toEqual(['on n1: gone']);
-  });
 });
 
 describe('the generated configuration', () => {
@@ -145,11 +120,14 @@ describe('the generated configuration', () => {
     },
   );
 
-  test('equals that of release 0.6.0, unless that one inherits allow-duplicates', () => {
-    const text = definitionOf(shop, [node('n1')]);
-    const released = text.replace(' allow-duplicates=false', '');
-    expect(isDefinedAs(configured(released), configured(text), 'shop')).toBe(true);
-    expect(() => isDefinedAs(configured(defaults + released), configured(text), 'shop')).toThrow('other settings');
+  test('is recognized when the command is repeated, also as release 0.6.0 wrote it', () => {
+    const released = definitionOf(shop, [node('n1')]).replace(' allow-duplicates=false', '');
+    const isDefined = (request: ServiceRequest) => isDefinedAs(configured(released), request, surveyed(request));
+    expect(isDefined(shop)).toBe(true);
+    expect(isDefined(service('other --unit other'))).toBe(false);
+    expect(() => isDefined(service('shop --unit shop --ip 10.0.0.101'))).toThrow(
+      /--ip: 10.0.0.100 → 10.0.0.101.*systole service set shop .* --unset check$/s,
+    );
   });
 
   test.each([
@@ -160,9 +138,15 @@ describe('the generated configuration', () => {
     'a --unit nginx --ip 10.0.0.100/24 --check http://localhost/',
     'a --command run --forking --user u --directory /srv --env A=1 --env-file /etc/a --stop-timeout 5min',
     'a --compose /srv/a --engine podman --ip fd00::9',
+    'a --unit nginx --stateless',
+    'a --unit php --command run --unit nginx --ip 10.0.0.100 --ip fd00::9 --check http://localhost/',
+    'a --unit php --unit nginx --ip 10.0.0.100 --ip fd00::9 --check http://localhost/ --stateless',
   ])('is valid for %s', (line) => {
     const configuration = configured(`node 1: n1\nnode 2: n2\n${definitionOf(service(line), [node('n1')])}`);
     expect(lint(configuration, 0, { hasDevice: true }).filter(({ text }) => !/fenc/.test(text))).toEqual([]);
+    expect(isDefinedAs(configuration, service(line), surveyed(service(line)))).toBe(true);
+    const classes = new Set(configuration.resources.map(({ id }) => recoveryClass(configuration, id)));
+    expect([...classes]).toEqual([line.includes('--stateless') ? 'stateless' : 'exclusive']);
   });
 
   test.each([

@@ -1,4 +1,4 @@
-/** Answers `systole service add` for this machine, and runs its orders. An order may outlast the query that brought it. */
+/** Answers the surveys of the `service` commands for this machine, and runs their orders. An order may outlast the query that brought it. */
 import { existsSync } from 'node:fs';
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import process from 'node:process';
@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServiceAction, ServiceListener, ServiceSurvey, ServiceSurveyRequest } from '@systole/api';
 import { defined, ignoreCodes, printable } from '@systole/kernel';
 import { type AgentPlaces, driverPath } from '@systole/ra';
+import { tryConnections } from '@systole/ra/connections';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { runFile } from '../runtime/run-file.ts';
 import { programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
@@ -39,19 +40,20 @@ export class ServiceSurveyor {
   }
 
   async reply(request: ServiceSurveyRequest): Promise<ServiceSurvey> {
-    const { name, orders = [], url, isFull } = request;
+    const { name, orders = [], url, connect, isFull } = request;
     for (const { node, action } of orders) if (node === this.#self) this.#begin(action, request);
     const job = this.#jobs.get(name);
     if (job !== undefined) await Promise.race([job.done, sleep(replyWithinMs, undefined, { ref: false })]);
     const { isBusy = false, problem: actionProblem } = job ?? {};
-    const [listeners, checkProblem, found] = await Promise.all([
-      listenersOf(isFull === true ? request.unit : undefined),
+    const [listeners, checkProblem, connections, found] = await Promise.all([
+      listenersOf(isFull === true || connect !== undefined ? request.unit : undefined),
       url && this.#checkProblem(url),
+      connect && tryConnections(connect),
       isFull === true
         ? installation(request, (action) => this.#compose(action, request, programMs), this.#places.agentState)
         : undefined,
     ]);
-    return { isBusy, listeners, ...defined({ actionProblem, checkProblem, installation: found }) };
+    return { isBusy, listeners, ...defined({ actionProblem, checkProblem, connections, installation: found }) };
   }
 
   #begin(action: ServiceAction, request: ServiceSurveyRequest): void {
@@ -68,7 +70,8 @@ export class ServiceSurveyor {
 
   async #act(action: ServiceAction, request: ServiceSurveyRequest): Promise<void> {
     const { unit, compose } = request;
-    if (compose !== undefined && action !== 'disable') await this.#compose(action, request, actionTimeoutMs);
+    if (compose !== undefined && action !== 'disable' && action !== 'enable')
+      await this.#compose(action, request, actionTimeoutMs);
     if (unit === undefined) return;
     if (action === 'restore' || action === 'reset') {
       const end = performance.now() + unguardMs;
@@ -79,6 +82,7 @@ export class ServiceSurveyor {
     }
     if (action === 'restore') await runFile('systemctl', ['start', '--', unit], { timeout: actionTimeoutMs });
     if (action === 'disable') await disableUnit(unit, actionTimeoutMs);
+    if (action === 'enable') await runFile('systemctl', ['enable', '--', unit], { timeout: actionTimeoutMs });
     if (action === 'stop') {
       // Unlike `systemctl stop`, the driver also ends the workers that KillMode=process leaves behind.
       const env = {

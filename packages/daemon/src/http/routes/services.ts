@@ -1,4 +1,4 @@
-/** The route with which `systole service add` inspects and prepares all members. */
+/** The route with which the `service` commands inspect and prepare all members. */
 import type { Gathered } from '@systole/api';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 import type { Outcome, SomeHandlers } from '../request/dispatch.ts';

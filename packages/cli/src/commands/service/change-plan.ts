@@ -1,0 +1,140 @@
+/** Divides the change of a service into the stages of its procedure, and decides how each is verified. */
+import {
+  allPrimitives,
+  type Cib,
+  type Configuration,
+  diff,
+  INFINITY,
+  isEqual,
+  type Json,
+  resourceIdOf,
+  unconditionalValues,
+} from '@systole/cib';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import { SystoleError } from '@systole/kernel';
+import { observedRows } from '@systole/pe';
+import { operationTimeouts, serviceNamed } from '@systole/procedures/service-parts';
+import { isHotStandby, planRoll } from '@systole/procedures/service/begin-deploy';
+import { endpointsOf } from '@systole/procedures/service/clients';
+import type { Startup } from '@systole/procedures/service/health';
+import { restartOrder } from '@systole/procedures/service/restart-order';
+import type { ServiceChange } from '@systole/procedures/service/steps';
+import { stateOf } from '@systole/procedures/services';
+import { assign, changeMembers, edited, freeId, putPrimitive } from './draft-edits.ts';
+import { withAddresses } from './edit-addresses.ts';
+import { withSettings } from './edit.ts';
+import { targetOf } from './nodes.ts';
+import type { SurveyedProgram } from './preflight.ts';
+import { isSameIp, type ServiceRequest } from './request.ts';
+import { isSameProgram, layoutOf, readSettings } from './settings.ts';
+import { outsideCopies } from './unit-installation.ts';
+
+/** For probes and the address, in addition to the service's own timeouts. */
+const clusterMarginMs = 120_000;
+/** A program that cannot run usually exits within this time. A check that has passed says more. */
+const stableMs = { checked: 1000, unchecked: 3000 };
+
+export function startupOf(configuration: Configuration, name: string): Startup {
+  const service = serviceNamed(configuration, name);
+  const { startMs, stopMs } = operationTimeouts(configuration, name);
+  return {
+    name,
+    primitives: [...service.servers, ...service.addresses.map(({ id }) => id)],
+    stableMs: stableMs[layoutOf(configuration, service).check === undefined ? 'unchecked' : 'checked'],
+    timeoutMs: startMs + stopMs + clusterMarginMs,
+  };
+}
+
+/** What the running servers depend on. Their checks and timeouts can change without a restart. */
+function runtimeOf(configuration: Configuration, name: string): Json {
+  const { servers } = serviceNamed(configuration, name);
+  return allPrimitives(configuration.resources)
+    .filter(({ id }) => servers.includes(id))
+    .map(({ id, agent, parameters }) => [id, { ...agent }, Object.fromEntries(unconditionalValues(parameters))]);
+}
+
+interface Stages {
+  /** Has the new settings, and also what is removed only when they work. */
+  readonly interim: Configuration;
+  readonly final: Configuration;
+}
+
+export function stagesOf(before: Configuration, request: ServiceRequest, programs: readonly SurveyedProgram[]): Stages {
+  const { name, settings } = request;
+  const service = serviceNamed(before, name);
+  if (service.isCloned) {
+    const old = readSettings(before, service).addresses.filter(
+      ({ ip }) => !settings.addresses.some((one) => isSameIp(one.ip, ip)),
+    );
+    const both = { ...settings, addresses: [...old, ...settings.addresses] };
+    const interim = withSettings(before, { ...request, settings: both }, programs);
+    return { interim, final: old.length === 0 ? interim : withAddresses(interim, name, settings) };
+  }
+  const final = withSettings(before, request, programs);
+  const { ids } = serviceNamed(final, name);
+  const retired = layoutOf(before, service).own.filter(({ id }) => !ids.includes(id));
+  if (retired.length === 0) return { interim: final, final };
+  // A server that is no longer configured would be stopped without its own timeout.
+  const interim = edited(final, (draft) => {
+    for (const primitive of retired) {
+      putPrimitive(draft, primitive);
+      assign(draft, primitive.id, 'meta', 'target-role', 'Stopped');
+    }
+    changeMembers(draft, name, (members) => [...members, ...retired.map(({ id }) => id)]);
+  });
+  return { interim, final: edited(interim, (draft) => draft.remove(retired.map(({ id }) => id))) };
+}
+
+/** `cib` must say whether the cluster has quorum. @throws SystoleError `refused` if the cluster would not apply the change. */
+export function planChange(
+  cib: Cib,
+  present: Present,
+  { name, settings }: ServiceRequest,
+  programs: readonly SurveyedProgram[],
+  { interim, final }: Stages,
+): ServiceChange {
+  const before = cib.configuration;
+  const service = serviceNamed(before, name);
+  const state = stateOf(cib, present);
+  const rows = observedRows(state).filter(({ id }) => service.ids.includes(resourceIdOf(id)));
+  if (rows.some(({ managed }) => !managed))
+    throw new SystoleError('refused', `${name} is unmanaged, blocked or in maintenance; see systole status`);
+  const between = (from: Configuration, to: Configuration) =>
+    diff({ ...cib, configuration: from }, { ...cib, configuration: to });
+  const current = readSettings(before, service).programs;
+  const outside = programs
+    .filter(({ program }) => !current.some((one) => isSameProgram(one, program)))
+    .flatMap(({ program, nodes }) => outsideCopies(targetOf(name, settings, program), nodes));
+  const common = { name, outside, change: between(before, interim) };
+  const finish = interim === final ? {} : { finish: between(interim, final) };
+  const nodes = restartOrder(state, service);
+  const isActive = rows.some((row) => row.nodes.length > 0) || (service.servers.length > 0 && nodes.length > 0);
+  if (!isActive || rows.some(({ flags }) => flags.includes('disabled'))) return { ...common, ...finish };
+
+  const [old, wanted] = [endpointsOf(before, name), endpointsOf(final, name)];
+  // The check may move to a private port.
+  const endpoints = { ...wanted, ports: [...new Set([...wanted.ports, ...old.ports])] };
+  const running = {
+    before: { ...startupOf(before, name), endpoints: old },
+    after: { ...startupOf(final, name), endpoints },
+  };
+  if (isHotStandby(cib, name) && !isEqual(runtimeOf(before, name), runtimeOf(final, name))) {
+    const { startMs, stopMs } = operationTimeouts(final, name);
+    const plan = planRoll(cib, present, { name });
+    const roll = { ...plan, endpoints, timeoutMs: plan.timeoutMs + startMs + stopMs };
+    const primitives = serviceNamed(final, name).addresses.map(({ id }) => id);
+    return { ...common, ...finish, running: { ...running, after: { ...running.after, primitives }, roll } };
+  }
+  const [home] = service.isCloned ? [] : rows.flatMap((row) => row.nodes);
+  if (home === undefined) return { ...common, ...finish, running };
+  const pinned = (configuration: Configuration): Configuration =>
+    edited(configuration, (draft) => {
+      const id = freeId(draft, `${name}-stays-on-${home}`);
+      draft.update({
+        kind: 'constraint',
+        id,
+        value: { kind: 'location', id, resource: name, node: home, score: INFINITY, rules: [] },
+      });
+    });
+  return { ...common, pin: between(before, pinned(before)), finish: between(pinned(interim), final), running };
+}

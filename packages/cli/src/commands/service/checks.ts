@@ -1,0 +1,110 @@
+/** The checks that `service add` and `service set` run before they change anything. */
+import { allPrimitives, type Cib, clusterOption, type Configuration } from '@systole/cib';
+import { ownUnit } from '@systole/diagnostics/findings/service-units';
+import { slowStop, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
+import { formatDiagnostic, SystoleError } from '@systole/kernel';
+import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
+import type { Context } from '../../shell/context.ts';
+import { warnOfRiskyChange } from '../../shell/resilience.ts';
+import { differingConfiguration } from './definition.ts';
+import { warnOfLocalData } from './local-data.ts';
+import { preflight, type Surveys } from './preflight.ts';
+import { indented } from './report.ts';
+import { isSameIp, type ServiceRequest } from './request.ts';
+import { parameterOf } from './settings.ts';
+
+/** A service that is being changed. */
+interface Existing {
+  readonly activeNodes: readonly string[];
+}
+
+const refused = (message: string, details = {}): SystoleError => new SystoleError('refused', message, { details });
+
+/** @throws SystoleError `refused` if another resource has one of the units, projects or addresses. */
+export function refuseDuplicates(
+  { resources }: Configuration,
+  { settings }: ServiceRequest,
+  own: readonly string[] = [],
+): void {
+  for (const primitive of allPrimitives(resources).filter(({ id }) => !own.includes(id))) {
+    const { id, agent } = primitive;
+    const used = [agent && ownUnit(agent), agent?.type === 'compose' && parameterOf(primitive, 'directory')];
+    const program = settings.programs.find(({ kind, value }) => kind !== 'command' && used.includes(value));
+    if (program !== undefined) throw refused(`${program.value} already belongs to the resource ${id}`);
+    const address = settings.addresses.find(({ ip }) => isSameIp(ip, parameterOf(primitive, 'ip') ?? ''));
+    if (address !== undefined)
+      throw refused(
+        `${address.ip} already belongs to the resource ${id}. To run several programs behind one address, put them in one service by repeating --unit or --command (see: systole service set --help)`,
+      );
+  }
+}
+
+/** @throws SystoleError `refused` with all problems, unless the command is forced. */
+export async function checkService(
+  context: Context,
+  request: ServiceRequest,
+  surveys: Surveys,
+  [before, after]: readonly [Cib, Cib],
+  existing?: Existing,
+): Promise<void> {
+  const { name, settings, named } = request;
+  const { configuration } = before;
+  if (clusterOption(configuration, 'maintenance-mode'))
+    throw refused('the cluster is in maintenance mode, and starts nothing; run: systole maintenance off');
+  const found = preflight(settings, surveys, existing?.activeNodes);
+  const warnings = [...found.warnings];
+  const problems = [...surveys.unchecked, ...found.problems];
+  const nodes = (surveys.programs[0]?.nodes ?? []).map(({ node }) => node);
+  // A change does not make a service depend on fencing any more than it did.
+  if (existing === undefined && !settings.isStateless && nodes.length + surveys.unchecked.length > 1) {
+    if (clusterOption(configuration, 'fencing-enabled'))
+      problems.push(...(await fencingProblems(context, request, nodes)));
+    else warnings.push(`fencing is disabled, so ${name} can run twice if a node hangs or is cut off`);
+  }
+  const programs = named.has('programs') ? surveys.programs : [];
+  const differing = named.has('standbyFiles') ? [] : programs.flatMap((one) => differingConfiguration(one.nodes));
+  if (differing.length > 0)
+    warnings.push(`these files differ between the nodes: ${[...new Set(differing)].join(', ')}`);
+  if (problems.length > 0 && !context.options.isForced)
+    throw refused(`cannot ${existing ? 'change' : 'add'} ${name}; nothing was changed:${indented(problems)}`, {
+      problems,
+    });
+  for (const text of [...problems, ...warnings]) context.remark(`warning: ${text}`);
+  for (const one of programs) warnOfLocalData(context, request, one.nodes);
+  if (existing === undefined || named.has('stopTimeoutMs'))
+    await remarkOnStopLimit(context, request, after.configuration);
+  // The daemon would refuse the same, but only after the running copies have been stopped.
+  printWarnings(context, await admitLocally(before, after, overrideOf(context)));
+  await warnOfRiskyChange(context, before, after);
+}
+
+/** An explicit `--stop-timeout` is evidence that the service needs that long. A unit's timeout is usually systemd's default. */
+async function remarkOnStopLimit(
+  context: Context,
+  { name, settings: { isStateless, stopTimeoutMs = 0 } }: ServiceRequest,
+  configuration: Configuration,
+): Promise<void> {
+  const limit = isStateless ? undefined : stopLimit(configuration, await context.client.status());
+  if (limit === undefined) return;
+  const slow = slowStop(name, stopTimeoutMs, 'may take', limit);
+  const note = stopLimitNote(configuration, limit, (id) => id === name);
+  if (slow !== undefined) context.remark(formatDiagnostic(slow));
+  else if (note !== undefined) context.remark(`note: ${note}`);
+}
+
+async function fencingProblems(
+  { client }: Context,
+  { settings }: ServiceRequest,
+  nodes: readonly string[],
+): Promise<readonly string[]> {
+  for (const node of nodes) {
+    const { problem } = await client.listDevices({ target: node });
+    if (problem === undefined) continue;
+    const stateless =
+      settings.addresses.length === 0 ? '' : 'If the service stores no data, add --stateless. Otherwise, ';
+    return [
+      `a service that runs on one node at a time needs fencing, but ${problem.text}.\n    → ${stateless}${problem.fix}`,
+    ];
+  }
+  return [];
+}

@@ -1,0 +1,161 @@
+/** Runs the procedure of a `service` command. The daemons drive it if they can, and otherwise the command runs the same steps. */
+import process from 'node:process';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Configuration, describeProcedure, type Procedure, secretsIn, withoutSecrets } from '@systole/cib';
+import { sh, SystoleError } from '@systole/kernel';
+import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-command';
+import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
+import type { Reply, Request } from '@systole/procedures/driven-requests';
+import { driveHere, driveHereWithTurn } from '@systole/procedures/driven/drive-here';
+import type { Steps } from '@systole/procedures/host';
+import type { Run } from '@systole/procedures/run';
+import type { ServiceMemory } from '@systole/procedures/service/memory';
+import { tryConnections } from '@systole/ra/connections';
+import { present } from '../../host/time-zone.ts';
+import type { Context } from '../../shell/context.ts';
+import { daemonsDrive } from '../../shell/driven.ts';
+import { ignoreRequestError } from '../../shell/failure.ts';
+import { interrupt, onInterrupt } from '../../shell/interrupt.ts';
+import { executeOn, hostOf, startRun } from '../../shell/procedure.ts';
+import { survey } from './nodes.ts';
+import { announce } from './report.ts';
+
+export interface Turn {
+  /** All members have feature set 14. */
+  readonly isUpgraded: boolean;
+  /** The procedure that keeps the turn, if any. */
+  readonly holder: Procedure | undefined;
+}
+
+interface Watcher {
+  readonly progress?: (step: string) => void;
+  /** Called between two observations. */
+  readonly poll?: () => Promise<void>;
+}
+
+/** The history accepts 4096 characters, including the step. */
+const commandLengthMax = 3000;
+
+const isAboutService = ({ kind }: Procedure): boolean => kind === 'deploy' || kind.startsWith('service-');
+
+/** Services can be added and removed during the procedure of a node, which may take hours. */
+const mayBypass = (kind: string, other: Procedure): boolean =>
+  (kind === 'service-add' || kind === 'service-remove') && !isAboutService(other);
+
+/** The command line for the status and the history. */
+export function commandLine(verb: string, args: readonly string[], configuration: Configuration): string {
+  const shown = args.map((arg) => sh`${arg.replace(/^((?:--env=)?(?!ip=|needs=|unit=|env=)\w+=).*/s, '$1***')}`);
+  return withoutSecrets(`service ${verb} ${shown.join(' ')}`, secretsIn(configuration)).slice(0, commandLengthMax);
+}
+
+/** Runs `attempt` when no other procedure is in the way, and again if one has taken the turn first. Its checks are then current. */
+export async function inTurn<Result>(
+  context: Context,
+  kind: string,
+  attempt: (turn: Turn) => Promise<Result>,
+): Promise<Result> {
+  const isUpgraded = await daemonsDrive(context);
+  if (!isUpgraded || context.options.isDryRun) return await attempt({ isUpgraded, holder: undefined });
+  const host = { ...hostOf(context), progress: (text: string) => announce(context, `${text} …`) };
+  for (;;) {
+    const holder = await executeOn(
+      host,
+      awaitFreeTurn(startRun(context), (other) => !mayBypass(kind, other)),
+    );
+    try {
+      return await attempt({ isUpgraded, holder });
+    } catch (error) {
+      if (holder !== undefined || !(error instanceof SystoleError) || !('procedure' in error.details)) throw error;
+    }
+  }
+}
+
+/** Returns the final progress. Ctrl-C rolls the procedure back. */
+export async function runService(
+  context: Context,
+  { isUpgraded, holder }: Turn,
+  claim: DrivenClaim,
+  { progress, poll }: Watcher = {},
+): Promise<Progress<ServiceMemory>> {
+  let [interrupts, handled] = [0, 0];
+  const stopListening = onInterrupt(() => (interrupts += 1));
+  const base = hostOf(context);
+  const host = {
+    ...base,
+    progress: progress ?? base.progress,
+    request: (request: Request) => fulfil(context, request, isUpgraded ? undefined : claim.node),
+    sleep: async (ms: number): Promise<void> => {
+      await Promise.all([sleep(ms), poll?.()]);
+      if (handled === interrupts) return;
+      handled = interrupts;
+      throw new SystoleError('timedOut', 'interrupted', { details: { isInterrupted: true } });
+    },
+  };
+  // No daemon would continue the steps, so a closed terminal or a timeout of the caller is handled like Ctrl-C.
+  const onSignal = (): void => void (interrupts === 0 && interrupt());
+  const here = async (steps: (run: Run, claim: DrivenClaim) => Steps<Progress>): Promise<Progress> => {
+    process.on('SIGTERM', onSignal).on('SIGHUP', onSignal);
+    return await executeOn(host, steps(startRun(context), claim)).finally(() =>
+      process.off('SIGTERM', onSignal).off('SIGHUP', onSignal),
+    );
+  };
+  const execute = async (): Promise<Progress> => {
+    if (!isUpgraded) return await here(claim.kind === 'deploy' ? driveHereWithTurn : driveHere);
+    if (holder !== undefined && mayBypass(claim.kind, holder)) {
+      context.remark(
+        `note: ${describeProcedure(holder)} has the turn, so the cluster cannot continue this command if it is killed`,
+      );
+      return await here(driveHere);
+    }
+    const run = startRun(context);
+    try {
+      await executeOn(host, store(run, claim));
+    } catch (error) {
+      // An ACL may allow the removal of a service, but no procedures.
+      if (error instanceof SystoleError && error.code === 'permission' && claim.kind === 'service-remove')
+        return await here(driveHere);
+      throw error;
+    }
+    return await executeOn(host, watchOrCancel(run, run.options.runId));
+  };
+  const result = await execute().finally(stopListening);
+  const { rollback, isCancelled } = result;
+  const isInterrupted = rollback !== undefined && isCancelled === true && interrupts > 0 && rollback.node === undefined;
+  return isInterrupted ? { ...result, rollback: { ...rollback, cause: 'interrupted', code: 'timedOut' } } : result;
+}
+
+/** `prober` is this node if the daemons cannot test connections, so that the command does. */
+async function fulfil(context: Context, request: Request, prober: string | undefined): Promise<Reply> {
+  const { client } = context;
+  const attempt = async (): Promise<Reply> => {
+    switch (request.type) {
+      case 'survey': {
+        const { connect, ...rest } = request.survey;
+        if (prober === undefined || connect === undefined)
+          return { surveys: (await survey(context, request.survey)).nodes };
+        const [{ nodes }, connections] = await Promise.all([survey(context, rest), tryConnections(connect)]);
+        return { surveys: nodes.map((one) => (one.node === prober ? { ...one, connections } : one)) };
+      }
+      case 'logs':
+        return { logs: (await client.getResourceLogs({ resource: request.resource, lines: request.lines })).logs };
+      case 'cleanUp':
+        for (const target of request.targets) await client.cleanUp(target);
+        return { isCleaned: true };
+      case 'settle': {
+        const { settled } = await import('@systole/diagnostics/decision/stranded-services');
+        return { settled: settled(request.cib, present()) };
+      }
+    }
+  };
+  return (await attempt().catch(ignoreRequestError)) ?? {};
+}
+
+/** Prints the steps even without a terminal, so that the log of a pipeline shows them. A rollback is announced once. */
+export function announcing(context: Context, isShown: RegExp): (step: string) => void {
+  let last = '';
+  return (step) => {
+    const isRollback = step.startsWith('rolling back');
+    const text = isRollback ? 'Rolling back …' : `${step.charAt(0).toUpperCase()}${step.slice(1)} …`;
+    if (text !== last && (isRollback || isShown.test(step))) announce(context, (last = text));
+  };
+}

@@ -1,0 +1,61 @@
+/** `systole service set`: checks the nodes, changes the named settings, and restores the previous ones if the service then fails. */
+import { diff } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
+import { serviceNamed } from '@systole/procedures/service-parts';
+import type { ServiceChange } from '@systole/procedures/service/steps';
+import { present } from '../../host/time-zone.ts';
+import { liveCib } from '../../shell/change.ts';
+import type { Context } from '../../shell/context.ts';
+import { needDrivenProcedures } from '../../shell/driven.ts';
+import { planChange, stagesOf } from './change-plan.ts';
+import { checkService, refuseDuplicates } from './checks.ts';
+import { describeService, serviceRow } from './list.ts';
+import { surveyNodes } from './nodes.ts';
+import { announcing, commandLine, inTurn, runService } from './procedure.ts';
+import { announce, indented, needSuccess } from './report.ts';
+import { readChange } from './request.ts';
+import { describeDifference, differences, readSettings } from './settings.ts';
+
+export async function set(context: Context, args: readonly string[]): Promise<void> {
+  const [name, apply] = readChange(args);
+  // The policy engine of an earlier release would restart all instances at the same time.
+  await needDrivenProcedures(context);
+  await inTurn(context, 'service-set', async (turn) => {
+    const cib = await liveCib(context);
+    if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service set" requires quorum');
+    const service = serviceNamed(cib.configuration, name);
+    const current = readSettings(cib.configuration, service);
+    const { request, surveys } = await surveyNodes(context, apply(current), cib.configuration, current);
+    refuseDuplicates(cib.configuration, request, service.ids);
+    const stages = stagesOf(cib.configuration, request, surveys.programs);
+    const after = { ...cib, configuration: stages.final };
+    if (diff(cib, after).edits.length === 0)
+      return context.answer({ service: name, changed: false }, `${name} already has these settings; nothing to change`);
+    const status = await context.client.status();
+    await checkService(context, request, surveys, [cib, after], { activeNodes: serviceRow(service, status).nodes });
+    const input = planChange(cib, present(), request, surveys.programs, stages);
+    const changes = differences(current, readSettings(stages.final, serviceNamed(stages.final, name)));
+    const summary = `change ${name}:${indented(changes.map(describeDifference))}${effectOf(input)}`;
+    if (context.options.isDryRun)
+      return context.answer({ service: name, changed: true, changes }, `The command would ${summary}`);
+    announce(context, `The command will ${summary}`);
+    const command = commandLine('set', args, stages.final);
+    const claim = { kind: 'service-set', node: status.node, command, input, rolls: input.running?.roll && name };
+    const progress = await runService(context, turn, claim, {
+      progress: announcing(context, /^(?:restarting|changing) /),
+    });
+    await needSuccess(context, name, progress, { verb: 'changed', restored: '; it has its previous settings' });
+    const row = serviceRow(
+      serviceNamed((await context.client.cib()).configuration, name),
+      await context.client.status(),
+    );
+    const restarted = Object.keys(progress.memory?.roll?.restarted ?? {});
+    const state = input.running === undefined ? '' : ` ${describeService(row)}`;
+    context.answer({ ...row, changed: true, changes, restarted }, `${name} was changed.${state}`);
+  });
+}
+
+function effectOf({ name, running }: ServiceChange): string {
+  if (running === undefined) return `\n${name} is not running, so the change is not tested before its next start.`;
+  return running.roll === undefined ? '' : `\nIt restarts ${name} on ${running.roll.nodes.join(', then on ')}.`;
+}

@@ -1,0 +1,235 @@
+/** The settings of a service, as the options of `service add` name them. Its resources are their only store. */
+import {
+  allPrimitives,
+  type Configuration,
+  healthChecks,
+  maskValue,
+  operationAttributes,
+  optionValue,
+  parseBoolean,
+  type Primitive,
+  type Resource,
+  resourcesWithin,
+  type ServiceParts,
+  unconditionalValues,
+  withoutCredentials,
+} from '@systole/cib';
+import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
+import { defined, formatDuration } from '@systole/kernel';
+
+export interface Program {
+  readonly kind: 'unit' | 'command' | 'compose';
+  /** The unit's full name, the command line, or the project's directory. */
+  readonly value: string;
+}
+
+export interface Address {
+  readonly ip: string;
+  readonly prefix?: number;
+}
+
+export interface Settings {
+  /** In the order in which they start. */
+  readonly programs: readonly Program[];
+  readonly addresses: readonly Address[];
+  readonly nic?: string | undefined;
+  readonly check?: string | undefined;
+  readonly isStateless: boolean;
+  readonly needs: readonly string[];
+  readonly startTimeoutMs?: number | undefined;
+  readonly stopTimeoutMs?: number | undefined;
+  readonly standbyCheck?: string | undefined;
+  readonly standbyFiles?: string | undefined;
+  readonly user?: string | undefined;
+  readonly directory?: string | undefined;
+  /** `NAME=VALUE` in shell syntax. */
+  readonly environment: readonly string[];
+  readonly environmentFile?: string | undefined;
+  readonly isForking?: boolean | undefined;
+  readonly engine?: string | undefined;
+}
+
+export type Setting = keyof Settings;
+
+export const noSettings: Settings = { programs: [], addresses: [], isStateless: false, needs: [], environment: [] };
+
+/** The option of each setting that has one value. */
+export const singleOptions = {
+  nic: 'nic',
+  check: 'check',
+  startTimeoutMs: 'start-timeout',
+  stopTimeoutMs: 'stop-timeout',
+  standbyCheck: 'standby-check',
+  standbyFiles: 'standby-files',
+  user: 'user',
+  directory: 'directory',
+  environmentFile: 'env-file',
+  isForking: 'forking',
+  engine: 'engine',
+} as const satisfies Partial<Record<Setting, string>>;
+
+/** The cluster's stop timeout must expire after the unit's own. */
+export const unitMarginMs = 10_000;
+/** A command gets at most three quarters of its stop timeout, and Compose two thirds. */
+export const stopFactor = 1.5;
+
+export const parameterOf = (resource: Resource | undefined, name: string): string | undefined =>
+  unconditionalValues(resource?.parameters ?? []).get(name);
+
+export const metaOf = (resource: Resource | undefined, name: string): string | undefined =>
+  unconditionalValues(resource?.meta ?? []).get(name);
+
+export function programOf(primitive: Primitive): Program | undefined {
+  const { agent } = primitive;
+  if (agent === undefined) return undefined;
+  const unit = agent.class === 'lsb' ? undefined : ownUnit(agent);
+  if (unit !== undefined) return { kind: 'unit', value: unit };
+  if (isComposeAgent(agent)) return { kind: 'compose', value: parameterOf(primitive, 'directory') ?? '' };
+  const isCommand = agent.provider === 'systole' && agent.type === 'command';
+  return isCommand ? { kind: 'command', value: parameterOf(primitive, 'command') ?? '' } : undefined;
+}
+
+export const isSameProgram = (a: Program | undefined, b: Program): boolean => a?.kind === b.kind && a.value === b.value;
+
+export const variableName = (word: string): string => word.replace(/=.*/s, '');
+
+/** The resources of a service that hold its settings. */
+export interface Layout {
+  /** Its units, commands and Compose projects or, if it has none, its last server. */
+  readonly own: readonly Primitive[];
+  /** The one of them that has the health check, or else the last. */
+  readonly main: Primitive | undefined;
+  readonly addresses: readonly Primitive[];
+  /** The clone and the group around the servers, from the inside out. */
+  readonly containers: readonly Resource[];
+  readonly check: string | undefined;
+}
+
+export function layoutOf(configuration: Configuration, service: ServiceParts): Layout {
+  const primitives = new Map(allPrimitives(configuration.resources).map((one) => [one.id, one]));
+  const servers = service.servers.flatMap((id) => primitives.get(id) ?? []);
+  const programs = servers.filter((one) => programOf(one) !== undefined);
+  const own = programs.length > 0 ? programs : servers.slice(-1);
+  const checks = healthChecks(configuration, (sets) => unconditionalValues(sets).get('health-check'));
+  const main = own.findLast(({ id }) => checks.has(id)) ?? own.at(-1);
+  const containers = configuration.resources
+    .filter(({ id }) => id === service.name)
+    .flatMap(resourcesWithin)
+    .filter(({ kind }) => kind !== 'primitive')
+    .toReversed();
+  // A group's check belongs to its last member, which may be an address.
+  const inherited = containers.map((one) => metaOf(one, 'health-check')).find(Boolean);
+  const addresses = service.addresses.flatMap(({ id }) => primitives.get(id) ?? []);
+  return { own, main, addresses, containers, check: checks.get(main?.id ?? '') ?? inherited };
+}
+
+export function timeoutOf({ operations }: Primitive, action: 'start' | 'stop'): number | undefined {
+  const timeout = operations.list.find(({ name }) => name === action)?.timeout;
+  return timeout === undefined ? undefined : optionValue(operationAttributes.timeout, timeout);
+}
+
+/** The time that the program itself has for a graceful shutdown. */
+function stopTimeOf(primitive: Primitive): number | undefined {
+  const kind = programOf(primitive)?.kind;
+  if (kind === 'command') return Number(parameterOf(primitive, 'kill_after')) * 1000 || undefined;
+  const ms = timeoutOf(primitive, 'stop');
+  if (ms === undefined) return undefined;
+  return kind === 'compose' ? Math.floor(ms / stopFactor / 1000) * 1000 : ms - (ms > unitMarginMs ? unitMarginMs : 0);
+}
+
+const longest = (all: readonly (number | undefined)[]): number | undefined =>
+  Math.max(0, ...all.map((ms) => ms ?? 0)) || undefined;
+
+const shellWords = (text = ''): readonly string[] => text.match(/(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+/gs) ?? [];
+
+export function readSettings(configuration: Configuration, service: ServiceParts): Settings {
+  const { own, addresses, containers, check } = layoutOf(configuration, service);
+  const [command, compose] = ['command', 'compose'].map((kind) => own.find((one) => programOf(one)?.kind === kind));
+  const joined = (name: string, separator: string): string | undefined =>
+    [...new Set([...own, ...containers].flatMap((one) => metaOf(one, name) || []))].join(separator) || undefined;
+  const isPromotable = containers.some((one) => parseBoolean(metaOf(one, 'promotable') ?? '') === true);
+  return {
+    programs: own.flatMap((one) => programOf(one) ?? []),
+    addresses: service.addresses.map(({ ip }, index) => ({
+      ip,
+      ...defined({ prefix: Number(parameterOf(addresses[index], 'cidr_netmask')) || undefined }),
+    })),
+    nic: parameterOf(addresses[0], 'nic'),
+    check,
+    isStateless: service.isCloned && !isPromotable,
+    needs: [...new Set(service.needs.map((one) => one.service))],
+    startTimeoutMs: longest(own.map((one) => timeoutOf(one, 'start'))),
+    stopTimeoutMs: longest(own.map(stopTimeOf)),
+    standbyCheck: joined('standby-check', ' && '),
+    standbyFiles: joined('standby-files', ' '),
+    user: parameterOf(command, 'user'),
+    directory: parameterOf(command, 'directory'),
+    environment: shellWords(parameterOf(command, 'environment')),
+    environmentFile: parameterOf(command, 'environment_file'),
+    isForking: parseBoolean(parameterOf(command, 'forking') ?? '') === true || undefined,
+    engine: parameterOf(compose, 'engine'),
+  };
+}
+
+export const formatAddress = ({ ip, prefix }: Address): string => (prefix === undefined ? ip : `${ip}/${prefix}`);
+
+export function withoutSecretSettings(settings: Settings): Settings {
+  const { programs, check, standbyCheck, environment } = settings;
+  return {
+    ...settings,
+    programs: programs.map(({ kind, value }) => ({ kind, value: withoutCredentials(value) })),
+    check: check && withoutCredentials(check),
+    standbyCheck: standbyCheck && withoutCredentials(standbyCheck),
+    environment: environment.map((word) => {
+      const name = variableName(word);
+      return `${name}=${maskValue(name, word.slice(name.length + 1))}`;
+    }),
+  };
+}
+
+export type Option = readonly [name: string, value: string];
+
+/** The options that would create a service with these settings. A flag has the value `yes`. */
+export function optionsOf(settings: Settings): readonly Option[] {
+  const singles = Object.entries(singleOptions).flatMap(([setting, name]): readonly Option[] => {
+    const value = settings[setting as keyof typeof singleOptions];
+    if (value === undefined || value === false) return [];
+    if (value === true) return [[name, 'yes']];
+    return [[name, typeof value === 'number' ? formatDuration(value) : value]];
+  });
+  return [
+    ...settings.programs.map(({ kind, value }): Option => [kind, value]),
+    ...(settings.isStateless ? [['stateless', 'yes'] as const] : []),
+    ...settings.addresses.map((one): Option => ['ip', formatAddress(one)]),
+    ...settings.needs.map((other): Option => ['needs', other]),
+    ...singles,
+    ...settings.environment.map((word): Option => ['env', word]),
+  ];
+}
+
+export interface Difference {
+  readonly option: string;
+  /** With secrets masked. */
+  readonly before: readonly string[];
+  readonly after: readonly string[];
+}
+
+export function differences(before: Settings, after: Settings): readonly Difference[] {
+  const valuesOf = (settings: Settings, option: string): readonly string[] =>
+    optionsOf(settings).flatMap(([name, value]) => (name === option ? value : []));
+  // A unit and a command may only have changed places.
+  const isReordered = before.programs.some((one, index) => !isSameProgram(after.programs[index], one));
+  const isMixed = new Set(after.programs.map(({ kind }) => kind)).size > 1;
+  const changed = [...new Set([before, after].flatMap(optionsOf).map(([name]) => name))].filter(
+    (option) => valuesOf(before, option).join('\n') !== valuesOf(after, option).join('\n'),
+  );
+  const isUnexplained = isReordered && isMixed && !changed.includes('unit') && !changed.includes('command');
+  return [...(isUnexplained ? ['unit', 'command'] : []), ...changed].map((option) => ({
+    option,
+    before: valuesOf(withoutSecretSettings(before), option),
+    after: valuesOf(withoutSecretSettings(after), option),
+  }));
+}
+
+export const describeDifference = ({ option, before, after }: Difference): string =>
+  `--${option}: ${before.join(', ') || '(none)'} → ${after.join(', ') || '(none)'}`;

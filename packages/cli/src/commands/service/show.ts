@@ -1,0 +1,23 @@
+/** `systole service show`: the settings of one service, under the names of their options. */
+import { defined } from '@systole/kernel';
+import { serviceNamed } from '@systole/procedures/service-parts';
+import { table } from '../../render/table.ts';
+import type { Context } from '../../shell/context.ts';
+import { formatAddress, optionsOf, readSettings, withoutSecretSettings } from './settings.ts';
+
+export async function show(context: Context, name: string): Promise<void> {
+  const { configuration } = await context.client.cib();
+  const service = serviceNamed(configuration, name);
+  const settings = withoutSecretSettings(readSettings(configuration, service));
+  const { programs, addresses, isForking = false, ...rest } = settings;
+  const facts = {
+    service: name,
+    programs: programs.map(({ kind, value }) => ({ [kind]: value })),
+    addresses: addresses.map(formatAddress),
+    ...defined(rest),
+    isForking,
+    resources: service.ids,
+  };
+  const rows = [['service', name], ...optionsOf(settings), ['resources', service.ids.join(', ')]];
+  context.answer(facts, table(rows.map(([option = '', value = '']) => [`${option}:`, value])));
+}

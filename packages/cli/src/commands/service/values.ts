@@ -1,0 +1,26 @@
+/** `systole resource param` and `resource meta`, whose subject may be the name of a service. */
+import { servicesOfConfiguration } from '@systole/cib';
+import { findResource } from '@systole/language/edits/find';
+import { agentMetadata } from '../../host/installed-agents.ts';
+import type { Context } from '../../shell/context.ts';
+import { daemonsDrive } from '../../shell/driven.ts';
+import { valueOf } from '../resource/values.ts';
+import { routeMeta, routeParameter } from './value-routes.ts';
+
+export const resourceMeta = (context: Context, args: readonly string[]): Promise<void> =>
+  valueOf(context, 'resource meta', 'meta', args, findResource, routeMeta);
+
+/** The address of a service changes through `service set`, which checks the new one and can roll back. */
+export async function resourceParameter(context: Context, args: readonly string[]): Promise<void> {
+  const [subject = '', action, name, ip] = args;
+  if (action === 'set' && name === 'ip' && ip !== undefined && context.copy === undefined) {
+    const { configuration } = await context.client.cib();
+    const [address, second] =
+      servicesOfConfiguration(configuration).find((one) => one.name === subject)?.addresses ?? [];
+    if (address !== undefined && address.id !== subject && second === undefined && (await daemonsDrive(context)))
+      return await (await import('./set.ts')).set(context, [subject, '--ip', ip]);
+  }
+  await valueOf(context, 'resource param', 'parameters', args, findResource, (configuration, value) =>
+    routeParameter(configuration, value, agentMetadata),
+  );
+}

@@ -1,0 +1,44 @@
+/** What one daemon or command remembers between the moves of a driven procedure. A new driver can continue without it. */
+import type { ErrorCode } from '@systole/kernel';
+import type { Situation } from '../driven-steps.ts';
+import { advance, type Next, type Report } from './advance.ts';
+
+/** A survey makes every member run programs. */
+const requestEveryMs = 500;
+
+export class Driver {
+  readonly #self: string;
+  #report: Report | undefined;
+  #requestedAt = -Infinity;
+  /** Since when each condition has held. */
+  #since = new Map<string, number>();
+
+  constructor(self: string) {
+    this.#self = self;
+  }
+
+  /** Call it again only when the move has been made, and any result has been reported. */
+  next(situation: Situation): Next | undefined {
+    const { now } = situation.present;
+    const earlier = this.#since;
+    this.#since = new Map();
+    const lasted = (condition: string): number => {
+      const since = earlier.get(condition) ?? now;
+      this.#since.set(condition, since);
+      return now - since;
+    };
+    const next = advance(situation, { self: this.#self, report: this.#report, lasted });
+    if (next === undefined || !('request' in next)) return next;
+    if (next.key === this.#report?.key && Math.abs(now - this.#requestedAt) < requestEveryMs) return undefined;
+    this.#requestedAt = now;
+    return next;
+  }
+
+  report(report: Report): void {
+    this.#report = report;
+  }
+}
+
+/** Whether a change that has failed in this way would fail again. Any other is decided anew. */
+export const isRefusal = (code: ErrorCode, details: Readonly<Record<string, unknown>> = {}): boolean =>
+  code === 'invalid' || (code === 'refused' && details['reason'] !== 'busy');

@@ -1,0 +1,209 @@
+/**
+ * Verifies a service as a client would: from another node. A health check runs on the service's own node, so it passes even if
+ * nobody else can connect. A checked port may be private on purpose, so a change only has to keep what worked before it.
+ */
+import type { ServiceListener, ServiceSurveyRequest } from '@systole/api';
+import { type Configuration, allPrimitives, healthChecks, unconditionalValues } from '@systole/cib';
+import { ownUnit } from '@systole/diagnostics/findings/service-units';
+import { defined } from '@systole/kernel';
+import { isForced } from '../driven-record.ts';
+import type { NodeSurvey } from '../driven-requests.ts';
+import { done } from '../driven-steps.ts';
+import { serviceNamed } from '../service-parts.ts';
+import { activeNodeOf } from './copies.ts';
+import type { Reachability, ServiceAction, ServiceDecision, ServiceRound } from './memory.ts';
+
+/** Where clients connect to a service. */
+export interface Endpoints {
+  readonly name: string;
+  readonly addresses: readonly string[];
+  /** The ports of its health checks. It counts as reachable if one of them is. */
+  readonly ports: readonly number[];
+  /** The unit that listens, if it has one. */
+  readonly unit?: string;
+}
+
+/** For neighbour discovery after an address has moved, and for a member that is slow to respond. */
+const patienceMs = 5000;
+
+export const isLoopback = (host: string): boolean => /^(?:localhost$|127\.|\[::1\]$|\[::ffff:127\.)/.test(host);
+
+/** The port of a health check that connects to the service's own node. */
+export function checkedPort(check: string, addresses: readonly string[]): number | undefined {
+  const { hostname = '', port = '', protocol = '' } = URL.parse(check.trim().split(/\s/, 1)[0] ?? '') ?? {};
+  const isOwn = isLoopback(hostname) || addresses.includes(hostname.replace(/^\[|\]$/g, ''));
+  return isOwn && /^(?:https?|tcp):$/.test(protocol) ? Number(port || (protocol === 'https:' ? 443 : 80)) : undefined;
+}
+
+export function endpointsOf(configuration: Configuration, name: string): Endpoints {
+  const { servers, addresses: parts } = serviceNamed(configuration, name);
+  const addresses = parts.map(({ ip }) => ip);
+  const checks = healthChecks(configuration, (sets) => unconditionalValues(sets).get('health-check'));
+  const ports = servers.flatMap((id) => checkedPort(checks.get(id) ?? '', addresses) ?? []);
+  const agent = allPrimitives(configuration.resources).find(({ id }) => id === servers.at(-1))?.agent;
+  return { name, addresses, ports, ...defined({ unit: agent && ownUnit(agent) }) };
+}
+
+const surveyOf = ({ name, ports }: Endpoints, hosts: readonly string[]): ServiceSurveyRequest => ({
+  name,
+  connect: hosts.flatMap((host) => ports.map((port) => ({ host, port }))),
+});
+
+const ask = (survey: ServiceSurveyRequest): ServiceDecision => ({ request: { type: 'survey', survey } });
+
+/** Whether a node other than `server` could connect to the host. Undefined if none has tried. */
+function isOpen(surveys: readonly NodeSurvey[], server: string, host: string | undefined): boolean | undefined {
+  const attempts = surveys
+    .flatMap(({ node, connections = [] }) => (node === server ? [] : connections))
+    .filter((one) => one.host === host);
+  return attempts.length === 0 ? undefined : attempts.some((one) => one.isOpen);
+}
+
+const publicPortsIn = (listeners: readonly ServiceListener[]): readonly number[] => [
+  ...new Set(listeners.filter(({ address }) => !isLoopback(address)).map(({ port }) => port)),
+];
+
+/** The sockets whose port other machines cannot reach. */
+function localIn(listeners: readonly ServiceListener[]): readonly ServiceListener[] {
+  const open = publicPortsIn(listeners);
+  return listeners.filter(({ port }) => !open.includes(port));
+}
+
+const nameOf = ({ address, port }: ServiceListener): string => `${address}:${port}`;
+
+const listensLocally = ({ name, addresses }: Endpoints, sockets: readonly string[], node: string): ServiceDecision => ({
+  cause: `${name} listens only on ${sockets.join(', ')} on ${node}, so clients cannot reach it at ${addresses.join(', ')}. Make it listen on all addresses (0.0.0.0), or use --force`,
+  node,
+});
+
+function activeNode({ cib, state }: ServiceRound, { name }: Endpoints): string | undefined {
+  return activeNodeOf(state, serviceNamed(cib.configuration, name));
+}
+
+/** Records how the node that has the address can be reached. Another one may still run an unreachable release. */
+export function recordingReachability(endpoints: Endpoints): ServiceAction {
+  const { name, addresses, unit } = endpoints;
+  const decide = (round: ServiceRound): ServiceDecision => {
+    const holder = activeNode(round, endpoints);
+    if (holder === undefined || addresses.length === 0) return done;
+    const { surveys = [] } = round.reply ?? {};
+    const host = round.addressOf(holder);
+    const own = surveys.find(({ node }) => node === holder);
+    if (own === undefined) {
+      if (round.lasted('silent') > patienceMs)
+        return { ...done, warnings: [`${holder} did not respond, so ${name} is not tested from other nodes`] };
+      return ask({ ...surveyOf(endpoints, [host ?? [], addresses].flat()), ...defined({ unit }) });
+    }
+    const others = (listeners: readonly ServiceListener[]): readonly number[] =>
+      localIn(listeners).flatMap(({ port, isOwn }) => (isOwn === true ? [] : port));
+    const before: Reachability = {
+      publicPorts: publicPortsIn(own.listeners),
+      localPorts: Object.fromEntries(surveys.map(({ node, listeners }) => [node, others(listeners)])),
+      isOpenAtNode: isOpen(surveys, holder, host) === true,
+      isOpenAtAddress: addresses.some((address) => isOpen(surveys, holder, address) === true),
+    };
+    return { ...done, memory: { before } };
+  };
+  return { text: `testing ${name} from other nodes`, decide };
+}
+
+/** The sockets of a node that clients could reach before, and now cannot. */
+export function withdrawn(
+  before: Reachability,
+  ports: readonly number[],
+  { node, listeners }: NodeSurvey,
+): readonly string[] {
+  const local = localIn(listeners);
+  if (!ports.some((port) => before.publicPorts.includes(port)))
+    return local
+      .filter(({ port }) => before.publicPorts.includes(port) && before.localPorts[node]?.includes(port) !== true)
+      .map(nameOf);
+  const isPublic = publicPortsIn(listeners).some((port) => ports.includes(port));
+  return isPublic ? [] : local.filter(({ port }) => ports.includes(port)).map(nameOf);
+}
+
+/** Returns true once `node` is as reachable as the service was, at each of the `hosts`. */
+function verify(
+  round: ServiceRound,
+  endpoints: Endpoints,
+  node: string,
+  hosts: readonly string[],
+): ServiceDecision | true {
+  const { before } = round.memory;
+  const { name, ports } = endpoints;
+  const { surveys = [] } = round.reply ?? {};
+  const own = surveys.find((one) => one.node === node);
+  if (own === undefined) return ask(surveyOf(endpoints, hosts));
+  const sockets = before === undefined ? [] : withdrawn(before, ports, own);
+  if (sockets.length > 0) return listensLocally(endpoints, sockets, node);
+  const closed = hosts.filter((host) => isOpen(surveys, node, host) === false);
+  if (closed.length === 0) return true;
+  if (round.lasted('closed') < patienceMs) return ask(surveyOf(endpoints, hosts));
+  return {
+    cause: `${name} is running on ${node}, but other nodes cannot connect to port ${ports.join(' or ')} of ${closed.join(', ')}. Check the addresses that it listens on and the firewall, or use --force`,
+    node,
+  };
+}
+
+/** Returns true once a restarted instance could serve clients if it had the address. */
+export function verifyInstance(round: ServiceRound, endpoints: Endpoints, node: string): ServiceDecision | true {
+  const { before } = round.memory;
+  if (before === undefined || isForced(round.procedure)) return true;
+  return verify(round, endpoints, node, before.isOpenAtNode ? [round.addressOf(node) ?? []].flat() : []);
+}
+
+/** `isFirst`: the service had no address before, so there is nothing to compare with, and the address must work. */
+export function verifyingAddresses(endpoints: Endpoints, isFirst = false): ServiceAction {
+  const { name, addresses } = endpoints;
+  const decide = (round: ServiceRound): ServiceDecision => {
+    const { before } = round.memory;
+    if ((before === undefined && !isFirst) || addresses.length === 0 || isForced(round.procedure)) return done;
+    const holder = activeNode(round, endpoints);
+    if (holder === undefined) return undefined;
+    const result = verify(round, endpoints, holder, (before?.isOpenAtAddress ?? isFirst) ? addresses : []);
+    return result === true ? done : result;
+  };
+  return { text: `testing ${name} from other nodes`, decide };
+}
+
+/** Records the sockets of other programs, before a new service opens its own. */
+export const recordingListeners = ({ name, addresses }: Endpoints): ServiceAction => ({
+  text: 'listing the open ports',
+  decide: ({ reply }) => {
+    if (addresses.length === 0) return done;
+    if (reply?.surveys === undefined) return ask({ name });
+    const entries = reply.surveys.map(({ node, listeners }) => [node, listeners.map(nameOf)] as const);
+    return { ...done, memory: { listeners: Object.fromEntries(entries) } };
+  },
+});
+
+/** The sockets that a new service has opened, if they can be reached only from its own node. */
+export function loopbackOnly(before: readonly string[], listeners: readonly ServiceListener[]): readonly string[] {
+  const added = listeners.filter((one) => !before.includes(nameOf(one)));
+  return added.every(({ address }) => isLoopback(address)) ? added.map(nameOf) : [];
+}
+
+/** A new service has no past to compare with, so a port that is closed to other nodes is only a warning. */
+export function verifyingNewService(endpoints: Endpoints): ServiceAction {
+  const { name, addresses, ports } = endpoints;
+  const decide = (round: ServiceRound): ServiceDecision => {
+    if (addresses.length === 0) return done;
+    const holder = activeNode(round, endpoints);
+    if (holder === undefined) return undefined;
+    const { surveys = [] } = round.reply ?? {};
+    const own = surveys.find(({ node }) => node === holder);
+    if (own === undefined) return ask(surveyOf(endpoints, addresses));
+    const before = round.memory.listeners?.[holder];
+    const local = before === undefined ? [] : loopbackOnly(before, own.listeners);
+    const isLocal = local.some((one) => ports.length === 0 || ports.some((port) => one.endsWith(`:${port}`)));
+    if (isLocal && !isForced(round.procedure)) return listensLocally(endpoints, local, holder);
+    const closed = addresses.filter((host) => (isOpen(surveys, holder, host) ?? isOpen(surveys, '', host)) === false);
+    if (closed.length > 0 && round.lasted('closed') < patienceMs) return ask(surveyOf(endpoints, addresses));
+    const warnings = closed.map(
+      (host) =>
+        `other nodes cannot connect to port ${ports.join(' or ')} of ${host}; if clients use that port, check the firewall`,
+    );
+    return { ...done, warnings };
+  };
+  return { text: `testing ${name} from other nodes`, decide };
+}

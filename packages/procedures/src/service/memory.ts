@@ -1,0 +1,55 @@
+/** What the steps of a service procedure record for later steps, and for the command's final report. */
+import type { Deciding, Decision, Round, Step } from '../driven-steps.ts';
+
+/** How clients could reach the service before the procedure changed anything. */
+export interface Reachability {
+  /** The ports on which the node with the address accepted connections from other machines. */
+  readonly publicPorts: readonly number[];
+  /** By node, the ports that were already bound only to the loopback interface, and are not known to be the service's. */
+  readonly localPorts: Readonly<Record<string, readonly number[]>>;
+  /** Another node could connect to the checked port at that node's own address. */
+  readonly isOpenAtNode: boolean;
+  readonly isOpenAtAddress: boolean;
+}
+
+/** The restart that is in progress. */
+export interface Restart {
+  /** Absent for a service that runs on one node at a time. */
+  readonly node?: string;
+  /** When it began, as Unix time in milliseconds. */
+  readonly at: number;
+  readonly phase: 'stopping' | 'cleaning' | 'starting';
+  /** The starts of the earlier copy. */
+  readonly starts: readonly string[];
+  /** The failures that are not caused by this restart. */
+  readonly known: readonly string[];
+  readonly wasServing: boolean;
+  /** The failures were cleared, and possibly the record of the new start with them. */
+  readonly wasCleaned?: true;
+}
+
+export interface Roll {
+  /** The nodes on which a restart has begun. */
+  readonly begun: readonly string[];
+  /** The verified nodes, each with the start that it must keep. */
+  readonly restarted: Readonly<Record<string, string>>;
+  readonly current?: Restart;
+}
+
+export interface ServiceMemory {
+  readonly before?: Reachability;
+  /** By node, the listening sockets before a new service was started. */
+  readonly listeners?: Readonly<Record<string, readonly string[]>>;
+  /** The problems that the service had before it was changed. */
+  readonly known?: readonly string[];
+  readonly roll?: Roll;
+  /** The restarts that undo those of `roll`. */
+  readonly rollBack?: Roll;
+  /** What the service has logged on the node where it failed. */
+  readonly logs?: readonly { readonly source: string; readonly lines: readonly string[] }[];
+}
+
+export type ServiceRound = Round<ServiceMemory>;
+export type ServiceDecision = Decision<ServiceMemory>;
+export type ServiceAction = Deciding<ServiceMemory>;
+export type ServiceStep = Step<ServiceMemory>;

@@ -1,0 +1,172 @@
+/** The decisions of the service procedures. `test/simulation/service-changes.test.ts` runs them through faults. */
+import type { ServiceListener } from '@systole/api';
+import { type Cib, diff, withProcedure } from '@systole/cib';
+import { inject } from '@systole/pe';
+import { describe, expect, test } from 'vitest';
+import { cluster, edited, fence, names, present } from '../../status/test/resilience-support.ts';
+import { newProcedure, progressOf } from '../src/driven-record.ts';
+import type { NodeSurvey, Reply, Request } from '../src/driven-requests.ts';
+import { Driver } from '../src/driven/driver.ts';
+import { beginDeploy } from '../src/service/begin-deploy.ts';
+import { loopbackOnly, withdrawn } from '../src/service/clients.ts';
+import { linesSince } from '../src/service/health.ts';
+import type { ServiceAddition, ServiceChange } from '../src/service/steps.ts';
+import { needsSupervision } from '../src/supervise.ts';
+
+const web = cluster([
+  fence,
+  'primitive web-server ocf:heartbeat:Dummy',
+  'clone web web-server meta hot-standby=true',
+  'primitive web-ip ocf:systole:vip params ip=10.0.0.100',
+  'colocation web-ip-with-web 1000: web-ip web',
+]);
+const author = { runId: 'a', user: 'root', node: 'n1' };
+const endpoints = { name: 'web', addresses: ['10.0.0.100'], ports: [80] };
+const startup = { name: 'web', primitives: ['web-server'], stableMs: 0, timeoutMs: 60_000, endpoints };
+
+const socket = (text: string): ServiceListener => ({
+  address: text.replace(/:\d+$/, ''),
+  port: Number(/\d+$/.exec(text)),
+});
+const surveyOf = (node: string, ...sockets: readonly string[]): NodeSurvey => ({
+  node,
+  isBusy: false,
+  listeners: sockets.map(socket),
+});
+
+const without = (cib: Cib, node: string): Cib => {
+  const down = inject(cib, { nodesDown: [node] }, present.now);
+  if (!down.ok) throw new Error(down.error.join());
+  return down.value;
+};
+
+/** Drives a procedure on a cluster that does nothing, for up to 40 s. Returns the orders and the steps. */
+function drive(start: Cib, self: string, reply: (request: Request, cib: Cib) => Reply) {
+  const driver = new Driver(self);
+  const orders: string[] = [];
+  let cib = start;
+  for (
+    let ms = 0;
+    ms < 40_000 && cib.status.procedure && progressOf(cib.status.procedure)?.hasEnded !== true;
+    ms += 1000
+  ) {
+    const next = driver.next({
+      cib,
+      present: { ...present, now: present.now + ms },
+      remaining: [],
+      addressOf: (node) => node,
+    });
+    if (next !== undefined && 'cib' in next) cib = next.cib;
+    if (next === undefined || !('request' in next)) continue;
+    if (next.request.type === 'survey')
+      orders.push(...(next.request.survey.orders ?? []).map(({ node, action }) => `${action} ${node}`));
+    driver.report({ key: next.key, reply: reply(next.request, cib) });
+  }
+  const { procedure } = cib.status;
+  return { cib, orders, step: procedure?.step, ...(procedure && progressOf(procedure)) };
+}
+
+const begun = (cib: Cib, kind: string, input: unknown): Cib =>
+  withProcedure(
+    cib,
+    newProcedure({ kind, node: 'n1', command: kind, input }, { ...author, holder: 'n1' }, present.now),
+  );
+
+describe('service add', () => {
+  const adding = (cib: Cib, running: readonly string[]): Cib => {
+    const outside = [{ target: { name: 'new', unit: 'new' }, running, enabled: running, unused: [], problems: [] }];
+    const change = diff(web, edited(web, ['configure primitive new ocf:heartbeat:Dummy']));
+    const input: ServiceAddition = {
+      ...startup,
+      name: 'new',
+      primitives: ['new'],
+      tops: ['new'],
+      ids: ['new'],
+      change,
+      outside,
+      canEnable: true,
+      endpoints: { ...endpoints, addresses: [] },
+    };
+    return begun(cib, 'service-add', input);
+  };
+  const answers = (nodes: readonly string[]) => (): Reply => ({ surveys: nodes.map((node) => surveyOf(node)) });
+
+  test('disables and stops a unit before the cluster starts it, and restores both if it does not start', () => {
+    const { orders, step, cib } = drive(adding(web, ['n2']), 'n1', answers(names));
+    expect(orders).toEqual(['disable n2', 'stop n2', 'restore n2', 'enable n2']);
+    expect([step, cib.configuration]).toEqual(['rolled back', web.configuration]);
+  });
+
+  test('touches no unit if another command has created the service', () => {
+    const taken = edited(web, ['configure primitive new systemd:new']);
+    expect(drive(adding(taken, ['n2']), 'n1', answers(names))).toMatchObject({ orders: [], step: 'rolled back' });
+  });
+
+  test('is taken over by one member if its node is lost, and does not leave an enabled unit on that node', () => {
+    const cib = without(adding(web, ['n1', 'n2']), 'n1');
+    expect(drive(cib, 'n3', answers([])).step).toBe('starting');
+    const { step, rollback, warnings } = drive(cib, 'n2', answers(['n2', 'n3']));
+    expect([step, rollback?.cause]).toEqual(['rolled back', 'cannot disable new on n1: the node is offline']);
+    expect(warnings).toEqual(['new was not enabled again on n1: the node is offline']);
+  });
+});
+
+test('service set keeps the old address until another node can connect to the new one', () => {
+  const changed = edited(web, ['configure primitive marker ocf:heartbeat:Dummy']);
+  const final = edited(changed, ['configure primitive finished ocf:heartbeat:Dummy']);
+  const after = { ...startup, endpoints: { ...endpoints, addresses: ['10.0.0.101'] } };
+  const input: ServiceChange = {
+    name: 'web',
+    outside: [],
+    change: diff(web, changed),
+    finish: diff(changed, final),
+    running: { before: startup, after },
+  };
+  const run = (closed: string) =>
+    drive(begun(web, 'service-set', input), 'n1', (request) => {
+      const connections = (request.type === 'survey' ? (request.survey.connect ?? []) : []).map((one) => ({
+        ...one,
+        isOpen: one.host !== closed,
+      }));
+      return { surveys: names.map((node) => ({ ...surveyOf(node, '*:80'), connections })) };
+    });
+  expect(run('').cib.configuration).toEqual(final.configuration);
+  const { cib, rollback } = run('10.0.0.101');
+  expect(rollback?.cause).toContain('cannot connect to port 80 of 10.0.0.101');
+  expect(cib.configuration).toEqual(web.configuration);
+});
+
+test('a deploy holds back the rolling restart of the policy engine, and keeps its turn without a command', () => {
+  const cib = beginDeploy(web, present, { name: 'web' }, author);
+  const { procedure } = cib.status;
+  expect(procedure?.data?.['rolls']).toBe('web');
+  expect(procedure && needsSupervision(procedure, 'n1')).toBe(false);
+  expect(() => beginDeploy(cib, present, { name: 'web' }, author)).toThrow('only one procedure');
+});
+
+describe('a restarted instance', () => {
+  const before = { publicPorts: [22, 80, 5432], localPorts: { n2: [5432] }, isOpenAtNode: true, isOpenAtAddress: true };
+
+  test('must keep the checked port open to other machines', () => {
+    expect(withdrawn(before, [80], surveyOf('n2', '127.0.0.1:80'))).toEqual(['127.0.0.1:80']);
+    expect(withdrawn(before, [80], surveyOf('n2', '127.0.0.1:80', '10.0.0.100:80', '127.0.0.1:22'))).toEqual([]);
+  });
+
+  test('must keep its other ports open if the checked one is private', () => {
+    expect(withdrawn(before, [9000], surveyOf('n2', '127.0.0.1:9000', '*:80', '127.0.0.1:5432'))).toEqual([]);
+    expect(withdrawn(before, [9000], surveyOf('n2', '127.0.0.1:9000', '[::1]:80'))).toEqual(['[::1]:80']);
+  });
+});
+
+test('a new service must not listen only on the loopback interface', () => {
+  expect(loopbackOnly(['*:22'], ['*:22', '127.0.0.1:80'].map(socket))).toEqual(['127.0.0.1:80']);
+  expect(loopbackOnly(['*:22'], ['127.0.0.1:80', '10.0.0.100:80'].map(socket))).toEqual([]);
+});
+
+test("the log of a failure omits an earlier release's lines", () => {
+  const lines = ['2026-01-01T10:00:00+0000 old error', '  its trace', '2026-01-01T10:05:00+0000 started', '  more'];
+  const since = Date.parse('2026-01-01T10:05:00.600Z');
+  expect(linesSince(lines, since)).toEqual(lines.slice(2));
+  expect(linesSince(lines.slice(0, 2), since)).toEqual([]);
+  expect(linesSince(['old error'], since, since - 60_000)).toEqual([]);
+});

@@ -1,0 +1,96 @@
+/** Each daemon's part of the driven procedures, as `procedure-driver.ts` in `daemon` plays it. */
+import type { ServiceSurveyRequest } from '@systole/api';
+import { diff, withQuorum } from '@systole/cib';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { defined } from '@systole/kernel';
+import { isDriven } from '@systole/procedures/driven-record';
+import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
+import { Driver } from '@systole/procedures/driven/driver';
+import type { Task } from '@systole/procedures/task';
+import type { Machine } from '../world/machines/machine.ts';
+import { type Procedure, runProcedure, sleep } from './procedure.ts';
+import { Terminal, type TerminalParts } from './terminal.ts';
+
+/** The model of the machines on which a procedure acts outside the cluster's control. */
+interface Outside {
+  /** Returns the problem, if any. */
+  readonly task: (machine: Machine, task: Task) => Procedure<string | undefined>;
+  readonly survey: (machine: Machine, request: ServiceSurveyRequest) => NodeSurvey;
+}
+
+const DAEMON_TICK_MS = 100;
+const QUERY_MS = 50;
+
+export class DrivenProcedures {
+  readonly #parts: TerminalParts;
+  readonly #outside: Outside;
+  #isStarted = false;
+
+  constructor(parts: TerminalParts, outside: Outside) {
+    this.#parts = parts;
+    this.#outside = outside;
+  }
+
+  get unfinished(): string | undefined {
+    return this.#parts.daemons.all.map(([, { cib }]) => cib?.status.procedure).find(isDriven)?.command;
+  }
+
+  /** Runs without driven procedures are spared the ticks. */
+  start(): void {
+    if (!this.#isStarted) for (const one of this.#parts.machines.all) runProcedure(this.#daemon(one));
+    this.#isStarted = true;
+  }
+
+  /** A survey reaches the members of the machine's partition. */
+  *fulfil(machine: Machine, request: Request): Procedure<Reply> {
+    const { events, daemons, machines } = this.#parts;
+    switch (request.type) {
+      case 'survey': {
+        const members = daemons.of(machine.id)?.daemon.node?.controller.state.members.map(({ name }) => name) ?? [];
+        const surveys = machines.all
+          .filter(({ id, name, isPaused }) => members.includes(name) && daemons.of(id) !== undefined && !isPaused)
+          .map((one) => this.#outside.survey(one, request.survey));
+        yield* sleep(events, QUERY_MS);
+        return { surveys };
+      }
+      case 'logs':
+        return { logs: [] };
+      case 'cleanUp':
+        for (const target of request.targets) {
+          const cleanUp = { type: 'cleanUp', ...target, isWhole: false } as const;
+          if (!(yield* new Terminal(this.#parts, machine.id).request(`cleanup ${target.resource}`, cleanUp))) return {};
+        }
+        return { isCleaned: true };
+      case 'settle':
+        return { settled: settled(request.cib, { now: machine.wall(), timeZone: 'UTC' }) };
+    }
+  }
+
+  *#daemon(machine: Machine): Procedure {
+    const { events, daemons } = this.#parts;
+    let own: { readonly daemon: number; readonly driver: Driver } | undefined;
+    for (; ; yield* sleep(events, DAEMON_TICK_MS)) {
+      const running = daemons.of(machine.id);
+      const node = running?.daemon.node;
+      if (running === undefined || node === undefined || machine.isPaused) continue;
+      const { quorum, isAgreed } = node.controller.state;
+      const { procedure } = node.cib.status;
+      if (quorum !== 'held' || !isAgreed || procedure === undefined || !isDriven(procedure)) continue;
+      if (own?.daemon !== running.number) own = { daemon: running.number, driver: new Driver(machine.name) };
+      const cib = withQuorum(node.cib, true);
+      const remaining = node.isClusterIdle ? [] : node.remainingActions;
+      const present = { now: machine.wall(), timeZone: 'UTC' };
+      const next = own.driver.next({ cib, present, remaining, addressOf: (name) => name });
+      if (next === undefined) continue;
+      const { key } = next;
+      if ('task' in next)
+        own.driver.report({ key, ...defined({ problem: yield* this.#outside.task(machine, next.task) }) });
+      else if ('request' in next) own.driver.report({ key, reply: yield* this.fulfil(machine, next.request) });
+      else {
+        const command = `${procedure.command}: ${next.cib.status.procedure?.step ?? 'released'}`;
+        const request = { type: 'change', change: diff(cib, next.cib), user: 'root', command } as const;
+        yield* new Terminal(this.#parts, machine.id).request(command, request);
+      }
+    }
+  }
+}

@@ -1,0 +1,52 @@
+/** Plans in which a hot standby is added, changed or removed, while its start fails and the command or a node dies. */
+import { between, pick, share } from '../determinism/random-choices.ts';
+import { type Fault, nodeFault, operatorFault } from './fault.ts';
+import { type FaultPlan, withEntries } from './fault-plan.ts';
+import { hotStandbyResources } from './hot-standby.ts';
+import { type ClusterSettings, plainSettings, startupMs } from './settings.ts';
+
+/** About as long as an undisturbed procedure with its rollback. */
+const CHANGE_MS = 6000;
+
+export function serviceChangePlan(seed: number): FaultPlan {
+  const nodes = between(2, 3, seed, 'serviceNodes');
+  const settings: ClusterSettings = {
+    ...plainSettings,
+    nodes,
+    ...(nodes === 2 && { quorum: 'twoNode', fenceDelay: 'first' }),
+    selfHealing: true,
+    loadMs: 5000,
+    resources: hotStandbyResources(0),
+  };
+  const has = (what: string, chance: number): boolean => share(seed, what) < chance;
+  const verb = (['add', 'set', 'remove', 'set'] as const)[seed % 4] ?? 'set';
+  const node = between(1, nodes, seed, 'serviceVia');
+  const command = operatorFault({
+    type: 'service',
+    verb,
+    resource: 'standby',
+    node,
+    ...(has('serviceKilled', 0.4) && { killedAfter: 1 }),
+    ...(has('serviceCancelled', 0.2) && { cancelledAfterMs: between(200, CHANGE_MS, seed, 'serviceCancelledAt') }),
+    ...(verb === 'set' && has('serviceUnreachable', 0.3) && { isUnreachable: true }),
+  });
+  const failure: Fault = {
+    kind: 'agent',
+    fault: { kind: 'fails', resource: 'standby-p', operation: 'start' },
+    forMs: between(1000, CHANGE_MS, seed, 'serviceFailsFor'),
+  };
+  const victim = has('serviceLosesOwn', 0.7) ? node : between(1, nodes, seed, 'serviceVictim');
+  const loss = nodeFault(pick(['power', 'crash', 'leave'] as const, seed, 'serviceLoss'), victim, 3000);
+  const ready = startupMs(settings) + 5000;
+  const at = ready + 10_000;
+  const deletions = ['address', 'standby'].map((resource, index) => ({
+    at: ready + 2000 * index,
+    fault: operatorFault({ type: 'delete', resource }),
+  }));
+  return withEntries({ seed, settings, faultsMs: at + 40_000, entries: [] }, [
+    ...(verb === 'add' ? deletions : []),
+    ...(verb !== 'remove' && has('serviceFails', 0.3) ? [{ at: at - 1, fault: failure }] : []),
+    { at, fault: command },
+    ...(has('serviceTroubled', 0.6) ? [{ at: at + between(100, CHANGE_MS, seed, 'serviceLossAt'), fault: loss }] : []),
+  ]);
+}

@@ -1,0 +1,54 @@
+/** `service add`, `set` and `remove` with failing starts, and commands and nodes that die. `SERVICE_SEEDS=N` runs more seeds. */
+import process from 'node:process';
+import { type Fault, run, serviceChangePlan, shipped } from '@systole/simulator';
+import { expect, test } from 'vitest';
+
+const seeds = Array.from({ length: Number(process.env['SERVICE_SEEDS'] ?? 4) }, (_, index) => index + 1);
+
+test.for(seeds)('the procedure of seed %i is finished or rolled back', (seed) => {
+  expect(run(serviceChangePlan(seed), shipped).violation).toBeUndefined();
+});
+
+const drawn = serviceChangePlan(4);
+const at = drawn.faultsMs - 40_000;
+
+function textOf(
+  verb: 'add' | 'set' | 'remove',
+  more: object,
+  ...others: readonly (readonly [number, Fault])[]
+): string {
+  const command: Fault = {
+    kind: 'operator',
+    command: { type: 'service', verb, resource: 'standby', node: 1, ...more },
+  };
+  const deletions = verb === 'add' ? drawn.entries.slice(0, 2) : [];
+  const entries = [...deletions, { at, fault: command }, ...others.map(([ms, fault]) => ({ at: at + ms, fault }))];
+  const settings = { ...drawn.settings, nodes: 3, quorum: 'majority' } as const;
+  const { violation, transcript } = run({ ...drawn, settings, entries }, shipped);
+  expect(violation).toBeUndefined();
+  return transcript.lines(at, drawn.faultsMs).join('\n');
+}
+
+test.for(['add', 'set', 'remove'] as const)('the daemons finish a killed "service %s"', (verb) => {
+  expect(textOf(verb, { killedAfter: 1 })).toMatch(new RegExp(`killed[^]*service ${verb} standby: finished`));
+});
+
+test('a change that makes the service unreachable is undone at the first standby', () => {
+  expect(textOf('set', { isUnreachable: true })).toMatch(/service set standby: rolled back[^]*listens only on/);
+});
+
+test('the command runs the same steps in a mixed cluster', () => {
+  expect(textOf('remove', { isDrivenByCommand: true })).toMatch(/service remove standby: deleting standby/);
+});
+
+// A step of "add" lasts about 250 ms, and the restart of one instance about 2 s.
+const losses = [
+  ...[200, 450, 700, 950, 1200, 1700, 2700].map((ms) => ['add', ms] as const),
+  ...[300, 1200, 2500, 4500].map((ms) => ['set', ms] as const),
+  ['remove', 300] as const,
+];
+
+test.for(losses)('another member ends "service %s" if its node is lost after %i ms', ([verb, ms]) => {
+  const text = textOf(verb, {}, [ms, { kind: 'power', node: 1, forMs: 15_000 }]);
+  expect(text).toMatch(new RegExp(`service ${verb} standby: (?:finished|rolled back)`));
+});

@@ -1,0 +1,148 @@
+/** `service set` on whole nodes: the shell's plan, the procedure's steps and the policy engine together. */
+import { type Cib, diff, withProcedure, withQuorum } from '@systole/cib';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { newProcedure, progressOf } from '@systole/procedures/driven-record';
+import type { Reply, Request } from '@systole/procedures/driven-requests';
+import { Driver } from '@systole/procedures/driven/driver';
+import { describe, expect, test } from 'vitest';
+import { planChange, stagesOf } from '../../packages/cli/src/commands/service/change-plan.ts';
+import { added, change, service, surveyed } from '../../packages/cli/test/commands/service/support.ts';
+import { ScriptedCluster } from '../support/scripted-cluster.ts';
+
+const nodes = ['n1', 'n2', 'n3'];
+
+function commit(cluster: ScriptedCluster, before: Cib, after: Cib): void {
+  const answer = cluster.ask({ type: 'change', change: diff(before, after), user: 'root', isUnchecked: true });
+  if (!answer.ok && answer.code !== 'conflict') throw new Error(answer.message);
+}
+
+function clusterWith(...lines: readonly string[]): ScriptedCluster {
+  const cluster = new ScriptedCluster().configure('property fencing-enabled=false\nrsc_defaults self-healing=true');
+  for (const line of lines) {
+    const { cib } = cluster;
+    commit(cluster, cib, { ...cib, configuration: added(service(line), cib.configuration).configuration });
+  }
+  cluster.conduct = ({ action, values }) => {
+    const isBad = action === 'start' ? values['OCF_RESKEY_command'] === 'bad' : values['target'] === 'bad';
+    return { durationMs: 100, ...(isBad && { code: 1 }) };
+  };
+  return cluster.run(10_000);
+}
+
+/** Returns the starts and stops, and why the change was undone. */
+function set(cluster: ScriptedCluster, line: string) {
+  const present = () => ({ now: cluster.wall, timeZone: 'UTC' });
+  const cib = withQuorum(cluster.cib, true);
+  const request = change(cib.configuration, line);
+  const stages = stagesOf(cib.configuration, request, surveyed(request));
+  const input = planChange(cib, present(), request, surveyed(request), stages);
+  const claim = { kind: 'service-set', node: 'n1', command: line, input, rolls: input.running?.roll && request.name };
+  const earlier = cluster.calls.length;
+  commit(
+    cluster,
+    cib,
+    withProcedure(cib, newProcedure(claim, { runId: line, user: 'root', holder: 'n1' }, cluster.wall)),
+  );
+  const fulfil = (wanted: Request): Reply => {
+    if (wanted.type === 'settle') return { settled: settled(wanted.cib, present()) };
+    for (const target of wanted.type === 'cleanUp' ? wanted.targets : [])
+      cluster.ask({ type: 'cleanUp', ...target, isWhole: false });
+    return {
+      surveys: nodes.map((node) => ({ node, isBusy: false, listeners: [] })),
+      ...(wanted.type === 'cleanUp' && { isCleaned: true }),
+    };
+  };
+  const driver = new Driver('n1');
+  let progress;
+  for (
+    const end = cluster.now + 300_000;
+    cluster.cib.status.procedure !== undefined && cluster.now < end;
+    cluster.run(200)
+  ) {
+    const node = cluster.node('n1');
+    const seen = withQuorum(node.cib, true);
+    progress = seen.status.procedure && progressOf(seen.status.procedure);
+    const remaining = node.isClusterIdle ? [] : node.remainingActions;
+    const next = driver.next({ cib: seen, present: present(), remaining, addressOf: () => undefined });
+    if (next !== undefined && 'request' in next) driver.report({ key: next.key, reply: fulfil(next.request) });
+    if (next !== undefined && 'cib' in next) commit(cluster, seen, next.cib);
+  }
+  expect(progress).toMatchObject({ hasEnded: true, warnings: [] });
+  const expected = progress?.rollback === undefined ? stages.final : cib.configuration;
+  expect(cluster.cib.configuration).toEqual(expected);
+  const calls = cluster.calls.slice(earlier).filter(({ action }) => ['start', 'stop', 'migrate_from'].includes(action));
+  return {
+    actions: calls.map(({ action, subject, node }) => `${action} ${subject.replace(/:\d+$/, '')} ${node}`),
+    cause: progress?.rollback?.cause,
+  };
+}
+
+describe('a stateless service', () => {
+  const web = (more = ''): ScriptedCluster =>
+    clusterWith(`web --command a${more} --ip 10.0.0.100 --check good --stateless`);
+  const restart = (node: string, ...ids: readonly string[]): readonly string[] => [
+    ...ids.toReversed().map((id) => `stop ${id} ${node}`),
+    ...ids.map((id) => `start ${id} ${node}`),
+  ];
+
+  test('is restarted one instance at a time, and its address moves once', () => {
+    expect(set(web(), 'web --command b').actions).toEqual([
+      ...restart('n2', 'web-server'),
+      ...restart('n3', 'web-server'),
+      'migrate_from web-ip n2',
+      'stop web-ip n1',
+      ...restart('n1', 'web-server'),
+    ]);
+  });
+
+  test.for(['web --command bad', 'web --command bad --command a', 'web --command a --command bad'])(
+    'has "%s" on one standby only',
+    (line) => {
+      const cluster = web();
+      const { actions, cause } = set(cluster, line);
+      expect(cause).toContain('web failed on n2');
+      expect(actions.filter((one) => !one.endsWith(' n2'))).toEqual([]);
+      expect(cluster.where('web-server')).toEqual(nodes);
+    },
+  );
+
+  test.for([
+    ['', 'web --command b --command a'],
+    [' --command b', 'web --unset command=a'],
+  ])('gains and loses programs one instance at a time: %#', ([more, line = '']) => {
+    const { actions, cause } = set(web(more), line);
+    const order = actions.filter((one) => !one.includes('web-ip')).map((one) => one.slice(-2));
+    expect([cause, order.filter((node, index) => node !== order[index - 1])]).toEqual([undefined, ['n2', 'n3', 'n1']]);
+  });
+
+  test('gets a new address before it loses the old one, without a restart', () => {
+    expect(set(web(), 'web --ip 10.0.0.101').actions).toEqual(['start web-ip2 n1', 'stop web-ip n1']);
+  });
+
+  test('keeps running while a check is changed, and gets its check back if the new one fails', () => {
+    const cluster = web();
+    expect(set(cluster, 'web --check better --start-timeout 3min')).toEqual({ actions: [] });
+    expect(set(cluster, 'web --check bad')).toEqual({ actions: [], cause: expect.stringContaining('health check') });
+  });
+
+  test('keeps its instances and its address while a service that it needs moves', () => {
+    const cluster = clusterWith('db --command db', 'web --command a --ip 10.0.0.100 --stateless --needs db');
+    const starts = cluster.callsOf('start').map(({ subject }) => subject);
+    expect(starts.indexOf('db-server')).toBe(0);
+    cluster.configure(`location away db -inf: ${cluster.where('db-server').join()}`, 5000);
+    expect(cluster.callsOf('stop').map(({ subject }) => subject)).toEqual(['db-server']);
+  });
+});
+
+describe('a service that runs on one node at a time', () => {
+  test('returns to its node, and to its settings, if a change fails', () => {
+    const cluster = clusterWith('db --command a --ip 10.0.0.100');
+    const home = cluster.where('db-server');
+    expect(set(cluster, 'db --command bad').cause).toContain('db-server failed to start');
+    expect(cluster.where('db-server')).toEqual(home);
+  });
+
+  test('stops only the program that it loses', () => {
+    expect(set(clusterWith('db --command a --command b'), 'db --command a').actions).toEqual(['stop db-server n1']);
+  });
+});
