@@ -41,6 +41,7 @@ export { applyTransition } from './simulate/apply-transition.ts';
 export { type Injections, inject, parseFailures, parseResultSpec } from './simulate/inject.ts';
 export { simulateResult } from './simulate/result.ts';
 export { type Simulation, simulate, timeFor } from './simulate/simulate.ts';
+export { describePins } from './repair/pins.ts';
 export { contributionText } from './explain/contribution-text.ts';
 export { scoreRows } from './explain/scores.ts';
 export { activeElsewhereAttribute } from './constraints/locations.ts';

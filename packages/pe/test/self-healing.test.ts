@@ -256,3 +256,18 @@ test.each([
   const configuration = configured(`node n1\nnode n2\nrsc_defaults self-healing=true\n${text}`);
   expect(selfHealingGroup(configuration, id) !== undefined).toBe(isEnabled);
 });
+
+test('a service is retried while a blocked neighbor keeps their common prerequisite from stopping', () => {
+  const neighbors = Array.from({ length: 8 }, (_, index) => `other${index}`);
+  const cluster = healing(
+    [
+      `${primitive('fs')}clone files fs\n${app}${preference}`,
+      `${primitive('stuck', 'op stop on-fail=block')}location stays stuck 500: n1\n`,
+      ...neighbors.map((id) => `${primitive(id)}location ${id}-home ${id} 500: n2\n`),
+      ...['app', 'stuck', ...neighbors].map((id) => `order before-${id} Mandatory: files ${id}\n`),
+    ].join(''),
+  );
+  run(crash(cluster), 3, failing('start', 1));
+  cluster.inject({ results: ['stuck_stop_0@n1=1'] }).setAttribute('n3', 'standby', 'on');
+  expect(starts(run(cluster, 60))).toHaveLength(1);
+});

@@ -7,6 +7,7 @@ import {
   type Change,
   contributionText,
   type Decision,
+  describePins,
   explain,
   isToBeStopped,
   lacksFencing,
@@ -39,7 +40,11 @@ function explainInstance(decision: Decision, instance: PrimitiveInstance): Insta
     ...(place?.node === undefined ? {} : { wanted: place.node.name }),
     sentence: [explained?.sentence ?? [], explainPromotion(decision, instance) ?? []].flat().join('; '),
     actions: explained?.actions ?? [],
-    obstacles: [...blockedChange(explained?.change), ...obstacles(decision, instance)],
+    obstacles: [
+      ...blockedChange(explained?.change),
+      ...obstacles(decision, instance),
+      ...(instance.isManaged ? describePins(decision.plan, instance) : []),
+    ],
     where: where.toSorted((a, b) => (b.score ?? -Infinity) - (a.score ?? -Infinity)),
   };
 }

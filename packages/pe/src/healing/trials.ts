@@ -151,6 +151,13 @@ export class Trials {
         ? planWith(this.#conditions(subset)).plan
         : subset.partOf(this.#current.plan);
       const after = planWith(this.#conditions(subset, option.backoffs));
+      // Resources outside a neighborhood can block a stop in it, which the waiver must not be blamed for.
+      if (
+        subset !== this.#set &&
+        before.placement === this.#current.plan.placement &&
+        disturbedBy(before, after.plan).length > 0
+      )
+        before = planWith(this.#conditions(subset)).plan;
       const gain = gainOf(before, after.plan);
       const result = {
         after,

@@ -9,7 +9,7 @@ import type { Restriction } from '../placement/adjustments.ts';
 import { inherited } from '../placement/scope.ts';
 import { hostOf } from '../plan/decide/configured-dependencies.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
-import { type Goal, homesOf, hostsIn, instancesOf, mayStayOn, rivalsOf, seatsOf } from './goals.ts';
+import { type Goal, homesOf, hostsIn, instancesOf, mayStayOn, rivalsOf, seatsOf, supportOf } from './goals.ts';
 import { prerequisitesOf } from './prerequisites.ts';
 import { confinement } from './proposals.ts';
 import { keyOf, plannedNode, willBePromoted } from './supply.ts';
@@ -45,6 +45,17 @@ export function pinsIn(plan: Outcomes): readonly Pin[] {
         );
       const own: Restriction = { ...confinement(plan, goal, homes, reason), isPin: true };
       return [own, ...rivals].map((restriction) => ({ goal, restriction }));
+    });
+}
+
+/** A sentence for each pin that keeps something in place which the instance must run with. */
+export function describePins(plan: Outcomes, instance: PrimitiveInstance): readonly string[] {
+  const support = new Set(supportOf(plan, [{ instance, isPromoted: false }]).map(keyOf));
+  return pinsIn(plan)
+    .filter((pin) => pin.restriction.isPin === true && support.has(keyOf(pin.goal)) && isKeptIn(plan, pin))
+    .map(({ goal, restriction }) => {
+      const nodes = homesOf(goal).map(({ name }) => name);
+      return `${goal.instance.configId} stays ${goal.isPromoted ? 'promoted ' : ''}on ${nodes.join(', ')}, because ${restriction.reason}`;
     });
 }
 

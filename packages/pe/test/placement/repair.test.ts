@@ -264,6 +264,13 @@ describe('a resource that the cluster may not touch', () => {
     expect(changesWith('meta maintenance=true')).toEqual([]);
   });
 
+  test('is named in the explanation of a service that it keeps from failing over', () => {
+    const cluster = without('store', 'maintenance=true').configure('location away site2 -inf: n1');
+    expect(explainResource(cluster.decide(), 'site2').flatMap(({ obstacles }) => obstacles)).toContainEqual(
+      expect.stringMatching(/^db stays promoted on n1, because store\d? depends on it and is in maintenance$/u),
+    );
+  });
+
   test('pins its prerequisites while it is stopped manually', () => {
     const script = (meta: string): string =>
       [primitive('disk'), primitive('db', `op monitor interval=10s ${meta}`), primitive('web')]
