@@ -65,6 +65,19 @@ test.for([
   outcome({ ...plan(faults, { ...common, ...settings }), faultsMs: 90_000 });
 });
 
+test('half of a pair that has rebooted takes the address back from a peer that receives nothing', () => {
+  const resources = hotStandbyResources(0).map((one) => (one.follows ? { ...one, prefers: 2 } : one));
+  const faults = [
+    [20, { kind: 'obstacle', node: 1, obstacle: 'dropsIncoming', forMs: 50_000 }],
+    [30, { kind: 'power', node: 2, forMs: 3000 }],
+  ] as const;
+  const settings = { selfHealing: true, loadMs: 0, noQuorumPolicy: 'stop', resources, ...pair } as const;
+  const { text } = outcome({ ...plan(faults, settings), faultsMs: 71_000 });
+  const whileDeaf = text.split('\n').filter((line) => parseFloat(line) < 69);
+  expect(whileDeaf.findLast((line) => / address: starting → started/u.test(line))).toMatch(/ n2 /u);
+  expect(whileDeaf.findLast((line) => / address: started → /u.test(line))).toMatch(/ n1 /u);
+});
+
 test('the last node keeps serving without quorum, and its watchdog does not reset it', () => {
   const cuts = [1, 2].map((node): Fault => ({ kind: 'power', node, forMs: 55_000 }));
   const { delays, text } = outcome(scenario(cuts, { watchdog: true }));

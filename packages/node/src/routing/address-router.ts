@@ -119,13 +119,15 @@ export class AddressRouter {
 
   /** If several nodes do not receive this one's heartbeats, the fault is probably its own. */
   #isPeerDeaf(peers: EngineStatus['peers']): boolean {
-    const { crm, nameOf } = this.#parts;
+    const { crm, nameOf, isTwoNode } = this.#parts;
     const { members } = crm.state;
     const [peer, ...others] = peers.filter(
       ({ node, heard, oneWayMs }) =>
         (heard || oneWayMs !== undefined) && !members.some(({ name }) => name === nameOf(node)),
     );
-    if (peer === undefined || others.length > 0 || !this.#formerMembers.has(nameOf(peer.node))) return false;
+    if (peer === undefined || others.length > 0) return false;
+    // A node that has just started may have been removed. In a pair, it must also be able to win against a deaf peer.
+    if (!this.#formerMembers.has(nameOf(peer.node)) && !isTwoNode()) return false;
     return (peer.oneWayMs ?? 0) >= peer.limitMs;
   }
 
