@@ -78,6 +78,18 @@ test('half of a pair that has rebooted takes the address back from a peer that r
   expect(whileDeaf.findLast((line) => / address: started → /u.test(line))).toMatch(/ n1 /u);
 });
 
+test('half of a pair whose check fails leaves the address to the peer that it cannot reach', () => {
+  const resources = hotStandbyResources(0).map((one) => (one.follows ? { ...one, prefers: 2 } : one));
+  const faults = [
+    [20, { kind: 'partition', side: [1], forMs: 40_000 }],
+    [FAULT_S, failing(25_000, { machine: 2 })],
+  ] as const;
+  const settings = { selfHealing: true, loadMs: 0, noQuorumPolicy: 'stop', resources, ...pair } as const;
+  const { text } = outcome({ ...plan(faults, settings), faultsMs: 61_000 });
+  const starts = text.split('\n').filter((line) => parseFloat(line) < 54 && / address: starting → started/u.test(line));
+  expect(starts).toEqual([expect.stringMatching(/ n1 /u)]);
+});
+
 test('the last node keeps serving without quorum, and its watchdog does not reset it', () => {
   const cuts = [1, 2].map((node): Fault => ({ kind: 'power', node, forMs: 55_000 }));
   const { delays, text } = outcome(scenario(cuts, { watchdog: true }));

@@ -47,6 +47,9 @@ export type AddressHold = { readonly kind: 'asking' } | { readonly kind: 'served
 /** Followed by the id of the primitive. */
 export const addressHoldPrefix = '#address-hold-';
 
+/** Followed by the id of the primitive. The node has defended the address against a member that it cannot reach. */
+export const addressContestedPrefix = '#address-contested-';
+
 export const formatAddressHold = (hold: AddressHold): string =>
   hold.kind === 'served' ? `served ${hold.hardware}` : hold.kind;
 

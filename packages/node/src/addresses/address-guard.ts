@@ -82,6 +82,7 @@ export class AddressGuard {
   #rival: string | undefined;
   #yielded: { readonly at: number; readonly authority: Authority } | undefined;
   #heldSince = -Infinity;
+  #isContested = false;
   /** The holder's consecutive probes that were answered. */
   #answers = 0;
   #conflict: { readonly since: number; readonly lastAt: number } | undefined;
@@ -97,6 +98,11 @@ export class AddressGuard {
   /** Why the address must not run on this node, if that is so. */
   get hold(): AddressHold | undefined {
     return this.#hold;
+  }
+
+  /** Whether a missing member has tried to take the address, so that it would serve the clients if this node cannot. */
+  get isContested(): boolean {
+    return this.#isContested;
   }
 
   /** When `step` must be called again, even if nothing changes. */
@@ -121,6 +127,8 @@ export class AddressGuard {
     const { authority, mayYield, copy, isOnMember, hasLink } = situation;
     if (!hasLink || !before.hasLink) this.#cautiousUntil = now + cautionMs;
     if (authority === 'exclusive' || !mayYield) this.#hold = this.#rival = this.#yielded = undefined;
+    if (authority === 'exclusive' || !mayYield || !situation.isMemberMissing) this.#isContested = false;
+    else if (this.#isHolder && claim?.kind === 'announcement') this.#isContested = true;
     // After a restart of the daemon or a refresh, the node learns late that it has had the address all along.
     if (copy === 'active' && before.copy !== 'active') this.#hold = undefined;
     if (copy !== before.copy || hasLink !== before.hasLink) this.#restart(now);

@@ -1,5 +1,6 @@
 /** Connects an `AddressGuard` for each floating address to the cluster's state, and publishes its holds for the DC. */
 import {
+  addressContestedPrefix,
   addressHoldPrefix,
   type Cib,
   describeAddressHold,
@@ -169,9 +170,12 @@ export class AddressRouter {
     if (!crm.state.isAgreed || own?.join !== 'member') return Infinity;
     const known = transientAttributes(own);
     const wanted = new Map<string, string | null>();
-    for (const name of known.keys()) if (name.startsWith(addressHoldPrefix)) wanted.set(name, null);
-    for (const [resource, { hold }] of this.#guards)
+    for (const name of known.keys())
+      if (name.startsWith(addressHoldPrefix) || name.startsWith(addressContestedPrefix)) wanted.set(name, null);
+    for (const [resource, { hold, isContested }] of this.#guards) {
       if (hold !== undefined) wanted.set(addressHoldPrefix + resource, formatAddressHold(hold));
+      if (isContested) wanted.set(addressContestedPrefix + resource, 'true');
+    }
     const changed = [...wanted].filter(([name, value]) => (known.get(name) ?? null) !== value);
     if (changed.length === 0) return Infinity;
     if (now < this.#publishAt) return this.#publishAt;

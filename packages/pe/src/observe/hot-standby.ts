@@ -75,6 +75,12 @@ export function takeoverTime(clone: CloneInstance, holder: Node, target: Node): 
   return Math.max(since, Math.min(...failing.map(endOf))) + roundSeconds(clone);
 }
 
+/** Whether the instance on the node has stopped, or has failed its last check. */
+export const isKnownToFail = (clone: CloneInstance, node: Node): boolean =>
+  historiesOn(clone, node).some(
+    (one) => !mayBeRunning(one) || one?.observation.current.some((record) => healthOf(record) !== undefined),
+  );
+
 /**
  * Until when the instance on `node` is a worse place for clients than the one on `other`, which kept passing while its
  * own check failed repeatedly. If all nodes flap, none has kept passing.

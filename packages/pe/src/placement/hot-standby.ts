@@ -1,7 +1,7 @@
 /** What is colocated with a hot standby clone follows an instance that is serving, and stays where it is if none is. */
-import { INFINITY } from '@systole/cib';
+import { addressContestedPrefix, INFINITY } from '@systole/cib';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
-import { isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
+import { isKnownToFail, isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
 import type { Context } from './context.ts';
 import type { Link } from './links.ts';
 import type { ScoreSheet } from './score-sheet.ts';
@@ -25,9 +25,14 @@ export function followServing(
   const serving = passing.filter((node) => !isFlapping(node));
   const isReplaced = (holder: Node): boolean =>
     isFlapping(holder) || serving.some((target) => !stays(holder) || takeoverTime(clone, holder, target) <= state.now);
-  const holders = dependent.activeNodes.filter((node) => board.slot(node).isAvailable && scores.on(node) >= 0);
+  // A member outside the partition waits for as long as the address answers here.
+  const isAwaited = (node: Node): boolean =>
+    primitivesOf(dependent).some(({ configId }) => node.attributes.has(addressContestedPrefix + configId));
+  const holders = dependent.activeNodes.filter(
+    (node) => board.slot(node).isAvailable && scores.on(node) >= 0 && !(isAwaited(node) && isKnownToFail(clone, node)),
+  );
   const allowed = new Set([...serving, ...holders.filter((node) => !isReplaced(node))]);
-  if (allowed.size === 0 && !mayBeServedElsewhere(state)) return undefined;
+  if (allowed.size === 0 && !mayBeServedElsewhere(state) && !state.nodes.some(isAwaited)) return undefined;
   return scores.banning(
     (node) => ({
       type: 'status',
