@@ -89,3 +89,12 @@ test('the cluster has the strictest class of its resources', () => {
   expect(clusterRecoveryClass(withDatabase(''))).toBe('exclusive');
   expect(recoveryClass(withDatabase(''), 'web')).toBe('stateless');
 });
+
+test.for([
+  ['ocf:systole:notify', 'requires=nothing', 'stateless'],
+  ['ocf:systole:notify', '', 'dependent'],
+  ['ocf:pacemaker:Stateful', 'requires=nothing', 'dependent'],
+] as const)('a promotable clone of %s that allows duplicates, with %j, is %s', ([agent, more, expected]) => {
+  const clone = `primitive x ${agent}\nclone roles x meta promotable=true allow-duplicates=true ${more}`;
+  expect(recoveryClass(configured(clone), 'roles')).toBe(expected);
+});
