@@ -2,17 +2,15 @@
  * The console in Debian's Chromium against three real daemons: on a phone by touch, and optionally on a wide screen by keyboard
  * only. Each flow continues where the previous one ended.
  */
-import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
-import process from 'node:process';
-import { type Availability, type ConsoleAccess, type ConsoleLink, routes } from '@systole/api';
+import { type Availability, type ConsoleLink, routes } from '@systole/api';
 import type { Browser, Page } from 'playwright-core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { durationOf } from '../../packages/console/page/format.ts';
-import { openPage, startChromium } from '../../packages/console/test/chromium.ts';
+import { openPage } from '../../packages/console/test/chromium.ts';
 import { readKeys } from '../../packages/daemon/src/configuration/key-file.ts';
 import { openToken, sealToken } from '../../packages/daemon/src/http/sessions/session-token.ts';
-import type { Lab } from '../lab/cluster.ts';
+import { consoleLink, startBrowser, startConsole } from '../lab/console-lab.ts';
 import { withConsoleUser } from '../lab/console-user.ts';
 import { devices, Visitor } from '../lab/console-visitor.ts';
 import { needs, skipIf } from '../support/needs.ts';
@@ -48,23 +46,6 @@ const nodes = ['n1', 'n2', 'n3'];
 const ways = isFullRun ? (['touch', 'keyboard'] as const) : (['touch'] as const);
 const waitMs = 60_000;
 
-/** Starts `systole-console` with the command that `console enable` prints. */
-async function startConsole(lab: Lab, node: string): Promise<void> {
-  const { start = '' } = JSON.parse(
-    await lab.systole(node, 'console', 'enable', '--may', 'configure', '--json'),
-  ) as ConsoleAccess;
-  const path = `${process.env['LAB_PROGRAMS'] ?? ''}:${process.env['PATH'] ?? ''}`;
-  const output: string[] = [];
-  lab
-    .machine(node)
-    .start(['sh', '-c', `exec ${start}`], (line) => void output.push(line), { ...process.env, PATH: path });
-  await lab.until(
-    `the console of ${node} is listening`,
-    () => output.some((line) => line.includes('listening on')),
-    waitMs,
-  );
-}
-
 describe.for(ways)('the console, by %s', { ...skipIf(unmet, notHere), timeout: 400_000 }, (by) => {
   let cluster: TestCluster;
   let browser: Browser;
@@ -79,21 +60,17 @@ describe.for(ways)('the console, by %s', { ...skipIf(unmet, notHere), timeout: 4
       settings: { api: { socket: '/run/systole/systole.sock', group: 'carol' } },
     });
     const { lab } = cluster;
-    // Chromium runs in the network namespace of the lab's client.
-    const inside = await lab.file(
-      'chromium',
-      `#!/bin/sh\nexec nsenter -t ${lab.client.pid} -n /usr/bin/chromium "$@"\n`,
-    );
-    chmodSync(inside, 0o755);
-    [browser] = await Promise.all([startChromium(inside), ...['n1', 'n2'].map((node) => startConsole(lab, node))]);
+    [browser] = await Promise.all([
+      startBrowser(lab),
+      ...['n1', 'n2'].map((node) => startConsole(lab, node, 'configure')),
+    ]);
   }, 300_000);
   afterEach(async () => {
     await browser?.close();
     await cluster?.[Symbol.asyncDispose]();
   }, 60_000);
 
-  const link = async (node: string): Promise<string> =>
-    (JSON.parse(await cluster.lab.systole(node, 'console', 'link', '--json')) as ConsoleLink).url;
+  const link = (node: string): Promise<string> => consoleLink(cluster.lab, node);
 
   /** A sign-in link for Carol, whom the daemon identifies by the socket's peer credentials. */
   async function linkForCarol(): Promise<string> {

@@ -19,6 +19,7 @@ const draft = Type.Union([
   strictObject({ act: Type.Literal('confirmDown'), node: name }),
   strictObject({ whatIf: strictObject({ nodesFailed: names, nodesDown: names, nodesUp: names }) }),
   strictObject({ act: Type.Literal('forgetFencing'), node: name }),
+  strictObject({ act: Type.Literal('deploy'), service: name }),
 ]);
 
 export const consoleSchemas = {

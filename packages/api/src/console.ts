@@ -116,6 +116,22 @@ export interface ConsoleStatus extends StatusReport {
   readonly services: readonly ServiceRow[];
   readonly troubles: readonly StatusFinding[];
   readonly incidents: readonly Incident[];
+  /** The deploy that is running, or has ended in the last few seconds. */
+  readonly deploy?: DeployProgress;
+}
+
+export interface DeployProgress {
+  readonly runId: string;
+  /** `restarting shop on n2`. */
+  readonly step: string;
+  /** The nodes whose instances have been restarted and verified, and the one that is restarting. */
+  readonly restarted: readonly string[];
+  readonly current?: string;
+  readonly hasEnded: boolean;
+  /** Why it has stopped, and what the service logged on the node where it failed. */
+  readonly failure?: string;
+  readonly logs: readonly { readonly source: string; readonly lines: readonly string[] }[];
+  readonly warnings: readonly string[];
 }
 
 /** Server-sent events: each key is an `event` name, and its type is that of the event's `data`. */
@@ -236,6 +252,8 @@ export interface Done {
   readonly before?: number;
   /** The fence device's reply, for a device test. */
   readonly reason?: string;
+  /** Identifies the deploy that has begun. Its progress is in the status. */
+  readonly runId?: string;
 }
 
 // --- queries ---

@@ -32,6 +32,8 @@ export type Draft =
   /** Restores the configuration of this epoch. */
   | { readonly undo: number }
   | { readonly act: 'cleanUp'; readonly resource: string; readonly node?: string }
+  /** Restarts a service with the installed release, and verifies it. */
+  | { readonly act: 'deploy'; readonly service: string }
   | { readonly act: 'testDevice'; readonly device: string }
   | { readonly act: 'fence'; readonly node: string; readonly action: 'reboot' | 'off' | 'on' }
   | { readonly act: 'confirmDown'; readonly node: string }

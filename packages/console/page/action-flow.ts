@@ -6,6 +6,7 @@ import type { Draft, ResourceRow, StatusFinding } from '@systole/api';
 import {
   type ConsoleStatus,
   consoleRoutes,
+  type DeployProgress,
   type Done,
   type DoRequest,
   type Plan,
@@ -31,6 +32,13 @@ export type Stage =
   /** `isLost`: no response arrived. The request is retried until one does; the node never applies it twice. */
   | { readonly at: 'submitted'; readonly plan: Plan; readonly isLost: boolean }
   | { readonly at: 'working'; readonly plan: Plan }
+  /** `progress` is the last that the status has shown. If it has not ended when the deploy is over, the result was missed. */
+  | {
+      readonly at: 'deploying' | 'deployed';
+      readonly plan: Plan;
+      readonly progress: DeployProgress | undefined;
+      readonly tookMs: number;
+    }
   | { readonly at: 'finished'; readonly plan: Plan; readonly outcome: Outcome };
 
 export interface Outcome {
@@ -97,6 +105,7 @@ export class ActionFlow {
     const [before, startedAt] = [status(), now()];
     const done = await this.#submit(plan);
     if (done === undefined) return;
+    if (done.runId !== undefined) return await this.#followDeploy(plan, done, startedAt);
     this.#enter({ at: 'working', plan });
     const after = await this.#until(
       (present) =>
@@ -137,6 +146,19 @@ export class ActionFlow {
   #enter(stage: Stage): void {
     this.#stage = stage;
     this.#notify();
+  }
+
+  async #followDeploy(plan: Plan, { runId, version }: Done, startedAt: number): Promise<void> {
+    let progress: DeployProgress | undefined;
+    const report = (at: 'deploying' | 'deployed'): void =>
+      this.#enter({ at, plan, progress, tookMs: this.#environment.now() - startedAt });
+    await this.#until((status) => {
+      const own = status.deploy?.runId === runId ? status.deploy : undefined;
+      progress = own ?? progress;
+      report('deploying');
+      return own?.hasEnded ?? isAtLeast(status, version);
+    });
+    report('deployed');
   }
 
   /** Returns undefined if the action was not applied; the stage then has the reason. */
@@ -191,8 +213,10 @@ const nodesOf = (rows: readonly ResourceRow[], resource: string | undefined): re
 const isOnSource = ({ resource, from }: PlanStep, rows: readonly ResourceRow[]): boolean =>
   from !== undefined && nodesOf(rows, resource).includes(from);
 
+export type StepProgress = 'pending' | 'running' | 'done' | 'failed';
+
 /** Derives the progress of a step from the status. */
-export function progressOf(step: PlanStep, { resources, transition }: ConsoleStatus): 'pending' | 'running' | 'done' {
+export function progressOf(step: PlanStep, { resources, transition }: ConsoleStatus): StepProgress {
   const { resource, from, to } = step;
   const rows = resources.filter(({ rsc }) => baseName(rsc) === resource);
   if (transition.running?.some((action) => baseName(action.resource ?? '') === resource) === true) return 'running';

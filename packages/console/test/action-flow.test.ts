@@ -57,6 +57,32 @@ test('a restart is one request, and has nothing to undo', async () => {
   expect(fixture.requests).toHaveLength(2);
 });
 
+test.for([
+  ['its result', { hasEnded: true, failure: 'shop failed on n2' }],
+  ['no result if the page was not connected when it ended', undefined],
+] as const)('a deploy is followed although the cluster is idle between its steps, and has %s', async ([, result]) => {
+  const draft = { act: 'deploy', service: 'shop' } as const;
+  const fixture = new Fixture({ label: 'Deploy shop', draft }, plan(), { version: '0.41.3', runId: 'new' });
+  const deploy = {
+    runId: 'new',
+    step: 'restarting shop on n2',
+    restarted: [],
+    hasEnded: false,
+    logs: [],
+    warnings: [],
+  };
+  fixture.update({ deploy: { ...deploy, runId: 'earlier', hasEnded: true } });
+  await fixture.reaches('preview');
+  const applied = fixture.flow.apply();
+  await fixture.reaches('deploying');
+  fixture.update({ cibVersion: '0.41.4', transition: idle, deploy });
+  expect(fixture.flow.stage).toMatchObject({ at: 'deploying', progress: deploy });
+  fixture.status = status({ cibVersion: '0.43.0' });
+  fixture.update(result === undefined ? {} : { deploy: { ...deploy, ...result } });
+  await applied;
+  expect(fixture.flow.stage).toMatchObject({ at: 'deployed', progress: result ?? { hasEnded: false } });
+});
+
 test('a move reports that the cluster has kept its location constraint', async () => {
   const back = { lines: ['resource move backup n1'] };
   const fixture = new Fixture(

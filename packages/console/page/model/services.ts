@@ -23,8 +23,12 @@ export const byUrgency = (services: readonly ServiceRow[]): readonly ServiceRow[
 export const serviceOf = (services: readonly ServiceRow[], resource: string): ServiceRow | undefined =>
   services.find(({ resources }) => resources.includes(resource));
 
+/** A database with replicas is updated node by node instead, and an address has no release. */
+export const isDeployable = ({ state, instances, resources, addresses }: ServiceRow): boolean =>
+  state !== 'stopped' && instances.every(({ role }) => role === undefined) && resources.length > addresses.length;
+
 /**
- * The nodes that a move would leave, and those to which it can go. A cloned service moves its primary role or its addresses,
+ * What a move of the service means, and the nodes to which it can go. A cloned service moves its primary role or its addresses,
  * which need a healthy instance. Undefined if there is nothing to move.
  */
 export function moveOf(

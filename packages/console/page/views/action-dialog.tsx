@@ -3,7 +3,7 @@ import type { Hello, Plan } from '@systole/api/console';
 import { Undo2 } from 'lucide';
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { ActionFlow, Outcome, Proposal } from '../action-flow.ts';
+import { type ActionFlow, type Outcome, progressOf, type Proposal } from '../action-flow.ts';
 import { onSignedInElsewhere } from '../api.ts';
 import { StaleContext, useCluster } from '../cluster.ts';
 import { verbatim } from '../components/fields.tsx';
@@ -12,6 +12,7 @@ import { ErrorMessage } from '../components/layout.tsx';
 import { StatusLine } from '../components/status.tsx';
 import { Message, Output } from '../components/text.tsx';
 import { durationOf, listOf } from '../format.ts';
+import { Deploy } from './deploy.tsx';
 import { PlanPreview, Steps } from './plan.tsx';
 import { SignInForm } from './sign-in-form.tsx';
 
@@ -82,11 +83,12 @@ export function ActionDialog({ flow, signInMethods, open, close }: Props): JSX.E
           </p>
         )}
         {stage.at === 'working' && <Progress plan={stage.plan} />}
+        {(stage.at === 'deploying' || stage.at === 'deployed') && <Deploy stage={stage} />}
         {stage.at === 'finished' && <Finished plan={stage.plan} outcome={stage.outcome} />}
         {stage.at === 'finished' && 'action' in proposal.draft && proposal.draft.action === 'on' && (
           <p>{proposal.draft.node} joins the cluster when it has booted. This can take a few minutes.</p>
         )}
-        {isStale && (stage.at === 'working' || stage.at === 'submitted') && (
+        {isStale && ['submitted', 'working', 'deploying'].includes(stage.at) && (
           <ErrorMessage text={`lost connection to ${node}; close this dialog to continue on another node`} />
         )}
         {wasEscaped && isUndecided && <p role="status">Press Escape again to cancel.</p>}
@@ -105,7 +107,11 @@ export function ActionDialog({ flow, signInMethods, open, close }: Props): JSX.E
             {stage.at === 'finished' && stage.outcome.undo !== undefined && (
               <Undo draft={stage.outcome.undo} open={open} />
             )}
-            <button type="button" class={stage.at === 'finished' ? 'button primary' : 'button'} onClick={dismiss}>
+            <button
+              type="button"
+              class={['finished', 'deployed'].includes(stage.at) ? 'button primary' : 'button'}
+              onClick={dismiss}
+            >
               {stage.at === 'signIn' || stage.at === 'planning' ? 'Cancel' : 'Close'}
             </button>
           </div>
@@ -186,7 +192,7 @@ function Progress({ plan }: { readonly plan: Plan }): JSX.Element {
           {pending !== undefined && <progress max={done + pending} value={done} aria-label="Steps done" />}
         </StatusLine>
       </div>
-      <Steps steps={plan.steps} status={status} />
+      <Steps steps={plan.steps} progressOf={(step) => progressOf(step, status)} />
       <p class="muted">The cluster continues if you close this dialog.</p>
     </>
   );

@@ -1,7 +1,7 @@
 /** The preview of an action: what the cluster would do, warnings, the configuration diff, and the equivalent command. */
-import type { ConsoleStatus, Plan, PlanStep } from '@systole/api/console';
+import type { Plan, PlanStep } from '@systole/api/console';
 import type { ComponentChildren, JSX } from 'preact';
-import { progressOf } from '../action-flow.ts';
+import type { StepProgress } from '../action-flow.ts';
 import { Diff } from '../components/diff.tsx';
 import { ShortList } from '../components/layout.tsx';
 import { StatusLine } from '../components/status.tsx';
@@ -72,19 +72,19 @@ const Section = ({
   </section>
 );
 
-const progressTones = { pending: 'neutral', running: 'busy', done: 'ok' } as const;
+const progressTones = { pending: 'neutral', running: 'busy', done: 'ok', failed: 'error' } as const;
 
-/** With `status`, shows the progress of each step; without it, the expected downtime and the reasons. */
+/** With `progressOf`, shows the progress of each step; without it, the expected downtime and the reasons. */
 export const Steps = ({
   steps,
-  status,
+  progressOf,
 }: {
   readonly steps: readonly PlanStep[];
-  readonly status?: ConsoleStatus;
+  readonly progressOf?: (step: PlanStep) => StepProgress;
 }): JSX.Element => (
   <ShortList>
     {steps.map((step) => {
-      const progress = status === undefined ? undefined : progressOf(step, status);
+      const progress = progressOf?.(step);
       return (
         <li key={step.text}>
           <StatusLine tone={progress === undefined ? (step.disturbs ? 'warning' : 'neutral') : progressTones[progress]}>

@@ -1,14 +1,16 @@
 /** One service: its instances and addresses, what its failover waits for, its logs, and the actions on it. */
 import type { FailoverRequirements, ServiceInstance, ServiceRow } from '@systole/api';
 import { describeAddresses, isRunning } from '@systole/api/service-rows';
+import { Rocket } from 'lucide';
 import type { JSX } from 'preact';
 import { useCluster } from '../cluster.ts';
+import { Action } from '../components/action.tsx';
 import { Card, PageHeader, ShortList } from '../components/layout.tsx';
 import { Placement, WhyHere } from '../components/placement.tsx';
 import { Problems } from '../components/problems.tsx';
-import { Badge } from '../components/status.tsx';
+import { Badge, StatusLine } from '../components/status.tsx';
 import { listOf } from '../format.ts';
-import { moveOf, stateStyles } from '../model/services.ts';
+import { isDeployable, moveOf, stateStyles } from '../model/services.ts';
 import { instancesNamed, nodeState, onlineNodes, worstOf } from '../model/states.ts';
 import { pathTo } from '../router.ts';
 import { InstanceRow, RelatedLinks } from './related.tsx';
@@ -37,10 +39,14 @@ export function Service({ service }: Props): JSX.Element {
       >
         {own.length > 0 && (
           <ResourceActions name={name} instances={own}>
+            {isDeployable(service) && (
+              <Action label={`Deploy ${name}`} text="Deploy" icon={Rocket} does={{ act: 'deploy', service: name }} />
+            )}
             <Move service={service} />
           </ResourceActions>
         )}
       </PageHeader>
+      <Procedure service={service} />
       <Problems problems={problems} subject={name} />
       <div class="columns">
         <div class="stack">
@@ -60,6 +66,21 @@ export function Service({ service }: Props): JSX.Element {
       </div>
       {own.length > 0 && <ResourceLogs key={name} name={name} />}
     </>
+  );
+}
+
+/** A deploy or another change of this service, whoever has started it. */
+function Procedure({ service }: Props): JSX.Element | null {
+  const { procedure, troubles } = useCluster().status;
+  const [level, , name] = procedure?.command.split(' ') ?? [];
+  const isActive = troubles.some(({ code }) => code === 'procedure.running');
+  if (procedure === undefined || !isActive || level !== 'service' || name !== service.name) return null;
+  return (
+    <div role="status" class="callout busy">
+      <StatusLine tone="busy">
+        <code>{procedure.command}</code>, started by {procedure.user}: {procedure.step}
+      </StatusLine>
+    </div>
   );
 }
 

@@ -108,6 +108,7 @@ describe('a draft', () => {
     [{ lines: ['configure primitive web ocf:systole:dummy', 'configure group g nosuch'] }, 404, /nosuch/],
     [{ lines: [] }, 400, /request/],
     [{ lines: ['node standby n1'], more: 1 }, 400, /request/],
+    [{ act: 'deploy', service: 'shop' }, 404, /there is no service "shop"/],
     [{ undo: 99 }, 404, /does not exist yet/],
   ] as const)('%j is rejected with an explanation', async ([draft, status, message]) => {
     const page = new Page();

@@ -12,6 +12,8 @@ export function commandOf(draft: Draft): string {
   switch (draft.act) {
     case 'cleanUp':
       return sh`systole resource cleanup ${draft.resource}` + (draft.node === undefined ? '' : sh` ${draft.node}`);
+    case 'deploy':
+      return sh`systole service deploy ${draft.service}`;
     case 'testDevice':
       return sh`systole stonith test ${draft.device}`;
     case 'fence':
@@ -29,6 +31,8 @@ export function effectOf(draft: Extract<Draft, { act: string }>): string {
   switch (draft.act) {
     case 'cleanUp':
       return `Clears the failures of ${draft.resource}${draft.node === undefined ? '' : ` on ${draft.node}`}, so that they no longer prevent it from running.`;
+    case 'deploy':
+      return `Restarts ${draft.service} with the release that is installed on the nodes, and stops at the first failure.`;
     case 'testDevice':
       return `Checks that ${draft.device} works. No node is fenced.`;
     case 'fence':

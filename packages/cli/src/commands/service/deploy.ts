@@ -1,9 +1,10 @@
 /** `systole service deploy`: runs the procedure, and explains the state in which a failed release has left the service. */
-import { resourceIdOf, type ServiceParts } from '@systole/cib';
+import type { ServiceParts } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import type { Failure } from '@systole/procedures/driven-record';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { deployClaim, planRoll } from '@systole/procedures/service/begin-deploy';
+import { releaseProblems } from '@systole/procedures/service/release-problems';
 import { present } from '../../host/time-zone.ts';
 import { deployOptions } from '../../options/service.ts';
 import { durationArgument } from '../../shell/arguments.ts';
@@ -57,23 +58,16 @@ export async function deploy(context: Context, args: readonly string[]): Promise
   });
 }
 
-/** A standby that fails its check has the same release, so the restart would probably fail too. */
-async function checkStandbys(context: Context, { name, servers }: ServiceParts): Promise<void> {
+async function checkStandbys(context: Context, service: ServiceParts): Promise<void> {
   const { standbyProblems = [], recentDifferences = [] } = await context.client.getResilience({ wait: true });
-  const own = [...standbyProblems, ...recentDifferences].filter(({ primitives }) =>
-    primitives.some((id) => servers.includes(id)),
-  );
   const { failures } = await context.client.status();
-  // A node on which an earlier release has failed is restarted first, which decides better than its check.
-  const isBroken = (node: string): boolean =>
-    failures.some((one) => one.node === node && servers.includes(resourceIdOf(one.resource)));
-  const failed = own.filter(({ kind, node }) => kind === 'command' && !isBroken(node)).map(({ text }) => text);
-  if (failed.length > 0 && !context.options.isForced)
+  const { all, blocking } = releaseProblems(service, [...standbyProblems, ...recentDifferences], failures);
+  if (blocking.length > 0 && !context.options.isForced)
     throw new SystoleError(
       'refused',
-      `${name} was not restarted:${indented(failed)}\nFix the release, or use --force.`,
+      `${service.name} was not restarted:${indented(blocking.map(({ text }) => text))}\nFix the release, or use --force.`,
     );
-  for (const { text } of own) context.remark(`warning: ${text}`);
+  for (const { text } of all) context.remark(`warning: ${text}`);
 }
 
 async function explained(

@@ -8,10 +8,12 @@ import { quorumFacts } from '@systole/diagnostics/lint/split';
 import type { ConsoleCeiling, Done, DoRequest, Draft, Plan, ResourceRow } from '@systole/api';
 import { type AccessRequest, applyChange, formatVersion } from '@systole/cib';
 import type { Answer } from '@systole/crm';
+import { ok } from '@systole/kernel';
 import type { NodeRequest } from '@systole/node';
 import { problemsAhead } from './standby-checks.ts';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
+import { isDeploy, planDeploy } from './deploys.ts';
 import { presentOf } from './present.ts';
 import { withoutNames } from './without-names.ts';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
@@ -35,9 +37,15 @@ export interface DraftPermissions {
   readonly refusal?: Refusal;
 }
 
-/** `requests` follow the change of the configuration, if there is one. */
+/** `requests` follow the change of the configuration, if there is one. `runId` identifies the procedure that a deploy begins. */
 type Planned =
-  | { readonly ok: true; readonly planned: DraftPlan; readonly plan: Plan; readonly requests: readonly NodeRequest[] }
+  | {
+      readonly ok: true;
+      readonly planned: DraftPlan;
+      readonly plan: Plan;
+      readonly runId: string;
+      readonly requests: readonly NodeRequest[];
+    }
   | Refusal;
 
 export class DraftActions {
@@ -106,7 +114,8 @@ export class DraftActions {
     if (change !== undefined) {
       const answer = await access.request({ type: 'change', change, user, command: historyText(plan.command) });
       if (!answer.ok) return answer;
-      done = madeAs((answer.value as { readonly text: string }).text);
+      const version = (answer.value as { readonly text: string }).text;
+      done = isDeploy(draft) ? { version, runId: planned.runId } : madeAs(version);
     }
     let last: Answer = { ok: true, value: done ?? { version: this.#version } };
     for (const request of planned.requests) {
@@ -158,20 +167,23 @@ export class DraftActions {
     const earlier = 'undo' in draft ? configurationToRestore({ node }, draft.undo) : undefined;
     if (earlier?.ok === false) return { ok: false, code: 'notFound', message: earlier.error };
     const report = await status.current();
-    const outcome = await answers.ask(
-      {
-        type: 'plan',
-        draft,
-        facts: quorumFacts(report),
-        status: { node: report.node, nodes: report.nodes, resources: report.resources },
-        asksAgents: may === 'configure',
-        ...(access.readsAll ? {} : { reader: access.caller }),
-        ...(earlier === undefined ? {} : { earlier: earlier.value }),
-      },
-      cib,
-      present,
-      'systole --dry-run …',
-    );
+    const runId = randomUUID();
+    const outcome = isDeploy(draft)
+      ? ok(await planDeploy(this.#backend, draft, access, runId))
+      : await answers.ask(
+          {
+            type: 'plan',
+            draft,
+            facts: quorumFacts(report),
+            status: { node: report.node, nodes: report.nodes, resources: report.resources },
+            asksAgents: may === 'configure',
+            ...(access.readsAll ? {} : { reader: access.caller }),
+            ...(earlier === undefined ? {} : { earlier: earlier.value }),
+          },
+          cib,
+          present,
+          'systole --dry-run …',
+        );
     if (!outcome.ok) return outcome;
     const planned = outcome.value;
     const needed = this.#accessNeeded(draft, planned.change);
@@ -184,7 +196,7 @@ export class DraftActions {
     const { change } = planned;
     const { steps } = planned.plan;
     const ahead =
-      change === undefined || why !== undefined || !access.readsAll
+      change === undefined || isDeploy(draft) || why !== undefined || !access.readsAll
         ? []
         : await problemsAhead(this.#backend, { change });
     const findings = [
@@ -211,7 +223,7 @@ export class DraftActions {
       'act' in draft
         ? requestsOf(draft, access.caller.user, report.resources)
         : planned.attributes.map((update) => ({ type: 'setAttributes', ...update }) as const);
-    return { ok: true, planned, plan, requests };
+    return { ok: true, planned, plan, runId, requests };
   }
 
   #accessNeeded(draft: Draft, change: DraftPlan['change']): AccessRequest | undefined {
@@ -250,6 +262,8 @@ function requestsOf(draft: Act, user: string, resources: readonly ResourceRow[])
   switch (draft.act) {
     case 'cleanUp':
       return cleanUpTargets(resources, draft).map((target) => ({ type: 'cleanUp', isWhole: false, ...target }));
+    case 'deploy':
+      return [];
     case 'testDevice':
       return [{ type: 'askDevice', device: draft.device, action: 'monitor', timeoutMs: deviceTimeoutMs }];
     case 'fence':

@@ -4,9 +4,11 @@
  */
 import type { ConsoleStatus, EventRow, StreamMessages } from '@systole/api';
 import type { Configuration } from '@systole/cib';
+import { defined } from '@systole/kernel';
 import { changedRows } from '@systole/status/changed-rows';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
+import { deployProgress } from './deploys.ts';
 import type { Send } from './event-stream.ts';
 
 /** Minimum interval between updates. */
@@ -141,5 +143,5 @@ export class StatusStream {
 /** The console's status always has lists of services and findings, even if they are empty. */
 function asConsoleStatus(access: CallerAccess): ConsoleStatus {
   const { services = [], troubles = [], incidents = [], ...status } = access.status();
-  return { ...status, services, troubles, incidents };
+  return { ...status, services, troubles, incidents, ...defined({ deploy: deployProgress(status.procedure) }) };
 }
