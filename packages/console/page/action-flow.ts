@@ -43,7 +43,7 @@ export type Stage =
 
 export interface Outcome {
   readonly tookMs: number;
-  /** Errors that were not present before the action. */
+  /** Errors that were not present before the action, and a rolling restart that has paused. */
   readonly errors: readonly StatusFinding[];
   /** The response of a fence device that was tested. */
   readonly answer?: string;
@@ -111,6 +111,7 @@ export class ActionFlow {
       (present) =>
         (present.transition.state === 'idle' || present.transition.isOnlyRecovering === true) &&
         isAtLeast(present, done.version) &&
+        !present.troubles.some(({ code }) => code === 'roll.running') &&
         this.#isFenced(present, before),
     );
     const known = new Set(before?.troubles.map(({ text }) => text));
@@ -123,7 +124,9 @@ export class ActionFlow {
       plan,
       outcome: {
         tookMs: now() - startedAt,
-        errors: after.troubles.filter(({ level, text }) => level === 'error' && !known.has(text)),
+        errors: after.troubles.filter(
+          ({ level, code, text }) => (level === 'error' || code === 'roll.paused') && !known.has(text),
+        ),
         ...(done.reason === undefined ? {} : { answer: done.reason }),
         ...(keptReason === undefined || plan.isTemporary !== true ? {} : { keptReason }),
         ...(back === undefined ? {} : { undo: back }),
@@ -219,8 +222,11 @@ export type StepProgress = 'pending' | 'running' | 'done' | 'failed';
 export function progressOf(step: PlanStep, { resources, transition }: ConsoleStatus): StepProgress {
   const { resource, from, to } = step;
   const rows = resources.filter(({ rsc }) => baseName(rsc) === resource);
-  if (transition.running?.some((action) => baseName(action.resource ?? '') === resource) === true) return 'running';
-  if (rows.some(({ role }) => role.endsWith('ing'))) return 'running';
+  // The instances of a clone restart one at a time, each in its own step.
+  const isOwn = (node: string | undefined): boolean => from === undefined || from !== to || node === from;
+  if (transition.running?.some((action) => baseName(action.resource ?? '') === resource && isOwn(action.node)) === true)
+    return 'running';
+  if (rows.some(({ role, nodes }) => role.endsWith('ing') && isOwn(nodes[0]))) return 'running';
   // A restart cannot be recognized by its final state, so it counts as done only with the whole action.
   if (resource === undefined || from === to) return 'pending';
   const isThere = to === undefined || nodesOf(rows, resource).includes(to);

@@ -83,6 +83,19 @@ test.for([
   expect(fixture.flow.stage).toMatchObject({ at: 'deployed', progress: result ?? { hasEnded: false } });
 });
 
+test('a rolling restart is not over while the cluster is idle between two instances, and reports a pause', async () => {
+  const draft = { lines: ['resource restart shop'] };
+  const fixture = new Fixture({ label: 'Restart shop', draft }, plan({ isTemporary: true }), { version: '0.42.0' });
+  await fixture.reaches('preview');
+  const applied = fixture.flow.apply();
+  await fixture.reaches('working');
+  fixture.update({ cibVersion: '0.42.5', troubles: [finding('roll.running', 'note', 'in progress')] });
+  await fixture.reaches('working');
+  fixture.update({ troubles: [finding('roll.paused', 'warning', 'paused')] });
+  await applied;
+  expect(fixture.flow.stage).toMatchObject({ outcome: { errors: [{ code: 'roll.paused' }] } });
+});
+
 test('a move reports that the cluster has kept its location constraint', async () => {
   const back = { lines: ['resource move backup n1'] };
   const fixture = new Fixture(
