@@ -13,7 +13,7 @@ import { address, notHere, openCluster } from './cluster.ts';
 const server = `const release = require('fs').readFileSync('/run/release', 'utf8').trim();
 if (release === 'bad') throw new Error('cannot load the release');
 console.log('serving release', release);
-require('http').createServer((request, response) => response.end(release)).listen(8080);`;
+require('http').createServer((request, response) => response.end(release)).listen(8080, release === 'local' ? '127.0.0.1' : '0.0.0.0');`;
 
 const nodes = ['n1', 'n2', 'n3'];
 
@@ -34,9 +34,13 @@ describe('the page of a service', skipIf(tooSlow, notHere, needs('chromium', 'op
       await lab.client.run('curl', '-sS', `http://${host}:8080/`);
     const releases = (): Promise<readonly string[]> => Promise.all([1, 2, 3].map((one) => served(`10.77.0.${one}`)));
 
-    await install('one');
     const options = ['--ip', address, '--check', 'http://127.0.0.1:8080/', '--stateless'];
-    await lab.systole('n1', 'service', 'add', 'shop', '--command', `${process.execPath} /run/shop.cjs`, ...options);
+    const add = () =>
+      lab.trySystole('n1', ['service', 'add', 'shop', '--command', `${process.execPath} /run/shop.cjs`, ...options]);
+    await install('local');
+    expect(await add()).toMatchObject({ code: 1, stderr: expect.stringContaining('shop was not added') });
+    await install('one');
+    expect(await add()).toMatchObject({ code: 0 });
     const holder = await cluster.runsOn('shop-ip');
     const target = holder === 'n2' ? 'n3' : 'n2';
 
@@ -80,6 +84,7 @@ describe('the page of a service', skipIf(tooSlow, notHere, needs('chromium', 'op
     await user.close();
     await user.press('Show logs');
     await user.sees('serving release three');
+    // Neither the rollback, nor the restart, nor a deploy was an outage.
     const [uptime] = JSON.parse(await lab.systole('n1', 'availability', 'shop', '--json')) as [Availability];
     expect(uptime.outages).toEqual([]);
   }, 600_000);

@@ -216,7 +216,7 @@ const nodesOf = (rows: readonly ResourceRow[], resource: string | undefined): re
 const isOnSource = ({ resource, from }: PlanStep, rows: readonly ResourceRow[]): boolean =>
   from !== undefined && nodesOf(rows, resource).includes(from);
 
-export type StepProgress = 'pending' | 'running' | 'done' | 'failed';
+export type StepProgress = 'pending' | 'running' | 'done' | 'failed' | 'skipped';
 
 /** Derives the progress of a step from the status. */
 export function progressOf(step: PlanStep, { resources, transition }: ConsoleStatus): StepProgress {

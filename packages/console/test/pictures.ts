@@ -12,7 +12,7 @@ const screenshots = [
     name: 'overview',
     path: '/',
     isBroken: false,
-    options: { viewport: { width: 1280, height: 700 } },
+    options: { viewport: { width: 1280, height: 680 } },
     text: 'start of nfs',
   },
   { name: 'phone', path: '/', isBroken: true, options: { deviceScaleFactor: 1.5 }, text: 'Full output' },

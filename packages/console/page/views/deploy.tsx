@@ -69,6 +69,6 @@ function progressOf(
   isOnly: boolean,
 ): StepProgress {
   if (isOnly ? restarted.length > 0 : restarted.includes(from)) return 'done';
-  if (!isOnly && current !== from) return 'pending';
+  if (!isOnly && current !== from) return failure === undefined ? 'pending' : 'skipped';
   return failure === undefined ? 'running' : 'failed';
 }

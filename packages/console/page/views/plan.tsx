@@ -72,7 +72,7 @@ const Section = ({
   </section>
 );
 
-const progressTones = { pending: 'neutral', running: 'busy', done: 'ok', failed: 'error' } as const;
+const progressTones = { pending: 'neutral', running: 'busy', done: 'ok', failed: 'error', skipped: 'neutral' } as const;
 
 /** With `progressOf`, shows the progress of each step; without it, the expected downtime and the reasons. */
 export const Steps = ({
