@@ -11,6 +11,7 @@ import type {
   HistoryTopic,
   GatheredPart,
   RemoteReach,
+  ServiceReloadRequest,
   ServiceSurvey,
   ServiceSurveyRequest,
   TakeoverAct,
@@ -19,7 +20,6 @@ import type {
 import { eventFilter } from '@systole/diagnostics/history/topics';
 import { defined, type Instant } from '@systole/kernel';
 import { type ClusterNode, partCharactersMax, type ClusterQuery } from '@systole/node';
-import type { ServiceReloader } from '../readiness/service-reloader.ts';
 import { runFile } from '../runtime/run-file.ts';
 import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
@@ -59,7 +59,7 @@ interface CollectorParts {
   readonly takeover: Takeover;
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
   readonly surveyor: { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
-  readonly reloader: Pick<ServiceReloader, 'reply'>;
+  readonly reloader: { readonly reply: (request: ServiceReloadRequest) => Promise<GatheredPart['reload']> };
   readonly tasks: Pick<TaskRunner, 'query'>;
   readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;
   readonly probeRemote: (wanted: Extract<ClusterQuery, { what: 'remote' }>) => Promise<RemoteReach>;
