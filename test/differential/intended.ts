@@ -101,6 +101,9 @@ const others: Readonly<Record<string, Test>> = {
   'More resources are stateless': hasNewStateless,
   'Operations record that a resource is stateless': ({ aspect, details }) =>
     aspect === 'inputs' && details.every((line) => line.endsWith('meta.stateless=true')),
+  'Operations record the revision of a hot standby': ({ aspect, details }) =>
+    aspect === 'inputs' && details.every((line) => /meta\.(?:stateless=true$|standby_revision=)/u.test(line)),
+  'A hot standby rolls': (one) => one.after.constraints.rolls.size > 0 && !loses(one),
   'A colocation does not replace a promotion score': ({ before }) => promotesWithoutScore(before),
   'A primary is not displaced by a stopped service': ({ before, after }) =>
     after.clusterState.primitives.some(

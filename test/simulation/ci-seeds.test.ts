@@ -55,6 +55,7 @@ describe('the CI seeds', () => {
     'health-checks',
     'hot-standby',
     'deploys',
+    'rolls',
     'watchdog-faults',
   ]);
   test.for(variations.filter(({ flag }) => !apart.has(flag)))('draw --$flag', ({ limit }) => {

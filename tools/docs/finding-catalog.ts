@@ -117,6 +117,9 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.unmanaged': 'A resource is unmanaged.',
   'resource.crashLoop': 'A resource keeps failing soon after it starts.',
   'resource.unpromoted': 'A promotable clone has no promoted instance.',
+  'roll.paused': 'A change of a hot standby is waiting for quorum, or for a second healthy instance.',
+  'roll.running': 'A hot standby is being restarted or changed, one node at a time.',
+  'roll.stalled': 'A change of a hot standby has failed on one node, so the other nodes keep the old definition.',
   'run.full': "The file system for a node's runtime files, usually `/run`, is full.",
   'settings.differ':
     'A cluster-wide setting is not the same on all nodes, usually after a configuration file was edited.',

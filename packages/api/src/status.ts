@@ -99,6 +99,10 @@ export interface StatusReport {
    * there are none.
    */
   readonly outdatedCopies?: readonly OutdatedCopies[];
+  /** The clones that restart one node at a time. Absent if there are none, and until all members are upgraded. */
+  readonly hotStandbys?: readonly string[];
+  /** Those among them that have outdated instances. Absent if there are none. */
+  readonly rollingRestarts?: readonly RollingRestart[];
   /** The disruptive procedure that has the cluster-wide turn, such as the removal of a node. */
   readonly procedure?: Procedure;
   /** Why configuration changes cannot be committed at the moment. Absent if they can. */
@@ -171,6 +175,20 @@ export interface OutdatedCopies {
   readonly resource: string;
   readonly current: readonly string[];
   readonly constraint: string;
+}
+
+/** A change or a restart that the cluster applies to a hot standby, one node at a time. */
+export interface RollingRestart {
+  readonly resource: string;
+  /** With `noQuorum` and `lastInstance`, it continues by itself when the missing nodes return. */
+  readonly state: 'running' | 'stalled' | 'noQuorum' | 'lastInstance';
+  /** It comes from `resource restart`, and not from a changed definition. */
+  readonly isRequested: boolean;
+  /** The nodes that have the change, including those where it has failed. */
+  readonly updated: readonly string[];
+  /** The nodes that do not have it yet, in the order of their turns. */
+  readonly outdated: readonly string[];
+  readonly failed: readonly string[];
 }
 
 export interface AlertFailureRow {

@@ -37,6 +37,7 @@ import {
   reportsDirectors,
   reportsOutages,
   runsHealthChecks,
+  rollsStandbys,
   runsTasks,
   sendsFailureOutput,
   sendsResultView,
@@ -343,6 +344,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get runsTasks(): boolean {
     return this.#agreement.commonFeatureSet >= runsTasks;
+  }
+
+  get rollsStandbys(): boolean {
+    return this.#agreement.commonFeatureSet >= rollsStandbys;
   }
 
   get reportsDirectors(): boolean {

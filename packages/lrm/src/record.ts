@@ -21,6 +21,8 @@ import {
   operationDigest,
   reloadName,
   repeatedFailureName,
+  standbyRevisionMeta,
+  standbyRevisionName,
   startCallsName,
   statelessName,
   stopTimeoutName,
@@ -207,6 +209,7 @@ function ofStart({ request, startCalls }: Run): Pick<OperationRecord, 'other'> {
     [startCallsName]: startCalls,
     [machineName]: isRemoteAgent(request.agent) ? metaOf(request, 'container') : undefined,
     [statelessName]: metaOf(request, statelessName),
+    [standbyRevisionName]: metaOf(request, standbyRevisionMeta),
   });
   return Object.keys(other).length === 0 ? {} : { other };
 }

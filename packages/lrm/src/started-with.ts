@@ -17,7 +17,8 @@
  * instance was successfully started under the same name, it is stopped before a new start. Fence devices have no
  * process, and are exempt.
  */
-import { type AgentResult, byCodeUnit, type Epoch, epoch, type Instant, later } from '@systole/kernel';
+import { standbyRevisionMeta } from '@systole/cib';
+import { type AgentResult, byCodeUnit, defined, type Epoch, epoch, type Instant, later } from '@systole/kernel';
 import { executionStatus, exitCode, isSameAgent } from '@systole/ra';
 import type { Execute, SavedResource, StartedWith } from './contract.ts';
 import { isProbe, metaOf, secretsIn, withoutDelay } from './request.ts';
@@ -122,9 +123,16 @@ function withOrigin(request: Execute, origin: Execute): Execute {
     agent: origin.agent,
     parameters: { ...parameters, ...own },
     ...(Object.keys(own).length === 0 ? {} : { resourceParameters: parameters }),
-    meta: metaAsStarted(request, origin),
+    meta: withRevisionOf(origin, metaAsStarted(request, origin)),
     ...(origin.stopTimeoutMs === undefined ? {} : { stopTimeoutMs: origin.stopTimeoutMs }),
   };
+}
+
+/** A probe must not make a hot standby instance look as if it had been started with the current definition. */
+function withRevisionOf(origin: Execute, meta: Execute['meta']): Execute['meta'] {
+  const { [standbyRevisionMeta]: requested, ...others } = meta;
+  if (requested === undefined) return meta;
+  return { ...others, ...defined({ [standbyRevisionMeta]: origin.meta[standbyRevisionMeta] }) };
 }
 
 /**

@@ -4,13 +4,14 @@ import { defined } from '@systole/kernel';
 import type { Options } from './configuration/options.ts';
 import { readConstraints } from './constraints/read-constraints.ts';
 import type { Constraints } from './constraints/relations.ts';
-import type { Transition, TransitionSettings } from './graph/transition.ts';
+import type { Transition, TransitionSettings, Watch } from './graph/transition.ts';
 import { planWithHealing } from './healing/heal.ts';
 import { cloneOf, type ClusterState, type Instance, type Message, type Recheck } from './observe/cluster-state.ts';
 import { readClusterState, type ReadOptions } from './observe/read-cluster-state.ts';
 import { changesMachine } from './observe/links.ts';
 import type { Placement } from './placement/placement.ts';
 import type { Plan } from './plan/plan.ts';
+import type { Roll } from './rolling/rolls.ts';
 
 export interface ScheduleOptions extends ReadOptions {
   /** For predictions, which must not count on a node where a self-healing resource has recently failed. */
@@ -33,23 +34,28 @@ export interface Decision {
 
 export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
   const state = readClusterState(cib, options);
-  const constraints = readConstraints(state);
   const mayBeMasked = options.mayBeMasked === true;
+  const constraints = readConstraints(state, mayBeMasked);
+  const rolls = [...new Set(constraints.rolls.values())];
   const {
     plan,
     unfinished,
     recheck: retry,
   } = planWithHealing({ state, constraints, mayBeMasked }, options.omitsRetries !== true);
   const other = earliestRecheck(state, constraints);
-  const recheck = (retry?.at ?? Infinity) < (other?.at ?? Infinity) ? retry : other;
+  const recheck = [retry, ...rolls.map(resumptionOf)].reduce(earlier, other);
+  const watches = rolls.flatMap(watchesOf);
   const isProvisional = state.primitives.some(changesMachine);
-  const needsFollowUp = plan.steps.some(({ instance }) => instance && cloneOf(instance)?.isHotStandby);
+  const needsFollowUp = plan.steps.some(
+    ({ instance }) => rolls.length > 0 || (instance && cloneOf(instance)?.isHotStandby),
+  );
   return {
     transition: {
       settings: settingsOf(state.options, recheck),
       ...plan.graph,
       ...(isProvisional && { isProvisional }),
       ...(needsFollowUp && { needsFollowUp }),
+      ...(watches.length > 0 && { watches }),
       ...(unfinished.length > 0 && { unfinished: unfinished.map(({ id }) => id) }),
     },
     clusterState: state,
@@ -61,6 +67,17 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
     recheck,
   };
 }
+
+const earlier = (one: Recheck | undefined, other: Recheck | undefined): Recheck | undefined =>
+  (other?.at ?? Infinity) < (one?.at ?? Infinity) ? other : one;
+
+const resumptionOf = ({ state }: Roll): Recheck | undefined =>
+  'until' in state ? { at: state.until, reason: 'a rolling restart continues' } : undefined;
+
+const watchesOf = ({ state, standbys, outdated: [next] }: Roll): readonly Watch[] =>
+  state.type === 'watching'
+    ? standbys.map(({ id }) => ({ resource: id, node: state.node.name, next: next.node.name }))
+    : [];
 
 const namesMax = 5;
 

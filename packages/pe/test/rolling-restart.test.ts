@@ -1,25 +1,266 @@
-import { withProcedure } from '@systole/cib';
-import { expect, test } from 'vitest';
+import { healthName, pendingOperations, withProcedure } from '@systole/cib';
+import { Draft } from '@systole/language/draft/draft';
+import { beyondOperating } from '@systole/language/edits/operating';
+import { restartResources } from '@systole/language/edits/restart';
+import { hotStandbysIn, laterChanges, reportRolls, resourceRows } from '@systole/pe';
+import { describe, expect, test } from 'vitest';
 import { schedule } from './support/checked.ts';
-import { running } from './support/running.ts';
+import { basics, running } from './support/running.ts';
+import type { Scenario } from './support/scenario.ts';
 
-const app = (settings: string): string => `primitive app ocf:heartbeat:Dummy ${settings} op monitor interval=2s`;
+const server = (id: string): string => `primitive ${id} ocf:heartbeat:Dummy params v=1 id=${id} op monitor interval=2s`;
+const around = (member: string): string => `
+clone web ${member} meta hot-standby=true allow-duplicates=true interleave=true
+primitive ip ocf:systole:vip params ip=10.0.0.100 meta allow-duplicates=true op monitor interval=10s
+colocation ip-with-web 1000: ip web
+location home ip 50: n1`;
+const service = `${server('app')} meta health-check=http://localhost/${around('app')}`;
+const group = (...ids: readonly string[]): string =>
+  `${ids.map(server).join('\n')}\ngroup servers ${ids.join(' ')}${around('servers')}`;
 
-test('a procedure that rolls a clone keeps its instances and their monitors as they are', () => {
-  const cluster = running(`${app('params v=1')}\nclone web app meta hot-standby=true`).configure('set app.v 2');
-  const procedure = {
-    runId: 'r',
-    kind: 'deploy',
-    node: 'n1',
-    holder: 'n1',
-    user: '',
-    command: '',
-    startedAt: 0,
-    step: '',
-  };
-  const actionsWith = (rolls: string): number =>
-    schedule(withProcedure(cluster.cib, { ...procedure, data: { rolls } }), { now: cluster.now }).transition.actions
-      .length;
-  expect(actionsWith('web')).toBe(0);
-  expect(actionsWith('other')).toBeGreaterThan(0);
+const later = (cluster: Scenario, seconds: number): Scenario =>
+  Object.assign(cluster, { now: cluster.now + seconds * 1000 });
+const established = (script = service): Scenario => later(running(script), 600);
+const rollOf = (cluster: Scenario) => reportRolls(cluster.decide().clusterState)[0];
+
+/** Executes plans, and waits out each minimum uptime. Returns the stops, starts and moves, with `|` for each wait. */
+function run(cluster: Scenario, failures: Readonly<Record<string, number>> = {}): string {
+  const done: string[] = [];
+  for (let round = 0; round < 30; round += 1) {
+    const actions = cluster.nextActions();
+    const { transition, recheck } = cluster.decide();
+    if (actions.length === 0 && transition.watches === undefined) return done.join(', ');
+    if (actions.length === 0) {
+      done.push('|');
+      cluster.now = (recheck?.at ?? expect.unreachable()) * 1000;
+    }
+    for (const action of actions) {
+      const { operation, resource, node, intervalMs } = action;
+      const name = `${operation === 'migrate_from' ? 'move' : operation} ${resource} ${node}`;
+      if (resource === 'ip' ? operation === 'migrate_from' : ['start', 'stop'].includes(operation)) done.push(name);
+      const exitCode = failures[intervalMs === undefined ? name : ''];
+      cluster.complete(action, exitCode);
+      if (exitCode !== undefined) break;
+    }
+  }
+  return expect.unreachable(`no end: ${done.join(', ')}`);
+}
+
+const restart = (node: string, id = 'app'): string => `stop ${id} ${node}, start ${id} ${node}`;
+const wholeRoll = `${restart('n2')}, |, ${restart('n3')}, |, move ip n2, ${restart('n1')}`;
+const badStart = { 'start app n2': 1 };
+
+function stalled(): Scenario {
+  const cluster = established().configure('set app.v typo');
+  run(cluster, badStart);
+  return cluster;
+}
+
+describe('a changed definition', () => {
+  test('reaches the standbys one by one, and the holder after its address has left', () => {
+    const cluster = established().configure('set app.v 2');
+    expect(rollOf(cluster)).toMatchObject({ state: 'running', outdated: ['n2', 'n3', 'n1'], updated: [] });
+    expect(laterChanges(cluster.decide()).map(({ change, from }) => `${change} ${from}`)).toEqual([
+      'restart n3',
+      'restart n1',
+    ]);
+    expect(run(cluster)).toBe(wholeRoll);
+    expect(rollOf(cluster)).toBeUndefined();
+  });
+
+  test('rolls when the agent changes', () => {
+    const cluster = established().replace(basics + service.replace('Dummy', 'Delay'));
+    expect(run(cluster)).toBe(wholeRoll);
+  });
+
+  test.for([1, 6])('stops at a start that fails with exit code %i, also after a long time', (exitCode) => {
+    const cluster = established().configure('set app.v typo');
+    expect(run(cluster, { 'start app n2': exitCode })).toBe(`${restart('n2')}, stop app n2`);
+    expect(run(later(cluster, 3600))).toBe('');
+    expect(rollOf(cluster)).toMatchObject({
+      state: 'stalled',
+      failed: ['n2'],
+      updated: ['n2'],
+      outdated: ['n3', 'n1'],
+    });
+    expect(laterChanges(cluster.decide()).map(({ blocked }) => blocked)).toEqual([true, true]);
+  });
+
+  test('stops if the first instance crashes, until it has been stable', () => {
+    const cluster = established().configure('set app.v 2').settle();
+    expect(run(cluster.inject({ results: ['app_monitor_2000@n2=7'] }))).toBe(restart('n2'));
+    expect(run(later(cluster, 60))).toBe('');
+    expect(run(later(cluster, 300))).toContain(restart('n1'));
+  });
+
+  test('is undone on the failed instance first, and then on the others that have it', () => {
+    const cluster = established().configure('set app.v 2');
+    run(cluster, { 'start app n3': 1 });
+    expect(run(cluster.configure('set app.v 1'))).toBe(`start app n3, |, ${restart('n2')}`);
+  });
+
+  test('is replaced by a second edit', () => {
+    expect(run(stalled().configure('set app.v 3'))).toBe(wholeRoll.replace('stop app n2, ', ''));
+  });
+
+  test('leaves the monitors of the old instances alone', () => {
+    const cluster = established().configure('set app.v 2\nset app.health-check http://typo/');
+    expect(new Set(cluster.nextActions().map(({ node }) => node))).toEqual(new Set(['n2']));
+  });
+
+  test('begins with an instance whose check is failing', () => {
+    const cluster = established().editRecords('n3', 'app', ({ intervalMs }) =>
+      intervalMs === 0 ? {} : { exitCode: 190, other: { [healthName]: 'failing' } },
+    );
+    expect(run(cluster.configure('set app.v 2'))).toMatch(/^stop app n3, start app n3, \|, stop app n2/);
+  });
+
+  test('does not hold back the recovery of an old instance, or the failover to one', () => {
+    const cluster = stalled().inject({ results: ['app_monitor_2000@n1=7'] });
+    expect(run(cluster).split(', ')).toEqual(expect.arrayContaining(['move ip n3', 'start app n1']));
+  });
+
+  test('waits for an instance that is about to start', () => {
+    const cluster = established().configure('node n3 attributes standby=on').settle();
+    cluster.configure('set app.v 2\nset n3.standby off');
+    expect(run(cluster)).toMatch(/^start app n3, \|, stop app n2/);
+  });
+
+  test('spares the last instance while another may return', () => {
+    const cluster = established().configure('node n2 attributes standby=on\nnode n3 attributes standby=on').settle();
+    expect(run(cluster.configure('set app.v 2'))).toBe('');
+    expect(rollOf(cluster)?.state).toBe('lastInstance');
+    expect(run(cluster.configure('set n2.standby off'))).toBe(`start app n2, |, move ip n2, ${restart('n1')}`);
+  });
+
+  test('restarts the only instance that there can be', () => {
+    const cluster = established(`${service}\nlocation a web -inf: n2\nlocation b web -inf: n3`);
+    expect(run(cluster.configure('set app.v 2'))).toBe(restart('n1'));
+  });
+
+  test('skips a node in maintenance', () => {
+    const cluster = established().configure('node n2 attributes maintenance=on').settle();
+    expect(run(cluster.configure('set app.v 2'))).toBe(`${restart('n3')}, |, move ip n3, ${restart('n1')}`);
+  });
+
+  test('pauses without quorum', () => {
+    const cluster = established().configure('set app.v 2').inject({ hasQuorum: false });
+    expect(run(cluster)).toBe('');
+    expect(rollOf(cluster)?.state).toBe('noQuorum');
+  });
+
+  test('is left to a procedure that rolls the clone', () => {
+    const cluster = established().configure('set app.v 2');
+    const claim = {
+      runId: 'r',
+      kind: 'deploy',
+      node: 'n1',
+      holder: 'n1',
+      user: '',
+      command: '',
+      startedAt: 0,
+      step: '',
+    };
+    const decide = (rolls: string) =>
+      schedule(withProcedure(cluster.cib, { ...claim, data: { rolls } }), { now: cluster.now });
+    expect(decide('web').transition.actions).toEqual([]);
+    expect(reportRolls(decide('web').clusterState)).toEqual([]);
+    expect(decide('other').transition.actions).not.toEqual([]);
+  });
+
+  test('of an interleaved prerequisite rolls both clones', () => {
+    const cluster = established(
+      `${service}\n${server('php')}\nclone backend php meta allow-duplicates=true\norder o Mandatory: backend web`,
+    );
+    const both = (node: string): string => `stop app ${node}, ${restart(node, 'php')}, start app ${node}`;
+    expect(run(cluster.configure('set php.v 2'))).toBe(`${both('n2')}, |, ${both('n3')}, |, move ip n2, ${both('n1')}`);
+  });
+});
+
+describe('a changed check', () => {
+  const monitored = (cluster: Scenario): readonly (string | undefined)[] =>
+    cluster.nextActions().map(({ node }) => node);
+
+  test('is tried on one node, and stays there if it does not pass', () => {
+    const cluster = established().configure('set app.health-check http://typo/');
+    expect(monitored(cluster)).toEqual(['n2']);
+    for (const action of cluster.nextActions()) cluster.complete(action);
+    cluster.editRecords('n2', 'app', ({ intervalMs }) => (intervalMs === 0 ? {} : { exitCode: 190 }));
+    expect(monitored(later(cluster, 600))).toEqual([]);
+    expect(rollOf(cluster)).toMatchObject({ state: 'stalled', failed: ['n2'] });
+    expect(monitored(cluster.configure('set app.health-check http://localhost/'))).toEqual(['n2']);
+  });
+
+  test('gives a start that failed with the previous one another chance', () => {
+    expect(run(stalled().configure('set app.health-check http://other/'))).toContain(restart('n1'));
+  });
+});
+
+describe('a group', () => {
+  const changed = (before: readonly string[], after: readonly string[]): Scenario =>
+    established(group(...before)).replace(basics + group(...after));
+  const turn = (node: string, steps: string): string => steps.replaceAll(/,|$/g, ` ${node}$&`);
+
+  test.for([
+    ['a', 'a b', 'stop a, start a, start b'],
+    ['a', 'b a', 'stop a, start b, start a'],
+    ['a b', 'a', 'stop a, stop b, start a'],
+    ['a', 'b', 'stop a, start b'],
+  ] as const)('rolls from [%s] to [%s]', ([before, after, steps]) => {
+    const done = run(changed(before.split(' '), after.split(' '))).split(', ');
+    const expected = ['n2', 'n3', 'n1'].map((node) => turn(node, steps).split(', ').toSorted());
+    const turns = done
+      .filter((step) => !step.startsWith('move'))
+      .join(', ')
+      .split(', |, ');
+    expect(turns.map((one) => one.split(', ').toSorted())).toEqual(expected);
+    expect(done.indexOf('move ip n2')).toBeLessThan(done.findIndex((step) => step.endsWith('n1')));
+  });
+
+  test('stops a removed member before the others start again', () => {
+    expect(run(changed(['a', 'b'], ['a']))).toMatch(/^stop . n2, stop . n2, start a n2/);
+  });
+
+  test('keeps serving if an added member is not installed', () => {
+    const cluster = changed(['a'], ['b', 'a']);
+    const absent = { 'monitor b n1': 5, 'monitor b n2': 5, 'monitor b n3': 5, 'start b n2': 5 };
+    expect(run(cluster, absent)).toBe(`stop a n2, start b n2, stop b n2`);
+    expect(rollOf(cluster)).toMatchObject({ state: 'stalled', failed: ['n2'] });
+    expect(run(cluster.inject({ results: ['a_monitor_2000@n1=7'] }))).toContain('move ip n3');
+  });
+});
+
+describe('a requested restart', () => {
+  function request(cluster: Scenario): Scenario {
+    const { cib, now } = cluster;
+    const state = cluster.decide().clusterState;
+    const draft = new Draft(cib.configuration);
+    const resources = resourceRows(state, { isComplete: true });
+    restartResources(draft, ['web'], { now, resources, hotStandbys: hotStandbysIn(state), status: cib.status });
+    expect(beyondOperating(cib.configuration, draft.finish())).toBeUndefined();
+    expect(pendingOperations(draft.finish())).toHaveLength(1);
+    return cluster.load(draft.finish());
+  }
+
+  test('restarts each instance once', () => {
+    expect(run(request(established()))).toBe(wholeRoll);
+  });
+
+  test('stops at the first failure, and a second one begins with that instance', () => {
+    const cluster = request(established());
+    expect(run(cluster, badStart)).toBe(`${restart('n2')}, stop app n2`);
+    expect(rollOf(cluster)).toMatchObject({ state: 'stalled', isRequested: true });
+    expect(run(request(cluster))).toBe(wholeRoll.replace('stop app n2, ', ''));
+  });
+
+  test('spares the only instance that a stalled change has left', () => {
+    const cluster = established().configure('node n3 attributes standby=on').settle().configure('set app.v typo');
+    run(cluster, badStart);
+    expect(run(request(cluster), badStart)).toBe('start app n2, stop app n2');
+  });
+
+  test('does not wait for a second instance', () => {
+    const cluster = established().configure('node n2 attributes standby=on\nnode n3 attributes standby=on').settle();
+    expect(run(request(cluster))).toBe('stop app n1');
+  });
 });

@@ -16,6 +16,7 @@ export { quorumChangePlan } from './plan/quorum-changes.ts';
 export { databaseSetupPlan } from './plan/database-setups.ts';
 export { serviceChangePlan } from './plan/service-changes.ts';
 export { deployPlan } from './plan/deploys.ts';
+export { rollingRestartPlan } from './plan/rolling-restarts.ts';
 export { hotStandbyPlan, hotStandbyResources, sicknesses } from './plan/hot-standby.ts';
 export { failingApplicationsPlan, failingChecksPlan } from './plan/failing-applications.ts';
 export { rebootPlan } from './plan/reboots.ts';

@@ -20,7 +20,7 @@ import {
 } from '@systole/cib';
 import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
 import { degradedResources, movingResources, notedCopies, lastSuperseded } from '@systole/crm';
-import { type ClusterState, readClusterState } from '@systole/pe';
+import { type ClusterState, hotStandbysIn, readClusterState, reportRolls } from '@systole/pe';
 import { defined, printable, sh } from '@systole/kernel';
 import { configuredChecks } from '@systole/diagnostics/lint/health-checks';
 import { alertFailures } from './alert-failures.ts';
@@ -54,6 +54,8 @@ export interface CibReading extends Pick<
   | 'ranTwice'
   | 'degraded'
   | 'moving'
+  | 'hotStandbys'
+  | 'rollingRestarts'
   | 'modes'
   | 'cibVersion'
   | 'withheldFencing'
@@ -69,6 +71,7 @@ export function readCib(
   const cib = withQuorum(given, isQuorate);
   const clusterState = readClusterState(policyInput(cib, isQuorate), { now: at, timeZone });
   const moving = movingResources(cib);
+  const [hotStandbys, rollingRestarts] = [hotStandbysIn(clusterState), reportRolls(clusterState)];
   const { isMaintenance, stopsAll } = clusterState.options;
   const readiness = readinessIn(cib);
   const rows = asObserved(
@@ -97,6 +100,8 @@ export function readCib(
     ...(degraded.length === 0 ? {} : { degraded }),
     ranTwice: splitBrains(cib, at).filter(({ resource }) => isConfigured(clusterState, resource)),
     ...(moving.length === 0 ? {} : { moving }),
+    ...(hotStandbys.length === 0 ? {} : { hotStandbys }),
+    ...(rollingRestarts.length === 0 ? {} : { rollingRestarts }),
     modes: [...(isMaintenance ? ['maintenance' as const] : []), ...(stopsAll ? ['stop-all' as const] : [])],
     failures: failureRows(clusterState, cib),
     messages: [
@@ -183,6 +188,8 @@ export function statusReport(
     ranTwice,
     degraded,
     moving,
+    hotStandbys,
+    rollingRestarts,
     modes,
     failures,
     messages,
@@ -233,6 +240,7 @@ export function statusReport(
       procedure: cib.status.procedure && withoutInput(cib.status.procedure),
       moving,
     }),
+    ...(node.controller.rollsStandbys && defined({ hotStandbys, rollingRestarts })),
     ...(alerts.length === 0 ? {} : { alertFailures: alerts }),
     ...(outdated.length === 0 ? {} : { outdatedCopies: outdated }),
     ...(lockspaces.length === 0 ? {} : { lockspaces }),

@@ -34,7 +34,7 @@ export const cloneMeta = {
   'hot-standby': {
     type: boolean,
     default: 'false',
-    help: 'Resources that are colocated with the clone follow an instance whose health check passes, and stay where they are if there is none',
+    help: 'Resources that are colocated with the clone follow an instance whose health check passes, and stay where they are if there is none. Changes and restarts go one instance at a time',
   },
   notify: {
     type: boolean,

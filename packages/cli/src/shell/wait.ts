@@ -23,8 +23,22 @@ export async function waitIfAsked(context: Context, wanted?: WantedState, before
   const { waitMs } = context.options;
   if (waitMs !== undefined) {
     await waitForResult(context, waitMs, { wanted, before });
+    if (before !== undefined) await requireFinishedRolls(context, before);
     await printErrors(context, wanted);
   } else if (wanted !== undefined) await printObstacles(context, wanted);
+}
+
+/** @throws SystoleError `failed` if the change has not reached all instances of a hot standby. */
+async function requireFinishedRolls(context: Context, before: Cib): Promise<void> {
+  const report = await statusNow(context);
+  if (report?.rollingRestarts?.[0] === undefined) return;
+  const { unfinishedRolls } = await import('./unfinished-rolls.ts');
+  const unmet = unfinishedRolls(report, before, await context.client.cib()).map(
+    ({ resource, outdated, failed }) =>
+      `${resource} ${failed.length === 0 ? '' : `failed on ${failed.join(', ')}, and `}still has the old definition on ${outdated.join(', ')}`,
+  );
+  if (unmet.length > 0)
+    throw await failure(report, 'failed', 'the change was saved, but not applied everywhere', unmet);
 }
 
 /** Prints the cluster's errors after a wait. The change was applied, but it may have caused resources to fail. */
@@ -170,7 +184,7 @@ async function untilNothingAwaited(context: Context, timeoutMs: number, awaited:
       if (report === undefined) continue;
       const actions = await awaited(report);
       if (actions?.length === 0) return 'busy';
-      subject = describeActions(actions ?? report.transition.running ?? []) ?? subject;
+      subject = describeActions(actions ?? report.transition.running ?? report.transition.waiting ?? []) ?? subject;
       const text = `waiting for ${subject ?? 'the cluster'}`;
       if (isJson || text === shown || (!terminal.isTerminal && performance.now() - begin < QUIET_MS)) continue;
       if (terminal.isTerminal) terminal.progress(text);

@@ -1,4 +1,5 @@
 /** `crm_resource --wait` and `--restart`. */
+import { factsOf } from '@systole/language/edits/operation';
 import { notRestarted, restartInstance, restartResources } from '@systole/language/edits/restart';
 import { type ClusterState, primitivesOf, topOf } from '@systole/pe';
 import { changeDraft } from '../call/change.ts';
@@ -40,7 +41,7 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
   if (context.saveFile !== undefined) return needsCluster;
 
   const { status } = context.cib;
-  const facts = { now: context.wall, resources: context.status().resources, timeoutMs: given };
+  const facts = { ...factsOf(context.status(), context.wall), timeoutMs: given, status };
   const begun = await changeDraft(context, changeOptions(call, `restart ${id}${where}`), (draft) => {
     if (isOneInstance) restartInstance(draft, top.configId, node.name, placement.role ?? 'Started', facts);
     else restartResources(draft, [id], facts);

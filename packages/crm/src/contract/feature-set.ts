@@ -131,5 +131,8 @@ export const reloadsServices = 14;
 /** Members keep feeding their watchdogs without quorum while node checks run there (`dc/only-stateless.ts`). */
 export const knowsStatelessChecks = 14;
 
+/** The DC restarts the instances of a hot standby one at a time. */
+export const rollsStandbys = 14;
+
 /** The DC keeps other resources off a member that may run only stateless ones (`statelessOnlyAttribute`). */
 export const knowsStatelessOnly = 14;

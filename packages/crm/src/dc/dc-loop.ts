@@ -268,7 +268,7 @@ export class DcLoop {
     const until = this.#delay.delayOf(plan);
     this.#delayed = until === undefined ? undefined : { actions: plan.actions, until };
     const isExecuted = until === undefined && plan.actions.length > 0;
-    const next = isExecuted ? 'executing' : dc.pending.awaitsResults() || until !== undefined ? 'waiting' : 'idle';
+    const next = isExecuted ? 'executing' : dc.isWaiting || until !== undefined ? 'waiting' : 'idle';
     this.take({ type: 'scheduled', next });
     if (dc.needsFollowUp && this.state === 'dc.executing') this.take({ type: 'outdated' });
   }
@@ -288,8 +288,7 @@ export class DcLoop {
       this.take({ type: 'staleAccepted' });
       dc.abort(reason);
     } else {
-      if (volatile !== undefined && plan.actions.length === 0 && !dc.pending.awaitsResults())
-        this.#settle({ volatile });
+      if (volatile !== undefined && plan.actions.length === 0 && !dc.isWaiting) this.#settle({ volatile });
       this.take({ type: 'staleDiscarded' });
     }
   }
@@ -306,10 +305,10 @@ export class DcLoop {
       if (givenUp !== undefined && this.state === 'dc.waiting') {
         // A new plan would request both fencings again immediately, and fail in the same way.
         dc.pending.disregardFencing(givenUp);
-        this.take({ type: 'transitionEnded', isDone: true, isWaiting: dc.pending.awaitsResults() });
+        this.take({ type: 'transitionEnded', isDone: true, isWaiting: dc.isWaiting });
       } else if (failure !== undefined) this.#replan(failure);
       for (let end = dc.takeEnd(); end !== undefined; end = dc.takeEnd()) {
-        this.take({ type: 'transitionEnded', isDone: end.isDone, isWaiting: end.isDone && dc.pending.awaitsResults() });
+        this.take({ type: 'transitionEnded', isDone: end.isDone, isWaiting: end.isDone && dc.isWaiting });
         if (this.state === 'dc.integrating') this.checkReadiness();
       }
     } while (this.#followResults());
@@ -367,6 +366,7 @@ export class DcLoop {
       held: dc.pending.held,
       blocked: dc.blocked,
       delayed: this.#delayed?.actions ?? [],
+      watches: dc.watches,
     });
     const running = waiting.unlisted === 0 ? this.#lastOperations() : undefined;
     const reported = this.remainingActions && this.#remaining?.running;

@@ -109,6 +109,16 @@ export class DcTransitions {
     return this.#needsFollowUp;
   }
 
+  /** The rolling restarts that continue after a pause. */
+  get watches(): NonNullable<Transition['watches']> {
+    return this.#planned?.watches ?? [];
+  }
+
+  /** Whether work remains although there is nothing to execute now. */
+  get isWaiting(): boolean {
+    return this.pending.awaitsResults() || this.watches.length > 0;
+  }
+
   get blocked(): readonly BlockedAction[] {
     return this.#engine.blocked();
   }

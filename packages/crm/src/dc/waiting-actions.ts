@@ -1,5 +1,5 @@
 /** Builds the list that `status` shows of actions that have not started, and what each is waiting for. */
-import type { TransitionAction } from '@systole/pe';
+import type { Transition, TransitionAction } from '@systole/pe';
 import type { BlockedAction } from '@systole/te';
 import type { NamedOperation, WaitingAction, WaitingActions } from '../contract/messages.ts';
 import { historyName } from '../contract/transition-action.ts';
@@ -17,9 +17,10 @@ export interface WaitingSources {
   readonly blocked: readonly BlockedAction[];
   /** Actions postponed by `transition-delay`. */
   readonly delayed: readonly TransitionAction[];
+  readonly watches?: Transition['watches'];
 }
 
-export function waitingActions({ held, blocked, delayed }: WaitingSources): WaitingActions {
+export function waitingActions({ held, blocked, delayed, watches = [] }: WaitingSources): WaitingActions {
   const all: readonly WaitingAction[] = [
     ...held
       .filter(({ action, blocker }) => isShown(action) && !isSame(named(action), blocker))
@@ -34,6 +35,12 @@ export function waitingActions({ held, blocked, delayed }: WaitingSources): Wait
         ...(blocker === undefined ? { cause: 'limit' as const } : { waitsFor: named(blocker) }),
       })),
     ...delayed.filter(isShown).map((action) => ({ ...named(action), cause: 'transition-delay' as const })),
+    ...watches.map(({ resource, node, next }) => ({
+      operation: 'update',
+      resource,
+      node: next,
+      waitsFor: { operation: 'minimum uptime', resource, node },
+    })),
   ];
   return { actions: all.slice(0, listedMax), unlisted: Math.max(0, all.length - listedMax) };
 }

@@ -1,6 +1,6 @@
 /** Previews a configuration change: the statements that differ, and the actions that the cluster would take. */
 import { type Cib, policyInput, resourceIdOf, restartId } from '@systole/cib';
-import { type Change, schedule, summarize } from '@systole/pe';
+import { type Change, type Decision, laterChanges, schedule, summarize } from '@systole/pe';
 import { fromConfiguration, type Item } from '@systole/language/model/items';
 import { readValue, setsOf } from '@systole/language/model/values';
 import { changedStatements, diffItems } from './diff.ts';
@@ -38,7 +38,10 @@ export function describePlan(before: Cib, after: Cib, present: Present) {
 }
 
 export const plannedChanges = (cib: Cib, { now, timeZone }: Present): readonly Change[] =>
-  summarize(schedule(policyInput(cib, 'recorded'), { now, timeZone }));
+  changesIn(schedule(policyInput(cib, 'recorded'), { now, timeZone }));
+
+/** The changes of the next transition, and the rest of any rolling restart. */
+export const changesIn = (decision: Decision): readonly Change[] => [...summarize(decision), ...laterChanges(decision)];
 
 /** The kinds of change that a service's clients would notice. */
 const disturbing = new Set<Change['change']>([

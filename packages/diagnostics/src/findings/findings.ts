@@ -27,6 +27,7 @@ import { procedureFindings } from './procedure.ts';
 import { replicaFindings } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
+import { rollingRestartFindings } from './rolling-restarts.ts';
 import { quorumDeviceFindings } from './quorum-device.ts';
 import { servesStateless } from './stateless-services.ts';
 import { uncleanRebootFindings } from './unclean-reboots.ts';
@@ -61,6 +62,7 @@ export function collectFindings(
     ...watchdogFindings(report, facts),
     ...missingWatchdogFindings(report, facts),
     ...machineFindings(report),
+    ...rollingRestartFindings(report),
     ...resourceFindings(report, facts),
     ...interruptionFindings(report, now, facts),
     ...replicaFindings(report),

@@ -17,13 +17,13 @@ import {
   withoutSecrets,
 } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
-import { type Change as PlannedChange, explain, inject, readClusterState, schedule, summarize } from '@systole/pe';
+import { type Change as PlannedChange, explain, inject, readClusterState, schedule } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 import { admitChange } from '../admission/admit-change.ts';
 import { refusalOf } from '../admission/refusal.ts';
 import { refusalOfBrokenPromotion, rowsIn } from './broken-promotions.ts';
 import { diffItems } from '../decision/diff.ts';
-import { changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
+import { changesIn, changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
 import { commandOf, effectOf } from '@systole/language/edits/remedies';
 import { editByLines } from '@systole/language/edits/line';
 import { type CleanUpTarget, cleanUpTargets } from '@systole/language/edits/clean-up';
@@ -264,7 +264,7 @@ function stepsOf(before: Cib, after: Cib, present: Present, isRestart: boolean):
   const lastTook = durationsIn(after);
   let explained = 0;
   const decision = schedule(policyInput(after, 'recorded'), { ...present });
-  return summarize(decision).map((planned): PlanStep => {
+  return changesIn(decision).map((planned): PlanStep => {
     const change = isRestart ? asRestart(planned) : planned;
     const text = changeText(change, after);
     const resource = resourceIdOf(change.rsc ?? '');

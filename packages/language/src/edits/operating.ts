@@ -3,12 +3,12 @@
  * change a resource's definition can run programs as root on all nodes, so the console is limited to such changes
  * unless it has the `configure` permission.
  */
-import { type AttributeSet, type Configuration, isTemporary } from '@systole/cib';
+import { type AttributeSet, type Configuration, isTemporary, restartRequestName } from '@systole/cib';
 import { fromConfiguration, type Item, keyOf } from '../model/items.ts';
 import { mapSets, type SetKind } from '../model/walk.ts';
 
 const free: Readonly<Partial<Record<SetKind, readonly string[]>>> = {
-  meta: ['target-role', 'is-managed', 'maintenance'],
+  meta: ['target-role', 'is-managed', 'maintenance', restartRequestName],
   attributes: ['standby', 'maintenance'],
   options: ['maintenance-mode', 'stop-all-resources'],
 };

@@ -15,15 +15,18 @@ export interface OperationFacts {
   readonly timeoutMs?: number | undefined;
   /** The configuration is a copy, so no cluster will finish an operation that it records. */
   readonly isCopy?: boolean;
+  /** The clones that the cluster restarts one node at a time. */
+  readonly hotStandbys?: readonly string[] | undefined;
 }
 
-export type OperationStatus = Pick<StatusReport, 'node' | 'nodes' | 'resources'>;
+export type OperationStatus = Pick<StatusReport, 'node' | 'nodes' | 'resources' | 'hotStandbys'>;
 
-export const factsOf = ({ node, nodes, resources }: OperationStatus, now: number): OperationFacts => ({
+export const factsOf = ({ node, nodes, resources, hotStandbys }: OperationStatus, now: number): OperationFacts => ({
   now,
   node,
   nodes: nodes.map(({ name }) => name),
   resources,
+  hotStandbys,
 });
 
 /** Transient attributes to set, or with `null` to delete, after the configuration has been changed. */

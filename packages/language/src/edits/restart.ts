@@ -4,11 +4,14 @@
  */
 import {
   type AttributeSet,
+  callOf,
   type Cib,
   INFINITY,
+  type OperationRecord,
   relocateId,
   resourceIdOf,
   restartId,
+  restartRequestName,
   temporaryRuleId,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -27,12 +30,13 @@ type Facts = Pick<OperationFacts, 'now' | 'timeoutMs'>;
 
 const expiryOf = ({ now, timeoutMs = 0 }: Facts): number => now + Math.max(timeoutMs, operationTimeoutMs);
 
-/** Stops the resources on all nodes. They start again when all of them have stopped. */
-export function restartResources(
-  draft: Draft,
-  given: readonly string[],
-  facts: Facts & Pick<OperationFacts, 'resources'>,
-): void {
+interface RestartFacts extends Facts, Pick<OperationFacts, 'resources' | 'hotStandbys'> {
+  /** Needed for a rolling restart. */
+  readonly status?: Status;
+}
+
+/** Stops the resources on all nodes. They start again when all of them have stopped. A hot standby rolls instead. */
+export function restartResources(draft: Draft, given: readonly string[], facts: RestartFacts): void {
   const ids = untagged(draft, given);
   const [first = ''] = ids;
   for (const id of ids) {
@@ -41,12 +45,45 @@ export function restartResources(
   }
   if (!ids.some((id) => rowsNamed(facts.resources, id).some(({ nodes }) => nodes.length > 0)))
     throw new SystoleError('refused', `${given.join(', ')} is not running; to find out why: systole explain ${first}`);
-  for (const id of namesWithin(draft, ids)) {
+  const stopping = ids.filter((id) => !requestRoll(draft, id, facts));
+  const [batch = ''] = stopping;
+  for (const id of namesWithin(draft, stopping)) {
     const item = findResource(draft, id);
-    if (ids.includes(id) || mayOverride(item, 'target-role'))
-      override(draft, item, expiring(restartId(id), first, 'target-role', 'Stopped', expiryOf(facts)));
+    if (stopping.includes(id) || mayOverride(item, 'target-role'))
+      override(draft, item, expiring(restartId(id), batch, 'target-role', 'Stopped', expiryOf(facts)));
   }
 }
+
+/**
+ * Returns false unless the resource is, or is part of, a hot standby. A single instance restarts in place, unless others
+ * have failed: they are tried first, because it would most likely fail in the same way.
+ */
+function requestRoll(draft: Draft, id: string, facts: RestartFacts): boolean {
+  const { status, resources, hotStandbys = [] } = facts;
+  const names = namesWithin(draft, [id]);
+  const clone = hotStandbys.find((one) => namesWithin(draft, [one]).includes(id));
+  if (status === undefined || clone === undefined) return false;
+  const recordsOf = (ids: readonly string[]) =>
+    status.nodes.flatMap(({ id: nodeId, name: node = nodeId, history }) =>
+      history
+        .filter((one) => ids.includes(resourceIdOf(one.id)))
+        .flatMap(({ operations }) => operations.map((record) => ({ node, record }))),
+    );
+  const failures = recordsOf(namesWithin(draft, [clone])).filter(({ record }) => isFailure(record));
+  const running = rowsNamed(resources, id).flatMap(({ nodes }) => nodes);
+  if (new Set([...running, ...failures.map(({ node }) => node)]).size < 2) return false;
+  for (const item of names.map((name) => findResource(draft, name))) {
+    if (item.kind !== 'primitive') continue;
+    const calls = recordsOf([item.id])
+      .filter(({ record }) => record.callId >= 0 && (record.intervalMs === 0 || isFailure(record)))
+      .map(({ node, record }) => callOf(node, record));
+    const value = [...new Set(calls)].join(' ');
+    override(draft, item, expiring(restartId(item.id), id, restartRequestName, value, expiryOf(facts)));
+  }
+  return true;
+}
+
+const isFailure = ({ id }: OperationRecord): boolean => id.endsWith('_last_failure_0');
 
 /** Stops the instance of a clone or bundle on one node or, with the role `Promoted`, only demotes it. */
 export function restartInstance(

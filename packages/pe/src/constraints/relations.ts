@@ -4,6 +4,7 @@
  */
 import type { Action, Score } from '@systole/cib';
 import type { Instance, Message, Node } from '../observe/cluster-state.ts';
+import type { Rolls } from '../rolling/rolls.ts';
 
 /** The role to which a constraint is limited; undefined if it applies to any. */
 export type RoleFilter = 'Promoted' | 'Unpromoted' | undefined;
@@ -71,6 +72,8 @@ export interface Constraints {
   readonly orders: readonly OrderRelation[];
   readonly tickets: readonly TicketRelation[];
   readonly ticketsOf: ReadonlyMap<Instance, readonly TicketRelation[]>;
+  /** The rolling restarts in progress, whose scope and order follow from the constraints. */
+  readonly rolls: Rolls;
   /** When the result of a location rule will next change, in seconds since the Unix epoch. */
   readonly recheckBy: number | undefined;
   readonly messages: readonly Message[];

@@ -2,7 +2,7 @@
 import type { OperationRecord } from '@systole/cib';
 import { printable } from '@systole/kernel';
 import { lacksFencing } from '../configuration/options.ts';
-import type { ClusterState, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
+import { type ClusterState, type Node, type PrimitiveInstance, topOf } from '../observe/cluster-state.ts';
 import type { Decision } from '../schedule.ts';
 
 export function heldBecause(decision: Decision, instance: PrimitiveInstance): readonly string[] {
@@ -14,6 +14,9 @@ export function heldBecause(decision: Decision, instance: PrimitiveInstance): re
     found.push('fencing is enabled but no fence device is configured: only stateless resources are started or stopped');
   if (!hasQuorum && options.noQuorumPolicy !== 'ignore' && instance.requires !== 'nothing')
     found.push(`there is no quorum, and no-quorum-policy is ${options.noQuorumPolicy}`);
+  const outdated = decision.constraints.rolls.get(topOf(instance, true))?.outdated ?? [];
+  if (outdated.some(({ updates }) => updates.has(instance)) && decision.plan.outcomeOf(instance).stop === undefined)
+    found.push(`${instance.id} is outdated, and a hot standby is updated one node at a time; see systole status`);
   return [
     ...found,
     ...unknownGuest(decision, instance),

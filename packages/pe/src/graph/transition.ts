@@ -15,8 +15,17 @@ export interface Transition {
   readonly isProvisional?: true;
   /** The results of this transition decide which hot standby instances are serving, which calls for another plan. */
   readonly needsFollowUp?: true;
+  /** The rolling restarts that continue at `recheckBy`. The cluster is not idle until then. */
+  readonly watches?: readonly Watch[];
   /** The resources for which the recovery search reached its work limit. `recheckBy` asks for another run. */
   readonly unfinished?: readonly string[];
+}
+
+/** The instance of a hot standby on `next` is updated when the one on `node` has been up for long enough. */
+export interface Watch {
+  readonly resource: string;
+  readonly node: string;
+  readonly next: string;
 }
 
 /** An operation that was already in flight when the transition was planned, and the actions that must wait for it. */

@@ -12,6 +12,7 @@ import { wasFenced } from './node-conditions.ts';
 import type { Observer } from './observer.ts';
 import { hasSucceeded, isFailureRecord, isPending } from './records.ts';
 import type { ObservedResource } from './observed-resources.ts';
+import { precedesUpdate } from './standby-revisions.ts';
 
 export interface Expiry {
   readonly hasExpired: (failure: OperationRecord) => boolean;
@@ -111,6 +112,7 @@ function isOutdated(observer: Observer, observed: ObservedResource, node: Node, 
   if (observed.isRemoved || !isFailureRecord(record) || record.digest === undefined) return false;
   if (record.operation !== 'start' && record.operation !== 'monitor') return false;
   const { definition } = observed;
+  if (precedesUpdate(observed.clone, definition, node, record)) return true;
   const parameters = Object.fromEntries(parametersOn(observer, observed, node));
   // This address is only known after placement.
   if (definition.isConnection && parameters['addr'] === containerHost) return false;

@@ -15,6 +15,7 @@ import {
 } from './cluster-state.ts';
 import { passingSince } from './failure-backoff.ts';
 import { endOf, hasSucceeded, isProbe } from './records.ts';
+import { isAddedMember } from './standby-revisions.ts';
 
 /** Records have whole seconds, and a check runs a little later than its interval says. */
 const marginSeconds = 2;
@@ -25,14 +26,17 @@ const flappingSeconds = 120;
 export const isHotStandby = (instance: Instance): instance is CloneInstance =>
   instance.kind === 'clone' && instance.isHotStandby;
 
-/** The histories of the clone's primitives on a node. */
-const historiesOn = (clone: CloneInstance, node: Node): readonly (History | undefined)[] =>
-  (clone.children[0] === undefined ? [] : primitivesOf(clone.children[0])).map(({ configId }) =>
+/** The histories of the clone's primitives on a node. An instance serves without the members that were added since its start. */
+function historiesOn(clone: CloneInstance, node: Node): readonly (History | undefined)[] {
+  const ids = clone.children[0] === undefined ? [] : primitivesOf(clone.children[0]).map(({ configId }) => configId);
+  const all = ids.map((id) =>
     primitivesOf(clone)
-      .filter((one) => one.configId === configId)
+      .filter(({ configId }) => configId === id)
       .flatMap(({ histories }) => histories)
       .find((history) => history.node === node),
   );
+  return all.filter((history, index) => !isAddedMember(ids[index] ?? '', history, all));
+}
 
 /** A probe finds a service without checking it, and a check that has never passed only causes a warning. */
 const hasProvedItself = ({ observation: { current, warnings } }: History): boolean =>

@@ -19,6 +19,7 @@ import { numberHistories } from './numbering.ts';
 import type { Observer } from './observer.ts';
 import { highestRole, type Knowledge, knowledgeOf, primitiveState } from './primitive-state.ts';
 import type { ObservedResource } from './observed-resources.ts';
+import { runningRevision } from './standby-revisions.ts';
 
 export class InstanceBuilder {
   readonly #observer: Observer;
@@ -50,20 +51,22 @@ export class InstanceBuilder {
 
   /**
    * A removed resource may have been a clone, so a blocked copy must not keep the others running. They form a second
-   * instance, which can be stopped.
+   * instance, which can be stopped. A former member of a hot standby stops node by node, so each copy is an instance.
    */
   removed(observed: ObservedResource): readonly PrimitiveInstance[] {
     const knowledge = this.#knowledge(observed);
+    const partOn = (isIncluded: (node: Node) => boolean): PrimitiveInstance => {
+      const histories = knowledge.histories.filter(({ node }) => isIncluded(node));
+      const failCounts = new Map(knowledge.failCounts.entries().filter(([node]) => isIncluded(node)));
+      return primitiveState(this.#observer, { ...knowledge, failCounts }, histories, undefined);
+    };
     const whole = primitiveState(this.#observer, knowledge, knowledge.histories, undefined);
+    const [first, ...others] = whole.activeNodes;
+    if (first !== undefined && knowledge.histories.some((history) => runningRevision(history) !== undefined))
+      return [partOn((node) => !others.includes(node)), ...others.map((own) => partOn((node) => node === own))];
     const stoppable = new Set(whole.copies.flatMap(({ node, failure }) => (failure?.response === 'block' ? [] : node)));
     if (!whole.isBlocked || stoppable.size === 0) return [whole];
-    return [false, true].map((isStoppable) => {
-      const histories = knowledge.histories.filter(({ node }) => stoppable.has(node) === isStoppable);
-      const failCounts = new Map(
-        knowledge.failCounts.entries().filter(([node]) => stoppable.has(node) === isStoppable),
-      );
-      return primitiveState(this.#observer, { ...knowledge, failCounts }, histories, undefined);
-    });
+    return [false, true].map((isStoppable) => partOn((node) => stoppable.has(node) === isStoppable));
   }
 
   #knowledge(observed: ObservedResource | undefined): Knowledge {
@@ -87,6 +90,7 @@ export class InstanceBuilder {
           members.map((one) => this.#primitive(one, number)),
         )
       : this.#anonymous(members, clone.max, replicas);
+    if (clone.isHotStandby) rows.forEach(ignoreBansOfAdded);
     const children = member.kind === 'group' ? rows.map((row, number) => group(member, row, number)) : rows.flat();
     const instance: Draft<CloneInstance> = { kind: 'clone', children, ...collective(definition, children), ...clone };
     if (!settings.isUnique) {
@@ -145,6 +149,14 @@ export class InstanceBuilder {
       child,
     };
   }
+}
+
+/** A new member that is not installed must not stop the instances that still run without it. */
+function ignoreBansOfAdded(members: readonly Draft<PrimitiveInstance>[]): void {
+  const occupied = new Set(members.flatMap(({ activeNodes }) => activeNodes));
+  for (const one of members)
+    if (one.copies.length === 0)
+      one.bans = one.bans.filter(({ node }) => node === undefined || !occupied.has(node) || one.lastFailures.has(node));
 }
 
 function group(

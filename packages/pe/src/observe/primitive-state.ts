@@ -205,7 +205,13 @@ function failureState(
   // A bundled primitive has no other node. Once its failure has been handled, a ban there would only keep it down.
   const isHandled = observed.isBundled && observed.clone !== undefined && open.length === 0;
   const isRunning = histories.some(({ observation }) => isActiveRole(observation.role));
-  const bans = [...lasting.flatMap((failure) => banAfter(failure, failure.node) ?? []), ...absences].filter(
+  const banOf = (failure: (typeof lasting)[number]): readonly Ban[] => {
+    const ban = banAfter(failure, failure.node);
+    if (ban === undefined) return [];
+    // The other instances of a hot standby may still run an earlier definition that works.
+    return [observed.clone?.clone.isHotStandby === true ? { ...ban, node: failure.node } : ban];
+  };
+  const bans = [...lasting.flatMap(banOf), ...absences].filter(
     ({ node }) => !isHandled || (node === undefined && !isRunning),
   );
   return {

@@ -1,5 +1,14 @@
 /** Builds the action for one operation of a resource, with everything that its agent receives. */
-import { type AgentName, healthCheckMeta, INFINITY, parseDateTime, replicaMeta, statelessName } from '@systole/cib';
+import {
+  type AgentName,
+  formatStandbyRevision,
+  standbyRevisionMeta,
+  healthCheckMeta,
+  INFINITY,
+  parseDateTime,
+  replicaMeta,
+  statelessName,
+} from '@systole/cib';
 import { containerHost } from '../configuration/bundles.ts';
 import { durationOf } from '../configuration/values.ts';
 import type { TransitionAction } from '../graph/transition.ts';
@@ -12,6 +21,7 @@ import {
 } from '../configuration/operations.ts';
 import { type Parameters, passable } from '../configuration/digests.ts';
 import { failuresMax } from '../observe/failure-backoff.ts';
+import { currentRevision } from '../observe/standby-revisions.ts';
 import { evaluate, mayHaveRule, parametersOn } from '../configuration/parameters.ts';
 
 /** The observed state, and where each instance should run. */
@@ -86,6 +96,8 @@ export function agentAction(
   };
   addResourceMeta(instance, action.meta);
   if (intervalMs === 0 && instance.recoveryClass === 'stateless') action.meta[statelessName] = 'true';
+  const revision = intervalMs === 0 && name !== 'stop' ? currentRevision(cloneOf(instance)?.definition) : undefined;
+  if (revision !== undefined) action.meta[standbyRevisionMeta] = formatStandbyRevision(revision);
   if (checked.has(name)) Object.assign(action.meta, instance.definition.healthCheck);
   if (mayStayUnhealthy(state, instance, node, name, attributes)) action.meta[healthCheckMeta.keepsRunning] = 'true';
   if (!isUnique || historyId !== id) action.instance = historyId === action.resource ? id : historyId;

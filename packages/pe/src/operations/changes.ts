@@ -1,6 +1,6 @@
 /** Detects that a running copy no longer matches the resource's definition. */
 import type { OperationRecord } from '@systole/cib';
-import { cloneOf, type History, isActiveRole, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
+import { type History, isActiveRole, type Node, type PrimitiveInstance } from '../observe/cluster-state.ts';
 import { isFailureRecord } from '../observe/records.ts';
 import { type Outlook, resourceParameters } from './agent-action.ts';
 import { changeSince } from '../configuration/digests.ts';
@@ -35,12 +35,6 @@ export const changeOf = (
     mayBeMasked: context.mayBeMasked,
   });
 
-/** A procedure restarts the instances of this hot standby one by one, so they keep their definition until then. */
-export function isRolledByProcedure({ state }: ChangeContext, instance: PrimitiveInstance): boolean {
-  const clone = cloneOf(instance);
-  return clone?.isHotStandby === true && state.cib.status.procedure?.data?.['rolls'] === clone.id;
-}
-
 /** The operations whose records show the parameters that a copy runs with. */
 const configuring: ReadonlySet<string> = new Set(['start', 'monitor', 'promote', 'demote', 'migrate_from']);
 
@@ -51,7 +45,6 @@ export function definitionChange(
 ): 'restart' | 'reload' | undefined {
   const history = historyOn(instance, node);
   if (history === undefined || instance.isRemoved || !node.isOnline || node.isUnclean) return undefined;
-  if (isRolledByProcedure(context, instance)) return undefined;
   // It could not be started again until standby ends.
   if (node.isStandby && instance.replica?.child === instance) return undefined;
   if (hasOtherAgent(instance, history)) return 'restart';

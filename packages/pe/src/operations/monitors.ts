@@ -6,7 +6,7 @@ import type { History, InstanceRole, Node, Observation, PrimitiveInstance } from
 import { isFailureRecord, isSameOperation } from '../observe/records.ts';
 import { findOperation, type OperationName } from '../configuration/operations.ts';
 import { isInService } from '../observe/node-conditions.ts';
-import { type ChangeContext, changeOf, historyOn, isRolledByProcedure } from './changes.ts';
+import { type ChangeContext, changeOf, historyOn } from './changes.ts';
 
 export interface MonitorChange extends OperationName {
   readonly task: 'monitor' | 'cancel';
@@ -16,6 +16,8 @@ export interface MonitorChange extends OperationName {
   readonly role?: InstanceRole;
   /** For an obsolete monitor: the run to cancel. */
   readonly callId?: number;
+  /** A running monitor is replaced or cancelled because the configuration has changed. */
+  readonly isRedefined?: true;
 }
 
 /** What becomes of an instance in the transition. */
@@ -110,9 +112,8 @@ function changeOn(
   // A monitor reports only changes, so it must run again to show whether the failure persists.
   if (observation?.expired.some((one) => isSameOperation(one, record) && one.callId >= record.callId) === true)
     return start('its failure has expired');
-  if (isRolledByProcedure(context, instance)) return undefined;
   return isInService(node) && changeOf(context, instance, node, records?.at(-1) ?? record) !== undefined
-    ? start('its definition has changed')
+    ? { ...start('its definition has changed'), isRedefined: true }
     : undefined;
 }
 
@@ -138,8 +139,8 @@ function obsoleteMonitors({ state, targetOf }: ChangeContext, instance: Primitiv
       // A node that shuts down ends its monitors itself, but maintenance takes effect immediately.
       if ((node.isShutdown && !node.isMaintenance) || !standsForMonitor(record, observation)) continue;
       const { operation: name, intervalMs, callId } = record;
-      const cancel = (reason: string): number => found.push({ task: 'cancel', name, intervalMs, node, callId, reason });
-      if (instance.isMaintenance || node.isMaintenance) cancel('it is in maintenance mode');
+      const cancel = { task: 'cancel', name, intervalMs, node, callId } as const;
+      if (instance.isMaintenance || node.isMaintenance) found.push({ ...cancel, reason: 'it is in maintenance mode' });
       else if (
         state.options.cancelsRemoved &&
         isInService(node) &&
@@ -147,7 +148,7 @@ function obsoleteMonitors({ state, targetOf }: ChangeContext, instance: Primitiv
         (targetOf(instance) !== undefined || !instance.activeNodes.includes(node)) &&
         findOperation(instance.definition, { name, intervalMs }) === undefined
       )
-        cancel('the operation is no longer configured');
+        found.push({ ...cancel, reason: 'the operation is no longer configured', isRedefined: true });
     }
   return found;
 }

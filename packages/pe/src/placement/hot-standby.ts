@@ -2,6 +2,7 @@
 import { addressContestedPrefix, INFINITY } from '@systole/cib';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
 import { isKnownToFail, isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
+import { nodeToLeave } from '../rolling/rolls.ts';
 import type { Context } from './context.ts';
 import type { Link } from './links.ts';
 import type { ScoreSheet } from './score-sheet.ts';
@@ -12,12 +13,14 @@ const mayBeServedElsewhere = ({ nodes, hasQuorum }: ClusterState): boolean =>
 
 /** Returns undefined if no instance is serving, here or possibly elsewhere, and there is no node to stay on. */
 export function followServing(
-  { state, board }: Context,
+  { state, board, constraints }: Context,
   scores: ScoreSheet,
   { dependent }: Link,
   clone: CloneInstance,
 ): ScoreSheet | undefined {
+  const restarting = nodeToLeave(constraints.rolls.get(clone));
   const stays = (node: Node): boolean =>
+    node !== restarting &&
     clone.children.some((unit) => primitivesOf(unit).every((one) => board.placeOf(one)?.node === node));
   const passing = board.candidates(scores).filter((node) => stays(node) && isServing(clone, node));
   const isFlapping = (node: Node): boolean =>
@@ -33,10 +36,14 @@ export function followServing(
   );
   const allowed = new Set([...serving, ...holders.filter((node) => !isReplaced(node))]);
   if (allowed.size === 0 && !mayBeServedElsewhere(state) && !state.nodes.some(isAwaited)) return undefined;
+  const whyNot = (node: Node): string => {
+    if (node === restarting) return 'is about to restart';
+    return isFlapping(node) ? 'keeps failing its health check' : 'is not ready to serve';
+  };
   return scores.banning(
     (node) => ({
       type: 'status',
-      reason: `${clone.id} ${isFlapping(node) ? 'keeps failing its health check' : 'is not ready to serve'} on ${node.name}`,
+      reason: `${clone.id} ${whyNot(node)} on ${node.name}`,
     }),
     (node) => !allowed.has(node) && scores.on(node) > -INFINITY,
   );

@@ -9,6 +9,8 @@ import {
   topOf,
 } from '../observe/cluster-state.ts';
 
+type Locations = Pick<Constraints, 'locationsOf'>;
+
 /** The relations of a resource and of its ancestors, outermost first. */
 export function inherited<T>(relations: ReadonlyMap<Instance, readonly T[]>, instance: Instance): readonly T[] {
   const own = relations.get(instance) ?? none;
@@ -27,7 +29,7 @@ export const isReplicaConnection = (instance: Instance): boolean =>
   instance.kind === 'primitive' && instance.replica?.remote === instance;
 
 /** A bundle's locations choose hosts, so they do not apply to what runs in its containers or connects to them. */
-export function locationsFor({ locationsOf }: Constraints, instance: Instance): readonly LocationRelation[] {
+export function locationsFor({ locationsOf }: Locations, instance: Instance): readonly LocationRelation[] {
   const all = inherited(locationsOf, instance);
   if (all.length === 0) return all;
   const ignoresBundle = isBundled(instance) || isReplicaConnection(instance);
@@ -46,7 +48,7 @@ export function locationScore(location: LocationRelation, node: Node): number | 
 }
 
 /** A container's node belongs to its replica. In an opt-in cluster, any other node needs a location constraint. */
-export function isAllowed(state: ClusterState, constraints: Constraints, instance: Instance, node: Node): boolean {
+export function isAllowed(state: ClusterState, constraints: Locations, instance: Instance, node: Node): boolean {
   const replica = node.connection?.replica;
   if (replica !== undefined) return replica.child === instance || replica.child?.parent === instance;
   if (isBundled(instance) || node.connection?.isRemoved === true) return false;

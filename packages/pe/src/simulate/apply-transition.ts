@@ -1,5 +1,5 @@
 /** Executes a transition on paper: records the result of each action in a copy of the CIB. */
-import { type Cib, INFINITY, operationDigest } from '@systole/cib';
+import { type Cib, INFINITY, operationDigest, standbyRevisionMeta, standbyRevisionName } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { Transition, TransitionAction, TransitionSettings } from '../graph/transition.ts';
 import { type SimulatedResult, StatusDraft } from './status-draft.ts';
@@ -81,6 +81,7 @@ function successOf(action: TransitionAction, settings: TransitionSettings): Omit
     { ...action.parameters, ...action.resourceParameters },
     intervalMs > 0 ? { timeoutMs } : undefined,
   );
+  const revision = action.meta[standbyRevisionMeta];
   return {
     agent: defined({ class: standard, provider, type: rest.join(':') }),
     operation: operation === 'reload-agent' ? 'start' : operation,
@@ -88,6 +89,10 @@ function successOf(action: TransitionAction, settings: TransitionSettings): Omit
     exitCode: expectedExitCode,
     expectedExitCode,
     penalty: operation === 'stop' ? settings.failedStopOffset : operation === 'start' ? settings.failedStartOffset : 1,
-    details: { digest, ...defined({ migrateSource: action.source, migrateTarget: action.target }) },
+    details: {
+      digest,
+      ...defined({ migrateSource: action.source, migrateTarget: action.target }),
+      ...(revision !== undefined && { other: { [standbyRevisionName]: revision } }),
+    },
   };
 }

@@ -41,6 +41,11 @@ export class Scenario {
     return this;
   }
 
+  load(configuration: Cib['configuration']): this {
+    this.#cib = { ...this.#cib, configuration };
+    return this;
+  }
+
   /** Replaces everything in the configuration except the nodes. */
   replace(script: string): this {
     this.#cib = { ...this.#cib, configuration: { ...emptyCib.configuration, nodes: this.#cib.configuration.nodes } };

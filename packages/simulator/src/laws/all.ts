@@ -52,6 +52,7 @@ import { deploysKeepServing } from './procedures/s74-deploys.ts';
 import { setupsFinishOrRollBack } from './procedures/s79-database-setups.ts';
 import { serviceChangesAreAtomic } from './procedures/s87-service-changes.ts';
 import { addressFollowsService } from './resources/s73-hot-standby.ts';
+import { restartsRoll } from './resources/s85-rolling-restarts.ts';
 import { clientsAreServed } from './resources/s75-clients.ts';
 import { joinKeepsQuorum } from './procedures/s80-joins.ts';
 import { oldMachinesStayOut } from './procedures/s81-restore.ts';
@@ -79,6 +80,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   ...oncePerPartition(settings),
   ...addressFollowsService(settings),
   ...deploysKeepServing(settings),
+  ...restartsRoll(settings),
   ...clientsAreServed(settings),
   quorumSurvivesChanges(),
   joinKeepsQuorum(),

@@ -3,7 +3,7 @@ import { type Cib, policyInput } from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { relocateResources, restartResources } from '@systole/language/edits/restart';
-import { readClusterState, resourceRows } from '@systole/pe';
+import { hotStandbysIn, readClusterState, resourceRows } from '@systole/pe';
 import { SystoleError } from '@systole/kernel';
 import type { OperatorCommand } from '../plan/operator-command.ts';
 import { machineName } from '../world/machines/machine-names.ts';
@@ -20,13 +20,11 @@ export function withOperation(
     if (operation === 'relocate') relocateResources(draft, { now });
     else if (operation === 'move')
       moveResource(draft, resource, { node: machineName(node), at: [], isTemporary: true });
-    else
-      restartResources(draft, [resource], {
-        now,
-        resources: resourceRows(readClusterState(policyInput(cib, 'recorded'), { now, timeZone: 'UTC' }), {
-          isComplete: true,
-        }),
-      });
+    else {
+      const state = readClusterState(policyInput(cib, 'recorded'), { now, timeZone: 'UTC' });
+      const resources = resourceRows(state, { isComplete: true });
+      restartResources(draft, [resource], { now, resources, hotStandbys: hotStandbysIn(state), status: cib.status });
+    }
   } catch (error) {
     if (error instanceof SystoleError) return undefined;
     throw error;

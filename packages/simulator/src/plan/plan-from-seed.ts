@@ -39,6 +39,7 @@ import { failoverPlan } from './failovers.ts';
 import { failingApplicationsPlan, failingChecksPlan } from './failing-applications.ts';
 import { watchdogFaultPlan } from './watchdog-faults.ts';
 import { deployPlan } from './deploys.ts';
+import { rollingRestartPlan } from './rolling-restarts.ts';
 import { hotStandbyPlan } from './hot-standby.ts';
 
 const WITNESS_SHARE = 0.06;
@@ -58,6 +59,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   if (limits.isSelfHealing === true) return failingApplicationsPlan(seed);
   if (limits.hasHealthChecks === true) return failingChecksPlan(seed);
   if (limits.hasDeploys === true) return deployPlan(seed);
+  if (limits.hasRolls === true) return rollingRestartPlan(seed);
   if (limits.hasHotStandby === true) return hotStandbyPlan(seed);
   if (limits.hasWatchdogFaults === true) return watchdogFaultPlan(seed);
   if (limits.changesQuorum === true) return quorumChangePlan(seed);

@@ -52,6 +52,7 @@ export const variations = [
     limit: 'hasDeploys',
     text: 'a hot standby service gets good and bad releases, by commands that overlap or are killed',
   },
+  { flag: 'rolls', limit: 'hasRolls', text: 'a hot standby is edited and restarted, with good and bad values' },
   {
     flag: 'hot-standby',
     limit: 'hasHotStandby',
@@ -74,7 +75,7 @@ export const variations = [
 
 /**
  * Each variation is enabled by its `limit`. `careless` excludes all other variations. The plans of `power-faults`,
- * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `deploys`, `watchdog-faults` and `failovers`
+ * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `deploys`, `rolls`, `watchdog-faults` and `failovers`
  * ignore all other limits. `copies` and `devices` need several
  * nodes, and `situations` a cluster of a fixed size.
  */
@@ -103,6 +104,7 @@ const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], 
   'health-checks': 0,
   'hot-standby': 0,
   deploys: 0,
+  rolls: 0,
   'watchdog-faults': 0,
   'stop-all': 0.08,
   mistakes: 0.08,

@@ -72,8 +72,9 @@ async function goBack(context: Context, epoch: number): ReturnType<Context['clie
 
 export async function restore(context: Context, args: readonly string[]): Promise<void> {
   const epoch = epochOf(args[0] ?? '');
+  const before = context.options.waitMs === undefined ? undefined : await context.client.cib();
   const { text } = await goBack(context, epoch);
-  await waitIfAsked(context);
+  await waitIfAsked(context, undefined, before);
   context.answer({ version: text, restored: epoch }, `restored configuration ${epoch} as version ${text}`);
 }
 
@@ -107,7 +108,7 @@ export async function undo(context: Context): Promise<void> {
   const what = `${row.command ?? 'a change'} (${formatTime(row.at * 1000)}, ${row.user})`;
   if (context.terminal.isInteractive && !(await context.confirm(`Undo ${what}?`))) return;
   const { text } = await goBack(context, before.version.epoch);
-  await waitIfAsked(context);
+  await waitIfAsked(context, undefined, live);
   context.answer({ version: text, undone: row }, `undone: ${what}`);
 }
 

@@ -164,7 +164,7 @@ export async function restart(context: Context, ids: readonly string[]): Promise
   const begun = await changeConfiguration(
     withoutWaiting(context),
     `resource restart ${ids.join(' ')}`,
-    (draft) => restartResources(draft, ids, operationFacts(context, before)),
+    (draft, { status }) => restartResources(draft, ids, { ...operationFacts(context, before), status }),
     ids,
   );
   if (begun === undefined) return;

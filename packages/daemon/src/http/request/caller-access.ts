@@ -131,6 +131,8 @@ export class CallerAccess {
           outdatedCopies: report.outdatedCopies?.filter(isVisible),
           moving: report.moving?.filter(isVisible),
           degraded: report.degraded?.filter(isVisible),
+          hotStandbys: report.hotStandbys?.filter(isKnown),
+          rollingRestarts: report.rollingRestarts?.filter(isVisible),
           ranTwice: report.ranTwice?.filter(isVisible),
           // The reason may name another resource.
           withheldFencing: report.withheldFencing

@@ -13,6 +13,8 @@ const texts = {
   duplicate: 'it is active on several nodes',
   interruptedMigration: 'its live migration was interrupted',
   definition: 'its definition has changed',
+  members: 'the members of its group have changed',
+  requested: 'a restart was requested',
   quorum: 'this partition has no quorum',
   unmanaged: 'it is not managed',
   frozen: 'its ticket was revoked, and loss-policy is freeze',

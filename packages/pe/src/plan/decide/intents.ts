@@ -7,6 +7,7 @@ import type { Cause } from './cause.ts';
 import { type AccessOf, requiresFencing } from './node-access.ts';
 import { runningDigests } from './renames.ts';
 import type { Situation } from './situation.ts';
+import type { Turns } from './turns.ts';
 import { awaitsUnfencing } from './unfencing.ts';
 import type { Unknowns } from './unknowns.ts';
 
@@ -15,6 +16,7 @@ export interface Survey extends Situation {
   readonly accessOf: AccessOf;
   readonly unknowns: Unknowns;
   readonly unfencing: ReadonlyMap<Node, string>;
+  readonly turns: Turns;
 }
 
 export interface Intent {
@@ -45,6 +47,8 @@ export function intentOf(survey: Survey, instance: PrimitiveInstance): Intent {
     needsReload: false,
   };
   if (!survey.manages(instance)) return unchanged;
+  const isAddedOrRemoved = instance.copies.length === 0 || target === undefined;
+  if (isAddedOrRemoved && survey.turns.waiting.has(instance)) return unchanged;
   if (target === undefined) return { ...unchanged, need: { verb: 'stop', cause: whyUnplaced(instance) } };
   if (instance.copies.length === 0) return { ...unchanged, need: { verb: 'start', cause: { type: 'placement' } } };
   return { ...unchanged, ...changeOfActive(survey, unchanged, target) };
@@ -94,7 +98,7 @@ function relevantCopies(instance: PrimitiveInstance, target: Node): readonly Cop
 
 /** Why a copy cannot keep running as it is: the cause of a restart, or a change that a reload can apply. */
 function defectOf(survey: Survey, instance: PrimitiveInstance, copy: Copy): Cause | 'reload' | undefined {
-  const { accessOf, unfencing } = survey;
+  const { accessOf, unfencing, turns } = survey;
   const { node, failure, pending } = copy;
   if (failure !== undefined && failure.response !== 'demote') return { type: 'failure' };
   if (accessOf(node).type === 'fenced') return { type: 'fencing', node };
@@ -103,6 +107,9 @@ function defectOf(survey: Survey, instance: PrimitiveInstance, copy: Copy): Caus
   // The copy was started for a role that the resource no longer has.
   if (!instance.isPromotable && copy.role !== 'Started') return { type: 'definition' };
   if (unfencing.has(node) && awaitsUnfencing(instance)) return { type: 'unfencing', node };
+  if (turns.waiting.has(instance)) return undefined;
+  const reason = turns.restarting.get(instance);
+  if (reason !== undefined) return { type: reason };
   const history = historyOn(instance, node);
   if (
     history !== undefined &&

@@ -18,6 +18,8 @@ export function findObstacles(survey: Survey, intents: Iterable<Intent>): readon
   const found = [...violations(survey)];
   for (const intent of intents) {
     const { instance, wantsPromotion } = intent;
+    // A removed member of a hot standby has no place, but keeps running until its turn.
+    if (intent.target === undefined && survey.turns.waiting.has(instance)) continue;
     const add = (verb: Action, cause: Cause | undefined, evicts: boolean): void => {
       if (cause !== undefined) found.push({ instance, verb, cause, evicts });
     };

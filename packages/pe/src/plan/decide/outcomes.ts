@@ -12,6 +12,7 @@ import { type Access, type AccessOf, nodeAccess } from './node-access.ts';
 import { findObstacles } from './obstacles.ts';
 import { findRenames, type Rename, renameDependency } from './renames.ts';
 import type { Situation } from './situation.ts';
+import { turnsIn } from './turns.ts';
 import { nodesToUnfence } from './unfencing.ts';
 import { findUnknowns } from './unknowns.ts';
 
@@ -54,11 +55,12 @@ export interface Surroundings {
 
 export function decide(situation: Situation, surroundings?: Surroundings): Decisions {
   const unknowns = findUnknowns(situation);
+  const turns = turnsIn(situation);
   const ownAccess = nodeAccess(situation, unknowns);
   const accessOf: AccessOf = (node) => surroundings?.accessOf(node) ?? ownAccess(node);
   const decideBy = (access: AccessOf): Decisions => {
     const unfencing = surroundings?.unfencing ?? nodesToUnfence(situation, access, unknowns);
-    return decideWith(situation, { accessOf: access, unknowns, unfencing, ...situation });
+    return decideWith(situation, { ...situation, accessOf: access, unknowns, unfencing, turns });
   };
   const draft = decideBy(accessOf);
   const revised = situation.state.nodes.map((node) =>

@@ -5,6 +5,7 @@ import type { RoleFilter } from '../../constraints/relations.ts';
 import { type Instance, isReplicated, primitivesOf } from '../../observe/cluster-state.ts';
 import { followsHotStandby } from '../../placement/links.ts';
 import { siteOf } from '../../placement/primaries.ts';
+import { formerCloneOf } from '../../rolling/rolls.ts';
 import { hostOf } from '../decide/configured-dependencies.ts';
 import type { Dependency } from '../decide/dependency.ts';
 import { removedServices } from '../decide/renames.ts';
@@ -45,6 +46,16 @@ export const leaveBeforeStandbyStops: Rule = (sequencer, steps, { constraints, t
       primitivesOf(dependent).some((one) => one.activeNodes.includes(node) && targetOf(one) !== node);
     const moves = steps.of(dependent, 'migrate_from', 'stop', 'start');
     sequencer.order(moves, steps.of(primary, 'stop').filter(isLeft), 'advisory');
+  }
+};
+
+/** A hot standby instance must pass its check without the members that were removed from its group. */
+export const stopFormerMembers: Rule = (sequencer, steps, { state, turns }) => {
+  for (const instance of turns.restarting.keys()) {
+    const clone = instance.parent === undefined ? formerCloneOf(state, instance) : undefined;
+    if (clone === undefined) continue;
+    const starts = steps.of(clone, 'start').filter(({ node }) => instance.activeNodes.includes(node));
+    sequencer.order(steps.of(instance, 'stop'), starts, 'advisory');
   }
 };
 

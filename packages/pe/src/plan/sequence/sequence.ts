@@ -12,6 +12,7 @@ import {
   orderExclusions,
   orderRemoved,
   orderWithdrawals,
+  stopFormerMembers,
 } from './between-resources.ts';
 import { untangle } from './cycles.ts';
 import {
@@ -45,6 +46,7 @@ const rules: readonly Rule[] = [
   orderDependencies,
   orderWithdrawals,
   leaveBeforeStandbyStops,
+  stopFormerMembers,
   orderExclusions,
   orderCapacity,
   orderRemoved,

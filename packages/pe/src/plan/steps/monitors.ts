@@ -50,9 +50,11 @@ function dueChanges(decisions: Decisions, outcome: Outcome): readonly MonitorCha
   const reconnects = node?.connection !== undefined && runs(outcomeOf(node.connection).start);
   const isRenewed =
     runs(start) || runs(promote) || runs(demote) || outcome.reloads || outcome.migratesFrom !== undefined || reconnects;
-  return node === undefined && runs(outcome.stop)
-    ? monitorsOfStopping(decisions, outcome)
-    : monitorChanges(decisions, instance, { node, role, isRenewed });
+  if (node === undefined && runs(outcome.stop)) return monitorsOfStopping(decisions, outcome);
+  const changes = monitorChanges(decisions, instance, { node, role, isRenewed });
+  if (isRenewed || !decisions.turns.waiting.has(instance)) return changes;
+  // A new check may not suit the old definition, or may be wrong.
+  return instance.copies.length === 0 || changes.some(({ isRedefined }) => isRedefined) ? [] : changes;
 }
 
 /** An instance that keeps its place but has to stop also gives up the monitors of the role that it has lost. */

@@ -1,0 +1,33 @@
+/** What the CIB records for the rolling restart of a hot standby. The policy engine derives everything else. */
+import { type OperationRecord, startCallsName } from '../model/status.ts';
+
+/** The keys of a `StandbyRevision` in an action's meta attributes, and in the `other` attributes of its record. */
+export const standbyRevisionMeta = 'standby_revision';
+export const standbyRevisionName = 'standby-revision';
+
+/** The definition of a hot standby clone when an instance was started or probed. */
+export interface StandbyRevision {
+  readonly clone: string;
+  /** Covers the agents, parameters and health checks of all members. */
+  readonly digest: string;
+  readonly members: readonly string[];
+}
+
+export const formatStandbyRevision = ({ clone, digest, members }: StandbyRevision): string =>
+  [clone, digest, ...members].join(' ');
+
+/** Releases up to 0.6.0 recorded none. */
+export function standbyRevisionOf({ other }: OperationRecord): StandbyRevision | undefined {
+  const [clone, digest, ...members] = other?.[standbyRevisionName]?.split(' ') ?? [];
+  return clone === undefined || digest === undefined ? undefined : { clone, digest, members };
+}
+
+/**
+ * The temporary meta attribute with which `resource restart` requests a rolling restart. It lists the starts and failures
+ * that preceded the request, so it needs no clock, and no instance is restarted twice.
+ */
+export const restartRequestName = 'restart-calls';
+
+/** Identifies a record in such a request. A probe stands for the start of the copy that it found. */
+export const callOf = (node: string, { callId, exitCode, other }: OperationRecord): string =>
+  `${node}:${(exitCode === 0 ? other?.[startCallsName] : undefined) ?? callId}`;

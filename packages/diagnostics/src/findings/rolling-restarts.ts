@@ -1,0 +1,45 @@
+/** Reports the rolling restart of a hot standby: its progress, or why it has stopped and how to undo it. */
+import type { RollingRestart, StatusFinding, StatusReport } from '@systole/api';
+import { sh } from '@systole/kernel';
+import { listed } from '../text/listed.ts';
+
+export const rollingRestartFindings = ({
+  rollingRestarts = [],
+}: Pick<StatusReport, 'rollingRestarts'>): readonly StatusFinding[] => rollingRestarts.map(findingOf);
+
+function findingOf({ resource, state, isRequested, updated, outdated, failed }: RollingRestart): StatusFinding {
+  const subject = `the ${isRequested ? 'rolling restart' : 'change'} of ${resource}`;
+  const applied = updated.length === 0 ? '' : `applied on ${listed(updated)}, `;
+  const progress = `${applied}pending on ${listed(outdated)}`;
+  const undo = isRequested
+    ? `to cancel it: ${sh`systole resource start ${resource}`}`
+    : 'to undo the last change: systole configure undo';
+  const common = { about: { resource }, cures: [] };
+  const paused = {
+    ...common,
+    code: 'roll.paused',
+    level: 'warning',
+    text: `${subject} is paused: ${progress}`,
+  } as const;
+  switch (state) {
+    case 'running':
+      return { ...common, code: 'roll.running', level: 'note', text: `${subject} is in progress: ${progress}` };
+    case 'noQuorum':
+      return { ...paused, cause: 'this partition has no quorum', advice: 'it continues when quorum returns' };
+    case 'lastInstance':
+      return {
+        ...paused,
+        cause: 'no other node has a healthy instance, so the restart would interrupt the service',
+        advice: `it continues when another node has one; to accept the outage: ${sh`systole resource restart ${resource}`}`,
+      };
+    case 'stalled':
+      return {
+        ...common,
+        code: 'roll.stalled',
+        level: 'error',
+        text: `${subject} has stalled: ${progress}`,
+        cause: `${resource} failed on ${listed(failed)}${isRequested ? '' : '; any other instance that fails also restarts with the new definition'}`,
+        advice: `${undo}; or fix the cause, and continue with: ${sh`systole resource cleanup ${resource}`}`,
+      };
+  }
+}

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { rollingRestartFindings } from '../../src/findings/rolling-restarts.ts';
+
+const roll = { resource: 'web', isRequested: false, updated: ['n2'], outdated: ['n1'], failed: ['n2'] };
+
+test.for([
+  ['running', 'roll.running', 'note', undefined],
+  ['stalled', 'roll.stalled', 'error', 'systole configure undo'],
+  ['lastInstance', 'roll.paused', 'warning', 'systole resource restart web'],
+  ['noQuorum', 'roll.paused', 'warning', 'quorum'],
+] as const)('a roll in the state %s names its nodes and the remedy', ([state, code, level, advice]) => {
+  const [finding] = rollingRestartFindings({ rollingRestarts: [{ ...roll, state }] });
+  expect(finding).toMatchObject({ code, level });
+  expect(finding?.text).toContain('applied on n2, pending on n1');
+  expect(finding?.advice ?? '').toContain(advice ?? '');
+});

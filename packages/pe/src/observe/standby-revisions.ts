@@ -1,0 +1,58 @@
+/** Compares what the records of a hot standby instance say about its start with the current configuration. */
+import {
+  callOf,
+  md5,
+  type OperationRecord,
+  restartRequestName,
+  type StandbyRevision,
+  standbyRevisionOf,
+} from '@systole/cib';
+import type { CloneDefinition, Definition } from '../configuration/definition.ts';
+import { type History, isActiveRole, type Node } from './cluster-state.ts';
+
+const revisions = new WeakMap<CloneDefinition, StandbyRevision>();
+
+/** Undefined unless the definition is that of a hot standby. */
+export function currentRevision(definition: Definition | undefined): StandbyRevision | undefined {
+  if (definition?.kind !== 'clone' || !definition.clone.isHotStandby) return undefined;
+  const known = revisions.get(definition);
+  if (known !== undefined) return known;
+  const { id, member } = definition;
+  const members = member.kind === 'group' ? member.members : [member];
+  const inputs = members.map((one) => [one.id, one.agent, one.parameterSets, one.healthCheck]);
+  const revision = { clone: id, digest: md5(JSON.stringify(inputs)), members: members.map((one) => one.id) };
+  revisions.set(definition, revision);
+  return revision;
+}
+
+/** The start, reload or probe that shows how a running copy was started. */
+export const originOf = ({ observation: { role, current } }: History): OperationRecord | undefined =>
+  isActiveRole(role) ? current.findLast(({ intervalMs, callId }) => intervalMs === 0 && callId >= 0) : undefined;
+
+export function runningRevision(history: History | undefined): StandbyRevision | undefined {
+  const origin = history && originOf(history);
+  return origin && standbyRevisionOf(origin);
+}
+
+/** Whether a member joined the group after the instance with these histories had started, and has not started there yet. */
+export const isAddedMember = (id: string, own: History | undefined, all: readonly (History | undefined)[]): boolean =>
+  !isActiveRole(own?.observation.role ?? 'Unknown') &&
+  all.some((history) => runningRevision(history)?.members.includes(id) === false);
+
+/** Whether `resource restart` was run after this start or failure. */
+export const precedesRestartRequest = ({ settings }: Definition, node: Node, record: OperationRecord): boolean =>
+  settings.meta.get(restartRequestName)?.split(' ').includes(callOf(node.name, record)) === true;
+
+/** Whether a failure precedes a restart request or an edit, either of which may be the fix. */
+export function precedesUpdate(
+  clone: Definition | undefined,
+  primitive: Definition,
+  node: Node,
+  failure: OperationRecord,
+): boolean {
+  const digest = currentRevision(clone)?.digest;
+  if (digest === undefined) return false;
+  // A start may also fail because of its health check or another member, which its own digest does not cover.
+  const recorded = failure.operation === 'start' ? standbyRevisionOf(failure)?.digest : undefined;
+  return (recorded ?? digest) !== digest || precedesRestartRequest(primitive, node, failure);
+}

@@ -1,0 +1,67 @@
+/** Describes the rolling restarts for the status and for predictions. */
+import { readConstraints } from '../constraints/read-constraints.ts';
+import type { Change } from '../explain/summarize.ts';
+import type { ClusterState, Node } from '../observe/cluster-state.ts';
+import { isHotStandby } from '../observe/hot-standby.ts';
+import { describeCause } from '../plan/decide/cause.ts';
+import type { Decision } from '../schedule.ts';
+import type { Roll } from './rolls.ts';
+
+interface RollReport {
+  readonly resource: string;
+  readonly state: 'running' | 'stalled' | 'noQuorum' | 'lastInstance';
+  readonly isRequested: boolean;
+  readonly updated: readonly string[];
+  readonly outdated: readonly string[];
+  readonly failed: readonly string[];
+}
+
+const names = (nodes: readonly Node[]): readonly string[] => nodes.map(({ name }) => name);
+
+export const hotStandbysIn = ({ roots }: ClusterState): readonly string[] =>
+  roots.filter(isHotStandby).map(({ id }) => id);
+
+/** A procedure reports its own progress. */
+export function reportRolls(clusterState: ClusterState): readonly RollReport[] {
+  if (!clusterState.roots.some(isHotStandby)) return [];
+  return [...new Set(readConstraints(clusterState).rolls.values())].flatMap(
+    ({ state, standbys, updated, outdated }) => {
+      const { type } = state;
+      if (type === 'procedure') return [];
+      return standbys.map(({ id }) => ({
+        resource: id,
+        state: type === 'ready' || type === 'busy' || type === 'watching' ? 'running' : type,
+        isRequested: outdated.some(({ restartReasons }) => [...restartReasons.values()].includes('requested')),
+        updated: names(updated),
+        outdated: names(outdated.map(({ node }) => node)),
+        failed: state.type === 'stalled' ? names(state.nodes) : [],
+      }));
+    },
+  );
+}
+
+function obstacleOf({ state }: Roll): string | undefined {
+  if (state.type === 'stalled') return `the rolling restart has failed on ${names(state.nodes).join(', ')}`;
+  if (state.type === 'lastInstance') return 'no other instance could serve its clients';
+  return state.type === 'noQuorum' ? describeCause({ type: 'quorum' }) : undefined;
+}
+
+/** The changes that rolling restarts leave to later transitions, in their order. */
+export const laterChanges = ({ constraints, plan }: Decision): readonly Change[] =>
+  [...new Set(constraints.rolls.values())].flatMap((roll) => {
+    const obstacle = obstacleOf(roll);
+    return roll.outdated.flatMap(({ node, updates, restartReasons }) => {
+      const leaving = roll.followers.filter((one) => one.activeNodes.includes(node)).map(({ id }) => id);
+      return [...updates].flatMap(([instance, update]): readonly Change[] => {
+        const { stop, reloads } = plan.outcomeOf(instance);
+        if (update === 'monitor' || stop !== undefined || reloads) return [];
+        const common = { rsc: instance.id, from: node.name };
+        const change: Change =
+          instance.parent === undefined ? { ...common, change: 'stop' } : { ...common, change: update, to: node.name };
+        if (obstacle !== undefined) return [{ ...change, blocked: true, reason: obstacle }];
+        const first = update === 'restart' && leaving.length > 0 ? `, after moving ${leaving.join(', ')} away` : '';
+        const cause = describeCause({ type: restartReasons.get(instance) ?? 'definition' });
+        return [{ ...change, reason: `${cause} (later, one node at a time${first})` }];
+      });
+    });
+  });

@@ -1,0 +1,195 @@
+/**
+ * Finds the hot standby clones that have outdated instances, and decides which node is next. Everything is derived from
+ * the CIB, so a new DC continues where the previous one stopped.
+ */
+import { INFINITY } from '@systole/cib';
+import { by, byNumber } from '@systole/kernel';
+import type { Constraints, OrderRelation } from '../constraints/relations.ts';
+import { append } from '../graph/lists.ts';
+import {
+  type CloneInstance,
+  type ClusterState,
+  type Instance,
+  type Node,
+  type PrimitiveInstance,
+  primitivesOf,
+} from '../observe/cluster-state.ts';
+import { stableSeconds } from '../observe/failure-backoff.ts';
+import { isHotStandby } from '../observe/hot-standby.ts';
+import { runningRevision } from '../observe/standby-revisions.ts';
+import type { ChangeContext } from '../operations/changes.ts';
+import { followsHotStandby } from '../placement/links.ts';
+import { isAllowed } from '../placement/scope.ts';
+import { type Seat, seatsOf } from './seats.ts';
+
+/** How long an updated instance must stay up before the next one follows. Records have whole seconds, so it is 5 to 6 s. */
+const minUptimeSeconds = 6;
+
+export type RollState =
+  /** The first outdated seat may be updated. */
+  | { readonly type: 'ready' }
+  /** Another seat has an operation or a recovery in progress. */
+  | { readonly type: 'busy' }
+  /** The instance on `node` has not been up for long enough. */
+  | { readonly type: 'watching'; readonly node: Node; readonly until: number }
+  /** The current definition has failed on these nodes. At `until`, all will have been stable since. */
+  | { readonly type: 'stalled'; readonly nodes: readonly Node[]; readonly until: number }
+  /** A change could not be undone without quorum. */
+  | { readonly type: 'noQuorum' }
+  /** No other instance could serve the clients, but one may return. */
+  | { readonly type: 'lastInstance' }
+  /** A procedure restarts the instances itself, and verifies each. */
+  | { readonly type: 'procedure' };
+
+export interface Roll {
+  /** The hot standby clones, which roll together if they have a prerequisite in common. */
+  readonly standbys: readonly CloneInstance[];
+  /** The clones whose restart on a node restarts one of the others there. */
+  readonly prerequisites: readonly CloneInstance[];
+  /** The resources that clients use to reach them, such as addresses. */
+  readonly followers: readonly PrimitiveInstance[];
+  /** In the order of their turns. */
+  readonly outdated: readonly [Seat, ...Seat[]];
+  /** The nodes that run the current definition, or have tried to. */
+  readonly updated: readonly Node[];
+  /** The seats that could serve the clients while the first outdated one restarts. */
+  readonly peers: readonly Seat[];
+  readonly state: RollState;
+}
+
+/** The roll of each clone that has one. */
+export type Rolls = ReadonlyMap<Instance, Roll>;
+
+type Relations = Omit<Constraints, 'rolls'>;
+type Family = Pick<Roll, 'standbys' | 'prerequisites'>;
+
+const noRolls: Rolls = new Map();
+
+export function findRolls(state: ClusterState, relations: Relations, mayBeMasked: boolean): Rolls {
+  const standbys = state.roots.filter(isHotStandby);
+  if (standbys.length === 0) return noRolls;
+  const context: ChangeContext = { state, mayBeMasked, targetOf: ({ activeNodes }) => activeNodes[0] };
+  const links = Map.groupBy(relations.colocations.filter(followsHotStandby), ({ primary }) => primary);
+  const removed = Map.groupBy(state.roots.filter(isRemovedPrimitive), (one) => formerCloneOf(state, one));
+  const rolls = new Map<Instance, Roll>();
+  for (const family of familiesOf(standbys, relations.orders)) {
+    const clones = [...new Set([...family.standbys, ...family.prerequisites])];
+    const formerMembers = family.standbys.flatMap((clone) => removed.get(clone) ?? []);
+    const followers = family.standbys
+      .flatMap((clone) => links.get(clone) ?? [])
+      .flatMap(({ dependent }) => primitivesOf(dependent));
+    const roll = rollOf(state, relations, { ...family, followers }, seatsOf(context, clones, formerMembers));
+    if (roll !== undefined) for (const one of [...clones, ...formerMembers]) rolls.set(one, roll);
+  }
+  return rolls;
+}
+
+const isRemovedPrimitive = (one: Instance): one is PrimitiveInstance => one.kind === 'primitive' && one.isRemoved;
+
+/** The clone in which a removed resource was started. */
+export const formerCloneOf = ({ instanceById }: ClusterState, { histories }: PrimitiveInstance): Instance | undefined =>
+  instanceById.get(histories.flatMap((history) => runningRevision(history) ?? [])[0]?.clone ?? '');
+
+const isPlainClone = (one: Instance): one is CloneInstance => one.kind === 'clone' && !one.isPromotable;
+
+/** Only with `interleave` does a restart stay on its node, so that the two clones can roll together. */
+function familiesOf(standbys: readonly CloneInstance[], orders: readonly OrderRelation[]): readonly Family[] {
+  const needs = new Map<CloneInstance, CloneInstance[]>();
+  for (const { first, then, kind, isSymmetric, isInverse, firstAction, thenAction, quorum } of orders) {
+    const restarts = kind === 'mandatory' && isSymmetric && !isInverse && quorum === undefined;
+    if (!restarts || firstAction !== 'start' || thenAction !== 'start') continue;
+    for (const dependent of then.filter(isPlainClone).filter(({ isInterleaved }) => isInterleaved))
+      for (const prerequisite of first.filter(isPlainClone)) append(needs, dependent, prerequisite);
+  }
+  const neighbors = new Map<CloneInstance, CloneInstance[]>();
+  const [reached, needed] = [new Set(standbys), new Set<CloneInstance>()];
+  for (const dependent of reached)
+    for (const prerequisite of needs.get(dependent) ?? []) {
+      append(neighbors, dependent, prerequisite);
+      append(neighbors, prerequisite, dependent);
+      reached.add(prerequisite);
+      needed.add(prerequisite);
+    }
+  return standbys.flatMap((standby) => {
+    if (!reached.has(standby)) return [];
+    const members = new Set([standby]);
+    for (const one of members) for (const other of neighbors.get(one) ?? []) members.add(other);
+    for (const one of members) reached.delete(one);
+    const clones = [...members];
+    return [{ standbys: clones.filter(isHotStandby), prerequisites: clones.filter((one) => needed.has(one)) }];
+  });
+}
+
+const isAvailable = (node: Node): boolean =>
+  node.isOnline && !node.isUnclean && !node.isStandby && !node.isMaintenance && !node.isShutdown;
+
+const isUp = ({ upSince }: Seat): boolean => upSince < Infinity;
+
+function rollOf(
+  state: ClusterState,
+  relations: Relations,
+  family: Family & Pick<Roll, 'followers'>,
+  all: readonly Seat[],
+): Roll | undefined {
+  if (all.every(({ update }) => update === undefined)) return undefined;
+  const { standbys, followers } = family;
+  const welcoming = new Set(standbys.flatMap((clone) => nodesFor(state, relations, clone)));
+  const seats = all.filter(({ node, running }) => isAvailable(node) && (running.length > 0 || welcoming.has(node)));
+  const holders = new Set(followers.flatMap(({ activeNodes }) => activeNodes));
+  const rank = (seat: Seat): number => 2 * Number(holders.has(seat.node)) + Number(isUp(seat));
+  const [next, ...later] = seats
+    .filter(({ update }) => update !== undefined)
+    .toSorted(by((seat) => rank(seat) * state.nodes.length + seat.node.index, byNumber));
+  if (next === undefined) return undefined;
+
+  const current = seats.filter(({ update }) => update === undefined);
+  const isProven = current.some(isUp) || [...next.restartReasons.values()].includes('requested');
+  const troubled = current.filter(
+    (seat) => seat.hasFailed || seat.isFailing || (seat.isNewlyAbsent && next.update === 'restart' && !isProven),
+  );
+  const updated = current.filter((seat) => seat.running.length > 0 || troubled.includes(seat));
+  const needed = next.running.filter(({ parent }) => parent !== undefined).map(({ configId }) => configId);
+  const peers = seats.filter(
+    (seat) =>
+      seat !== next &&
+      (isUp(seat) || (!isUp(next) && seat.running.length > 0)) &&
+      needed.every((id) => seat.running.some(({ configId }) => configId === id)),
+  );
+  const mayGetPeer =
+    standbys.some(({ max }) => max > 1) &&
+    (welcoming.values().some((node) => !isAvailable(node)) || later.length > 0 || troubled.length > 0);
+
+  const decide = (): RollState => {
+    const rolled = state.cib.status.procedure?.data?.['rolls'];
+    if (standbys.some(({ id }) => id === rolled)) return { type: 'procedure' };
+    const failed = troubled.filter((seat) => state.now < trustedAt(seat));
+    const blocked = [next, ...later].filter(({ running }) => running.some(({ isBlocked }) => isBlocked));
+    if (failed.length + blocked.length > 0) {
+      const until = blocked.length > 0 ? Infinity : Math.max(...failed.map(trustedAt));
+      return { type: 'stalled', nodes: [...failed, ...blocked].map(({ node }) => node), until };
+    }
+    if (!state.hasQuorum && state.options.noQuorumPolicy !== 'ignore') return { type: 'noQuorum' };
+    if (seats.some((seat) => seat !== next && seat.isBusy)) return { type: 'busy' };
+    const [youngest] = current.filter(isUp).toSorted((a, b) => b.upSince - a.upSince);
+    if (youngest !== undefined && state.now < youngest.upSince + minUptimeSeconds)
+      return { type: 'watching', node: youngest.node, until: youngest.upSince + minUptimeSeconds };
+    return { type: next.update === 'restart' && peers.length === 0 && mayGetPeer ? 'lastInstance' : 'ready' };
+  };
+  return { ...family, outdated: [next, ...later], updated: updated.map(({ node }) => node), peers, state: decide() };
+}
+
+/** An instance that crashes some time after each start must not pass between its crashes. */
+const trustedAt = ({ upSince, isFailing }: Seat): number => (isFailing ? Infinity : upSince + stableSeconds);
+
+/** The nodes that the clone's location constraints allow. */
+function nodesFor(state: ClusterState, relations: Relations, clone: CloneInstance): readonly Node[] {
+  const bans = (relations.locationsOf.get(clone) ?? []).flatMap(({ scores }) => scores);
+  const banned = new Set(bans.filter(({ score }) => score <= -INFINITY).map(({ node }) => node));
+  return state.nodes.filter((node) => !banned.has(node) && isAllowed(state, relations, clone, node));
+}
+
+/** The node whose instance restarts as soon as its clients have left. */
+export function nodeToLeave(roll: Roll | undefined): Node | undefined {
+  const [next] = roll?.outdated ?? [];
+  return roll?.state.type === 'ready' && next?.update === 'restart' ? next.node : undefined;
+}

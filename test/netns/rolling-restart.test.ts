@@ -1,0 +1,52 @@
+/** Edits and restarts of a hot standby on real daemons, while a client opens 100 connections a second. */
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { needs, skipIf } from '../support/needs.ts';
+import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
+import { address, notHere, openCluster } from './cluster.ts';
+
+const configuration = `
+primitive app ocf:trial:flaky params faults=FOLDER meta health-check=http://127.0.0.1:8080/health op monitor interval=2s
+clone web app meta hot-standby=true allow-duplicates=true
+primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 meta allow-duplicates=true resource-stickiness=100 op monitor interval=10s
+colocation address-with-web 1000: address web
+`;
+const nodes = ['n1', 'n2', 'n3'];
+
+describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), () => {
+  test('a good edit, a bad edit with its undo, and a restart each cost at most one request', async () => {
+    await using cluster = await openCluster(configuration, {
+      settings: { initial_self_healing: true, timing: { profile: 'wan' } },
+      agents: [join(root, 'test', 'netns', 'agents')],
+    });
+    const { lab } = cluster;
+    const answers = await cluster.probe();
+    await lab.settled(nodes);
+    await lab.file('warm-up', '1');
+    const pids = () => Promise.all(nodes.map((node) => lab.machine(node).run('cat', '/run/flaky.pid')));
+
+    /** Returns the number of instances that were restarted. */
+    async function withoutOutage(change: () => Promise<unknown>): Promise<number> {
+      const [before, since] = [await pids(), answers.length];
+      await change();
+      const during = answers.slice(since);
+      expect(during.length).toBeGreaterThan(0);
+      expect(during.filter(({ from }) => from === undefined).length).toBeLessThanOrEqual(1);
+      return (await pids()).filter((pid, index) => pid !== before[index]).length;
+    }
+    const edit = (value: string) => ['--wait=120', 'resource', 'param', 'app', 'set', 'faults', value];
+
+    expect(await withoutOutage(() => lab.systole('n1', ...edit(`${lab.folder}/.`)))).toBe(3);
+    const undone = await withoutOutage(async () => {
+      const { code, stderr } = await lab.trySystole('n1', edit('/missing'));
+      expect(stderr).toContain('not applied everywhere');
+      expect(code).not.toBe(0);
+      const { stdout } = await lab.trySystole('n2', ['status']);
+      expect(stdout).toMatch(/the change of web has stalled: applied on n\d, pending on[^]*systole configure undo/u);
+      await lab.systole('n1', '--wait=120', 'configure', 'undo');
+    });
+    expect(undone).toBe(1);
+    expect(await withoutOutage(() => lab.systole('n2', 'resource', 'restart', 'web'))).toBe(3);
+  }, 400_000);
+});
