@@ -126,6 +126,26 @@ describe('a changed definition', () => {
     expect(run(cluster)).toMatch(/^start app n3, \|, stop app n2/);
   });
 
+  test('waits for a start that is in progress', () => {
+    const cluster = established().configure('set app.v 2');
+    const [stop, start] = cluster.nextActions();
+    cluster.complete(stop ?? expect.unreachable()).begin(start ?? expect.unreachable());
+    expect(cluster.nextActions().filter(({ node }) => node !== 'n2')).toEqual([]);
+  });
+
+  test('restarts the holder only in a transition after its address has left', () => {
+    const cluster = established().configure('set app.v 2').settle();
+    later(later(cluster, 60).settle(), 60);
+    expect(new Set(cluster.nextActions().map(({ resource }) => resource))).toEqual(new Set(['ip']));
+    expect(cluster.decide().transition.needsFollowUp).toBe(true);
+  });
+
+  test('reaches an instance that has never been healthy even during a stall', () => {
+    const cluster = stalled().editRecords('n3', 'app', () => ({ other: { [healthName]: 'unhealthy' } }));
+    expect(cluster.decide().constraints.rolls.size).toBe(1);
+    expect(run(cluster)).toContain(restart('n3'));
+  });
+
   test('spares the last instance while another may return', () => {
     const cluster = established().configure('node n2 attributes standby=on\nnode n3 attributes standby=on').settle();
     expect(run(cluster.configure('set app.v 2'))).toBe('');
