@@ -85,11 +85,13 @@ find_commit() {
 	[ -z "$commit" ] || commit_end=$(($(position "${commit% *}") + ${commit#* }))
 }
 
-# Whether this is another database cluster, without a user's databases, tablespaces, tables or large objects. Only after a graceful
+# Whether this data was never part of the pair, and has no user's databases, tablespaces, tables or large objects. Only after a graceful
 # shutdown do the files show that. The next OID does not, because autovacuum advances it.
 is_unused() {
 	case $(control_value 'Database cluster state') in 'shut down'*) ;; *) return 1 ;; esac
-	[ "$system_id" != "$primary_id" ] && entries=$(find "$data/base/" "$data/pg_tblspc/" ! -name $large_objects_oid -o -size +0) &&
+	# Machines that were cloned from one image have the same system identifier.
+	[ "$system_id" != "$primary_id" ] || ! read_record || return
+	entries=$(find "$data/base/" "$data/pg_tblspc/" ! -name $large_objects_oid -o -size +0) &&
 		echo "$entries" | awk -F / "\$NF + 0 >= $first_user_oid || \$NF == $large_objects_oid { exit 1 }"
 }
 
