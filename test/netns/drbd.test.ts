@@ -128,6 +128,7 @@ test(
       await isReported('in-sync');
       await on(first, 'drbdadm disconnect db');
       await isReported('broken');
+      await until('it is outdated', async () => (await on(first, 'drbdadm dstate db')).startsWith('Outdated'), minutes);
       await on(first, 'drbdadm connect db');
       await isReported('in-sync');
     } finally {
