@@ -108,7 +108,7 @@ test.for([
   const { code: result } = await check('OCF_RESOURCE_INSTANCE=db:0 check-drbd', {
     drbdadm: `case $1 in dstate) echo UpToDate/DUnknown;; cstate) echo WFConnection;; *) touch ${work}/$1;; esac`,
     crm_mon: `if [ -e ${work}/changed ]; then echo '${after}'; else echo '${before}'; fi`,
-    crm_attribute: `touch ${work}/changed; exit ${code}`,
+    cibadmin: `touch ${work}/changed; exit ${code}`,
     attrd_updater: ':',
   });
   expect([result, existsSync(join(work, 'outdate'))]).toEqual([0, isOutdated]);
