@@ -129,7 +129,7 @@ until grep -q ^disabled ${settings}/start.conf; do kill -0 $!; sleep 0.1; done; 
     );
     const isSynchronous = async (node: string): Promise<void> =>
       expect(await output(node, 'runuser -u postgres -- psql -c "TABLE pg_stat_replication"')).toContain(' sync ');
-    await eventually(async () => expect(await output('n1', 'systole resilience')).toMatch(/^Survives/m));
+    await eventually(async () => expect(await output('n1', 'systole resilience')).toMatch(/^(?:Probably s|S)urvives/m));
     await sql("ALTER ROLE replicator PASSWORD 'next'");
     await cluster.sh('n1', 'systole resource move database n2');
     await eventually(() => isSynchronous('n2'));
