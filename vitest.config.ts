@@ -68,6 +68,18 @@ const slow = [
   'test/transcripts/{causes,long-move,parity,predictions,service-changes,sick-service}.test.ts',
 ];
 
+/** Long files that `npm run check` or `.ci/full` runs. `.ci/run` omits them, so that it takes less than 40 minutes. */
+const beyondCi = [
+  'packages/compat/test/differential/**',
+  'packages/ra/contract/shells.test.ts',
+  'test/netns/{backup,commits,console,examples-web,guests,long-operations,members,operating}.test.ts',
+  'test/netns/{patching,stuck-agents,takeover,takeover-keepalived}.test.ts',
+  'test/terminal/**',
+  'test/transcripts/{agent-state,parity}.test.ts',
+  'test/transcripts/options/effects.test.ts',
+];
+const omittedByTier = process.env['TEST_TIER'] === 'ci' ? beyondCi : [];
+
 const maySkip = (file: string): boolean => /\b(?:skip|skipIf|runIf)\b/u.test(readFileSync(file, 'utf8'));
 
 /**
@@ -94,7 +106,7 @@ const project = (name: string, include: readonly string[], testTimeout = 30 * se
     // Node.js runs the TypeScript sources itself, which is faster than transforming them with Vite.
     experimental: { viteModuleRunner: include === mocking, nodeLoader: false },
     include: [...include],
-    exclude: [...omitted(include), ...(include === mocking ? [] : mocking)],
+    exclude: [...omitted(include), ...omittedByTier, ...(include === mocking ? [] : mocking)],
     setupFiles: [...compileCache, 'test/support/fixed-seed.ts'],
     testTimeout,
     hookTimeout: testTimeout,
@@ -150,7 +162,11 @@ export default defineConfig({
       project('terminal', ['test/terminal/**/*.test.ts'], 120 * seconds),
       project('tidy', ['test/tidy/**/*.test.ts'], 60 * seconds),
       project('released', ['test/released/**/*.test.ts'], 60 * seconds),
-      rootProject('netns', ['test/netns/**/*.test.ts'], { exclude: alone, maxWorkers: 3, sequence: { groupOrder: 1 } }),
+      rootProject('netns', ['test/netns/**/*.test.ts'], {
+        exclude: [...alone, ...omittedByTier],
+        maxWorkers: 3,
+        sequence: { groupOrder: 1 },
+      }),
       rootProject('netns-alone', alone, {
         maxWorkers: 1,
         maxConcurrency: availableParallelism(),
