@@ -90,6 +90,18 @@ test('half of a pair whose check fails leaves the address to the peer that it ca
   expect(starts).toEqual([expect.stringMatching(/ n1 /u)]);
 });
 
+test('it takes the address again if that peer has died since', () => {
+  const resources = hotStandbyResources(0).map((one) => (one.follows ? { ...one, prefers: 2 } : one));
+  const faults = [
+    [20, { kind: 'partition', side: [1], forMs: 30_000 }],
+    [25, { kind: 'power', node: 1, forMs: 25_000 }],
+    [FAULT_S, failing(18_000, { machine: 2 })],
+  ] as const;
+  const settings = { selfHealing: true, loadMs: 0, noQuorumPolicy: 'stop', resources, ...pair } as const;
+  const { delays } = outcome({ ...plan(faults, settings), faultsMs: 51_000 });
+  expect(delays[0]).toBeLessThan(15);
+});
+
 test('the last node keeps serving without quorum, and its watchdog does not reset it', () => {
   const cuts = [1, 2].map((node): Fault => ({ kind: 'power', node, forMs: 55_000 }));
   const { delays, text } = outcome(scenario(cuts, { watchdog: true }));

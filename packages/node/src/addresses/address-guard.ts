@@ -50,6 +50,9 @@ const cautionMs = 10_000;
 /** Two nodes that have yielded to each other retry this many probes apart for each position. */
 const probesPerPosition = 10;
 
+/** A node that has released a contested address gives the other this many more probes to take it. */
+const probesToHandOver = 50;
+
 /** While a member is missing, the holder probes for a duplicate at this interval. */
 const patrolIntervalMs = 1000;
 /** A holder that may be the wrong one announces only after this many answers, so that the right one goes first. */
@@ -159,7 +162,8 @@ export class AddressGuard {
 
   #mustAsk({ authority, mayYield, isOnMember }: AddressSituation, now: number): boolean {
     if (!mayYield || isOnMember || authority === 'exclusive') return false;
-    if (authority === 'none' || authority === 'uncertain' || now < this.#cautiousUntil) return true;
+    if (authority === 'none' || authority === 'uncertain' || now < this.#cautiousUntil || this.#isContested)
+      return true;
     // A deaf peer still answers ARP, so it is challenged, but only once.
     return this.#rival !== undefined && (authority === 'shared' || this.#yielded?.authority === 'peerDeaf');
   }
@@ -167,7 +171,8 @@ export class AddressGuard {
   /** One more probe than required has been sent, so each of those had its full interval for an answer. */
   #isFree(now: number): boolean {
     const hasJustYielded = now - (this.#yielded?.at ?? -Infinity) < cautionMs;
-    return this.#probes > probesToTake + (hasJustYielded ? probesPerPosition * this.#situation.position : 0);
+    const backoff = hasJustYielded ? probesPerPosition * this.#situation.position : 0;
+    return this.#probes > probesToTake + (this.#isContested ? probesToHandOver : backoff);
   }
 
   #ask(now: number, claim: AddressClaim | undefined): readonly AddressAction[] {
@@ -175,13 +180,16 @@ export class AddressGuard {
       [this.#hold, this.#rival, this.#probes, this.#probeAt] = [undefined, undefined, 0, Infinity];
       return [];
     }
-    if (claim !== undefined) [this.#rival, this.#probes, this.#probeAt] = [claim.hardware, 0, now + recheckIntervalMs];
+    if (claim !== undefined) {
+      [this.#rival, this.#probes, this.#probeAt] = [claim.hardware, 0, now + recheckIntervalMs];
+      this.#isContested = false;
+    }
     const isDue = this.#situation.hasLink && (this.#probeAt <= now || this.#probeAt === Infinity);
     if (isDue) {
       this.#probes += 1;
       this.#probeAt = now + (this.#isFree(now) ? recheckIntervalMs : probeIntervalMs);
     }
-    if (this.#isFree(now)) this.#hold = this.#rival = undefined;
+    if (this.#isFree(now)) [this.#hold, this.#rival, this.#isContested] = [undefined, undefined, false];
     else this.#hold = this.#rival === undefined ? { kind: 'asking' } : { kind: 'served', hardware: this.#rival };
     return isDue ? ['probe'] : [];
   }
@@ -242,6 +250,7 @@ export class AddressGuard {
 
   #yieldTo({ hardware }: AddressClaim, now: number): readonly AddressAction[] {
     this.#rival = hardware;
+    this.#isContested = false;
     this.#hold = { kind: 'served', hardware };
     this.#yielded = { at: now, authority: this.#situation.authority };
     this.#restart(now);
