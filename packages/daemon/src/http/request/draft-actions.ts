@@ -8,7 +8,7 @@ import { quorumFacts } from '@systole/diagnostics/lint/split';
 import type { ConsoleCeiling, Done, DoRequest, Draft, Plan, ResourceRow } from '@systole/api';
 import { type AccessRequest, applyChange, formatVersion } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import { ok } from '@systole/kernel';
+import { defined, ok } from '@systole/kernel';
 import type { NodeRequest } from '@systole/node';
 import { problemsAhead } from './standby-checks.ts';
 import type { Backend } from './backend.ts';
@@ -175,7 +175,12 @@ export class DraftActions {
             type: 'plan',
             draft,
             facts: quorumFacts(report),
-            status: { node: report.node, nodes: report.nodes, resources: report.resources },
+            status: {
+              node: report.node,
+              nodes: report.nodes,
+              resources: report.resources,
+              ...defined({ hotStandbys: report.hotStandbys }),
+            },
             asksAgents: may === 'configure',
             ...(access.readsAll ? {} : { reader: access.caller }),
             ...(earlier === undefined ? {} : { earlier: earlier.value }),
