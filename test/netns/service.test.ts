@@ -1,23 +1,30 @@
-/** `service add` and `service deploy` on real daemons. The service fault table covers units and Compose projects. */
+/** The `service` commands on real daemons. The service fault table covers units and Compose projects. */
 import process from 'node:process';
 import { describe, expect, test } from 'vitest';
+import { buildReleased, withoutRelease } from '../support/build.ts';
 import { skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const server = `const release = require('fs').readFileSync('/run/release', 'utf8').trim();
 if (release === 'bad') throw new Error('cannot load the release');
-require('http').createServer((request, response) => response.end(release)).listen(8080);`;
+require('http').createServer((request, response) => response.end(release)).listen(8080, release === 'local' ? '127.0.0.1' : undefined);`;
 
-describe('a stateless service', skipIf(tooSlow, notHere), () => {
-  test('is rolled back if it cannot start, and keeps serving when a bad release is deployed', async () => {
+const withoutEarlier = await withoutRelease();
+
+describe.for(['this release', 'the latest release'])('a stateless service on daemons of %s', (daemons) => {
+  const isEarlier = daemons !== 'this release';
+  const options = { ...skipIf(tooSlow, notHere, isEarlier ? withoutEarlier : undefined), timeout: 600_000 };
+  test('is rolled back if it cannot start, and keeps serving when a bad release is deployed', options, async () => {
     const nodes = ['n1', 'n2'];
     await using cluster = await openCluster('property fencing-enabled=false', {
       nodes,
       quorum: { two_node: true },
+      ...(isEarlier && { programs: (await buildReleased()).programs }),
       settings: { initial_self_healing: true, timing: { profile: 'wan' } },
     });
     const { lab } = cluster;
+    for (const node of nodes) lab.usePrograms(node, process.env['LAB_PROGRAMS'] ?? '');
     const install = (release: string) =>
       Promise.all(
         nodes.map((node) =>
@@ -26,9 +33,9 @@ describe('a stateless service', skipIf(tooSlow, notHere), () => {
       );
     const request = `fetch('http://${address}:8080/').then((one) => one.text()).then(console.log)`;
     const served = async (): Promise<string> => (await lab.client.run(process.execPath, '-e', request)).trim();
-    const options = ['--ip', address, '--check', 'http://127.0.0.1:8080/', '--stateless'];
+    const settings = ['--ip', address, '--check', 'http://127.0.0.1:8080/', '--stateless'];
     const add = () =>
-      lab.trySystole('n1', ['service', 'add', 'shop', '--command', `${process.execPath} /run/shop.cjs`, ...options]);
+      lab.trySystole('n1', ['service', 'add', 'shop', '--command', `${process.execPath} /run/shop.cjs`, ...settings]);
     const deploy = () => lab.trySystole('n2', ['service', 'deploy', 'shop', '--min-uptime', '1s']);
 
     await install('bad');
@@ -47,9 +54,20 @@ describe('a stateless service', skipIf(tooSlow, notHere), () => {
     expect(await deploy()).toMatchObject({ code: 1, stderr: expect.stringContaining('failed with the new release') });
     expect(await served()).toBe('one');
 
+    await install('local');
+    const { code, stderr } = await deploy();
+    expect([code, stderr]).toEqual([1, expect.stringContaining('listens only on 127.0.0.1:8080')]);
+    expect(stderr).not.toContain('cannot load the release');
+    expect(await served()).toBe('one');
+
     await install('two');
     expect(await deploy()).toMatchObject({ code: 0, stdout: 'shop was restarted on n1, n2.\n' });
     expect(await served()).toBe('two');
     expect(await lab.systole('n1', 'configure', 'show')).not.toMatch(/^location/m);
-  }, 300_000);
+
+    const changed = await lab.trySystole('n1', ['service', 'set', 'shop', '--command', 'false']);
+    expect(changed.stderr).toContain(isEarlier ? 'finish the upgrade' : 'shop was not changed');
+    expect(await served()).toBe('two');
+    expect(await lab.systole('n1', 'service', 'remove', 'shop')).toContain('stopped and removed');
+  });
 });

@@ -9,7 +9,7 @@ import type { NodeSurvey, Reply, Request } from '../src/driven-requests.ts';
 import { Driver } from '../src/driven/driver.ts';
 import { beginDeploy } from '../src/service/begin-deploy.ts';
 import { loopbackOnly, withdrawn } from '../src/service/clients.ts';
-import { linesSince } from '../src/service/health.ts';
+import { fingerprints, linesSince } from '../src/service/health.ts';
 import type { ServiceAddition, ServiceChange } from '../src/service/steps.ts';
 import { needsSupervision } from '../src/supervise.ts';
 
@@ -168,5 +168,6 @@ test("the log of a failure omits an earlier release's lines", () => {
   const since = Date.parse('2026-01-01T10:05:00.600Z');
   expect(linesSince(lines, since)).toEqual(lines.slice(2));
   expect(linesSince(lines.slice(0, 2), since)).toEqual([]);
-  expect(linesSince(['old error'], since, since - 60_000)).toEqual([]);
+  expect(linesSince(['b', 'c', 'new'], since, fingerprints(['a', 'b', 'c']))).toEqual(['new']);
+  expect(linesSince(['new'], since, fingerprints(['rotated']))).toEqual(['new']);
 });

@@ -1,4 +1,5 @@
 /** Waits until the cluster has started a new or changed service by itself, and explains a failure. */
+import { digestOf } from '@systole/cib';
 import { progressOf } from '../driven-record.ts';
 import { done, isSettled } from '../driven-steps.ts';
 import { nodesOf, problemsOf } from './copies.ts';
@@ -75,26 +76,53 @@ export const atBest = (action: ServiceAction): ServiceAction => ({
   },
 });
 
-/** The lines that were logged at or after a time. A line without a timestamp continues the previous one. */
-export function linesSince(lines: readonly string[], since: number, lastWritten = since): readonly string[] {
-  const times = lines.map((line) => Date.parse(/^\d{4}-\S+/.exec(line)?.[0] ?? ''));
-  // Timestamps may have whole seconds.
-  const from = Math.floor(since / 1000) * 1000;
-  if (!times.some(Number.isFinite)) return lastWritten >= from ? lines : [];
-  const first = times.findIndex((time) => time >= from);
-  return first < 0 ? [] : lines.slice(first);
+const timeOf = (line: string): number => Date.parse(/^\d{4}-\S+/.exec(line)?.[0] ?? '');
+const hasTimestamps = (lines: readonly string[]): boolean => lines.some((line) => Number.isFinite(timeOf(line)));
+
+/** Identifies lines in little space. */
+export const fingerprints = (lines: readonly string[]): readonly string[] =>
+  lines.map((line) => digestOf({ line }).slice(0, 6));
+
+/** The lines that were logged at or after a time or, in a log without timestamps, after its `earlier` end. */
+export function linesSince(
+  lines: readonly string[],
+  since: number,
+  earlier: readonly string[] = [],
+): readonly string[] {
+  if (hasTimestamps(lines)) {
+    // Timestamps may have whole seconds.
+    const first = lines.findIndex((line) => timeOf(line) >= Math.floor(since / 1000) * 1000);
+    return first < 0 ? [] : lines.slice(first);
+  }
+  const current = fingerprints(lines);
+  const overlap = earlier.findIndex((_, from) => earlier.slice(from).every((one, index) => one === current[index]));
+  return overlap < 0 ? lines : lines.slice(earlier.length - overlap);
 }
+
+const logsOf = (name: string): ServiceDecision => ({ request: { type: 'logs', resource: name, lines: logLines } });
+
+/** Records where the logs without timestamps end. */
+export const markingLogs = (name: string): ServiceAction => ({
+  text: `reading the log of ${name}`,
+  decide: ({ reply }) => {
+    if (reply === undefined) return logsOf(name);
+    const ends = (reply.logs ?? [])
+      .filter(({ lines }) => !hasTimestamps(lines))
+      .map(({ node, source, lines }) => [`${node} ${source}`, fingerprints(lines)] as const);
+    return { ...done, memory: { logEnds: Object.fromEntries(ends) } };
+  },
+});
 
 /** Older lines are left out, because they describe an earlier release. */
 export const readingLog = (name: string): ServiceAction => ({
   text: `reading the log of ${name}`,
   decide: ({ procedure, memory, reply }) => {
-    if (reply === undefined) return { request: { type: 'logs', resource: name, lines: logLines } };
+    if (reply === undefined) return logsOf(name);
     const node = progressOf(procedure)?.rollback?.node;
     const since = memory.roll?.current?.at ?? procedure.startedAt * 1000;
     const logs = (reply.logs ?? [])
-      .filter((log) => log.node === node)
-      .map(({ source, lines, at }) => ({ source, lines: linesSince(lines, since, at) }))
+      .filter((log) => log.node === node && (log.at ?? since) >= since - 1000)
+      .map(({ source, lines }) => ({ source, lines: linesSince(lines, since, memory.logEnds?.[`${node} ${source}`]) }))
       .filter(({ lines }) => lines.length > 0)
       .slice(-logsMax);
     return { ...done, memory: { logs } };

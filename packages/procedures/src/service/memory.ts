@@ -45,6 +45,8 @@ export interface ServiceMemory {
   readonly roll?: Roll;
   /** The restarts that undo those of `roll`. */
   readonly rollBack?: Roll;
+  /** By node and source, the last lines of each log that has no timestamps. */
+  readonly logEnds?: Readonly<Record<string, readonly string[]>>;
   /** What the service has logged on the node where it failed. */
   readonly logs?: readonly { readonly source: string; readonly lines: readonly string[] }[];
 }

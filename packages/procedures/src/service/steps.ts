@@ -17,6 +17,7 @@ import { disabling, type OutsideCopies, resetting, restoring, stopping } from '.
 import {
   atBest,
   clearingFailures,
+  markingLogs,
   readingLog,
   recordingProblems,
   recovering,
@@ -146,6 +147,7 @@ export function changeSteps({ name, pin, change, finish, outside, running }: Ser
   const isFirstAddress = before.endpoints.addresses.length === 0;
   return [
     { ...recordingProblems(name, before.primitives), undo: outside.flatMap(resetting) },
+    markingLogs(name),
     recordingReachability(before.endpoints),
     ...disable,
     ...act,
@@ -172,6 +174,7 @@ export function deploySteps(deploy: ServiceDeploy): readonly ServiceStep[] {
   const { endpoints } = deploy;
   const explain = readingLog(endpoints.name);
   return [
+    markingLogs(endpoints.name),
     recordingReachability(endpoints),
     { ...rolling(deploy), explain },
     { ...verifyingAddresses(endpoints), explain },

@@ -40,7 +40,8 @@ export async function remove(context: Context, name: string): Promise<void> {
     if (isAsked && !(await isAgreed(context, cib, stopped, ids))) return;
     const rest = new Draft(cib.configuration);
     removeService(rest, ids);
-    await warnOfRiskyChange(context, cib, { ...cib, configuration: rest.finish() });
+    const configuration = rest.finish();
+    if (configuration.resources.length > 0) await warnOfRiskyChange(context, cib, { ...cib, configuration });
     const { startMs, stopMs } = operationTimeouts(cib.configuration, name);
     const input: ServiceRemoval = {
       name,
