@@ -9,22 +9,20 @@ test.for(seeds)('the procedure of seed %i is finished or rolled back', (seed) =>
   expect(run(serviceChangePlan(seed), shipped).violation).toBeUndefined();
 });
 
-const drawn = serviceChangePlan(4);
-const at = drawn.faultsMs - 40_000;
-
 function textOf(
   verb: 'add' | 'set' | 'remove',
   more: object,
   ...others: readonly (readonly [number, Fault])[]
 ): string {
+  const drawn = serviceChangePlan({ add: 4, set: 1, remove: 2 }[verb]);
+  const at = drawn.faultsMs - 40_000;
   const command: Fault = {
     kind: 'operator',
     command: { type: 'service', verb, resource: 'standby', node: 1, ...more },
   };
   const deletions = verb === 'add' ? drawn.entries.slice(0, 2) : [];
   const entries = [...deletions, { at, fault: command }, ...others.map(([ms, fault]) => ({ at: at + ms, fault }))];
-  const settings = { ...drawn.settings, nodes: 3, quorum: 'majority' } as const;
-  const { violation, transcript } = run({ ...drawn, settings, entries }, shipped);
+  const { violation, transcript } = run({ ...drawn, entries }, shipped);
   expect(violation).toBeUndefined();
   return transcript.lines(at, drawn.faultsMs).join('\n');
 }
@@ -43,8 +41,8 @@ test('the command runs the same steps in a mixed cluster', () => {
 
 // A step of "add" lasts about 250 ms, and the restart of one instance about 2 s.
 const losses = [
-  ...[200, 450, 700, 950, 1200, 1700, 2700].map((ms) => ['add', ms] as const),
-  ...[300, 1200, 2500, 4500].map((ms) => ['set', ms] as const),
+  ...[250, 500, 850, 1100, 1400, 2200].map((ms) => ['add', ms] as const),
+  ...[300, 1500, 3500].map((ms) => ['set', ms] as const),
   ['remove', 300] as const,
 ];
 

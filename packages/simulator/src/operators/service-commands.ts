@@ -1,5 +1,5 @@
 /**
- * `systole service add`, `set`, `deploy` and `remove`: starts the shipped procedures for the plan's hot standby. Their surveys reach
+ * `systole service add`, `set`, `deploy` and `remove`: starts the shipped procedures for the plan's clone. Their surveys reach
  * a model of the unit outside the cluster, which starts at boot if it is enabled.
  */
 import type { ServiceSurveyRequest } from '@systole/api';
@@ -107,12 +107,12 @@ export class ServiceCommands {
         withCommand(before, one, plan.settings);
       return diff(cib, { ...cib, configuration: commands.reduce(apply, cib.configuration) });
     };
+    const verb = command.type === 'deploy' ? 'deploy' : command.verb;
     const tops = [name, ADDRESS];
     const primitives = [`${name}-p`, ADDRESS];
     const ids = [name, ...primitives];
-    const endpoints = { name, addresses: [ADDRESS], ports: [PORT] };
+    const endpoints = { name, addresses: verb === 'add' ? [] : [ADDRESS], ports: [PORT] };
     const startup = { name, primitives, stableMs: UPTIME_MS, timeoutMs: TIMEOUT_MS, endpoints };
-    const verb = command.type === 'deploy' ? 'deploy' : command.verb;
     if (verb === 'remove') {
       const stop = after(...tops.map((resource) => ({ type: 'stop', resource }) as const));
       return { kind: 'service-remove', input: { name, ids, stop, timeoutMs: TIMEOUT_MS } satisfies ServiceRemoval };

@@ -1,4 +1,4 @@
-/** Plans in which a hot standby is added, changed or removed, while its start fails and the command or a node dies. */
+/** Plans in which a service is added, changed or removed, while its start fails and the command or a node dies. */
 import { between, pick, share } from '../determinism/random-choices.ts';
 import { type Fault, nodeFault, operatorFault } from './fault.ts';
 import { type FaultPlan, withEntries } from './fault-plan.ts';
@@ -9,17 +9,25 @@ import { type ClusterSettings, plainSettings, startupMs } from './settings.ts';
 const CHANGE_MS = 6000;
 
 export function serviceChangePlan(seed: number): FaultPlan {
+  const verb = (['add', 'set', 'remove', 'set'] as const)[seed % 4] ?? 'set';
   const nodes = between(2, 3, seed, 'serviceNodes');
+  const common = { members: [], stickiness: 100, migrationThreshold: 0 };
   const settings: ClusterSettings = {
     ...plainSettings,
     nodes,
     ...(nodes === 2 && { quorum: 'twoNode', fenceDelay: 'first' }),
     selfHealing: true,
     loadMs: 5000,
-    resources: hotStandbyResources(0),
+    // The laws of a hot standby require its address at all times, so a service that comes or goes is a plain clone.
+    resources:
+      verb === 'set'
+        ? hotStandbyResources(0)
+        : [
+            { ...common, id: 'standby', kind: 'clone' },
+            { ...common, id: 'address', kind: 'primitive' },
+          ],
   };
   const has = (what: string, chance: number): boolean => share(seed, what) < chance;
-  const verb = (['add', 'set', 'remove', 'set'] as const)[seed % 4] ?? 'set';
   const node = between(1, nodes, seed, 'serviceVia');
   const command = operatorFault({
     type: 'service',
