@@ -135,10 +135,12 @@ describe('a stateless service', () => {
 });
 
 describe('a service that runs on one node at a time', () => {
-  test('returns to its node, and to its settings, if a change fails', () => {
+  test('stays on its node, and returns to its settings, if a change fails', () => {
     const cluster = clusterWith('db --command a --ip 10.0.0.100');
     const home = cluster.where('db-server');
-    expect(set(cluster, 'db --command bad').cause).toContain('db-server failed to start');
+    const { actions, cause } = set(cluster, 'db --command bad');
+    expect(cause).toContain('db-server failed to start');
+    expect(actions.filter((one) => !one.endsWith(home.join()))).toEqual([]);
     expect(cluster.where('db-server')).toEqual(home);
   });
 

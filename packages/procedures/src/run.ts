@@ -10,6 +10,7 @@ import {
   diff,
   type Procedure,
   type TurnClaim,
+  withoutInput,
   withProcedure,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
@@ -55,7 +56,7 @@ export function turnIsTaken(holder: Procedure): SystoleError {
   return new SystoleError(
     'refused',
     `only one procedure can run at a time, and ${describeProcedure(holder)} ${state} resume it (systole ${command}) or cancel it (systole cluster cancel)`,
-    { details: { procedure: holder } },
+    { details: { procedure: withoutInput(holder) } },
   );
 }
 

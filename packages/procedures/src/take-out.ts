@@ -1,7 +1,7 @@
 /** The steps that take a node out of service: wait for the turn, look for obstacles, move the services, act, and return. */
 import { witnessTest } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
-import { clusterOption, withQuorum } from '@systole/cib';
+import { clusterOption, withoutInput, withQuorum } from '@systole/cib';
 import { type SoleCopy, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
 import { SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
@@ -65,7 +65,7 @@ export function* waitForTurn(run: Run, claim: Claim): Steps {
     const { code, text } = turnObstacle(procedure, wall);
     if (code === 'stuck' || now > end)
       throw new SystoleError('refused', `only one procedure can run at a time, and ${text}`, {
-        details: { procedure },
+        details: { procedure: withoutInput(procedure) },
       });
     if (text !== reported) yield* call('progress', `waiting: ${(reported = text)}`);
   }

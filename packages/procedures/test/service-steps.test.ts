@@ -7,6 +7,7 @@ import { cluster, edited, fence, names, present } from '../../status/test/resili
 import { newProcedure, progressOf } from '../src/driven-record.ts';
 import type { NodeSurvey, Reply, Request } from '../src/driven-requests.ts';
 import { Driver } from '../src/driven/driver.ts';
+import { turnIsTaken } from '../src/run.ts';
 import { beginDeploy } from '../src/service/begin-deploy.ts';
 import { loopbackOnly, withdrawn } from '../src/service/clients.ts';
 import { fingerprints, linesSince } from '../src/service/health.ts';
@@ -40,16 +41,17 @@ const without = (cib: Cib, node: string): Cib => {
   return down.value;
 };
 
-/** Drives a procedure on a cluster that does nothing, for up to 40 s. Returns the orders and the steps. */
-function drive(start: Cib, self: string, reply: (request: Request, cib: Cib) => Reply) {
+/** Drives a procedure on a cluster that does nothing, for up to 100 s. Returns the orders and the steps. */
+function drive(start: Cib, self: string, reply: (request: Request, cib: Cib) => Reply, until?: string) {
   const driver = new Driver(self);
   const orders: string[] = [];
   let cib = start;
   for (
     let ms = 0;
-    ms < 40_000 && cib.status.procedure && progressOf(cib.status.procedure)?.hasEnded !== true;
+    ms < 100_000 && cib.status.procedure && progressOf(cib.status.procedure)?.hasEnded !== true;
     ms += 1000
   ) {
+    if (cib.status.procedure.step === until) break;
     const next = driver.next({
       cib,
       present: { ...present, now: present.now + ms },
@@ -102,12 +104,20 @@ describe('service add', () => {
     expect(drive(adding(taken, ['n2']), 'n1', answers(names))).toMatchObject({ orders: [], step: 'rolled back' });
   });
 
+  test('leaves the units alone in its rollback if another command has created the service meanwhile', () => {
+    const stopped = drive(adding(web, ['n2']), 'n1', answers(names), 'listing the open ports').cib;
+    const taken = edited(stopped, ['configure primitive new systemd:new']);
+    expect(drive(taken, 'n1', answers(names))).toMatchObject({ orders: [], step: 'rolled back' });
+  });
+
   test('is taken over by one member if its node is lost, and does not leave an enabled unit on that node', () => {
     const cib = without(adding(web, ['n1', 'n2']), 'n1');
     expect(drive(cib, 'n3', answers([])).step).toBe('starting');
     const { step, rollback, warnings } = drive(cib, 'n2', answers(['n2', 'n3']));
     expect([step, rollback?.cause]).toEqual(['rolled back', 'cannot disable new on n1: the node is offline']);
-    expect(warnings).toEqual(['new was not enabled again on n1: the node is offline']);
+    expect(warnings).toEqual(
+      ['started', 'enabled'].map((verb) => `new was not ${verb} again on n1: the node is offline`),
+    );
   });
 });
 
@@ -136,12 +146,57 @@ test('service set keeps the old address until another node can connect to the ne
   expect(cib.configuration).toEqual(web.configuration);
 });
 
+describe('the rollback of service set', () => {
+  const change = diff(web, edited(web, ['configure primitive marker ocf:heartbeat:Dummy']));
+  const running = { before: startup, after: { ...startup, primitives: ['marker'] } };
+  const reply = (): Reply => ({ surveys: names.map((node) => surveyOf(node)) });
+
+  test("does not start a unit while the cluster's copy may be running", () => {
+    const outside = [{ target: { name: 'web', unit: 'new' }, running: ['n2'], enabled: [], unused: [], problems: [] }];
+    const stop = { change: diff(web, web), primitives: ['web-server'] };
+    const input: ServiceChange = { name: 'web', change, stop, outside, running };
+    const { orders, step } = drive(begun(web, 'service-set', input), 'n1', reply);
+    expect([orders, step]).toEqual([['stop n2'], 'rolling back: stopping web-server']);
+  });
+
+  test('ends even if the service can no longer be restarted', () => {
+    const unmanaged = edited(web, ['resource unmanage web']);
+    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
+    const outside = [{ target: { name: 'web', unit: 'new' }, running: ['n2'], enabled: [], unused: [], problems: [] }];
+    const input: ServiceChange = { name: 'web', change, outside, running: { ...running, roll } };
+    const { step, warnings } = drive(begun(unmanaged, 'service-set', input), 'n1', reply);
+    expect([step, warnings]).toEqual(['rolled back', [expect.stringContaining('web is unmanaged')]]);
+  });
+
+  test('lets the service leave its node only if that is lost', () => {
+    const banned = edited(web, ['configure location stay web-ip rule -inf: #uname ne n3']);
+    const input: ServiceChange = {
+      name: 'web',
+      change,
+      outside: [],
+      pin: { node: 'n3', constraint: 'stay', change: diff(web, banned) },
+      running,
+    };
+    const isPinned = (cib: Cib, until?: string): boolean =>
+      drive(begun(cib, 'service-set', input), 'n1', reply, until).cib.configuration.constraints.some(
+        ({ id }) => id === 'stay',
+      );
+    const recovering = 'rolling back: starting web';
+    expect([isPinned(web, recovering), isPinned(without(web, 'n3'), recovering), isPinned(web)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+});
+
 test('a deploy holds back the rolling restart of the policy engine, and keeps its turn without a command', () => {
   const cib = beginDeploy(web, present, { name: 'web' }, author);
   const { procedure } = cib.status;
   expect(procedure?.data?.['rolls']).toBe('web');
   expect(procedure && needsSupervision(procedure, 'n1')).toBe(false);
   expect(() => beginDeploy(cib, present, { name: 'web' }, author)).toThrow('only one procedure');
+  expect(JSON.stringify(procedure && turnIsTaken(procedure).details)).not.toContain('input');
 });
 
 describe('a restarted instance', () => {

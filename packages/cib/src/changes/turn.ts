@@ -32,6 +32,9 @@ export function withProcedure(cib: Cib, procedure: Procedure | undefined): Cib {
   return { ...cib, status: procedure === undefined ? status : { ...status, procedure } };
 }
 
+/** Whether a procedure adds, changes, deploys or removes a service. */
+export const isServiceProcedure = ({ kind }: Procedure): boolean => kind === 'deploy' || kind.startsWith('service-');
+
 /** The input of a procedure may contain parameters of resources, which not every reader of the status may see. */
 export function withoutInput(procedure: Procedure): Procedure {
   const { input, ...data } = procedure.data ?? {};

@@ -6,7 +6,7 @@ import type { Context } from './context.ts';
 import { execute, startRun } from './procedure.ts';
 
 /** A daemon of an earlier release would store the procedure, but neither execute it nor roll it back. */
-export async function daemonsDrive({ client }: Context): Promise<boolean> {
+async function areUpgraded({ client }: Context): Promise<boolean> {
   const { runsTasks } = await client.getFeatures().catch((error: unknown) => {
     if (error instanceof SystoleError && error.code === 'notFound') return { runsTasks: false };
     throw error;
@@ -14,8 +14,15 @@ export async function daemonsDrive({ client }: Context): Promise<boolean> {
   return runsTasks;
 }
 
+/** False also for a user whose ACL covers only part of the configuration, and who therefore cannot store a procedure. */
+export const daemonsDrive = (context: Context): Promise<boolean> =>
+  areUpgraded(context).catch((error: unknown) => {
+    if (error instanceof SystoleError && error.code === 'permission') return false;
+    throw error;
+  });
+
 export async function needDrivenProcedures(context: Context): Promise<void> {
-  if (!(await daemonsDrive(context)))
+  if (!(await areUpgraded(context)))
     throw new SystoleError(
       'refused',
       'finish the upgrade of Systole first, and restart the daemon on every node; see "systole cluster diff"',

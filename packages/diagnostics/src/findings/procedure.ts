@@ -1,6 +1,6 @@
 /** Reports the procedure that has the cluster-wide turn, and how to resume or cancel it. */
 import type { StatusFinding, StatusReport } from '@systole/api';
-import { describeProcedure } from '@systole/cib';
+import { describeProcedure, isServiceProcedure } from '@systole/cib';
 
 /** `now` is Unix time in milliseconds. */
 export function procedureFindings(
@@ -12,7 +12,7 @@ export function procedureFindings(
   const { node, holder, command, step, startedAt, deadline = Infinity, failure } = procedure;
   const name = describeProcedure(procedure);
   // The daemons drive the procedures of services, so there is no command to resume.
-  const isSelfDriven = /^(?:service-|deploy$)/.test(procedure.kind) && procedure.data?.['progress'] !== undefined;
+  const isSelfDriven = isServiceProcedure(procedure) && procedure.data?.['progress'] !== undefined;
   const advice = isSelfDriven
     ? 'to cancel it, or to retry its rollback: systole cluster cancel'
     : `resume it on ${holder}: systole ${command}; or cancel it: systole cluster cancel`;

@@ -39,6 +39,6 @@ export class Driver {
   }
 }
 
-/** Whether a change that has failed in this way would fail again. Any other is decided anew. */
+/** Whether a change that has failed in this way would fail again. Any other is decided again. */
 export const isRefusal = (code: ErrorCode, details: Readonly<Record<string, unknown>> = {}): boolean =>
   code === 'invalid' || (code === 'refused' && details['reason'] !== 'busy');

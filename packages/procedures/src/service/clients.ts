@@ -24,7 +24,7 @@ export interface Endpoints {
 }
 
 /** For neighbour discovery after an address has moved, and for a member that is slow to respond. */
-const patienceMs = 5000;
+const retryMs = 5000;
 
 export const isLoopback = (host: string): boolean => /^(?:localhost$|127\.|\[::1\]$|\[::ffff:127\.)/.test(host);
 
@@ -90,7 +90,7 @@ export function recordingReachability(endpoints: Endpoints): ServiceAction {
     const host = round.addressOf(holder);
     const own = surveys.find(({ node }) => node === holder);
     if (own === undefined) {
-      if (round.lasted('silent') > patienceMs)
+      if (round.lasted('silent') > retryMs)
         return { ...done, warnings: [`${holder} did not respond, so ${name} is not tested from other nodes`] };
       return ask({ ...surveyOf(endpoints, [host ?? [], addresses].flat()), ...defined({ unit }) });
     }
@@ -138,7 +138,7 @@ function verify(
   if (sockets.length > 0) return listensLocally(endpoints, sockets, node);
   const closed = hosts.filter((host) => isOpen(surveys, node, host) === false);
   if (closed.length === 0) return true;
-  if (round.lasted('closed') < patienceMs) return ask(surveyOf(endpoints, hosts));
+  if (round.lasted('closed') < retryMs) return ask(surveyOf(endpoints, hosts));
   return {
     cause: `${name} is running on ${node}, but other nodes cannot connect to port ${ports.join(' or ')} of ${closed.join(', ')}. Check the addresses that it listens on and the firewall, or use --force`,
     node,
@@ -198,7 +198,7 @@ export function verifyingNewService(endpoints: Endpoints): ServiceAction {
     const isLocal = local.some((one) => ports.length === 0 || ports.some((port) => one.endsWith(`:${port}`)));
     if (isLocal && !isForced(round.procedure)) return listensLocally(endpoints, local, holder);
     const closed = addresses.filter((host) => (isOpen(surveys, holder, host) ?? isOpen(surveys, '', host)) === false);
-    if (closed.length > 0 && round.lasted('closed') < patienceMs) return ask(surveyOf(endpoints, addresses));
+    if (closed.length > 0 && round.lasted('closed') < retryMs) return ask(surveyOf(endpoints, addresses));
     const warnings = closed.map(
       (host) =>
         `other nodes cannot connect to port ${ports.join(' or ')} of ${host}; if clients use that port, check the firewall`,

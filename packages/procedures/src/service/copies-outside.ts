@@ -50,18 +50,18 @@ const problemsIn = ({ problems, offline }: Ordered): readonly string[] => [
 
 /**
  * An order in a rollback. Its failure is a warning, because the other actions do not rely on it. It waits for a node that is
- * offline for as long as `isPatient` holds.
+ * offline for as long as `keepsWaiting` holds.
  */
 function undoing(
   copies: OutsideCopies,
   [action, nodes]: readonly [Order, readonly string[]],
   [text, failure]: readonly [string, string],
-  isPatient: (round: ServiceRound, offline: readonly string[]) => boolean,
+  keepsWaiting: (round: ServiceRound, offline: readonly string[]) => boolean,
 ): readonly ServiceAction[] {
   const decide = (round: ServiceRound): ServiceDecision => {
     const result = order(round, copies, action, nodes);
     if ('request' in result) return result;
-    if (result.offline.length > 0 && isPatient(round, result.offline)) return undefined;
+    if (result.offline.length > 0 && keepsWaiting(round, result.offline)) return undefined;
     // A reboot resets a unit too.
     const problems = action === 'reset' ? result.problems : problemsIn(result);
     return { ...done, warnings: problems.map((problem) => `${labelOf(copies)} ${failure} ${problem}`) };
@@ -71,17 +71,25 @@ function undoing(
 
 const briefly = ({ lasted }: ServiceRound): boolean => lasted('offline') < absenceMs;
 
-export const resetting = (copies: OutsideCopies): readonly ServiceAction[] =>
-  undoing(copies, ['reset', copies.unused], ['resetting', 'was not reset'], () => false);
-
-/** If the only copies were on nodes that are offline, nothing else would ever start the service again. */
-export const restoring = (copies: OutsideCopies): readonly ServiceAction[] =>
-  undoing(
-    copies,
-    ['restore', copies.running],
-    ['starting', 'was not started again'],
-    (round, offline) => offline.length === copies.running.length || briefly(round),
-  );
+/**
+ * Returns the copies to the state in which they were found. Each order is harmless if its step was never reached, and a node
+ * that has rebooted in between needs all of them. `canEnable` requires daemons that know the order `enable`.
+ */
+export const restoring = (all: readonly OutsideCopies[], canEnable: boolean): readonly ServiceAction[] => [
+  ...all.flatMap((copies) =>
+    // If the only copies were on nodes that are offline, nothing else would ever start the service again.
+    undoing(
+      copies,
+      ['restore', copies.running],
+      ['starting', 'was not started again'],
+      (round, offline) => offline.length === copies.running.length || briefly(round),
+    ),
+  ),
+  ...all.flatMap((copies) =>
+    undoing(copies, ['enable', canEnable ? copies.enabled : []], ['enabling', 'was not enabled again'], briefly),
+  ),
+  ...all.flatMap((copies) => undoing(copies, ['reset', copies.unused], ['resetting', 'was not reset'], () => false)),
+];
 
 export function stopping(copies: OutsideCopies, timeoutMs: number): readonly ServiceStep[] {
   const decide = (round: ServiceRound): ServiceDecision => {
@@ -91,10 +99,10 @@ export function stopping(copies: OutsideCopies, timeoutMs: number): readonly Ser
     return lines.length === 0 ? done : { cause: `cannot stop the running copies:${lines.join('')}` };
   };
   const text = `stopping ${labelOf(copies)} on ${copies.running.join(', ')}`;
-  return copies.running.length === 0 ? [] : [{ text, decide, timeoutMs, undo: restoring(copies) }];
+  return copies.running.length === 0 ? [] : [{ text, decide, timeoutMs }];
 }
 
-/** `isReversible` requires daemons that know the order `enable`. Without it, the steps never fail. */
+/** Unless a rollback could enable the unit again, the steps never fail. */
 export function disabling(copies: OutsideCopies, isReversible: boolean): readonly ServiceStep[] {
   const { target, enabled } = copies;
   const unit = labelOf(copies);
@@ -117,10 +125,9 @@ export function disabling(copies: OutsideCopies, isReversible: boolean): readonl
       'Install the unit file again without enabling it (systemctl link FILE).';
     return isReversible ? { cause: text } : { ...done, warnings: [text] };
   };
-  const undo = isReversible ? undoing(copies, ['enable', enabled], ['enabling', 'was not enabled again'], briefly) : [];
   if (enabled.length === 0) return [];
   return [
-    { text: `disabling ${unit} on ${enabled.join(', ')}`, decide: disable, undo },
+    { text: `disabling ${unit} on ${enabled.join(', ')}`, decide: disable },
     { text: `checking ${unit} again`, decide: verify },
   ];
 }

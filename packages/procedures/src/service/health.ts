@@ -1,5 +1,6 @@
 /** Waits until the cluster has started a new or changed service by itself, and explains a failure. */
 import { digestOf } from '@systole/cib';
+import { SystoleError } from '@systole/kernel';
 import { progressOf } from '../driven-record.ts';
 import { done, isSettled } from '../driven-steps.ts';
 import { nodesOf, problemsOf } from './copies.ts';
@@ -69,7 +70,13 @@ export const clearingFailures = (name: string, primitives: readonly string[]): S
 export const atBest = (action: ServiceAction): ServiceAction => ({
   ...action,
   decide: (round) => {
-    const decision = action.decide(round);
+    let decision: ServiceDecision;
+    try {
+      decision = action.decide(round);
+    } catch (error) {
+      if (!(error instanceof SystoleError)) throw error;
+      decision = { cause: error.message };
+    }
     if (decision !== undefined && 'isDone' in decision) return decision;
     if (decision !== undefined && 'cause' in decision) return { ...done, warnings: [decision.cause] };
     return round.isOverdue ? { ...done, warnings: [`timed out while ${round.procedure.step}`] } : decision;

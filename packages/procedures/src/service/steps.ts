@@ -5,7 +5,7 @@
 import { type Change, invertChange, namedResources, resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft/draft';
 import { observedRows } from '@systole/pe';
-import { applying, areStopped, done, editing, isSettled, stopAndRemove } from '../driven-steps.ts';
+import { type Action, applying, areStopped, done, editing, isSettled, stopAndRemove } from '../driven-steps.ts';
 import {
   type Endpoints,
   recordingListeners,
@@ -13,7 +13,7 @@ import {
   verifyingAddresses,
   verifyingNewService,
 } from './clients.ts';
-import { disabling, type OutsideCopies, resetting, restoring, stopping } from './copies-outside.ts';
+import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
 import {
   atBest,
   clearingFailures,
@@ -24,7 +24,8 @@ import {
   type Startup,
   starting,
 } from './health.ts';
-import type { ServiceAction, ServiceStep } from './memory.ts';
+import type { ServiceAction, ServiceMemory, ServiceStep } from './memory.ts';
+import { type Pin, pinned } from './pin.ts';
 import { rolling, type RollPlan } from './roll.ts';
 
 export interface ServiceAddition extends Startup {
@@ -41,9 +42,10 @@ export interface ServiceAddition extends Startup {
 
 export interface ServiceChange {
   readonly name: string;
-  /** Keeps a service that runs on one node at a time with its data, until `finish` or the end of the rollback. */
-  readonly pin?: Change;
+  readonly pin?: Pin;
   readonly change: Change;
+  /** Stops the programs that `change` brings to a service that runs on one node at a time, before a rollback forgets them. */
+  readonly stop?: { readonly change: Change; readonly primitives: readonly string[] };
   /** Removes what is kept until the change has been verified, such as the previous address. */
   readonly finish?: Change;
   /** The units that become part of the service. */
@@ -101,6 +103,11 @@ export function additionSteps(addition: ServiceAddition): readonly ServiceStep[]
   const disable = outside.flatMap((copies) => disabling(copies, canEnable));
   const remove = (draft: Draft): void => removeService(draft, ids);
   const explain = readingLog(name);
+  // A concurrent command has won, and its service now owns the units.
+  const unlessCreated = (action: ServiceAction): ServiceAction => ({
+    ...action,
+    decide: (round) => (round.cib.configuration.resources.some(({ id }) => id === name) ? done : action.decide(round)),
+  });
   const start: readonly ServiceStep[] = [
     ...outside.toReversed().flatMap((copies) => stopping(copies, timeoutMs)),
     recordingListeners(endpoints),
@@ -114,46 +121,62 @@ export function additionSteps(addition: ServiceAddition): readonly ServiceStep[]
   ];
   // What cannot be undone comes last.
   return [
-    checkingChange(change, outside.flatMap(resetting)),
+    checkingChange(change, restoring(outside, canEnable).map(unlessCreated)),
     ...(canEnable ? [...disable, ...start] : [...start, ...disable]),
   ];
 }
 
-export function changeSteps({ name, pin, change, finish, outside, running }: ServiceChange): readonly ServiceStep[] {
+export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
+  const { name, pin, change, finish, outside, running } = plan;
   const text = `changing ${name}`;
-  const optional = (one: Change | undefined): readonly ServiceStep[] => (one ? [reversible(text, one)] : []);
+  const check = checkingChange(change, restoring(outside, true));
   const disable = outside.flatMap((copies) => disabling(copies, true));
-  if (running === undefined) return [...disable, reversible(text, change), ...optional(finish)];
+  const finishing = finish === undefined ? [] : [reversible(text, finish)];
+  if (running === undefined) return [check, ...disable, reversible(text, change), ...finishing];
 
   const { before, after, roll } = running;
   const explain = readingLog(name);
-  const known = [...new Set([...before.primitives, ...after.primitives])];
   const recovery = [atBest(clearingFailures(name, before.primitives)), atBest(recovering(before))];
   const act: readonly ServiceStep[] =
     roll === undefined
       ? [
           ...outside.toReversed().flatMap((copies) => stopping(copies, after.timeoutMs)),
-          ...optional(pin),
-          reversible(text, change, recovery),
+          { text, edit: applying(change), undo: [...withdrawing(plan, after.timeoutMs), ...recovery] },
           clearingFailures(name, after.primitives),
           { ...starting(after), explain },
         ]
       : [
           // A unit that is already running may be serving clients, so it is stopped only with its instance.
-          reversible(text, change, [rollingBack(roll, outside), ...recovery, ...outside.flatMap(restoring)]),
+          reversible(text, change, [rollingBack(roll, outside), ...recovery]),
           { ...starting(after), text, explain },
           { ...rolling(roll), explain },
         ];
-  const isFirstAddress = before.endpoints.addresses.length === 0;
+  const steps = [
+    ...act,
+    { ...verifyingAddresses(after.endpoints, before.endpoints.addresses.length === 0), explain },
+    ...finishing,
+    atBest(settling(text, [...before.primitives, ...after.primitives])),
+  ];
   return [
-    { ...recordingProblems(name, before.primitives), undo: outside.flatMap(resetting) },
+    check,
+    recordingProblems(name, before.primitives),
     markingLogs(name),
     recordingReachability(before.endpoints),
     ...disable,
-    ...act,
-    { ...verifyingAddresses(after.endpoints, isFirstAddress), explain },
-    ...optional(finish),
-    atBest(settling(text, known)),
+    ...(pin === undefined ? steps : pinned(pin, text, steps)),
+  ];
+}
+
+/** Undoes a change. Its new programs are stopped first, however long that takes, because their units may be started again afterwards. */
+function withdrawing({ change, stop }: ServiceChange, timeoutMs: number): readonly Action<ServiceMemory>[] {
+  const text = 'restoring the configuration';
+  const undo = (one: Change) => applying(invertChange(one, one.base));
+  if (stop === undefined) return [{ text, edit: undo(change) }];
+  const stopText = `stopping ${stop.primitives.join(', ')}`;
+  return [
+    { text: stopText, edit: applying(stop.change) },
+    { text: stopText, timeoutMs, decide: (round) => (areStopped(round, stop.primitives) ? done : undefined) },
+    { text, edit: (cib) => undo(change)(undo(stop.change)(cib)) },
   ];
 }
 

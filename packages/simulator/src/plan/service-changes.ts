@@ -16,7 +16,7 @@ export function serviceChangePlan(seed: number): FaultPlan {
     ...plainSettings,
     nodes,
     ...(nodes === 2 && { quorum: 'twoNode', fenceDelay: 'first' }),
-    selfHealing: true,
+    ...(verb === 'set' && { selfHealing: true }),
     loadMs: 5000,
     // The laws of a hot standby require its address at all times, so a service that comes or goes is a plain clone.
     resources:

@@ -6,6 +6,7 @@ import { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
+import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { endpointsOf } from '@systole/procedures/service/clients';
 import { labelOf, type OutsideCopies } from '@systole/procedures/service/copies-outside';
@@ -35,14 +36,12 @@ import {
   singleOptions,
   variableName,
 } from './settings.ts';
-import { nodesToDisable, outsideCopies } from './unit-installation.ts';
+import { nodesToDisable, nodesWithData, outsideCopies } from './unit-installation.ts';
 
 const explainEveryMs = 5000;
 
-/** Their defaults depend on the nodes, so a repeated command compares them only if it names them. */
-const derived: readonly string[] = ['startTimeoutMs', 'stopTimeoutMs', 'standbyCheck', 'standbyFiles'];
-
-const refused = (message: string): SystoleError => new SystoleError('refused', message);
+/** The nodes decide their defaults, or the operator adds them later, so a repeated command compares them only if it names them. */
+const derived: readonly string[] = ['startTimeoutMs', 'stopTimeoutMs', 'standbyCheck', 'standbyFiles', 'needs'];
 
 export async function add(context: Context, args: readonly string[]): Promise<void> {
   const requested = readNewService(args);
@@ -76,6 +75,7 @@ async function addService(
   const outside = surveys.programs.flatMap(({ program, nodes }) =>
     outsideCopies(targetOf(name, settings, program), nodes),
   );
+  const homes = settings.isStateless ? [] : nodesWithData(name, outside, context.options.isForced);
   const steps = describeSteps(outside, text, turn.isUpgraded);
   const all = (key: 'running' | 'enabled'): readonly string[] => [...new Set(outside.flatMap((one) => one[key]))];
   if (context.options.isDryRun)
@@ -86,7 +86,7 @@ async function addService(
   announce(context, `The command will:${indented(steps)}`);
   const status = await context.client.status();
   const { tops, ids } = serviceNamed(configuration, name);
-  const placed = settings.isStateless ? configuration : nearItsData(configuration, name, all('running'), status);
+  const placed = nearItsData(configuration, name, homes, status);
   const input: ServiceAddition = {
     ...startupOf(configuration, name),
     change: diff(cib, { ...cib, configuration: placed }),

@@ -4,7 +4,6 @@ import {
   type Cib,
   type Configuration,
   diff,
-  INFINITY,
   isEqual,
   type Json,
   resourceIdOf,
@@ -12,6 +11,7 @@ import {
 } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
+import { Draft } from '@systole/language/draft/draft';
 import { observedRows } from '@systole/pe';
 import { operationTimeouts, serviceNamed } from '@systole/procedures/service-parts';
 import { isHotStandby, planRoll } from '@systole/procedures/service/begin-deploy';
@@ -20,17 +20,20 @@ import type { Startup } from '@systole/procedures/service/health';
 import { restartOrder } from '@systole/procedures/service/restart-order';
 import type { ServiceChange } from '@systole/procedures/service/steps';
 import { stateOf } from '@systole/procedures/services';
+import { fitted } from '../../recipes/fitted.ts';
 import { assign, changeMembers, edited, freeId, putPrimitive } from './draft-edits.ts';
 import { withAddresses } from './edit-addresses.ts';
 import { withSettings } from './edit.ts';
 import { targetOf } from './nodes.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { isSameIp, type ServiceRequest } from './request.ts';
-import { isSameProgram, layoutOf, readSettings } from './settings.ts';
-import { outsideCopies } from './unit-installation.ts';
+import { isSameProgram, layoutOf, programOf, readSettings } from './settings.ts';
+import { nodesWithData, outsideCopies } from './unit-installation.ts';
 
 /** For probes and the address, in addition to the service's own timeouts. */
 const clusterMarginMs = 120_000;
+/** A change and its rollback each wait for a stop and for a start. */
+const pinFactor = 2;
 /** A program that cannot run usually exits within this time. A check that has passed says more. */
 const stableMs = { checked: 1000, unchecked: 3000 };
 
@@ -92,6 +95,7 @@ export function planChange(
   { name, settings }: ServiceRequest,
   programs: readonly SurveyedProgram[],
   { interim, final }: Stages,
+  isForced = false,
 ): ServiceChange {
   const before = cib.configuration;
   const service = serviceNamed(before, name);
@@ -125,16 +129,20 @@ export function planChange(
     const primitives = serviceNamed(final, name).addresses.map(({ id }) => id);
     return { ...common, ...finish, running: { ...running, after: { ...running.after, primitives }, roll } };
   }
-  const [home] = service.isCloned ? [] : rows.flatMap((row) => row.nodes);
-  if (home === undefined) return { ...common, ...finish, running };
-  const pinned = (configuration: Configuration): Configuration =>
-    edited(configuration, (draft) => {
-      const id = freeId(draft, `${name}-stays-on-${home}`);
-      draft.update({
-        kind: 'constraint',
-        id,
-        value: { kind: 'location', id, resource: name, node: home, score: INFINITY, rules: [] },
-      });
-    });
-  return { ...common, pin: between(before, pinned(before)), finish: between(pinned(interim), final), running };
+  if (service.isCloned) return { ...common, ...finish, running };
+  const primitives = layoutOf(interim, serviceNamed(interim, name))
+    .own.filter((one) => programOf(one) !== undefined && !current.some((old) => isSameProgram(programOf(one), old)))
+    .map(({ id }) => id);
+  const stopped = edited(interim, (draft) => {
+    for (const id of primitives) assign(draft, id, 'meta', 'target-role', 'Stopped');
+  });
+  const stop = primitives.length === 0 ? {} : { stop: { primitives, change: between(interim, stopped) } };
+  const [home] = rows.flatMap((row) => row.nodes);
+  nodesWithData(name, outside, isForced, home);
+  if (home === undefined) return { ...common, ...finish, ...stop, running };
+  const constraint = freeId(new Draft(before), `${name}-stays-on-${home}`);
+  const until = new Date(present.now + pinFactor * (running.before.timeoutMs + running.after.timeoutMs)).toISOString();
+  const ban = `location ${constraint} ${name} rule -inf: #uname ne ${home} and date lt ${until.replace(/\.\d+Z$/, 'Z')}`;
+  const pin = { node: home, constraint, change: between(before, fitted(before, name, ban)) };
+  return { ...common, ...finish, ...stop, pin, running };
 }

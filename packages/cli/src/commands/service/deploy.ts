@@ -100,7 +100,7 @@ async function explained(
           : 'Meanwhile, the cluster keeps trying to start it on all nodes.');
   return new SystoleError(
     code,
-    `${cause}${log}\n` + `State of ${name}:${indented(states.map(({ node, text }) => `${node} ${text}`))}\n${advice}`,
+    `${cause}${log}\nState of ${name}:${indented(states.map(({ node, text }) => `${node} ${text}`))}\n${advice}`,
     {
       details: {
         ...defined({ node: failedNode }),

@@ -1,7 +1,8 @@
 /** Writes settings to the resources of a service. It changes only the named ones, so manual edits are kept. */
 import { type Configuration, type Primitive, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
-import { defined, SystoleError } from '@systole/kernel';
+import { defined } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
+import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { definitionOf, knownChecks } from './definition.ts';
 import { assign, changeMembers, edited, freeId, primitiveFrom, putPrimitive } from './draft-edits.ts';
@@ -12,6 +13,7 @@ import {
   isSameProgram,
   layoutOf,
   metaOf,
+  ownNeeds,
   parameterOf,
   type Program,
   programOf,
@@ -34,8 +36,6 @@ const parameters = {
 } as const;
 
 const checks = { check: 'health-check', standbyCheck: 'standby-check', standbyFiles: 'standby-files' } as const;
-
-const refused = (message: string): SystoleError => new SystoleError('refused', message);
 
 export function withSettings(
   before: Configuration,
@@ -196,7 +196,7 @@ function setTimeoutOf(draft: Draft, id: string, action: 'start' | 'stop', wanted
  * the other service fails over.
  */
 function withNeeds(configuration: Configuration, name: string, wanted: readonly string[]): Configuration {
-  const { needs } = serviceNamed(configuration, name);
+  const needs = ownNeeds(configuration, serviceNamed(configuration, name));
   const services = servicesOfConfiguration(configuration);
   return edited(configuration, (draft) => {
     draft.remove(needs.filter(({ service }) => !wanted.includes(service)).map(({ order }) => order));

@@ -1,7 +1,14 @@
 /** Runs the procedure of a `service` command. The daemons drive it if they can, and otherwise the command runs the same steps. */
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Configuration, describeProcedure, type Procedure, secretsIn, withoutSecrets } from '@systole/cib';
+import {
+  type Configuration,
+  describeProcedure,
+  isServiceProcedure,
+  type Procedure,
+  secretsIn,
+  withoutSecrets,
+} from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-command';
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
@@ -36,11 +43,9 @@ interface Watcher {
 /** The history accepts 4096 characters, including the step. */
 const commandLengthMax = 3000;
 
-const isAboutService = ({ kind }: Procedure): boolean => kind === 'deploy' || kind.startsWith('service-');
-
 /** Services can be added and removed during the procedure of a node, which may take hours. */
 const mayBypass = (kind: string, other: Procedure): boolean =>
-  (kind === 'service-add' || kind === 'service-remove') && !isAboutService(other);
+  (kind === 'service-add' || kind === 'service-remove') && !isServiceProcedure(other);
 
 /** The command line for the status and the history. */
 export function commandLine(verb: string, args: readonly string[], configuration: Configuration): string {

@@ -33,7 +33,7 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
       return context.answer({ service: name, changed: false }, `${name} already has these settings; nothing to change`);
     const status = await context.client.status();
     await checkService(context, request, surveys, [cib, after], { activeNodes: serviceRow(service, status).nodes });
-    const input = planChange(cib, present(), request, surveys.programs, stages);
+    const input = planChange(cib, present(), request, surveys.programs, stages, context.options.isForced);
     const changes = differences(current, readSettings(stages.final, serviceNamed(stages.final, name)));
     const summary = `change ${name}:${indented(changes.map(describeDifference))}${effectOf(input)}`;
     if (context.options.isDryRun)

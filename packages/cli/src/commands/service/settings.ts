@@ -142,6 +142,19 @@ const longest = (all: readonly (number | undefined)[]): number | undefined =>
 
 const shellWords = (text = ''): readonly string[] => text.match(/(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+/gs) ?? [];
 
+/** The orders that have the form of `--needs`. Any other has another effect, and belongs to whoever wrote it. */
+export const ownNeeds = ({ constraints }: Configuration, { name, needs }: ServiceParts): ServiceParts['needs'] =>
+  needs.filter(({ order }) =>
+    constraints.some(
+      (one) =>
+        one.id === order &&
+        one.kind === 'order' &&
+        one.then === name &&
+        one.orderKind === 'Mandatory' &&
+        one.symmetrical === false,
+    ),
+  );
+
 export function readSettings(configuration: Configuration, service: ServiceParts): Settings {
   const { own, addresses, containers, check } = layoutOf(configuration, service);
   const [command, compose] = ['command', 'compose'].map((kind) => own.find((one) => programOf(one)?.kind === kind));
@@ -157,7 +170,7 @@ export function readSettings(configuration: Configuration, service: ServiceParts
     nic: parameterOf(addresses[0], 'nic'),
     check,
     isStateless: service.isCloned && !isPromotable,
-    needs: [...new Set(service.needs.map((one) => one.service))],
+    needs: [...new Set(ownNeeds(configuration, service).map((one) => one.service))],
     startTimeoutMs: longest(own.map((one) => timeoutOf(one, 'start'))),
     stopTimeoutMs: longest(own.map(stopTimeOf)),
     standbyCheck: joined('standby-check', ' && '),

@@ -4,7 +4,7 @@ import { allPrimitives, type Configuration } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { SystoleError } from '@systole/kernel';
 import { byText } from '@systole/procedures/by-text';
-import type { OutsideCopies } from '@systole/procedures/service/copies-outside';
+import { labelOf, type OutsideCopies } from '@systole/procedures/service/copies-outside';
 import type { SurveyedNode } from './preflight.ts';
 import { indented } from './report.ts';
 
@@ -56,4 +56,33 @@ export function outsideCopies(target: ServiceSurveyRequest, nodes: readonly Surv
     problems: [...new Set(nodes.flatMap(({ installation }) => installation.problems))],
   };
   return [copies];
+}
+
+/**
+ * The nodes on which everything that is running runs, and may have its data. `home` is the node of an existing service.
+ *
+ * @throws SystoleError `refused` if there is none, unless the command is forced.
+ */
+export function nodesWithData(
+  name: string,
+  outside: readonly OutsideCopies[],
+  isForced: boolean,
+  home?: string,
+): readonly string[] {
+  const places = [
+    ...(home === undefined ? [] : [{ label: name, running: [home] }]),
+    ...outside
+      .filter(({ running }) => running.length > 0)
+      .map((one) => ({ label: labelOf(one), running: one.running })),
+  ];
+  const all = [...new Set(places.flatMap(({ running }) => running))];
+  const common = all.filter((node) => places.every(({ running }) => running.includes(node)));
+  if (common.length > 0 || all.length === 0) return common;
+  if (isForced) return all;
+  const lines = places.map(({ label, running }) => `${label} is running on ${running.join(', ')}`);
+  throw new SystoleError(
+    'refused',
+    `${name} runs on one node at a time, so one of its programs would start without its data:${indented(lines)}\n` +
+      'Move the data to one node and start them there, or use --force.',
+  );
 }

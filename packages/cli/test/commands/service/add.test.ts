@@ -6,7 +6,7 @@ import { isDefinedAs } from '../../../src/commands/service/add.ts';
 import { differingConfiguration } from '../../../src/commands/service/definition.ts';
 import { preflight, type SurveyedNode } from '../../../src/commands/service/preflight.ts';
 import type { ServiceRequest } from '../../../src/commands/service/request.ts';
-import { aliasedUnit, nodesToDisable } from '../../../src/commands/service/unit-installation.ts';
+import { aliasedUnit, nodesToDisable, nodesWithData } from '../../../src/commands/service/unit-installation.ts';
 import { configured } from '../../support.ts';
 import { added, node, service, surveyed } from './support.ts';
 
@@ -95,6 +95,13 @@ describe('the installation of a unit', () => {
   test('keeps an alias that a resource already uses', () => {
     const nodes = [node('n1', { unitId: 'mariadb.service' })];
     expect(aliasedUnit('mysql.service', nodes, configured('primitive db systemd:mysql'))).toBeUndefined();
+  });
+
+  test('keeps a service on a node where all its running units are', () => {
+    const running = (...lists: readonly string[]) =>
+      lists.map((list) => ({ target: { name: 'a' }, running: list.split(' '), enabled: [], unused: [], problems: [] }));
+    expect(nodesWithData('a', running('n1 n2', 'n2'), false)).toEqual(['n2']);
+    expect(() => nodesWithData('a', running('n2'), false, 'n1')).toThrow('without its data');
   });
 
   test('is not disabled by an earlier release if it is linked', () => {

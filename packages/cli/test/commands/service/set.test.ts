@@ -102,6 +102,8 @@ describe('service set', () => {
     expect(['web', 'web-ip'].map((id) => recoveryOf(both, id).class)).toEqual(['stateless', 'stateless']);
     expect(() => set(both, 'db --needs web')).toThrow('which needs db');
     expect(printed(set(both, 'web --unset needs=db'))).not.toContain('order');
+    const manual = fitted(create('fs --unit fs', both), 'test', 'order fs-first Mandatory: fs web');
+    expect(printed(set(manual, 'web --needs db'))).toContain('order fs-first');
   });
 
   test.each([

@@ -18,6 +18,7 @@ import {
   resourceIdOf,
   secretsIn,
   withoutSecrets,
+  withProcedure,
   withoutValues,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
@@ -55,7 +56,9 @@ export class CallerAccess {
   /** The CIB, filtered by the caller's permissions. */
   cib(): Cib {
     const { cib } = this.#backend.node;
-    return this.isBound ? readableCib(cib, this.caller) : cib;
+    if (!this.isBound) return cib;
+    // No permission can select the procedure, which may describe any part of the configuration.
+    return withProcedure(readableCib(cib, this.caller), this.readsAll ? cib.status.procedure : undefined);
   }
 
   /** The current configuration, filtered by the caller's permissions. */

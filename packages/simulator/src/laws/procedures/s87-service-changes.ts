@@ -18,6 +18,8 @@ export function serviceChangesAreAtomic(): Law {
   let isUndisturbed = true;
   const see: Law['see'] = (event, world) => {
     if (event.type === 'unit') units.set(event.machine, event);
+    // The cluster is shut down at the end of a run.
+    if (event.type === 'quiet') isUndisturbed = false;
     if (event.type === 'fault') {
       const command = event.fault.kind === 'operator' ? event.fault.command : undefined;
       if (command?.type === 'service' || command?.type === 'deploy') isUnreachable = command.isUnreachable === true;
