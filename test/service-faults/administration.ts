@@ -16,7 +16,7 @@ const limits = [
   ['max_connections', 60, 200],
   ['max_worker_processes', 4, 16],
   ['max_locks_per_transaction', 32, 128],
-  ['max_prepared_transactions', 0, 10],
+  ['max_prepared_transactions', 1, 10],
   ['max_wal_senders', 5, 20],
 ] as const;
 
@@ -82,7 +82,7 @@ async function tightenAccess(scene: Scene, choices: Choices): Promise<void> {
 
 /** The judge reads the orders back, so it notices a tablespace that a later copy loses. */
 async function moveToTablespace(scene: Scene, choices: Choices): Promise<void> {
-  const name = `space_${choices.between(0, 999_999)}`;
+  const name = `space_${choices.seed()}`;
   const location = `/var/lib/postgresql/${choices.pick(['', '15/main/'])}${name}`;
   scene.note(location);
   await scene.cluster.onAll(`install -d -o postgres -m 700 ${location}; sync`);
