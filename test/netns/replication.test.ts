@@ -53,9 +53,11 @@ test('a broken replica is reported, alerted and waited for', options, async () =
   expect((await lab.trySystole('n2', ['status', 'simple'])).code).toBe(1);
   await alerted('the replica of db on n3 is broken: the disk of /data is full');
 
-  // The wait ends at its timeout, and the drain then leaves the service without a primary.
-  const { stderr } = await lab.trySystole('n1', ['--wait=3s', 'node', 'standby', 'n1']);
-  expect(stderr).toMatch(/waiting up to 3 s[^]*warning: .*n1 has the only current copy of db/);
+  // The wait ends at its timeout, and only a forced drain then leaves the service without a primary.
+  const drain = ['--wait=3s', 'node', 'standby', 'n1'];
+  expect((await lab.trySystole('n1', drain)).stderr).toMatch(/waiting up to 3 s[^]*error: .*n3 is broken.*--force/);
+  const { stderr } = await lab.trySystole('n1', ['--force', ...drain]);
+  expect(stderr).toMatch(/warning: .*n1 has the only current copy of db/);
   await shows(/dbs has no primary.*no replica is in sync/);
   await lab.systole('n1', '--wait', 'node', 'online', 'n1');
   await shows(/Promoted +n1/);
