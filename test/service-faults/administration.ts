@@ -73,7 +73,15 @@ async function restartWithUnloggedTable(scene: Scene): Promise<void> {
   await expectOnPrimary(scene, 'SELECT count(*) FROM cache', '1');
 }
 
+/** The lab's servers have no certificate, so a `hostssl` rule would match nobody. Both nodes get the same one. */
+async function enableTls({ cluster, active }: Scene): Promise<void> {
+  const pem = await cluster.sh(active, 'openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout - 2>/dev/null');
+  await cluster.onAll(`cd ${settings}; install -o postgres -m 600 /dev/stdin tls.pem <<'END'\n${pem}\nEND
+printf '%s\\n' 'ssl = on' "ssl_cert_file = '$PWD/tls.pem'" "ssl_key_file = '$PWD/tls.pem'" >conf.d/tls.conf`);
+}
+
 async function tightenAccess(scene: Scene, choices: Choices): Promise<void> {
+  await enableTls(scene);
   const replication = `${choices.pick(['host', 'hostssl'])} replication,postgres replicator 10.77.0.0/24 scram-sha-256`;
   const rules = ['local all all peer', replication, 'host all app 10.77.0.0/24 scram-sha-256'];
   await scene.cluster.onAll(`printf '%s\\n' '${rules.join("' '")}' >${settings}/pg_hba.conf; sync`);
