@@ -75,7 +75,9 @@ export async function checkService(
     await remarkOnStopLimit(context, request, after.configuration);
   // The daemon would refuse the same, but only after the running copies have been stopped.
   printWarnings(context, await admitLocally(before, after, overrideOf(context)));
-  await warnOfRiskyChange(context, before, after);
+  // The preview would judge a hot standby in the middle of its roll, when only some instances have the new programs.
+  if (existing === undefined || !settings.isStateless || !named.has('programs'))
+    await warnOfRiskyChange(context, before, after);
 }
 
 /** An explicit `--stop-timeout` is evidence that the service needs that long. A unit's timeout is usually systemd's default. */

@@ -1,5 +1,5 @@
 import { type Client, type RequestKind, requestSchemas, type Route, routes } from '@systole/api';
-import { type AclPermission, type Change, emptyCib } from '@systole/cib';
+import { type AclPermission, type Change, diff, emptyCib, withProcedure } from '@systole/cib';
 import { editByLines } from '@systole/language/edits/line';
 import { Create } from 'typebox/value';
 import { beforeEach, describe, expect, test } from 'vitest';
@@ -87,6 +87,28 @@ describe('ACLs', () => {
     const status = await clientOf('bob').status();
     expect(status.services).toMatchObject([{ name: 'shop', addresses: [] }]);
     expect(JSON.stringify(status)).not.toMatch(/secret|10\.9\.9\.9|failover/);
+  });
+
+  test.for([
+    ['/cib', true],
+    ['//resources', false],
+  ] as const)('show the procedure only to a user who may read everything: %s', async ([xpath, isShown]) => {
+    await enforce({ kind: 'read', xpath });
+    const root = clientOf('root');
+    const cib = await root.cib();
+    const procedure = {
+      runId: 'a',
+      kind: 'service-add',
+      node: 'n1',
+      holder: 'n1',
+      user: 'bob',
+      command: '',
+      startedAt: 0,
+      step: '',
+    };
+    await root.change(diff(cib, withProcedure(cib, { ...procedure, data: { input: 'secret' } })));
+    expect((await clientOf('bob').cib()).status.procedure !== undefined).toBe(isShown);
+    expect((await root.status()).procedure?.data).toEqual({});
   });
 
   test('accept a permitted change', async () => {
