@@ -135,3 +135,12 @@ describe('a start during a recovery', () => {
     expect(waitOf(failedOn(0, 1, 2))).toBeUndefined();
   });
 });
+
+test.for([2, 12])('a retry does not draw a database away from %i dependents that prefer its node', (count) => {
+  const cluster = new TroubledCluster(3).add('database', { runsOn: [1] }).add('shop', { failedOn: [0, 1, 2] });
+  const jobs = Array.from({ length: count }, (_, index) => `job${index}`);
+  for (const id of jobs) cluster.add(id, { runsOn: [1] });
+  for (const id of ['shop', ...jobs])
+    cluster.order('database', id).constrain('colocation', `rsc="${id}" with-rsc="database" score="500"`);
+  expect(planOf(decide(cluster)).changes).toEqual(['start shop n2']);
+});

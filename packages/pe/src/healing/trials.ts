@@ -5,6 +5,7 @@
  * neighborhood: its dependents, and their prerequisites, which stay as planned. The whole set is tried only if that
  * finds nothing and moving a prerequisite might help. Only those trials count against the budget.
  */
+import { INFINITY } from '@systole/cib';
 import {
   type FailureBackoff,
   type Instance,
@@ -12,6 +13,7 @@ import {
   primitivesOf,
   topOf,
 } from '../observe/cluster-state.ts';
+import type { Restriction } from '../placement/adjustments.ts';
 import type { Conditions } from '../placement/place.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
 import { blockedGoals } from '../repair/blocked-goals.ts';
@@ -201,16 +203,27 @@ export class Trials {
     if (members.length > limit) return undefined;
     const subset = subsets.of(members);
     const fixed = members.flatMap((one) => (free.has(one) ? [] : asPlanned(this.planOf(one), primitivesOf(one))));
-    const isTied = subset.constraints.colocations.some(
+    const ties = subset.constraints.colocations.filter(
       ({ dependent, primary }) => free.has(topOf(dependent, true)) && !free.has(topOf(primary, true)),
     );
+    const isTied = ties.length > 0;
+    // Such a tie lets the resource run apart from its primary, which it may then draw to its node in the next run.
+    const mayAttract = ties.some(
+      ({ score, nodeAttribute }) => Math.abs(score) < INFINITY || nodeAttribute !== '#uname',
+    );
+    const planHolding = (held: readonly Restriction[], conditions: Conditions): Repaired =>
+      repair(({ restrictions, uprooted }) =>
+        subset.attempt(conditions, { restrictions: [...held, ...restrictions], uprooted }),
+      );
     return {
       subset,
       affected: free,
-      planWith: (conditions) =>
-        repair(({ restrictions, uprooted }) =>
-          subset.attempt(conditions, { restrictions: [...fixed, ...restrictions], uprooted }),
-        ),
+      planWith: (conditions) => {
+        const held = planHolding(fixed, conditions);
+        if (!mayAttract) return held;
+        const loose = planHolding([], conditions);
+        return disturbedBy(held.plan, loose.plan).some((one) => !free.has(topOf(one, true))) ? loose : held;
+      },
       isConclusive: !isTied && !(competitors.has(root) && [...free].some((one) => this.#mayClaimCapacity(one))),
     };
   }

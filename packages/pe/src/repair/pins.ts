@@ -30,7 +30,11 @@ export function pinsIn(plan: Outcomes): readonly Pin[] {
     if (!needed.has(keyOf(goal))) needed.set(keyOf(goal), { goal, by });
   };
   for (const instance of unmanaged) add({ instance, isPromoted: instance.role === 'Promoted' }, instance);
-  for (const { goal, by } of needed.values()) for (const one of reliedOnBy(plan, goal)) add(one, by);
+  for (const { goal, by } of needed.values()) {
+    // A prerequisite that must be recovered takes its own prerequisites along.
+    if (goal.instance.isManaged && !mayStay(plan, goal)) continue;
+    for (const one of reliedOnBy(plan, goal)) add(one, by);
+  }
   return [...needed.values()]
     .filter(({ goal }) => mayStay(plan, goal))
     .flatMap(({ goal, by }) => {

@@ -271,6 +271,15 @@ describe('a resource that the cluster may not touch', () => {
     );
   });
 
+  test('does not keep a prerequisite that has failed from taking its group to another node', () => {
+    const script = (meta: string): string =>
+      [primitive('disk'), primitive('db'), 'group store disk db', primitive('report', meta)]
+        .concat('order first Mandatory: store report', 'location apart report 1: n3', 'location home store 1: n1')
+        .join('\n');
+    const cluster = idle(script('')).replace(`${basics}${script('meta is-managed=false')}`);
+    expect(next(cluster.inject({ results: ['db_start_0@n1=1'] })).changes).toContain('start db n2');
+  });
+
   test('pins its prerequisites while it is stopped manually', () => {
     const script = (meta: string): string =>
       [primitive('disk'), primitive('db', `op monitor interval=10s ${meta}`), primitive('web')]
