@@ -3,7 +3,7 @@
 # The input is the unit's record, followed by the processes in its cgroup. Times are clock ticks since boot.
 #   start MAIN_PID FROM UNTIL    A start of the unit
 #   session SESSION              A session that a start has created
-#   listens PID                  A process that listens on a TCP port
+#   listens PID                  A process that listens on a TCP or UDP port
 #   process PID SESSION STARTED
 #
 # With scope=main, only the main process is selected. With scope=workers, so is every process in a session that began during a

@@ -15,7 +15,7 @@ describe_processes() {
 }
 
 describe_listeners() {
-	ss -Hlnpt 2>/dev/null | tr ',' '\n' | sed -n 's/^pid=/listens /p'
+	ss -Hlnptu 2>/dev/null | tr ',' '\n' | sed -n 's/^pid=/listens /p'
 }
 
 # Prints the start time of the oldest of these processes.

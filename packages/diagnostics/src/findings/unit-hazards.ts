@@ -185,7 +185,7 @@ function wordsFor(
       };
     case 'workers':
       return {
-        text: `${unit} has KillMode=${detail} on ${nodes}. When ${resource} stops, the cluster terminates its main process and workers, but not processes that detached into their own session after the start and listen on no TCP port`,
+        text: `${unit} has KillMode=${detail} on ${nodes}. When ${resource} stops, the cluster terminates its main process and workers, but not processes that detached into their own session after the start and listen on no port`,
         advice: `if those must stop too, set KillMode=mixed (${sh`systemctl edit ${unit}`})`,
       };
     case 'sessions':
