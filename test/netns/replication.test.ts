@@ -55,7 +55,9 @@ test('a broken replica is reported, alerted and waited for', options, async () =
 
   // The wait ends at its timeout, and only a forced drain then leaves the service without a primary.
   const drain = ['--wait=3s', 'node', 'standby', 'n1'];
-  expect((await lab.trySystole('n1', drain)).stderr).toMatch(/waiting up to 3 s[^]*error: .*n3 is broken.*--force/);
+  expect((await lab.trySystole('n1', drain)).stderr).toMatch(
+    /waiting up to 3 s[^]*error: .*promoted on n2.*Wait until it is in sync.*--force/,
+  );
   const { stderr } = await lab.trySystole('n1', ['--force', ...drain]);
   expect(stderr).toMatch(/warning: .*n1 has the only current copy of db/);
   await shows(/dbs has no primary.*no replica is in sync/);

@@ -176,6 +176,17 @@ test.for([
   }
 });
 
+test.for([
+  [false, expect.stringMatching(/left without a primary.*Wait until it is in sync/)],
+  [true, undefined],
+])(
+  'a drain toward replicas that are catching up is refused unless their agent allows a promotion: %s',
+  ([isScored, refusal]) => {
+    const cib = replicated({ n2: 'catching-up', n3: 'catching-up' }, isScored);
+    expect(refusalOfBrokenPromotion(cib, edited(cib, ['node standby n1']), present)).toEqual(refusal);
+  },
+);
+
 test('the fix for a standby that is not set up yet is its setup', async () => {
   const bans = ['location dbs-not-set-up-on-n2 dbs -inf: n2', 'location dbs-not-on-n3 dbs -inf: n3'];
   const cib = edited(

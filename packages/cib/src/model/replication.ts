@@ -33,13 +33,13 @@ export function parseReplication(value: string | undefined): Replication | undef
   };
 }
 
-/** Whether any node has such a report. It may be left over from an instance that no longer runs. */
-export const hasBrokenReplica = ({ nodes }: Status): boolean =>
+/** Whether any node reports a replica that is not in sync. The report may be left over from an instance that no longer runs. */
+export const hasStaleReplica = ({ nodes }: Status): boolean =>
   nodes.some(({ transientAttributes }) =>
     transientAttributes.some(({ pairs }) =>
       pairs.some(
         ({ name = '', value }) =>
-          name.startsWith(replicationAttribute('')) && parseReplication(value)?.state === 'broken',
+          name.startsWith(replicationAttribute('')) && (parseReplication(value)?.state ?? 'in-sync') !== 'in-sync',
       ),
     ),
   );

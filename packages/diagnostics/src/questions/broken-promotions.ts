@@ -1,10 +1,10 @@
-/** Finds the planned moves that would hand a primary's role to a replica that is reported as broken. */
+/** Finds the planned moves that would hand a primary's role to a replica that is broken, or that may not be promoted yet. */
 import { type Cib, policyInput } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { observedRows, readClusterState } from '@systole/pe';
 import { serviceNameOf } from '@systole/pe/services';
-import { describeReplicas, type Replica, replicasIn } from '../findings/replicas.ts';
+import { describeReplicas, isOutOfSync, type Replica, replicasIn } from '../findings/replicas.ts';
 import type { Present } from '../decision/plan.ts';
 import { settled } from '../decision/stranded-services.ts';
 
@@ -16,14 +16,17 @@ export const rowsIn = (cib: Cib, present: Present): readonly ObservedRow[] =>
 const isPrimaryOf = (resource: string, row: ObservedRow): boolean =>
   serviceNameOf(row) === resource && row.role === 'Promoted' && !row.failed;
 
-/** The broken replicas of services that have a working primary. Without one, a promotion is a failover, which the agent decides. */
+/** Only for services that have a working primary. Without one, a promotion is a failover, which the agent decides. */
+const replicasOutOfSync = (rows: readonly ObservedRow[]): readonly Replica[] =>
+  replicasIn(rows).filter((one) => isOutOfSync(one) && rows.some((row) => isPrimaryOf(one.resource, row)));
+
+const isBroken = ({ replication }: Replica): boolean => replication.state === 'broken';
+
 export const brokenReplicas = (rows: readonly ObservedRow[]): readonly Replica[] =>
-  replicasIn(rows).filter(
-    ({ resource, replication }) => replication.state === 'broken' && rows.some((row) => isPrimaryOf(resource, row)),
-  );
+  replicasOutOfSync(rows).filter(isBroken);
 
 export const brokenPromotionRefusal = (replica: Replica): string =>
-  `${replica.resource} would have to be promoted on ${replica.node}, and could lose data or be left without a primary, because ${describeReplicas([replica])}. Repair the replication first`;
+  `${replica.resource} would have to be promoted on ${replica.node}, and could lose data or be left without a primary, because ${describeReplicas([replica])}. ${isBroken(replica) ? 'Repair the replication first' : 'Wait until it is in sync'}`;
 
 /** A replica that its agent has ruled out is no better a destination: the service would then have no primary at all. */
 const asIfPromotable = (cib: Cib, replicas: readonly Replica[]): Cib =>
@@ -32,17 +35,20 @@ const asIfPromotable = (cib: Cib, replicas: readonly Replica[]): Cib =>
     cib,
   );
 
-/** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica is broken. */
+/** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica is not in sync. */
 export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Present): string | undefined {
-  const broken = brokenReplicas(rowsIn(before, present));
-  if (broken.length === 0) return undefined;
+  const stale = replicasOutOfSync(rowsIn(before, present));
+  if (stale.length === 0) return undefined;
   const promotedIn = (cib: Cib): readonly Replica[] => {
-    const rows = rowsIn(settled(asIfPromotable(cib, broken), present), present);
-    return broken.filter(({ resource, node }) =>
+    const rows = rowsIn(settled(asIfPromotable(cib, stale), present), present);
+    return stale.filter(({ resource, node }) =>
       rows.some((row) => isPrimaryOf(resource, row) && row.nodes.includes(node)),
     );
   };
-  const promoted = promotedIn(after);
+  // A replica that is catching up is a valid destination if its agent allows that.
+  const leavesNoPrimary = ({ resource }: Replica): boolean =>
+    !rowsIn(settled(after, present), present).some((row) => isPrimaryOf(resource, row));
+  const promoted = promotedIn(after).filter((one) => isBroken(one) || leavesNoPrimary(one));
   const anyway = promoted.length === 0 ? [] : promotedIn(before);
   const replica = promoted.find((one) => !anyway.includes(one));
   return replica && brokenPromotionRefusal(replica);
