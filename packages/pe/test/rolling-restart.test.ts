@@ -18,6 +18,11 @@ const service = `${server('app')} meta health-check=http://localhost/${around('a
 const group = (...ids: readonly string[]): string =>
   `${ids.map(server).join('\n')}\ngroup servers ${ids.join(' ')}${around('servers')}`;
 
+const backend = (...ids: readonly string[]): string =>
+  `${ids.map(server).join('\n')}\ngroup parts ${ids.join(' ')}
+clone backend parts meta allow-duplicates=true
+order o Mandatory: backend web`;
+
 const later = (cluster: Scenario, seconds: number): Scenario =>
   Object.assign(cluster, { now: cluster.now + seconds * 1000 });
 const established = (script = service): Scenario => later(running(script), 600);
@@ -49,6 +54,15 @@ function run(cluster: Scenario, failures: Readonly<Record<string, number>> = {})
 const restart = (node: string, id = 'app'): string => `stop ${id} ${node}, start ${id} ${node}`;
 const wholeRoll = `${restart('n2')}, |, ${restart('n3')}, |, move ip n2, ${restart('n1')}`;
 const badStart = { 'start app n2': 1 };
+
+/** The nodes on which a resource stops, with `|` for each wait. */
+const stopsOf = (id: string, done: string): string =>
+  done
+    .split(', ')
+    .flatMap((step) => (step === '|' || step.startsWith(`stop ${id} `) ? step.split(' ').slice(-1) : []))
+    .join(' ')
+    .replaceAll(/(?: \|)+/g, ' |');
+const inTurn = 'n2 | n3 | n1';
 
 function stalled(): Scenario {
   const cluster = established().configure('set app.v typo');
@@ -188,7 +202,43 @@ describe('a changed definition', () => {
     expect(decide('other').transition.actions).not.toEqual([]);
   });
 
-  test('of an interleaved prerequisite rolls both clones', () => {
+  test('is undone although a node has never had the software', () => {
+    const cluster = established();
+    cluster.erase('n3', 'app');
+    run(cluster, { 'monitor app n3': 5 });
+    const both = `${restart('n2')}, |, move ip n2, ${restart('n1')}`;
+    expect(run(later(cluster, 600).configure('set app.v 2'))).toBe(both);
+    run(later(cluster, 600).configure('set app.v 1'));
+    expect(rollOf(cluster)).toBeUndefined();
+  });
+});
+
+describe('a prerequisite', () => {
+  const shared = (): Scenario => {
+    const cluster = established(`${service}\n${backend('x')}
+${server('broken')} meta health-check=http://localhost:81/
+clone other broken meta hot-standby=true allow-duplicates=true interleave=true
+order p Mandatory: backend other`);
+    for (const node of ['n1', 'n2', 'n3'])
+      cluster.editRecords(node, 'broken', () => ({ other: { [healthName]: 'unhealthy' } }));
+    return cluster;
+  };
+
+  test('does not involve an unchanged hot standby that shares it', () => {
+    expect(run(shared().configure('set app.v 2'))).toBe(wholeRoll);
+  });
+
+  test('rolls although one of the hot standbys that share it is unhealthy', () => {
+    expect(stopsOf('app', run(shared().configure('set x.v 2')))).toBe(inTurn);
+  });
+
+  test.for(['y x', 'x y'])('rolls when its group becomes [%s]', (ids) => {
+    const cluster = established(`${service}\n${backend('x')}`);
+    const done = run(cluster.replace(`${basics}${service}\n${backend(...ids.split(' '))}`));
+    expect(stopsOf('app', done)).toBe(inTurn);
+  });
+
+  test('that has changed rolls both clones', () => {
     const cluster = established(
       `${service}\n${server('php')}\nclone backend php meta allow-duplicates=true\norder o Mandatory: backend web`,
     );
@@ -241,6 +291,35 @@ describe('a group', () => {
     expect(run(changed(['a', 'b'], ['a']))).toMatch(/^stop . n2, stop . n2, start a n2/);
   });
 
+  test.for(['a', 'b'])('is not stalled by a failure of %s that preceded the change', (id) => {
+    const cluster = established(group('a', 'b'));
+    run(cluster.inject({ results: [`${id}_monitor_2000@n2=7`] }));
+    const other = id === 'a' ? 'b' : 'a';
+    expect(stopsOf(other, run(later(cluster, 30).configure(`set ${other}.v 2`)))).toBe(inTurn);
+  });
+
+  test('rolls when a member is renamed', () => {
+    const cluster = established(group('a')).replace(basics + group('b').replace('id=b', 'id=a'));
+    expect(stopsOf('a', run(cluster))).toBe(inTurn);
+    expect(cluster.decide().clusterState.instanceById.get('web')?.activeNodes).toHaveLength(3);
+  });
+
+  describe('that release 0.6.0 has started', () => {
+    function replaced(): Scenario {
+      const cluster = established(group('a'));
+      for (const node of ['n1', 'n2', 'n3']) cluster.editRecords(node, 'a', () => ({ other: {} }));
+      return cluster.replace(basics + group('b'));
+    }
+
+    test('rolls when its member is replaced', () => {
+      expect(stopsOf('a', run(replaced()))).toBe(inTurn);
+    });
+
+    test('keeps the last instance if the replacement fails', () => {
+      expect(stopsOf('a', run(replaced(), { 'start b n3': 1 }))).toBe('n2 | n3');
+    });
+  });
+
   test('keeps serving if an added member is not installed', () => {
     const cluster = changed(['a'], ['b', 'a']);
     const absent = { 'monitor b n1': 5, 'monitor b n2': 5, 'monitor b n3': 5, 'start b n2': 5 };
@@ -251,12 +330,14 @@ describe('a group', () => {
 });
 
 describe('a requested restart', () => {
-  function request(cluster: Scenario): Scenario {
+  function request(cluster: Scenario, id = 'web'): Scenario {
     const { cib, now } = cluster;
     const state = cluster.decide().clusterState;
     const draft = new Draft(cib.configuration);
     const resources = resourceRows(state, { isComplete: true });
-    restartResources(draft, ['web'], { now, resources, hotStandbys: hotStandbysIn(state), status: cib.status });
+    const unavailableNodes = state.nodes.filter((node) => node.isMaintenance || node.isStandby).map(({ name }) => name);
+    const facts = { now, resources, unavailableNodes, hotStandbys: hotStandbysIn(state), status: cib.status };
+    restartResources(draft, [id], facts);
     expect(beyondOperating(cib.configuration, draft.finish())).toBeUndefined();
     expect(pendingOperations(draft.finish())).toHaveLength(1);
     return cluster.load(draft.finish());
@@ -277,6 +358,18 @@ describe('a requested restart', () => {
     const cluster = established().configure('node n3 attributes standby=on').settle().configure('set app.v typo');
     run(cluster, badStart);
     expect(run(request(cluster), badStart)).toBe('start app n2, stop app n2');
+  });
+
+  test('of an interleaved prerequisite rolls both clones', () => {
+    const done = run(request(established(`${service}\n${backend('x')}`), 'backend'));
+    expect([stopsOf('x', done), stopsOf('app', done)]).toEqual([inTurn, inTurn]);
+  });
+
+  test('does not wait for an instance on a node in maintenance', () => {
+    const cluster = established()
+      .configure('node n2 attributes maintenance=on\nnode n3 attributes standby=on')
+      .settle();
+    expect(run(request(cluster))).toContain('stop app n1');
   });
 
   test('does not wait for a second instance', () => {

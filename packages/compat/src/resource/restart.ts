@@ -1,7 +1,7 @@
 /** `crm_resource --wait` and `--restart`. */
 import { factsOf } from '@systole/language/edits/operation';
 import { notRestarted, restartInstance, restartResources } from '@systole/language/edits/restart';
-import { type ClusterState, primitivesOf, topOf } from '@systole/pe';
+import { type ClusterState, primitivesOf, reportRolls, topOf } from '@systole/pe';
 import { changeDraft } from '../call/change.ts';
 import { type CommandOutput, exitCodes, failure, needsCluster, success } from '../call/command-context.ts';
 import { activeNodesOf, type CallAbout, changeOptions, type ResourceCall, timeoutOf } from './call.ts';
@@ -13,10 +13,16 @@ const defaultTimeoutMs = 3_600_000;
 const stillBusy = (timeoutMs: number): CommandOutput =>
   failure(exitCodes.timeout, `the cluster still has pending actions after ${timeoutMs / 1000} s; see systole status`);
 
+/** Scripts use this to wait for an idle cluster, also before they repair something, so an unfinished roll is only a warning. */
 export async function wait(call: ResourceCall): Promise<CommandOutput> {
   const timeoutMs = timeoutOf(call) ?? defaultTimeoutMs;
   if (typeof timeoutMs !== 'number') return timeoutMs;
-  return (await call.context.untilIdle(timeoutMs)) ? success() : stillBusy(timeoutMs);
+  if (!(await call.context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
+  const errors = reportRolls(call.context.clusterState()).map(
+    ({ resource, outdated }) =>
+      `warning: the rolling restart of ${resource} has not reached ${outdated.join(', ')}; see systole status`,
+  );
+  return { ...success(), errors };
 }
 
 /** With `--node`, restarts only the instance of a clone or bundle on that node. The cluster continues after a timeout. */

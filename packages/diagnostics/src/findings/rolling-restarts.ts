@@ -11,9 +11,9 @@ function findingOf({ resource, state, isRequested, updated, outdated, failed }: 
   const subject = `the ${isRequested ? 'rolling restart' : 'change'} of ${resource}`;
   const applied = updated.length === 0 ? '' : `applied on ${listed(updated)}, `;
   const progress = `${applied}pending on ${listed(outdated)}`;
-  const undo = isRequested
-    ? `to cancel it: ${sh`systole resource start ${resource}`}`
-    : 'to undo the last change: systole configure undo';
+  const restart = sh`systole resource restart ${resource}`;
+  // The cluster removes a request as soon as it is idle, which it is during a pause or a stall.
+  const cancelled = `the restart is being cancelled; fix the cause, and run it again: ${restart}`;
   const common = { about: { resource }, cures: [] };
   const paused = {
     ...common,
@@ -30,7 +30,7 @@ function findingOf({ resource, state, isRequested, updated, outdated, failed }: 
       return {
         ...paused,
         cause: 'no other node has a healthy instance, so the restart would interrupt the service',
-        advice: `it continues when another node has one; to accept the outage: ${sh`systole resource restart ${resource}`}`,
+        advice: isRequested ? cancelled : `it continues when another node has one; to accept the outage: ${restart}`,
       };
     case 'stalled':
       return {
@@ -39,7 +39,9 @@ function findingOf({ resource, state, isRequested, updated, outdated, failed }: 
         level: 'error',
         text: `${subject} has stalled: ${progress}`,
         cause: `${resource} failed on ${listed(failed)}${isRequested ? '' : '; any other instance that fails also restarts with the new definition'}`,
-        advice: `${undo}; or fix the cause, and continue with: ${sh`systole resource cleanup ${resource}`}`,
+        advice: isRequested
+          ? cancelled
+          : `to undo the last change: systole configure undo; or fix the cause, and continue with: ${sh`systole resource cleanup ${resource}`}`,
       };
   }
 }

@@ -14,3 +14,8 @@ test.for([
   expect(finding?.text).toContain('applied on n2, pending on n1');
   expect(finding?.advice ?? '').toContain(advice ?? '');
 });
+
+test.for(['stalled', 'lastInstance'] as const)('a requested restart in the state %s must be run again', (state) => {
+  const [finding] = rollingRestartFindings({ rollingRestarts: [{ ...roll, state, isRequested: true }] });
+  expect(finding?.advice).toMatch(/cancelled.*systole resource restart web$/);
+});

@@ -10,6 +10,8 @@ export interface OperationFacts {
   /** The node that takes the command. */
   readonly node: string;
   readonly nodes: readonly string[];
+  /** The nodes that are offline, in standby or in maintenance. */
+  readonly unavailableNodes?: readonly string[];
   readonly resources: readonly ResourceRow[];
   /** How long the operator is prepared to wait. */
   readonly timeoutMs?: number | undefined;
@@ -25,6 +27,12 @@ export const factsOf = ({ node, nodes, resources, hotStandbys }: OperationStatus
   now,
   node,
   nodes: nodes.map(({ name }) => name),
+  unavailableNodes: nodes
+    .filter(
+      ({ state, unclean, standby, maintenance }) =>
+        state !== 'online' || [unclean, standby, maintenance].includes(true),
+    )
+    .map(({ name }) => name),
   resources,
   hotStandbys,
 });

@@ -30,7 +30,7 @@ type Facts = Pick<OperationFacts, 'now' | 'timeoutMs'>;
 
 const expiryOf = ({ now, timeoutMs = 0 }: Facts): number => now + Math.max(timeoutMs, operationTimeoutMs);
 
-interface RestartFacts extends Facts, Pick<OperationFacts, 'resources' | 'hotStandbys'> {
+interface RestartFacts extends Facts, Pick<OperationFacts, 'resources' | 'unavailableNodes' | 'hotStandbys'> {
   /** Needed for a rolling restart. */
   readonly status?: Status;
 }
@@ -55,11 +55,11 @@ export function restartResources(draft: Draft, given: readonly string[], facts: 
 }
 
 /**
- * Returns false unless the resource is, or is part of, a hot standby. A single instance restarts in place, unless others
- * have failed: they are tried first, because it would most likely fail in the same way.
+ * Returns false unless the resource is, or is part of, a clone that rolls. A single available instance restarts in place,
+ * unless others have failed: they are tried first, because it would most likely fail in the same way.
  */
 function requestRoll(draft: Draft, id: string, facts: RestartFacts): boolean {
-  const { status, resources, hotStandbys = [] } = facts;
+  const { status, resources, unavailableNodes = [], hotStandbys = [] } = facts;
   const names = namesWithin(draft, [id]);
   const clone = hotStandbys.find((one) => namesWithin(draft, [one]).includes(id));
   if (status === undefined || clone === undefined) return false;
@@ -71,7 +71,8 @@ function requestRoll(draft: Draft, id: string, facts: RestartFacts): boolean {
     );
   const failures = recordsOf(namesWithin(draft, [clone])).filter(({ record }) => isFailure(record));
   const running = rowsNamed(resources, id).flatMap(({ nodes }) => nodes);
-  if (new Set([...running, ...failures.map(({ node }) => node)]).size < 2) return false;
+  const nodes = new Set([...running, ...failures.map(({ node }) => node)]);
+  if (nodes.difference(new Set(unavailableNodes)).size < 2) return false;
   for (const item of names.map((name) => findResource(draft, name))) {
     if (item.kind !== 'primitive') continue;
     const calls = recordsOf([item.id])

@@ -32,7 +32,7 @@ export function expiryOf(
 ): Expiry {
   const expiry = expiryByTime(observer, observed, node, records);
   const isWorthClearing = (record: OperationRecord): boolean =>
-    isOutdated(observer, observed, node, record) && isClearable(observed, node, record, records);
+    isOutdated(observer, observed, node, record, records) && isClearable(observed, node, record, records);
   return expiry.clearReason === undefined && records.some(isWorthClearing)
     ? { ...expiry, isCountVoid: true, clearReason: 'its parameters have changed since it failed' }
     : expiry;
@@ -108,11 +108,17 @@ function awaitsFencing(
 }
 
 /** New parameters may well be the fix, so they get a new chance on the node. */
-function isOutdated(observer: Observer, observed: ObservedResource, node: Node, record: OperationRecord): boolean {
+function isOutdated(
+  observer: Observer,
+  observed: ObservedResource,
+  node: Node,
+  record: OperationRecord,
+  records: readonly OperationRecord[],
+): boolean {
   if (observed.isRemoved || !isFailureRecord(record) || record.digest === undefined) return false;
   if (record.operation !== 'start' && record.operation !== 'monitor') return false;
   const { definition } = observed;
-  if (precedesUpdate(observed.clone, definition, node, record)) return true;
+  if (precedesUpdate(observed.clone, definition, node, record, records)) return true;
   const parameters = Object.fromEntries(parametersOn(observer, observed, node));
   // This address is only known after placement.
   if (definition.isConnection && parameters['addr'] === containerHost) return false;

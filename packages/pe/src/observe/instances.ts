@@ -14,12 +14,12 @@ import {
   primitivesOf,
   type Replica,
 } from './cluster-state.ts';
+import { formerCloneIn } from './former-members.ts';
 import { withMigrations } from './migrations.ts';
 import { numberHistories } from './numbering.ts';
 import type { Observer } from './observer.ts';
 import { highestRole, type Knowledge, knowledgeOf, primitiveState } from './primitive-state.ts';
 import type { ObservedResource } from './observed-resources.ts';
-import { runningRevision } from './standby-revisions.ts';
 
 export class InstanceBuilder {
   readonly #observer: Observer;
@@ -53,7 +53,7 @@ export class InstanceBuilder {
    * A removed resource may have been a clone, so a blocked copy must not keep the others running. They form a second
    * instance, which can be stopped. A former member of a hot standby stops node by node, so each copy is an instance.
    */
-  removed(observed: ObservedResource): readonly PrimitiveInstance[] {
+  removed(observed: ObservedResource, configured: readonly Instance[]): readonly PrimitiveInstance[] {
     const knowledge = this.#knowledge(observed);
     const partOn = (isIncluded: (node: Node) => boolean): PrimitiveInstance => {
       const histories = knowledge.histories.filter(({ node }) => isIncluded(node));
@@ -62,7 +62,7 @@ export class InstanceBuilder {
     };
     const whole = primitiveState(this.#observer, knowledge, knowledge.histories, undefined);
     const [first, ...others] = whole.activeNodes;
-    if (first !== undefined && knowledge.histories.some((history) => runningRevision(history) !== undefined))
+    if (first !== undefined && formerCloneIn(configured, knowledge.histories) !== undefined)
       return [partOn((node) => !others.includes(node)), ...others.map((own) => partOn((node) => node === own))];
     const stoppable = new Set(whole.copies.flatMap(({ node, failure }) => (failure?.response === 'block' ? [] : node)));
     if (!whole.isBlocked || stoppable.size === 0) return [whole];

@@ -76,7 +76,7 @@ export function readClusterState(
   const surveyed = numberingOrder(observer);
   const builder = new InstanceBuilder(observer, surveyed);
   const configured = definitions.map((definition) => builder.build(definition));
-  const removed = setting.observedResources.removed.flatMap((observed) => builder.removed(observed));
+  const removed = setting.observedResources.removed.flatMap((observed) => builder.removed(observed, configured));
   const index = linkInstances(observer, [...configured, ...removed]);
 
   watchDeferredRules(context, index.primitives);

@@ -49,10 +49,17 @@ export function precedesUpdate(
   primitive: Definition,
   node: Node,
   failure: OperationRecord,
+  records: readonly OperationRecord[],
 ): boolean {
+  if (precedesRestartRequest(primitive, node, failure)) return true;
   const digest = currentRevision(clone)?.digest;
   if (digest === undefined) return false;
-  // A start may also fail because of its health check or another member, which its own digest does not cover.
-  const recorded = failure.operation === 'start' ? standbyRevisionOf(failure)?.digest : undefined;
-  return (recorded ?? digest) !== digest || precedesRestartRequest(primitive, node, failure);
+  // The failure's own digest covers neither the health check nor the other members. A failure precedes the edit if it
+  // is a start with an earlier revision, or if such a start has followed it.
+  return records.some(
+    (record) =>
+      record.operation === 'start' &&
+      record.callId >= failure.callId &&
+      (standbyRevisionOf(record)?.digest ?? digest) !== digest,
+  );
 }

@@ -5,7 +5,7 @@ import type { ClusterState, Node } from '../observe/cluster-state.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
 import { describeCause } from '../plan/decide/cause.ts';
 import type { Decision } from '../schedule.ts';
-import type { Roll } from './rolls.ts';
+import { type Roll, rollingClones } from './rolls.ts';
 
 interface RollReport {
   readonly resource: string;
@@ -18,8 +18,9 @@ interface RollReport {
 
 const names = (nodes: readonly Node[]): readonly string[] => nodes.map(({ name }) => name);
 
-export const hotStandbysIn = ({ roots }: ClusterState): readonly string[] =>
-  roots.filter(isHotStandby).map(({ id }) => id);
+/** The clones that restart one node at a time: the hot standbys, and their interleaved prerequisites. */
+export const hotStandbysIn = (state: ClusterState): readonly string[] =>
+  state.roots.some(isHotStandby) ? rollingClones(state, readConstraints(state)).map(({ id }) => id) : [];
 
 /** A procedure reports its own progress. */
 export function reportRolls(clusterState: ClusterState): readonly RollReport[] {

@@ -15,12 +15,13 @@ import {
   primitivesOf,
 } from '../observe/cluster-state.ts';
 import { stableSeconds } from '../observe/failure-backoff.ts';
+import { formerCloneIn } from '../observe/former-members.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
 import { runningRevision } from '../observe/standby-revisions.ts';
 import type { ChangeContext } from '../operations/changes.ts';
 import { followsHotStandby } from '../placement/links.ts';
 import { isAllowed } from '../placement/scope.ts';
-import { type Seat, seatsOf } from './seats.ts';
+import { type FormerMembers, type Seat, seatsOf } from './seats.ts';
 
 /** How long an updated instance must stay up before the next one follows. Records have whole seconds, so it is 5 to 6 s. */
 const minUptimeSeconds = 6;
@@ -46,6 +47,7 @@ export interface Roll {
   readonly standbys: readonly CloneInstance[];
   /** The clones whose restart on a node restarts one of the others there. */
   readonly prerequisites: readonly CloneInstance[];
+  readonly formerMembers: FormerMembers;
   /** The resources that clients use to reach them, such as addresses. */
   readonly followers: readonly PrimitiveInstance[];
   /** In the order of their turns. */
@@ -61,6 +63,7 @@ export interface Roll {
 export type Rolls = ReadonlyMap<Instance, Roll>;
 
 type Relations = Omit<Constraints, 'rolls'>;
+type Needs = ReadonlyMap<CloneInstance, readonly CloneInstance[]>;
 type Family = Pick<Roll, 'standbys' | 'prerequisites'>;
 
 const noRolls: Rolls = new Map();
@@ -70,30 +73,58 @@ export function findRolls(state: ClusterState, relations: Relations, mayBeMasked
   if (standbys.length === 0) return noRolls;
   const context: ChangeContext = { state, mayBeMasked, targetOf: ({ activeNodes }) => activeNodes[0] };
   const links = Map.groupBy(relations.colocations.filter(followsHotStandby), ({ primary }) => primary);
-  const removed = Map.groupBy(state.roots.filter(isRemovedPrimitive), (one) => formerCloneOf(state, one));
+  const formerMembers = formerMembersIn(state, relations);
+  const needs = needsIn(relations.orders);
+  const seatsIn = (family: Family): readonly Seat[] => seatsOf(context, clonesOf(family), formerMembers);
+  // A hot standby that only shares a prerequisite with an outdated one is not restarted, so it takes no part.
+  const outdated = standbys.filter((standby) =>
+    familiesOf([standby], needs)
+      .flatMap(seatsIn)
+      .some(({ update }) => update !== undefined),
+  );
   const rolls = new Map<Instance, Roll>();
-  for (const family of familiesOf(standbys, relations.orders)) {
-    const clones = [...new Set([...family.standbys, ...family.prerequisites])];
-    const formerMembers = family.standbys.flatMap((clone) => removed.get(clone) ?? []);
+  for (const family of familiesOf(outdated, needs)) {
+    const former = [...formerMembers.keys()].filter((one) =>
+      family.standbys.some((clone) => clone === formerMembers.get(one)),
+    );
     const followers = family.standbys
       .flatMap((clone) => links.get(clone) ?? [])
       .flatMap(({ dependent }) => primitivesOf(dependent));
-    const roll = rollOf(state, relations, { ...family, followers }, seatsOf(context, clones, formerMembers));
-    if (roll !== undefined) for (const one of [...clones, ...formerMembers]) rolls.set(one, roll);
+    const roll = rollOf(state, relations, { ...family, formerMembers, followers }, seatsIn(family));
+    if (roll !== undefined) for (const one of [...clonesOf(family), ...former]) rolls.set(one, roll);
   }
   return rolls;
 }
 
 const isRemovedPrimitive = (one: Instance): one is PrimitiveInstance => one.kind === 'primitive' && one.isRemoved;
 
-/** The clone in which a removed resource was started. */
-export const formerCloneOf = ({ instanceById }: ClusterState, { histories }: PrimitiveInstance): Instance | undefined =>
-  instanceById.get(histories.flatMap((history) => runningRevision(history) ?? [])[0]?.clone ?? '');
+/** A clone cannot be replacing a copy on a node where it may not run. */
+function formerMembersIn(state: ClusterState, relations: Relations): FormerMembers {
+  const found = new Map<PrimitiveInstance, CloneInstance>();
+  for (const parts of Map.groupBy(state.roots.filter(isRemovedPrimitive), ({ definition }) => definition).values()) {
+    const histories = parts.flatMap((one) => one.histories);
+    const clone = formerCloneIn(state.roots, histories);
+    if (clone?.kind !== 'clone') continue;
+    const isRecorded = histories.some((history) => runningRevision(history) !== undefined);
+    const allowed = nodesFor(state, relations, clone);
+    for (const one of parts)
+      if (isRecorded || one.activeNodes.some((node) => allowed.includes(node))) found.set(one, clone);
+  }
+  return found;
+}
+
+const clonesOf = ({ standbys, prerequisites }: Family): readonly CloneInstance[] => [
+  ...new Set([...standbys, ...prerequisites]),
+];
+
+/** The hot standbys, and the clones whose restart would restart one of them. */
+export const rollingClones = ({ roots }: ClusterState, { orders }: Relations): readonly CloneInstance[] =>
+  familiesOf(roots.filter(isHotStandby), needsIn(orders)).flatMap(clonesOf);
 
 const isPlainClone = (one: Instance): one is CloneInstance => one.kind === 'clone' && !one.isPromotable;
 
 /** Only with `interleave` does a restart stay on its node, so that the two clones can roll together. */
-function familiesOf(standbys: readonly CloneInstance[], orders: readonly OrderRelation[]): readonly Family[] {
+function needsIn(orders: readonly OrderRelation[]): Needs {
   const needs = new Map<CloneInstance, CloneInstance[]>();
   for (const { first, then, kind, isSymmetric, isInverse, firstAction, thenAction, quorum } of orders) {
     const restarts = kind === 'mandatory' && isSymmetric && !isInverse && quorum === undefined;
@@ -101,6 +132,10 @@ function familiesOf(standbys: readonly CloneInstance[], orders: readonly OrderRe
     for (const dependent of then.filter(isPlainClone).filter(({ isInterleaved }) => isInterleaved))
       for (const prerequisite of first.filter(isPlainClone)) append(needs, dependent, prerequisite);
   }
+  return needs;
+}
+
+function familiesOf(standbys: readonly CloneInstance[], needs: Needs): readonly Family[] {
   const neighbors = new Map<CloneInstance, CloneInstance[]>();
   const [reached, needed] = [new Set(standbys), new Set<CloneInstance>()];
   for (const dependent of reached)
@@ -128,10 +163,9 @@ const isUp = ({ upSince }: Seat): boolean => upSince < Infinity;
 function rollOf(
   state: ClusterState,
   relations: Relations,
-  family: Family & Pick<Roll, 'followers'>,
+  family: Family & Pick<Roll, 'formerMembers' | 'followers'>,
   all: readonly Seat[],
 ): Roll | undefined {
-  if (all.every(({ update }) => update === undefined)) return undefined;
   const { standbys, followers } = family;
   const welcoming = new Set(standbys.flatMap((clone) => nodesFor(state, relations, clone)));
   const seats = all.filter(({ node, running }) => isAvailable(node) && (running.length > 0 || welcoming.has(node)));
@@ -144,8 +178,11 @@ function rollOf(
 
   const current = seats.filter(({ update }) => update === undefined);
   const isProven = current.some(isUp) || [...next.restartReasons.values()].includes('requested');
+  // A probe that is older than the outdated instances is from an earlier use of the same definition.
+  const oldest = Math.min(...[next, ...later].map(({ startedAt }) => startedAt));
+  const isNewlyAbsent = ({ absentSince }: Seat): boolean => absentSince >= oldest;
   const troubled = current.filter(
-    (seat) => seat.hasFailed || seat.isFailing || (seat.isNewlyAbsent && next.update === 'restart' && !isProven),
+    (seat) => seat.hasFailed || seat.isFailing || (isNewlyAbsent(seat) && next.update === 'restart' && !isProven),
   );
   const updated = current.filter((seat) => seat.running.length > 0 || troubled.includes(seat));
   const needed = next.running.filter(({ parent }) => parent !== undefined).map(({ configId }) => configId);

@@ -3,15 +3,14 @@ import { standbyRevisionOf } from '@systole/cib';
 import { append } from '../graph/lists.ts';
 import {
   type CloneInstance,
-  cloneOf,
   type History,
   isActiveRole,
   type Node,
   type PrimitiveInstance,
   primitivesOf,
 } from '../observe/cluster-state.ts';
-import { passingSince } from '../observe/failure-backoff.ts';
-import { passesCheck } from '../observe/hot-standby.ts';
+import { activeSince, passingSince } from '../observe/failure-backoff.ts';
+import { isHotStandby, passesCheck } from '../observe/hot-standby.ts';
 import { findsNothingInstalled, isProbe } from '../observe/records.ts';
 import {
   currentRevision,
@@ -31,7 +30,11 @@ export type Update = (typeof updates)[number];
 /** Why a copy must restart, although its own parameters and agent may be current. */
 export type RestartReason = 'requested' | 'members';
 
+/** The removed resources that still run, each with the hot standby that it belonged to. */
+export type FormerMembers = ReadonlyMap<PrimitiveInstance, CloneInstance>;
+
 interface Part {
+  readonly clone: CloneInstance;
   readonly instance: PrimitiveInstance;
   readonly history: History;
 }
@@ -49,25 +52,30 @@ export interface Seat {
   readonly restartReasons: ReadonlyMap<PrimitiveInstance, RestartReason>;
   /** Since when all that runs here has been passing its checks; infinite if it is not, or if nothing runs. */
   readonly upSince: number;
+  /** When the oldest copy started; infinite if nothing runs. */
+  readonly startedAt: number;
   /** An operation, a recovery or a cleanup is in progress or due. */
   readonly isBusy: boolean;
   /** A check is failing, or a stop has failed. */
   readonly isFailing: boolean;
   /** A failure with the current definition is on record. */
   readonly hasFailed: boolean;
-  /** A probe with the current definition found that the software is not installed, and none had found that before. */
-  readonly isNewlyAbsent: boolean;
+  /** When a probe with the current definition found that the software is not installed, or else `-Infinity`. */
+  readonly absentSince: number;
 }
 
-/** `removed` are former members of the clones. Nodes without any history have no seat. */
+/** Nodes without any history have no seat. */
 export function seatsOf(
   context: ChangeContext,
   clones: readonly CloneInstance[],
-  removed: readonly PrimitiveInstance[],
+  formerMembers: FormerMembers,
 ): readonly Seat[] {
   const byNode = new Map<Node, Part[]>();
-  for (const instance of [...clones.flatMap(primitivesOf), ...removed])
-    for (const history of instance.histories) append(byNode, history.node, { instance, history });
+  for (const clone of clones) {
+    const removed = formerMembers.keys().filter((one) => formerMembers.get(one) === clone);
+    for (const instance of [...primitivesOf(clone), ...removed])
+      for (const history of instance.histories) append(byNode, history.node, { clone, instance, history });
+  }
   return [...byNode].map(([node, parts]) => seatOn(context, node, parts));
 }
 
@@ -75,9 +83,9 @@ const isRunning = ({ history }: Part): boolean => isActiveRole(history.observati
 const isFormerMember = ({ instance }: Part): boolean => instance.parent === undefined;
 
 function seatOn(context: ChangeContext, node: Node, all: readonly Part[]): Seat {
-  const running = all.filter(isRunning);
-  const added = addedMembers(context, all);
+  const added = addedMembers(all);
   const parts = all.filter(({ instance }) => !added.has(instance.configId));
+  const running = parts.filter(isRunning);
   const managed = running.filter(({ instance }) => instance.isManaged);
   const restartReasons = new Map<PrimitiveInstance, RestartReason>();
   const due = new Map<PrimitiveInstance, Update>();
@@ -88,10 +96,12 @@ function seatOn(context: ChangeContext, node: Node, all: readonly Part[]): Seat 
     if (update !== undefined) due.set(part.instance, update);
   }
   const hasOtherMembers = (added.size > 0 && managed.length > 0) || [...restartReasons.values()].includes('members');
-  const absences = parts.flatMap(({ instance, history }) =>
-    history.observation.warnings
-      .filter(findsNothingInstalled)
-      .map((probe) => [standbyRevisionOf(probe), currentRevision(cloneOf(instance)?.definition)] as const),
+  const absences = parts.flatMap(({ clone, history }) =>
+    history.observation.warnings.filter(findsNothingInstalled).map((probe) => {
+      const probed = standbyRevisionOf(probe);
+      const isCurrent = probed !== undefined && probed.digest === currentRevision(clone.definition)?.digest;
+      return isCurrent ? (probe.lastChange ?? 0) : -Infinity;
+    }),
   );
   const isUp =
     running.length > 0 && running.every(({ history }) => passingSince(history) < Infinity && !hasWarning(history));
@@ -104,11 +114,11 @@ function seatOn(context: ChangeContext, node: Node, all: readonly Part[]): Seat 
     updates: due,
     restartReasons,
     upSince: isUp ? Math.max(...running.map(({ history }) => passingSince(history))) : Infinity,
+    startedAt: Math.min(...running.map(({ history }) => activeSince(history))),
     isBusy: parts.some(isBusy),
     isFailing: running.some(({ instance, history }) => instance.isBlocked || hasWarning(history)),
     hasFailed: parts.some((part) => hasCurrentFailure(context, part)),
-    isNewlyAbsent:
-      absences.length > 0 && absences.every(([probed, current]) => probed && probed.digest === current?.digest),
+    absentSince: absences.length === 0 ? -Infinity : Math.min(...absences),
   };
 }
 
@@ -116,11 +126,11 @@ function seatOn(context: ChangeContext, node: Node, all: readonly Part[]): Seat 
 const hasWarning = (history: History): boolean =>
   !passesCheck(history) && history.observation.warnings.some((one) => history.observation.current.includes(one));
 
-function addedMembers({ state }: ChangeContext, parts: readonly Part[]): ReadonlySet<string> {
+function addedMembers(parts: readonly Part[]): ReadonlySet<string> {
   const added = new Set<string>();
-  const cloneIdOf = ({ instance, history }: Part): string | undefined =>
-    cloneOf(instance)?.id ?? runningRevision(history)?.clone;
-  for (const [clone = '', own] of Map.groupBy(parts, cloneIdOf)) {
+  // A prerequisite that is still starting up has members that were only probed, too.
+  if (!parts.some((part) => isHotStandby(part.clone) && isRunning(part))) return added;
+  for (const [clone, own] of Map.groupBy(parts, (part) => part.clone)) {
     const histories = own.map(({ history }) => history);
     const active = own.filter(isRunning);
     // Without a recorded revision, a member is new if a probe is all that is known about it.
@@ -128,7 +138,7 @@ function addedMembers({ state }: ChangeContext, parts: readonly Part[]): Readonl
       active.length > 0 &&
       active.every(({ history }) => runningRevision(history) === undefined) &&
       !own.some(({ instance }) => instance.isDisabled);
-    for (const id of currentRevision(state.instanceById.get(clone)?.definition)?.members ?? []) {
+    for (const id of new Set(primitivesOf(clone).map(({ configId }) => configId))) {
       const history = own.find(({ instance }) => instance.configId === id)?.history;
       const isOnlyProbed =
         history === undefined || (!isActiveRole(history.observation.role) && history.source.operations.every(isProbe));
@@ -140,11 +150,12 @@ function addedMembers({ state }: ChangeContext, parts: readonly Part[]): Readonl
 
 function restartReasonOf(part: Part): RestartReason | undefined {
   if (isFormerMember(part)) return 'members';
-  const { instance, history } = part;
-  const current = currentRevision(cloneOf(instance)?.definition);
+  const { clone, instance, history } = part;
+  const current = currentRevision(clone.definition);
   const origin = originOf(history);
-  if (current === undefined || origin === undefined) return undefined;
-  if ((standbyRevisionOf(origin) ?? current).members.join() !== current.members.join()) return 'members';
+  if (origin === undefined) return undefined;
+  if (current !== undefined && (standbyRevisionOf(origin) ?? current).members.join() !== current.members.join())
+    return 'members';
   return precedesRestartRequest(instance.definition, history.node, origin) ? 'requested' : undefined;
 }
 
@@ -164,13 +175,13 @@ function isBusy(part: Part): boolean {
 }
 
 function hasCurrentFailure(context: ChangeContext, part: Part): boolean {
-  const { instance, history } = part;
-  const { node, observation } = history;
+  const { clone, instance, history } = part;
+  const { node, source, observation } = history;
   if (isFormerMember(part) || hasOtherAgent(instance, history)) return false;
   return observation.failures.some(
     ({ record, response }) =>
       response !== 'ignore' &&
       changeOf(context, instance, node, record) === undefined &&
-      !precedesUpdate(cloneOf(instance)?.definition, instance.definition, node, record),
+      !precedesUpdate(clone.definition, instance.definition, node, record, source.operations),
   );
 }

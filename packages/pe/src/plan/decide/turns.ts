@@ -1,7 +1,13 @@
 /** Decides which outdated instances of a hot standby keep running as they are, because it is not their turn. */
-import { cloneOf, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
+import {
+  type CloneInstance,
+  cloneOf,
+  type Node,
+  type PrimitiveInstance,
+  primitivesOf,
+} from '../../observe/cluster-state.ts';
 import { hasUnhealthyCopy } from '../../observe/failure-backoff.ts';
-import { formerCloneOf, type Roll } from '../../rolling/rolls.ts';
+import type { Roll } from '../../rolling/rolls.ts';
 import type { RestartReason, Seat } from '../../rolling/seats.ts';
 import type { Situation } from './situation.ts';
 
@@ -35,7 +41,7 @@ export function turnsIn(situation: Situation): Turns {
         if (
           one.parent === undefined &&
           !one.isFailed &&
-          here.some((part) => cloneOf(part) === formerCloneOf(state, one))
+          here.some((part) => cloneOf(part) === roll.formerMembers.get(one))
         )
           waiting.add(one);
     }
@@ -66,7 +72,11 @@ function isNextDue({ targetOf }: Situation, roll: Roll, placed: Placed): boolean
 }
 
 /** An instance that does not work has nothing to lose, and the update may be its fix. */
-function needsNoTurn({ state }: Roll, seat: Seat, placed: readonly PrimitiveInstance[]): boolean {
+function needsNoTurn(
+  { state, standbys, formerMembers }: Roll,
+  seat: Seat,
+  placed: readonly PrimitiveInstance[],
+): boolean {
   const isDown = (one: PrimitiveInstance): boolean =>
     one.isFailed || (one.copies.length === 0 && !seat.added.has(one.configId));
   // The members of a group can start only in their new order.
@@ -74,5 +84,9 @@ function needsNoTurn({ state }: Roll, seat: Seat, placed: readonly PrimitiveInst
   if (state.type === 'procedure') return false;
   // A new check has no effect until it has passed once.
   if (seat.update === 'monitor' && seat.isFailing) return true;
-  return seat.running.some(({ histories }) => histories.some(hasUnhealthyCopy));
+  // A healthy hot standby that restarts with it does have something to lose.
+  const unhealthy = seat.running.filter(({ histories }) => histories.some(hasUnhealthyCopy));
+  const runs = (clone: CloneInstance, copies: readonly PrimitiveInstance[]): boolean =>
+    copies.some((one) => (formerMembers.get(one) ?? cloneOf(one)) === clone);
+  return unhealthy.length > 0 && standbys.every((clone) => runs(clone, unhealthy) || !runs(clone, seat.running));
 }

@@ -5,7 +5,6 @@ import type { RoleFilter } from '../../constraints/relations.ts';
 import { type Instance, isReplicated, primitivesOf } from '../../observe/cluster-state.ts';
 import { followsHotStandby } from '../../placement/links.ts';
 import { siteOf } from '../../placement/primaries.ts';
-import { formerCloneOf } from '../../rolling/rolls.ts';
 import { hostOf } from '../decide/configured-dependencies.ts';
 import type { Dependency } from '../decide/dependency.ts';
 import { removedServices } from '../decide/renames.ts';
@@ -50,9 +49,9 @@ export const leaveBeforeStandbyStops: Rule = (sequencer, steps, { constraints, t
 };
 
 /** A hot standby instance must pass its check without the members that were removed from its group. */
-export const stopFormerMembers: Rule = (sequencer, steps, { state, turns }) => {
+export const stopFormerMembers: Rule = (sequencer, steps, { constraints, turns }) => {
   for (const instance of turns.restarting.keys()) {
-    const clone = instance.parent === undefined ? formerCloneOf(state, instance) : undefined;
+    const clone = constraints.rolls.get(instance)?.formerMembers.get(instance);
     if (clone === undefined) continue;
     const starts = steps.of(clone, 'start').filter(({ node }) => instance.activeNodes.includes(node));
     sequencer.order(steps.of(instance, 'stop'), starts, 'advisory');
