@@ -102,7 +102,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'plan',
     'plan/sequence',
     'plan/steps',
-    'plan/decide',
+    'plan/decide rolling',
     'operations placement',
     'constraints',
     'graph observe',

@@ -23,7 +23,7 @@ export {
 export { operationTimeoutMs } from './configuration/operations.ts';
 export { lacksFencing } from './configuration/options.ts';
 export { parametersOn } from './configuration/parameters.ts';
-export { readConstraints } from './constraints/read-constraints.ts';
+export { readConstraints } from './rolling/read-constraints.ts';
 export { ticketUses } from './constraints/ticket-dependents.ts';
 export type { ActionExplanation } from './explain/explain-actions.ts';
 export { explain } from './explain/explain.ts';
@@ -33,7 +33,7 @@ export { type Decision, schedule } from './schedule.ts';
 export { type Change, summarize } from './explain/summarize.ts';
 export { executorMeta, type Transition, type TransitionAction, transitionDigest } from './graph/transition.ts';
 export { passesCheck } from './observe/hot-standby.ts';
-export { hotStandbysIn, laterChanges, reportRolls } from './rolling/roll-report.ts';
+export { hotStandbysIn, laterChanges, reportRolls } from './explain/roll-report.ts';
 export { readClusterState } from './observe/read-cluster-state.ts';
 export { isActive, pendingRole, reportStatus, type StatusReport } from './report/status-report.ts';
 export { observedRows, servicesIn } from './report/observed-rows.ts';

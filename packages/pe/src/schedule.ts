@@ -2,7 +2,7 @@
 import { INFINITY, type PolicyInput } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { Options } from './configuration/options.ts';
-import { readConstraints } from './constraints/read-constraints.ts';
+import { readConstraints } from './rolling/read-constraints.ts';
 import type { Constraints } from './constraints/relations.ts';
 import type { Transition, TransitionSettings, Watch } from './graph/transition.ts';
 import { planWithHealing } from './healing/heal.ts';
@@ -11,7 +11,7 @@ import { readClusterState, type ReadOptions } from './observe/read-cluster-state
 import { changesMachine } from './observe/links.ts';
 import type { Placement } from './placement/placement.ts';
 import type { Plan } from './plan/plan.ts';
-import type { Roll } from './rolling/rolls.ts';
+import type { Roll } from './constraints/roll.ts';
 
 export interface ScheduleOptions extends ReadOptions {
   /** For predictions, which must not count on a node where a self-healing resource has recently failed. */

@@ -4,7 +4,7 @@
  */
 import type { Action, Score } from '@systole/cib';
 import type { Instance, Message, Node } from '../observe/cluster-state.ts';
-import type { Rolls } from '../rolling/rolls.ts';
+import type { Rolls } from './roll.ts';
 
 /** The role to which a constraint is limited; undefined if it applies to any. */
 export type RoleFilter = 'Promoted' | 'Unpromoted' | undefined;
@@ -78,3 +78,5 @@ export interface Constraints {
   readonly recheckBy: number | undefined;
   readonly messages: readonly Message[];
 }
+
+export type Relations = Omit<Constraints, 'rolls'>;

@@ -2,7 +2,7 @@
 import { addressContestedPrefix, INFINITY } from '@systole/cib';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
 import { isKnownToFail, isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
-import { nodeToLeave } from '../rolling/rolls.ts';
+import { nodeToLeave } from '../constraints/roll.ts';
 import type { Context } from './context.ts';
 import type { Link } from './links.ts';
 import type { ScoreSheet } from './score-sheet.ts';

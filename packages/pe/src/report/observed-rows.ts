@@ -14,7 +14,7 @@ import {
   resourceIdOf,
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
-import { readConstraints } from '../constraints/read-constraints.ts';
+import { readConstraints } from '../rolling/read-constraints.ts';
 import { ticketDependents } from '../constraints/ticket-dependents.ts';
 import { cloneOf, type ClusterState, type History, isPrimitive } from '../observe/cluster-state.ts';
 import { isKnownToRun, type Service, servicesOf } from './services.ts';

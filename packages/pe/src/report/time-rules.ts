@@ -1,7 +1,7 @@
 /** Finds the resources that are stopped on purpose, because a location rule allows them to run only at other times. */
 import { evaluateRule, INFINITY, isTemporary, type Rule } from '@systole/cib';
 import { heldBackBy, type Hold } from '../constraints/held-back.ts';
-import { readConstraints } from '../constraints/read-constraints.ts';
+import { readConstraints } from '../rolling/read-constraints.ts';
 import type { LocationRelation } from '../constraints/relations.ts';
 import type { ClusterState, Node } from '../observe/cluster-state.ts';
 

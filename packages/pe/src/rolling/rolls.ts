@@ -4,7 +4,8 @@
  */
 import { INFINITY } from '@systole/cib';
 import { by, byNumber } from '@systole/kernel';
-import type { Constraints, OrderRelation } from '../constraints/relations.ts';
+import type { OrderRelation, Relations } from '../constraints/relations.ts';
+import type { FormerMembers, Roll, Rolls, RollState, Seat } from '../constraints/roll.ts';
 import { append } from '../graph/lists.ts';
 import {
   type CloneInstance,
@@ -21,48 +22,11 @@ import { runningRevision } from '../observe/standby-revisions.ts';
 import type { ChangeContext } from '../operations/changes.ts';
 import { followsHotStandby } from '../placement/links.ts';
 import { isAllowed } from '../placement/scope.ts';
-import { type FormerMembers, type Seat, seatsOf } from './seats.ts';
+import { seatsOf } from './seats.ts';
 
 /** How long an updated instance must stay up before the next one follows. Records have whole seconds, so it is 5 to 6 s. */
 const minUptimeSeconds = 6;
 
-export type RollState =
-  /** The first outdated seat may be updated. */
-  | { readonly type: 'ready' }
-  /** Another seat has an operation or a recovery in progress. */
-  | { readonly type: 'busy' }
-  /** The instance on `node` has not been up for long enough. */
-  | { readonly type: 'watching'; readonly node: Node; readonly until: number }
-  /** The current definition has failed on these nodes. At `until`, all will have been stable since. */
-  | { readonly type: 'stalled'; readonly nodes: readonly Node[]; readonly until: number }
-  /** A change could not be undone without quorum. */
-  | { readonly type: 'noQuorum' }
-  /** No other instance could serve the clients, but one may return. */
-  | { readonly type: 'lastInstance' }
-  /** A procedure restarts the instances itself, and verifies each. */
-  | { readonly type: 'procedure' };
-
-export interface Roll {
-  /** The hot standby clones, which roll together if they have a prerequisite in common. */
-  readonly standbys: readonly CloneInstance[];
-  /** The clones whose restart on a node restarts one of the others there. */
-  readonly prerequisites: readonly CloneInstance[];
-  readonly formerMembers: FormerMembers;
-  /** The resources that clients use to reach them, such as addresses. */
-  readonly followers: readonly PrimitiveInstance[];
-  /** In the order of their turns. */
-  readonly outdated: readonly [Seat, ...Seat[]];
-  /** The nodes that run the current definition, or have tried to. */
-  readonly updated: readonly Node[];
-  /** The seats that could serve the clients while the first outdated one restarts. */
-  readonly peers: readonly Seat[];
-  readonly state: RollState;
-}
-
-/** The roll of each clone that has one. */
-export type Rolls = ReadonlyMap<Instance, Roll>;
-
-type Relations = Omit<Constraints, 'rolls'>;
 type Needs = ReadonlyMap<CloneInstance, readonly CloneInstance[]>;
 type Family = Pick<Roll, 'standbys' | 'prerequisites'>;
 
@@ -223,10 +187,4 @@ function nodesFor(state: ClusterState, relations: Relations, clone: CloneInstanc
   const bans = (relations.locationsOf.get(clone) ?? []).flatMap(({ scores }) => scores);
   const banned = new Set(bans.filter(({ score }) => score <= -INFINITY).map(({ node }) => node));
   return state.nodes.filter((node) => !banned.has(node) && isAllowed(state, relations, clone, node));
-}
-
-/** The node whose instance restarts as soon as its clients have left. */
-export function nodeToLeave(roll: Roll | undefined): Node | undefined {
-  const [next] = roll?.outdated ?? [];
-  return roll?.state.type === 'ready' && next?.update === 'restart' ? next.node : undefined;
 }

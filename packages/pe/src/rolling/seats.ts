@@ -1,5 +1,6 @@
 /** Describes what the clones of a roll run on each node, and whether that is up to date. */
 import { standbyRevisionOf } from '@systole/cib';
+import type { FormerMembers, RestartReason, Seat, Update } from '../constraints/roll.ts';
 import { append } from '../graph/lists.ts';
 import {
   type CloneInstance,
@@ -23,45 +24,13 @@ import {
 import { type ChangeContext, changeOf, definitionChange, hasOtherAgent } from '../operations/changes.ts';
 import { monitorChanges } from '../operations/monitors.ts';
 
-/** What it takes to bring a seat up to date, most disruptive first. */
-const updates = ['restart', 'reload', 'monitor'] as const;
-export type Update = (typeof updates)[number];
-
-/** Why a copy must restart, although its own parameters and agent may be current. */
-export type RestartReason = 'requested' | 'members';
-
-/** The removed resources that still run, each with the hot standby that it belonged to. */
-export type FormerMembers = ReadonlyMap<PrimitiveInstance, CloneInstance>;
+/** Most disruptive first. */
+const updates: readonly Update[] = ['restart', 'reload', 'monitor'];
 
 interface Part {
   readonly clone: CloneInstance;
   readonly instance: PrimitiveInstance;
   readonly history: History;
-}
-
-export interface Seat {
-  readonly node: Node;
-  /** Includes members that have been removed from the group. */
-  readonly running: readonly PrimitiveInstance[];
-  /** The ids of the members that have been added to the group, and have not started here. */
-  readonly added: ReadonlySet<string>;
-  readonly hasOtherMembers: boolean;
-  readonly update: Update | undefined;
-  /** The copies that the update applies to. */
-  readonly updates: ReadonlyMap<PrimitiveInstance, Update>;
-  readonly restartReasons: ReadonlyMap<PrimitiveInstance, RestartReason>;
-  /** Since when all that runs here has been passing its checks; infinite if it is not, or if nothing runs. */
-  readonly upSince: number;
-  /** When the oldest copy started; infinite if nothing runs. */
-  readonly startedAt: number;
-  /** An operation, a recovery or a cleanup is in progress or due. */
-  readonly isBusy: boolean;
-  /** A check is failing, or a stop has failed. */
-  readonly isFailing: boolean;
-  /** A failure with the current definition is on record. */
-  readonly hasFailed: boolean;
-  /** When a probe with the current definition found that the software is not installed, or else `-Infinity`. */
-  readonly absentSince: number;
 }
 
 /** Nodes without any history have no seat. */

@@ -7,8 +7,7 @@ import {
   primitivesOf,
 } from '../../observe/cluster-state.ts';
 import { hasUnhealthyCopy } from '../../observe/failure-backoff.ts';
-import type { Roll } from '../../rolling/rolls.ts';
-import type { RestartReason, Seat } from '../../rolling/seats.ts';
+import type { RestartReason, Roll, Seat } from '../../constraints/roll.ts';
 import type { Situation } from './situation.ts';
 
 export interface Turns {

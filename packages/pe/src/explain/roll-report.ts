@@ -1,11 +1,13 @@
 /** Describes the rolling restarts for the status and for predictions. */
-import { readConstraints } from '../constraints/read-constraints.ts';
-import type { Change } from '../explain/summarize.ts';
+import { readRelations } from '../constraints/read-relations.ts';
+import type { Roll } from '../constraints/roll.ts';
+import { readConstraints } from '../rolling/read-constraints.ts';
+import type { Change } from './summarize.ts';
 import type { ClusterState, Node } from '../observe/cluster-state.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
 import { describeCause } from '../plan/decide/cause.ts';
 import type { Decision } from '../schedule.ts';
-import { type Roll, rollingClones } from './rolls.ts';
+import { rollingClones } from '../rolling/rolls.ts';
 
 interface RollReport {
   readonly resource: string;
@@ -20,7 +22,7 @@ const names = (nodes: readonly Node[]): readonly string[] => nodes.map(({ name }
 
 /** The clones that restart one node at a time: the hot standbys, and their interleaved prerequisites. */
 export const hotStandbysIn = (state: ClusterState): readonly string[] =>
-  state.roots.some(isHotStandby) ? rollingClones(state, readConstraints(state)).map(({ id }) => id) : [];
+  state.roots.some(isHotStandby) ? rollingClones(state, readRelations(state)).map(({ id }) => id) : [];
 
 /** A procedure reports its own progress. */
 export function reportRolls(clusterState: ClusterState): readonly RollReport[] {

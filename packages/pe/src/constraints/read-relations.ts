@@ -1,15 +1,14 @@
 /** Reads all configured constraints. A constraint with an error is reported and ignored as a whole. */
 import { evaluateRule } from '@systole/cib';
 import type { ClusterState, Message } from '../observe/cluster-state.ts';
-import { findRolls } from '../rolling/rolls.ts';
 import { readColocation } from './colocations.ts';
 import { readLocation } from './locations.ts';
 import { readOrder } from './orders.ts';
 import { References, type Resolved } from './references.ts';
-import type { ColocationRelation, Constraints, LocationRelation, OrderRelation, TicketRelation } from './relations.ts';
+import type { ColocationRelation, LocationRelation, OrderRelation, Relations, TicketRelation } from './relations.ts';
 import { readTicket, ticketMessages } from './tickets.ts';
 
-export function readConstraints(observed: ClusterState, mayBeMasked = false): Constraints {
+export function readRelations(observed: ClusterState): Relations {
   let recheckBy: number | undefined;
   const noteChange = (at: number): void => {
     if (at > observed.now) recheckBy = Math.min(at, recheckBy ?? at);
@@ -47,6 +46,5 @@ export function readConstraints(observed: ClusterState, mayBeMasked = false): Co
   }
   const locationsOf = Map.groupBy(locations, ({ resource }) => resource);
   const ticketsOf = Map.groupBy(tickets, ({ resource }) => resource);
-  const relations = { locations, locationsOf, colocations, orders, tickets, ticketsOf, recheckBy, messages };
-  return { ...relations, rolls: findRolls(observed, relations, mayBeMasked) };
+  return { locations, locationsOf, colocations, orders, tickets, ticketsOf, recheckBy, messages };
 }
