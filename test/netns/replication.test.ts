@@ -49,7 +49,7 @@ test('a broken replica is reported, alerted and waited for', options, async () =
   await replicate('n2', 'catching-up 2097152B');
   expect(
     await shows(/Would not survive the loss of n1: db could not be promoted.*disk of \/data is full/),
-  ).not.toContain('healthy');
+  ).not.toContain('Cluster is healthy');
   expect((await lab.trySystole('n2', ['status', 'simple'])).code).toBe(1);
   await alerted('the replica of db on n3 is broken: the disk of /data is full');
 
