@@ -91,7 +91,7 @@ is_unused() {
 	case $(control_value 'Database cluster state') in 'shut down'*) ;; *) return 1 ;; esac
 	# Machines that were cloned from one image have the same system identifier.
 	[ "$system_id" != "$primary_id" ] || ! read_record || return
-	entries=$(find "$data/base/" "$data/pg_tblspc/" ! -name $large_objects_oid -o -size +0) &&
+	entries=$(find "$data/base/" "$data/pg_tblspc/" ! -name "$large_objects_oid" -o -size +0) &&
 		echo "$entries" | awk -F / "\$NF + 0 >= $first_user_oid || \$NF == $large_objects_oid { exit 1 }"
 }
 
