@@ -136,11 +136,18 @@ describe('a start during a recovery', () => {
   });
 });
 
-test.for([2, 12])('a retry does not draw a database away from %i dependents that prefer its node', (count) => {
-  const cluster = new TroubledCluster(3).add('database', { runsOn: [1] }).add('shop', { failedOn: [0, 1, 2] });
-  const jobs = Array.from({ length: count }, (_, index) => `job${index}`);
+test.for([
+  [2, 500],
+  [12, 500],
+  [12, 100],
+] as const)('retries do not draw a database away from %i dependents that prefer its node with %i', ([count, score]) => {
+  const cluster = new TroubledCluster(3).add('database', { runsOn: [1] });
+  const [broken, jobs] = [['shop', 'wiki'], Array.from({ length: count }, (_, index) => `job${index}`)];
+  for (const id of broken) cluster.add(id, { failedOn: [0, 1, 2] });
   for (const id of jobs) cluster.add(id, { runsOn: [1] });
-  for (const id of ['shop', ...jobs])
-    cluster.order('database', id).constrain('colocation', `rsc="${id}" with-rsc="database" score="500"`);
-  expect(planOf(decide(cluster)).changes).toEqual(['start shop n2']);
+  for (const id of [...broken, ...jobs])
+    cluster.order('database', id).constrain('colocation', `rsc="${id}" with-rsc="database" score="${score}"`);
+  const decision = decide(cluster);
+  expect(changesOf(decision, /^stop /u)).toEqual([]);
+  expect(changesOf(decision, /^start /u)).toHaveLength(2);
 });

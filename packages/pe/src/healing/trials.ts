@@ -13,7 +13,6 @@ import {
   primitivesOf,
   topOf,
 } from '../observe/cluster-state.ts';
-import type { Restriction } from '../placement/adjustments.ts';
 import type { Conditions } from '../placement/place.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
 import { blockedGoals } from '../repair/blocked-goals.ts';
@@ -206,24 +205,17 @@ export class Trials {
     const ties = subset.constraints.colocations.filter(
       ({ dependent, primary }) => free.has(topOf(dependent, true)) && !free.has(topOf(primary, true)),
     );
+    // Such a tie lets resources run apart from their primary, which they may then draw to their node together.
+    if (ties.some(({ score, nodeAttribute }) => Math.abs(score) < INFINITY || nodeAttribute !== '#uname'))
+      return undefined;
     const isTied = ties.length > 0;
-    // Such a tie lets the resource run apart from its primary, which it may then draw to its node in the next run.
-    const mayAttract = ties.some(
-      ({ score, nodeAttribute }) => Math.abs(score) < INFINITY || nodeAttribute !== '#uname',
-    );
-    const planHolding = (held: readonly Restriction[], conditions: Conditions): Repaired =>
-      repair(({ restrictions, uprooted }) =>
-        subset.attempt(conditions, { restrictions: [...held, ...restrictions], uprooted }),
-      );
     return {
       subset,
       affected: free,
-      planWith: (conditions) => {
-        const held = planHolding(fixed, conditions);
-        if (!mayAttract) return held;
-        const loose = planHolding([], conditions);
-        return disturbedBy(held.plan, loose.plan).some((one) => !free.has(topOf(one, true))) ? loose : held;
-      },
+      planWith: (conditions) =>
+        repair(({ restrictions, uprooted }) =>
+          subset.attempt(conditions, { restrictions: [...fixed, ...restrictions], uprooted }),
+        ),
       isConclusive: !isTied && !(competitors.has(root) && [...free].some((one) => this.#mayClaimCapacity(one))),
     };
   }
