@@ -10,7 +10,8 @@ export function keptDataFindings(
   attribute: string | undefined,
   advice: string,
 ): readonly StatusFinding[] {
-  const [bytes, ...paths] = printable(attribute ?? '').split(':');
+  // A colon that does not precede an absolute path belongs to a directory's name.
+  const [bytes, ...paths] = printable(attribute ?? '').split(/:(?=\/)/u);
   if (paths.length === 0) return [];
   const { resource, node } = about;
   return [
