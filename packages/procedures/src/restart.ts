@@ -65,10 +65,7 @@ function* prepare(run: Run, node: string): Steps {
   yield* awaitReplicas(run, [node]);
   let found = yield* check(run, node);
   if (run.procedure !== undefined && canMove(found, node)) {
-    const { cib, present } = factsOf(found.seen);
-    const drained = withAttributeUpdate(cib, { node, values: { standby: 'on' } });
-    const warning = checkPromotions(cib, drained, present, run.options.isForced);
-    if (warning !== undefined) yield* call('remark', warning);
+    yield* checkDrain(run, found, node);
     const stranded = firstOf(found.obstacles, 'soleCopy', 'placement');
     if (stranded !== undefined) yield* call('remark', `warning: ${stranded}`);
     const watched = { ...watching(found.seen, found.stranded), ...run.procedure.data };
@@ -78,14 +75,24 @@ function* prepare(run: Run, node: string): Steps {
     firstOf(found.obstacles, 'busy') !== undefined &&
     runsServices(found.seen, node) &&
     hasPeers(found.seen, node)
-  )
+  ) {
+    yield* checkDrain(run, found, node);
     yield* call(
       'remark',
       `warning: the cluster is busy, so it is not verified that the services of ${node} can run elsewhere`,
     );
+  }
   const quorum = firstOf(found.obstacles, 'quorum', 'witness');
   if (quorum !== undefined && hasPeers(found.seen, node)) yield* call('remark', `warning: ${quorum}`, node);
   yield* run.leave('restarting the daemon', quorum !== undefined);
+}
+
+/** @throws SystoleError if only a replica that is not up to date could take over from the node. */
+function* checkDrain(run: Run, { seen }: Survey, node: string): Steps {
+  const { cib, present } = factsOf(seen);
+  const drained = withAttributeUpdate(cib, { node, values: { standby: 'on' } });
+  const warning = checkPromotions(cib, drained, present, run.options.isForced);
+  if (warning !== undefined) yield* call('remark', warning);
 }
 
 /** @throws SystoleError if the restart would start a service twice, or cost the other nodes their resources. */

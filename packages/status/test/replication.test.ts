@@ -183,7 +183,8 @@ test.for([
   'a drain toward replicas that are catching up is refused unless their agent allows a promotion: %s',
   ([isScored, refusal]) => {
     const cib = replicated({ n2: 'catching-up', n3: 'catching-up' }, isScored);
-    expect(refusalOfBrokenPromotion(cib, edited(cib, ['node standby n1']), present)).toEqual(refusal);
+    for (const line of ['node standby n1', 'configure location move dbs role=Promoted inf: n2'])
+      expect(refusalOfBrokenPromotion(cib, edited(cib, [line]), present)).toEqual(refusal);
   },
 );
 

@@ -1,5 +1,5 @@
 /** Finds the planned moves that would hand a primary's role to a replica that is broken, or that may not be promoted yet. */
-import { type Cib, policyInput } from '@systole/cib';
+import { type Cib, parseScore, policyInput } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { observedRows, readClusterState } from '@systole/pe';
@@ -37,18 +37,19 @@ const asIfPromotable = (cib: Cib, replicas: readonly Replica[]): Cib =>
 
 /** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica is not in sync. */
 export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Present): string | undefined {
-  const stale = replicasOutOfSync(rowsIn(before, present));
-  if (stale.length === 0) return undefined;
+  const state = readClusterState(policyInput(before, 'recorded'), present);
+  const hasScore = ({ resource, node }: Replica): boolean =>
+    (parseScore(state.nodeByName.get(node)?.attributes.get(`master-${resource}`) ?? '') ?? -1) >= 0;
+  // A replica that is catching up is a valid destination if its agent allows that.
+  const unfit = replicasOutOfSync(observedRows(state)).filter((one) => isBroken(one) || !hasScore(one));
+  if (unfit.length === 0) return undefined;
   const promotedIn = (cib: Cib): readonly Replica[] => {
-    const rows = rowsIn(settled(asIfPromotable(cib, stale), present), present);
-    return stale.filter(({ resource, node }) =>
+    const rows = rowsIn(settled(asIfPromotable(cib, unfit), present), present);
+    return unfit.filter(({ resource, node }) =>
       rows.some((row) => isPrimaryOf(resource, row) && row.nodes.includes(node)),
     );
   };
-  // A replica that is catching up is a valid destination if its agent allows that.
-  const leavesNoPrimary = ({ resource }: Replica): boolean =>
-    !rowsIn(settled(after, present), present).some((row) => isPrimaryOf(resource, row));
-  const promoted = promotedIn(after).filter((one) => isBroken(one) || leavesNoPrimary(one));
+  const promoted = promotedIn(after);
   const anyway = promoted.length === 0 ? [] : promotedIn(before);
   const replica = promoted.find((one) => !anyway.includes(one));
   return replica && brokenPromotionRefusal(replica);
