@@ -98,7 +98,8 @@ test('it takes the address again if that peer has died since', () => {
     [FAULT_S, failing(18_000, { machine: 2 })],
   ] as const;
   const settings = { selfHealing: true, loadMs: 0, noQuorumPolicy: 'stop', resources, ...pair } as const;
-  const { delays } = outcome({ ...plan(faults, settings), faultsMs: 51_000 });
+  // With fencing, the peer is unclean, so it might be serving.
+  const { delays } = outcome({ ...plan(faults, { ...settings, fencing: true, graceMs: 60_000 }), faultsMs: 51_000 });
   expect(delays[0]).toBeLessThan(15);
 });
 

@@ -47,7 +47,13 @@ export type AddressHold = { readonly kind: 'asking' } | { readonly kind: 'served
 /** Followed by the id of the primitive. */
 export const addressHoldPrefix = '#address-hold-';
 
-/** Followed by the id of the primitive. The node has defended the address against a member that it cannot reach. */
+/**
+ * `contested`: the node has defended the address against a member that it cannot reach, which would serve the clients if
+ * this node cannot. `unclaimed`: it has released the address since, but no other node has taken it.
+ */
+export type AddressContest = 'contested' | 'unclaimed';
+
+/** Followed by the id of the primitive. */
 export const addressContestedPrefix = '#address-contested-';
 
 export const formatAddressHold = (hold: AddressHold): string =>

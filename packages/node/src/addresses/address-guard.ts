@@ -5,7 +5,7 @@
  * Any kernel that has the address *answers* a probe, even on a hung machine. Only a running daemon *announces* it. So an
  * answer keeps a doubtful node from taking the address, but a holder gives it up only after an announcement.
  */
-import type { AddressHold } from '@systole/cib';
+import type { AddressContest, AddressHold } from '@systole/cib';
 
 /**
  * How sure this node can be that no other partition serves the address.
@@ -85,7 +85,7 @@ export class AddressGuard {
   #rival: string | undefined;
   #yielded: { readonly at: number; readonly authority: Authority } | undefined;
   #heldSince = -Infinity;
-  #isContested = false;
+  #contest: AddressContest | undefined;
   /** The holder's consecutive probes that were answered. */
   #answers = 0;
   #conflict: { readonly since: number; readonly lastAt: number } | undefined;
@@ -103,9 +103,8 @@ export class AddressGuard {
     return this.#hold;
   }
 
-  /** Whether a missing member has tried to take the address, so that it would serve the clients if this node cannot. */
-  get isContested(): boolean {
-    return this.#isContested;
+  get contest(): AddressContest | undefined {
+    return this.#contest;
   }
 
   /** When `step` must be called again, even if nothing changes. */
@@ -130,8 +129,9 @@ export class AddressGuard {
     const { authority, mayYield, copy, isOnMember, hasLink } = situation;
     if (!hasLink || !before.hasLink) this.#cautiousUntil = now + cautionMs;
     if (authority === 'exclusive' || !mayYield) this.#hold = this.#rival = this.#yielded = undefined;
-    if (authority === 'exclusive' || !mayYield || !situation.isMemberMissing) this.#isContested = false;
-    else if (this.#isHolder && claim?.kind === 'announcement') this.#isContested = true;
+    if (authority === 'exclusive' || !mayYield || !situation.isMemberMissing) this.#contest = undefined;
+    else if (this.#isHolder && claim?.kind === 'announcement') this.#contest = 'contested';
+    else if (copy === 'active' && this.#contest === 'unclaimed') this.#contest = undefined;
     // After a restart of the daemon or a refresh, the node learns late that it has had the address all along.
     if (copy === 'active' && before.copy !== 'active') this.#hold = undefined;
     if (copy !== before.copy || hasLink !== before.hasLink) this.#restart(now);
@@ -162,7 +162,7 @@ export class AddressGuard {
 
   #mustAsk({ authority, mayYield, isOnMember }: AddressSituation, now: number): boolean {
     if (!mayYield || isOnMember || authority === 'exclusive') return false;
-    if (authority === 'none' || authority === 'uncertain' || now < this.#cautiousUntil || this.#isContested)
+    if (authority === 'none' || authority === 'uncertain' || now < this.#cautiousUntil || this.#contest === 'contested')
       return true;
     // A deaf peer still answers ARP, so it is challenged, but only once.
     return this.#rival !== undefined && (authority === 'shared' || this.#yielded?.authority === 'peerDeaf');
@@ -172,7 +172,7 @@ export class AddressGuard {
   #isFree(now: number): boolean {
     const hasJustYielded = now - (this.#yielded?.at ?? -Infinity) < cautionMs;
     const backoff = hasJustYielded ? probesPerPosition * this.#situation.position : 0;
-    return this.#probes > probesToTake + (this.#isContested ? probesToHandOver : backoff);
+    return this.#probes > probesToTake + (this.#contest === 'contested' ? probesToHandOver : backoff);
   }
 
   #ask(now: number, claim: AddressClaim | undefined): readonly AddressAction[] {
@@ -182,14 +182,15 @@ export class AddressGuard {
     }
     if (claim !== undefined) {
       [this.#rival, this.#probes, this.#probeAt] = [claim.hardware, 0, now + recheckIntervalMs];
-      this.#isContested = false;
+      this.#contest = undefined;
     }
     const isDue = this.#situation.hasLink && (this.#probeAt <= now || this.#probeAt === Infinity);
     if (isDue) {
       this.#probes += 1;
       this.#probeAt = now + (this.#isFree(now) ? recheckIntervalMs : probeIntervalMs);
     }
-    if (this.#isFree(now)) [this.#hold, this.#rival, this.#isContested] = [undefined, undefined, false];
+    if (this.#isFree(now) && this.#contest === 'contested') this.#contest = 'unclaimed';
+    if (this.#isFree(now)) this.#hold = this.#rival = undefined;
     else this.#hold = this.#rival === undefined ? { kind: 'asking' } : { kind: 'served', hardware: this.#rival };
     return isDue ? ['probe'] : [];
   }
@@ -250,7 +251,7 @@ export class AddressGuard {
 
   #yieldTo({ hardware }: AddressClaim, now: number): readonly AddressAction[] {
     this.#rival = hardware;
-    this.#isContested = false;
+    this.#contest = undefined;
     this.#hold = { kind: 'served', hardware };
     this.#yielded = { at: now, authority: this.#situation.authority };
     this.#restart(now);

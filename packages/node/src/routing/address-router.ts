@@ -172,9 +172,9 @@ export class AddressRouter {
     const wanted = new Map<string, string | null>();
     for (const name of known.keys())
       if (name.startsWith(addressHoldPrefix) || name.startsWith(addressContestedPrefix)) wanted.set(name, null);
-    for (const [resource, { hold, isContested }] of this.#guards) {
+    for (const [resource, { hold, contest }] of this.#guards) {
       if (hold !== undefined) wanted.set(addressHoldPrefix + resource, formatAddressHold(hold));
-      if (isContested) wanted.set(addressContestedPrefix + resource, 'true');
+      if (contest !== undefined) wanted.set(addressContestedPrefix + resource, contest);
     }
     const changed = [...wanted].filter(([name, value]) => (known.get(name) ?? null) !== value);
     if (changed.length === 0) return Infinity;

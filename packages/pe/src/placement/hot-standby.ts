@@ -1,5 +1,5 @@
 /** What is colocated with a hot standby clone follows an instance that is serving, and stays where it is if none is. */
-import { addressContestedPrefix, INFINITY } from '@systole/cib';
+import { type AddressContest, addressContestedPrefix, INFINITY } from '@systole/cib';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
 import { isKnownToFail, isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
 import { nodeToLeave } from '../constraints/roll.ts';
@@ -29,9 +29,10 @@ export function followServing(
   const isReplaced = (holder: Node): boolean =>
     isFlapping(holder) || serving.some((target) => !stays(holder) || takeoverTime(clone, holder, target) <= state.now);
   // A member outside the partition waits for as long as the address answers here.
-  const isAwaited = (node: Node): boolean =>
-    primitivesOf(dependent).some(({ configId }) => node.attributes.has(addressContestedPrefix + configId));
-  const holders = dependent.activeNodes.filter(
+  const is = (contest: AddressContest, node: Node): boolean =>
+    primitivesOf(dependent).some(({ configId }) => node.attributes.get(addressContestedPrefix + configId) === contest);
+  const isAwaited = (node: Node): boolean => is('contested', node);
+  const holders = [...dependent.activeNodes, ...state.nodes.filter((node) => is('unclaimed', node))].filter(
     (node) => board.slot(node).isAvailable && scores.on(node) >= 0 && !(isAwaited(node) && isKnownToFail(clone, node)),
   );
   const allowed = new Set([...serving, ...holders.filter((node) => !isReplaced(node))]);
