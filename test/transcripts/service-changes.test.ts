@@ -1,6 +1,7 @@
 /** `service set` on whole nodes: the shell's plan, the procedure's steps and the policy engine together. */
-import { type Cib, diff, withProcedure, withQuorum } from '@systole/cib';
+import { type Cib, type Configuration, diff, withProcedure, withQuorum } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { rolledBack } from '@systole/language/draft/agent-state';
 import { newProcedure, progressOf } from '@systole/procedures/driven-record';
 import type { Reply, Request } from '@systole/procedures/driven-requests';
 import { Driver } from '@systole/procedures/driven/driver';
@@ -53,6 +54,7 @@ function set(cluster: ScriptedCluster, line: string) {
     };
   };
   const driver = new Driver('n1');
+  const interim = new Set<Configuration>();
   let progress;
   for (
     const end = cluster.now + 300_000;
@@ -66,10 +68,13 @@ function set(cluster: ScriptedCluster, line: string) {
     const next = driver.next({ cib: seen, present: present(), remaining, addressOf: () => undefined });
     if (next !== undefined && 'request' in next) driver.report({ key: next.key, reply: fulfil(next.request) });
     if (next !== undefined && 'cib' in next) commit(cluster, seen, next.cib);
+    interim.add(seen.configuration);
   }
   expect(progress).toMatchObject({ hasEnded: true, warnings: [] });
   const expected = progress?.rollback === undefined ? stages.final : cib.configuration;
   expect(cluster.cib.configuration).toEqual(expected);
+  const restorable = [...interim].flatMap((earlier) => rolledBack(expected, earlier, []).constraints);
+  expect(restorable.map(({ id }) => id)).not.toContain(input.pin?.constraint);
   const calls = cluster.calls.slice(earlier).filter(({ action }) => ['start', 'stop', 'migrate_from'].includes(action));
   return {
     actions: calls.map(({ action, subject, node }) => `${action} ${subject.replace(/:\d+$/, '')} ${node}`),

@@ -41,6 +41,8 @@ export interface ConfigurationRow {
   readonly at: number;
   readonly user: string;
   readonly command?: string;
+  /** The run of a procedure that the change was a step of. */
+  readonly procedure?: { readonly runId: string; readonly command: string };
 }
 
 /** The periods in which a node was not a member of the cluster. */

@@ -21,7 +21,13 @@ export {
 export { changedElements } from './changes/changed-elements.ts';
 export { cibDigest, md5 } from './changes/digest.ts';
 export { digestOf, digestOfPairs, digestWithout, operationDigest } from './changes/parameter-digest.ts';
-export { changesMissingIn, earlierConfigurationsMax, Replica, type ReplicaState } from './changes/replica.ts';
+export {
+  changesMissingIn,
+  type ConfigurationRecord,
+  earlierConfigurationsMax,
+  Replica,
+  type ReplicaState,
+} from './changes/replica.ts';
 export {
   configuredRemotes,
   type ConnectedNode,

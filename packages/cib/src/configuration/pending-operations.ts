@@ -11,6 +11,9 @@ import { type Resource, resourcesWithin } from '../model/resources.ts';
 /** The comment that distinguishes the constraints of a move in progress from those that are meant to stay. */
 export const moveMarker = 'temporary-move';
 
+/** The comment on the constraint that keeps a service on its node while `service set` changes it. */
+export const pinMarker = 'temporary-pin';
+
 /** The id of the attribute set that stops a resource or, with a node, of the constraint that stops one instance. */
 export const restartId = (resource: string, node?: string): string =>
   `cli-restart-${resource}${node === undefined ? '' : `-on-${node}`}`;
@@ -83,6 +86,14 @@ export function withoutOperations(
     constraints: configuration.constraints.filter((constraint) => !isTemporary(constraint)),
     resourceDefaults: configuration.resourceDefaults.filter((set) => !isTemporary(set)),
   };
+}
+
+/** An earlier configuration without its pending operations, and without the pins that `live` no longer has. */
+export function withoutTemporaryElements(earlier: Configuration, live: Configuration): Configuration {
+  const isReleasedPin = ({ id, comments = [] }: Constraint): boolean =>
+    comments.some((comment) => comment.trim() === pinMarker) && !live.constraints.some((one) => one.id === id);
+  const finished = withoutOperations(earlier, pendingOperations(earlier));
+  return { ...finished, constraints: finished.constraints.filter((constraint) => !isReleasedPin(constraint)) };
 }
 
 /** Finishes a move by making its constraints permanent, because the resource would not stay without them. */

@@ -3,6 +3,9 @@ import type { RollingRestart, StatusFinding, StatusReport } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { listed } from '../text/listed.ts';
 
+const revertAdvice =
+  'find the change with systole history configurations, and revert it: systole configure undo if it is the last one, otherwise systole history restore with the number before it, which also reverts later changes';
+
 export const rollingRestartFindings = ({
   rollingRestarts = [],
 }: Pick<StatusReport, 'rollingRestarts'>): readonly StatusFinding[] => rollingRestarts.map(findingOf);
@@ -41,7 +44,7 @@ function findingOf({ resource, state, isRequested, updated, outdated, failed }: 
         cause: `${resource} failed on ${listed(failed)}${isRequested ? '' : '; any other instance that fails also restarts with the new definition'}`,
         advice: isRequested
           ? cancelled
-          : `to undo the last change: systole configure undo; or fix the cause, and continue with: ${sh`systole resource cleanup ${resource}`}`,
+          : `fix the cause, and continue with: ${sh`systole resource cleanup ${resource}`}; or ${revertAdvice}`,
       };
   }
 }

@@ -12,8 +12,7 @@ import {
   findOption,
   isTemporary,
   namedResources,
-  pendingOperations,
-  withoutOperations,
+  withoutTemporaryElements,
 } from '@systole/cib';
 import { drbdResourceOf, isDrbdFence } from '../model/drbd-fence.ts';
 import {
@@ -243,7 +242,7 @@ export function replacementOf(
   earlier: Configuration,
   overrides?: Overrides,
 ): { readonly configuration: Configuration; readonly ignored: readonly string[] } {
-  const wanted = withoutOperations(earlier, pendingOperations(earlier));
+  const wanted = withoutTemporaryElements(earlier, live);
   const { items, ignored } = withAgentState(fromConfiguration(live), fromConfiguration(wanted), overrides);
   return { configuration: { ...toConfiguration(items, wanted), resources: wanted.resources }, ignored };
 }
@@ -258,7 +257,7 @@ export function rolledBack(
   commands: readonly (string | undefined)[],
 ): Configuration {
   const writes = commands.filter(mayWriteAgentState);
-  if (writes.length === 0) return withoutOperations(earlier, pendingOperations(earlier));
+  if (writes.length === 0) return withoutTemporaryElements(earlier, live);
   const isWritten = (name: string): boolean =>
     writes.some((command = '') => command.startsWith('cibadmin ') || command.split(/[ =]/)[1] === name);
   return replacementOf(live, earlier, (_owner, name) => !isWritten(name)).configuration;

@@ -3,7 +3,6 @@
  * configurations.
  */
 import { existsSync } from 'node:fs';
-import type { ConfigurationRow } from '@systole/api';
 import { type Configuration, diff, emptyCib, withoutFacts } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { fromConfiguration } from '@systole/language/model/items';
@@ -15,7 +14,9 @@ import type { Context } from '../../shell/context.ts';
 import { printWarnings } from '../../shell/admission.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
-import { mayWriteAgentState, rolledBack } from '@systole/language/draft/agent-state';
+import { rolledBack } from '@systole/language/draft/agent-state';
+import { isDriven, progressOf } from '@systole/procedures/driven-record';
+import { undoCandidates } from './undo-candidates.ts';
 
 export async function configurations(context: Context): Promise<void> {
   const { configurations: rows } = await context.client.listConfigurations();
@@ -78,47 +79,31 @@ export async function restore(context: Context, args: readonly string[]): Promis
   context.answer({ version: text, restored: epoch }, `restored configuration ${epoch} as version ${text}`);
 }
 
-/** Whether a change may come from an agent, a hook, the cluster itself or its ticket manager. */
-const isAutomatic = ({ user, command }: ConfigurationRow): boolean =>
-  user === 'systole' || user === 'sites' || mayWriteAgentState(command);
+const restoreAdvice = 'find the version with systole history configurations, and use systole history restore';
 
-/** Reverts the last change by an operator, and never an older one. Repeating the command reverts the change before that. */
+/** Reverts an operator's last command as a whole, and never an older one. Repeating it reverts the command before that. */
 export async function undo(context: Context): Promise<void> {
   const { configurations: rows } = await context.client.listConfigurations();
   const live = await context.client.cib();
-  let last = inForce(rows, rows.length - 1);
-  for (; last > 0; last = inForce(rows, last - 1)) {
-    const { configuration: earlier } = await context.client.getConfiguration({
-      epoch: rows[last - 1]?.version.epoch ?? 0,
-    });
-    const commands = rows.slice(last).map(({ command }) => command);
-    if (diff(live, { ...live, configuration: rolledBack(live.configuration, earlier, commands) }).edits.length > 0)
-      break;
-    const skipped = rows[last];
-    if (skipped !== undefined && !isAutomatic(skipped))
-      throw new SystoleError(
-        'refused',
-        `the last change, "${skipped.command ?? 'unnamed'}", has left nothing to undo; to revert an earlier one, find it with systole history configurations, and use systole history restore`,
-      );
+  const { procedure } = live.status;
+  const runningId = procedure && isDriven(procedure) && !progressOf(procedure)?.hasEnded ? procedure.runId : undefined;
+  for (const { row, command, epochBefore, commandsSince, isAutomatic, isInterleaved } of undoCandidates(rows)) {
+    const refusal = (reason: string): SystoleError =>
+      new SystoleError('refused', `the last change, "${command ?? 'unnamed'}", ${reason}`);
+    if (runningId !== undefined && row.procedure?.runId === runningId)
+      throw refusal('is still in progress; to roll it back, run: systole cluster cancel');
+    if (isInterleaved) throw refusal(`overlapped with another change; to revert both, ${restoreAdvice}`);
+    const { configuration: earlier } = await context.client.getConfiguration({ epoch: epochBefore });
+    const configuration = rolledBack(live.configuration, earlier, commandsSince);
+    if (diff(live, { ...live, configuration }).edits.length === 0) {
+      if (isAutomatic) continue;
+      throw refusal(`has left nothing to undo; to revert an earlier one, ${restoreAdvice}`);
+    }
+    const what = `${command ?? 'a change'} (${formatTime(row.at * 1000)}, ${row.user})`;
+    if (context.terminal.isInteractive && !(await context.confirm(`Undo ${what}?`))) return;
+    const { text } = await goBack(context, epochBefore);
+    await waitIfAsked(context, undefined, live);
+    return context.answer({ version: text, undone: row }, `undone: ${what}`);
   }
-  const row = rows[last];
-  const before = rows[last - 1];
-  if (before === undefined || row === undefined)
-    throw new SystoleError('notFound', 'there is no earlier configuration');
-  const what = `${row.command ?? 'a change'} (${formatTime(row.at * 1000)}, ${row.user})`;
-  if (context.terminal.isInteractive && !(await context.confirm(`Undo ${what}?`))) return;
-  const { text } = await goBack(context, before.version.epoch);
-  await waitIfAsked(context, undefined, live);
-  context.answer({ version: text, undone: row }, `undone: ${what}`);
-}
-
-/**
- * Returns the index of the change that produced the configuration at `index`, following undo entries back to their
- * targets.
- */
-function inForce(rows: readonly ConfigurationRow[], index: number): number {
-  const epoch = /^undo to (\d+)$/.exec(rows[index]?.command ?? '')?.[1];
-  if (epoch === undefined) return index;
-  const target = rows.findIndex(({ version }) => String(version.epoch) === epoch);
-  return target === -1 || target >= index ? index : inForce(rows, target);
+  throw new SystoleError('notFound', 'there is no earlier configuration');
 }

@@ -6,6 +6,7 @@ import {
   diff,
   isEqual,
   type Json,
+  pinMarker,
   resourceIdOf,
   unconditionalValues,
 } from '@systole/cib';
@@ -143,6 +144,10 @@ export function planChange(
   const constraint = freeId(new Draft(before), `${name}-stays-on-${home}`);
   const until = new Date(present.now + pinFactor * (running.before.timeoutMs + running.after.timeoutMs)).toISOString();
   const ban = `location ${constraint} ${name} rule -inf: #uname ne ${home} and date lt ${until.replace(/\.\d+Z$/, 'Z')}`;
-  const pin = { node: home, constraint, change: between(before, fitted(before, name, ban)) };
+  const banned = fitted(before, name, ban);
+  const constraints = banned.constraints.map((one) =>
+    one.id === constraint ? { ...one, comments: [pinMarker] } : one,
+  );
+  const pin = { node: home, constraint, change: between(before, { ...banned, constraints }) };
   return { ...common, ...finish, ...stop, pin, running };
 }

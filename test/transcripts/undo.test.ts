@@ -1,0 +1,71 @@
+/** `configure undo` reverts all commits of a procedure as one change. */
+import { diff, withProcedure } from '@systole/cib';
+import { newProcedure } from '@systole/procedures/driven-record';
+import { expect, test } from 'vitest';
+import { OperatedCluster } from './operated-cluster.ts';
+
+const command = 'service set web --env PORT=***';
+
+/** Commits a new rack for n1, as a step of the run `runId` if there is one. */
+function commit(cluster: OperatedCluster, rack: string, text: string, runId?: string, user = 'root'): void {
+  const { cib } = cluster.nodes.node('n1');
+  const attributes = [{ id: 'n1-attributes', pairs: [{ id: 'n1-rack', name: 'rack', value: rack }] }];
+  const nodes = cib.configuration.nodes.map((node) => (node.name === 'n1' ? { ...node, attributes } : node));
+  const edited = { ...cib, configuration: { ...cib.configuration, nodes } };
+  const claim = { kind: 'service-set', node: 'n1', command, input: rack };
+  const after =
+    runId === undefined
+      ? edited
+      : withProcedure(edited, newProcedure(claim, { runId, user, holder: 'n1' }, cluster.nodes.wall()));
+  expect(cluster.nodes.ask('n1', { type: 'change', change: diff(cib, after), user, command: text }).ok).toBe(true);
+}
+
+function release(cluster: OperatedCluster): void {
+  const { cib } = cluster.nodes.node('n1');
+  const change = diff(cib, withProcedure(cib, undefined));
+  expect(cluster.nodes.ask('n1', { type: 'change', change, user: 'root' }).ok).toBe(true);
+}
+
+function prepared(): OperatedCluster {
+  const cluster = new OperatedCluster();
+  commit(cluster, 'original', 'node attribute');
+  return cluster;
+}
+
+test('each undo reverts one run, even if two runs have the same command line', async () => {
+  const cluster = prepared();
+  for (const runId of ['first', 'second']) {
+    commit(cluster, 'interim', `${command}: changing web`, runId);
+    commit(cluster, 'automatic', 'restart finished', undefined, 'systole');
+    commit(cluster, runId, `${command}: changing web`, runId);
+    release(cluster);
+  }
+  expect(await cluster.shell('configure undo')).toBeUndefined();
+  expect(cluster.output.out).toContain(`undone: ${command} (`);
+  expect(cluster.configuration).toContain('rack=first');
+  expect(await cluster.shell('configure undo')).toBeUndefined();
+  expect(cluster.configuration).toContain('rack=original');
+});
+
+test('a command that executes its own steps is also reverted as a whole', async () => {
+  const cluster = prepared();
+  commit(cluster, 'stopped', 'service remove web: stopping web');
+  commit(cluster, 'deleted', 'service remove web: deleting web');
+  expect(await cluster.shell('configure undo')).toBeUndefined();
+  expect(cluster.configuration).toContain('rack=original');
+});
+
+test('a run is not reverted while it is in progress, after its rollback, or across another change', async () => {
+  const cluster = prepared();
+  commit(cluster, 'interim', `${command}: changing web`, 'first');
+  expect(await cluster.shell('configure undo')).toMatch(/still in progress.*cluster cancel/);
+  commit(cluster, 'original', `${command}: rolling back: changing web`, 'first');
+  release(cluster);
+  expect(await cluster.shell('configure undo')).toMatch(/nothing to undo/);
+  commit(cluster, 'interim', `${command}: changing web`, 'second');
+  commit(cluster, 'other', 'node attribute');
+  commit(cluster, 'final', `${command}: changing web`, 'second');
+  release(cluster);
+  expect(await cluster.shell('configure undo')).toMatch(/overlapped with another change.*history restore/);
+  expect(cluster.configuration).toContain('rack=final');
+});
