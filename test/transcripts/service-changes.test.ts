@@ -1,10 +1,11 @@
-/** `service set` on whole nodes: the shell's plan, the procedure's steps and the policy engine together. */
-import { type Cib, type Configuration, diff, withProcedure, withQuorum } from '@systole/cib';
+/** `service set` and `deploy` on whole nodes: the shell's plan, the procedure's steps and the policy engine together. */
+import { type Cib, type Configuration, diff, unreachableNodes, withProcedure, withQuorum } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { rolledBack } from '@systole/language/draft/agent-state';
-import { newProcedure, progressOf } from '@systole/procedures/driven-record';
-import type { Reply, Request } from '@systole/procedures/driven-requests';
+import { type DrivenClaim, newProcedure, progressOf } from '@systole/procedures/driven-record';
+import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
 import { Driver } from '@systole/procedures/driven/driver';
+import { deployClaim, planRoll } from '@systole/procedures/service/begin-deploy';
 import { describe, expect, test } from 'vitest';
 import { planChange, stagesOf } from '../../packages/cli/src/commands/service/change-plan.ts';
 import { added, change, service, surveyed } from '../../packages/cli/test/commands/service/support.ts';
@@ -30,26 +31,26 @@ function clusterWith(...lines: readonly string[]): ScriptedCluster {
   return cluster.run(10_000);
 }
 
-/** Returns the starts and stops, and why the change was undone. */
-function set(cluster: ScriptedCluster, line: string) {
+/** Returns the starts and stops, and why the procedure has failed. */
+function drive(
+  cluster: ScriptedCluster,
+  claim: DrivenClaim,
+  listenersOn: (node: string) => NodeSurvey['listeners'] = () => [],
+) {
   const present = () => ({ now: cluster.wall, timeZone: 'UTC' });
   const cib = withQuorum(cluster.cib, true);
-  const request = change(cib.configuration, line);
-  const stages = stagesOf(cib.configuration, request, surveyed(request));
-  const input = planChange(cib, present(), request, surveyed(request), stages);
-  const claim = { kind: 'service-set', node: 'n1', command: line, input, rolls: input.running?.roll && request.name };
   const earlier = cluster.calls.length;
   commit(
     cluster,
     cib,
-    withProcedure(cib, newProcedure(claim, { runId: line, user: 'root', holder: 'n1' }, cluster.wall)),
+    withProcedure(cib, newProcedure(claim, { runId: `${earlier}`, user: 'root', holder: 'n1' }, cluster.wall)),
   );
   const fulfil = (wanted: Request): Reply => {
     if (wanted.type === 'settle') return { settled: settled(wanted.cib, present()) };
     for (const target of wanted.type === 'cleanUp' ? wanted.targets : [])
       cluster.ask({ type: 'cleanUp', ...target, isWhole: false });
     return {
-      surveys: nodes.map((node) => ({ node, isBusy: false, listeners: [] })),
+      surveys: nodes.map((node) => ({ node, isBusy: false, listeners: listenersOn(node) })),
       ...(wanted.type === 'cleanUp' && { isCleaned: true }),
     };
   };
@@ -71,15 +72,43 @@ function set(cluster: ScriptedCluster, line: string) {
     interim.add(seen.configuration);
   }
   expect(progress).toMatchObject({ hasEnded: true, warnings: [] });
-  const expected = progress?.rollback === undefined ? stages.final : cib.configuration;
-  expect(cluster.cib.configuration).toEqual(expected);
-  const restorable = [...interim].flatMap((earlier) => rolledBack(expected, earlier, []).constraints);
-  expect(restorable.map(({ id }) => id)).not.toContain(input.pin?.constraint);
   const calls = cluster.calls.slice(earlier).filter(({ action }) => ['start', 'stop', 'migrate_from'].includes(action));
   return {
     actions: calls.map(({ action, subject, node }) => `${action} ${subject.replace(/:\d+$/, '')} ${node}`),
     cause: progress?.rollback?.cause,
+    interim,
   };
+}
+
+function set(cluster: ScriptedCluster, line: string) {
+  const cib = withQuorum(cluster.cib, true);
+  const request = change(cib.configuration, line);
+  const stages = stagesOf(cib.configuration, request, surveyed(request));
+  const input = planChange(cib, { now: cluster.wall, timeZone: 'UTC' }, request, surveyed(request), stages);
+  const claim = { kind: 'service-set', node: 'n1', command: line, input, rolls: input.running?.roll && request.name };
+  const { interim, ...result } = drive(cluster, claim);
+  const expected = result.cause === undefined ? stages.final : cib.configuration;
+  expect(cluster.cib.configuration).toEqual(expected);
+  const restorable = [...interim].flatMap((earlier) => rolledBack(expected, earlier, []).constraints);
+  expect(restorable.map(({ id }) => id)).not.toContain(input.pin?.constraint);
+  return result;
+}
+
+/** Deploys a release that listens on port 443 of this address. */
+function deploy(cluster: ScriptedCluster, address: string) {
+  const cib = withQuorum(cluster.cib, true);
+  const plan = planRoll(cib, { now: cluster.wall, timeZone: 'UTC' }, { name: 'web', minUptimeMs: 1000 });
+  const earlier = cluster.callsOf('start').length;
+  const isRestarted = (node: string): boolean =>
+    cluster
+      .callsOf('start')
+      .slice(earlier)
+      .some((one) => one.node === node);
+  const { cause } = drive(cluster, deployClaim(cib, plan, 'n1'), (node) => [
+    { address: isRestarted(node) ? address : '*', port: 443 },
+  ]);
+  cluster.run(2000);
+  return { cause, running: cluster.where('web-server'), banned: unreachableNodes(cluster.cib.configuration, 'web') };
 }
 
 describe('a stateless service', () => {
@@ -118,6 +147,16 @@ describe('a stateless service', () => {
     const { actions, cause } = set(web(more), line);
     const order = actions.filter((one) => !one.includes('web-ip')).map((one) => one.slice(-2));
     expect([cause, order.filter((node, index) => node !== order[index - 1])]).toEqual([undefined, ['n2', 'n3', 'n1']]);
+  });
+
+  test('loses only the first standby to an unreachable release, until a deploy succeeds', () => {
+    const cluster = web();
+    const { configuration } = cluster.cib;
+    const failed = { cause: expect.stringContaining('127.0.0.1:443 on n2'), running: ['n1', 'n3'], banned: ['n2'] };
+    expect(deploy(cluster, '127.0.0.1')).toEqual(failed);
+    expect(deploy(cluster, '127.0.0.1')).toEqual(failed);
+    expect(deploy(cluster, '*')).toEqual({ running: nodes, banned: [] });
+    expect(cluster.cib.configuration).toEqual(configuration);
   });
 
   test('gets a new address before it loses the old one, without a restart', () => {

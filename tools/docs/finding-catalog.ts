@@ -117,13 +117,16 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.unmanaged': 'A resource is unmanaged.',
   'resource.crashLoop': 'A resource keeps failing soon after it starts.',
   'resource.unpromoted': 'A promotable clone has no promoted instance.',
-  'roll.paused': 'A change of a hot standby is waiting for quorum, or for a second healthy instance.',
+  'roll.paused':
+    'A change of a hot standby is waiting for quorum, a second healthy instance, or a service that it needs.',
   'roll.running': 'A hot standby is being restarted or changed, one node at a time.',
   'roll.stalled': 'A change of a hot standby has failed on one node, so the other nodes keep the old definition.',
   'run.full': "The file system for a node's runtime files, usually `/run`, is full.",
   'settings.differ':
     'A cluster-wide setting is not the same on all nodes, usually after a configuration file was edited.',
   'settings.outdated': 'A node cannot save a change of the cluster settings in its configuration file.',
+  'standby.blocked': 'An instance of a hot standby cannot start, because a service that it needs is down.',
+  'standby.unreachable': 'A deploy has stopped an instance of a hot standby, because other nodes could not reach it.',
   'ticket.awaited': 'Resources are stopped because this site does not hold their ticket.',
   'ticket.voterMissing': 'A site or arbiter is not taking part in the lease of a ticket.',
 };

@@ -103,6 +103,8 @@ export interface StatusReport {
   readonly hotStandbys?: readonly string[];
   /** Those among them that have outdated instances. Absent if there are none. */
   readonly rollingRestarts?: readonly RollingRestart[];
+  /** The hot standbys that are missing an instance, or could not start one. Absent if there are none. */
+  readonly impairedStandbys?: readonly ImpairedStandby[];
   /** The disruptive procedure that has the cluster-wide turn, such as the removal of a node. */
   readonly procedure?: Procedure;
   /** Why configuration changes cannot be committed at the moment. Absent if they can. */
@@ -180,8 +182,8 @@ export interface OutdatedCopies {
 /** A change or a restart that the cluster applies to a hot standby, one node at a time. */
 export interface RollingRestart {
   readonly resource: string;
-  /** With `noQuorum` and `lastInstance`, it continues by itself when the missing nodes return. */
-  readonly state: 'running' | 'stalled' | 'noQuorum' | 'lastInstance';
+  /** With `noQuorum` and `lastInstance`, it continues by itself when the missing nodes return, and with `neededServiceDown` when that service is running. */
+  readonly state: 'running' | 'stalled' | 'noQuorum' | 'lastInstance' | 'neededServiceDown';
   /** It comes from `resource restart`, and not from a changed definition. */
   readonly isRequested: boolean;
   /** The nodes that have the change, including those where it has failed. */
@@ -189,6 +191,16 @@ export interface RollingRestart {
   /** The nodes that do not have it yet, in the order of their turns. */
   readonly outdated: readonly string[];
   readonly failed: readonly string[];
+}
+
+export interface ImpairedStandby {
+  readonly resource: string;
+  /** The services that it needs, and that are down. No instance can start until they are running. */
+  readonly waitsFor: readonly string[];
+  /** The nodes that could run an instance, and have none. */
+  readonly missing: readonly string[];
+  /** The nodes from which a deploy has banned it, because other nodes could not reach the new release. */
+  readonly unreachable: readonly string[];
 }
 
 export interface AlertFailureRow {

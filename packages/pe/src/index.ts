@@ -34,6 +34,7 @@ export { type Change, summarize } from './explain/summarize.ts';
 export { executorMeta, type Transition, type TransitionAction, transitionDigest } from './graph/transition.ts';
 export { passesCheck } from './observe/hot-standby.ts';
 export { hotStandbysIn, laterChanges, reportRolls } from './explain/roll-report.ts';
+export { impairedStandbysIn, startBlockers } from './explain/standby-report.ts';
 export { readClusterState } from './observe/read-cluster-state.ts';
 export { isActive, pendingRole, reportStatus, type StatusReport } from './report/status-report.ts';
 export { observedRows, servicesIn } from './report/observed-rows.ts';

@@ -2,7 +2,7 @@ import { healthName, pendingOperations, withProcedure } from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { beyondOperating } from '@systole/language/edits/operating';
 import { restartResources } from '@systole/language/edits/restart';
-import { hotStandbysIn, laterChanges, reportRolls, resourceRows } from '@systole/pe';
+import { hotStandbysIn, impairedStandbysIn, laterChanges, reportRolls, resourceRows } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { schedule } from './support/checked.ts';
 import { basics, running } from './support/running.ts';
@@ -244,6 +244,33 @@ order p Mandatory: backend other`);
     );
     const both = (node: string): string => `stop app ${node}, ${restart(node, 'php')}, start app ${node}`;
     expect(run(cluster.configure('set php.v 2'))).toBe(`${both('n2')}, |, ${both('n3')}, |, move ip n2, ${both('n1')}`);
+  });
+});
+
+describe('a needed service', () => {
+  const needy = `${service}\n${server('db')}\norder web-after-db Mandatory: db web symmetrical=false`;
+  const stopped = (script = needy): Scenario =>
+    established(script)
+      .replace(basics + script.replace(server('db'), `${server('db')} meta target-role=Stopped`))
+      .settle();
+
+  test('that is running does not delay a change', () => {
+    expect(run(established(needy).configure('set app.v 2'))).toBe(wholeRoll);
+  });
+
+  test('that is down pauses a change until it is running again', () => {
+    const cluster = stopped().configure('set app.v 2');
+    expect(cluster.nextActions()).toEqual([]);
+    expect(rollOf(cluster)?.state).toBe('neededServiceDown');
+    expect(stopsOf('app', run(cluster.replace(basics + needy).configure('set app.v 2')))).toBe(inTurn);
+  });
+
+  test.for(['web', 'app'])('that is down prevents the restart of %s, also of its only instance', (id) => {
+    const cluster = stopped(`${needy}\nlocation a web -inf: n2\nlocation b web -inf: n3`);
+    const state = cluster.decide().clusterState;
+    const resources = resourceRows(state, { isComplete: true });
+    const facts = { now: cluster.now, resources, impairedStandbys: impairedStandbysIn(state) };
+    expect(() => restartResources(new Draft(cluster.cib.configuration), [id], facts)).toThrow('while db is down');
   });
 });
 

@@ -9,8 +9,9 @@ import type { NodeSurvey, Reply, Request } from '../src/driven-requests.ts';
 import { Driver } from '../src/driven/driver.ts';
 import { turnIsTaken } from '../src/run.ts';
 import { beginDeploy } from '../src/service/begin-deploy.ts';
-import { loopbackOnly, withdrawn } from '../src/service/clients.ts';
+import { loopbackOnly } from '../src/service/clients.ts';
 import { fingerprints, linesSince } from '../src/service/health.ts';
+import { closedPorts, socketsBefore, withdrawn } from '../src/service/listeners.ts';
 import type { ServiceAddition, ServiceChange } from '../src/service/steps.ts';
 import { needsSupervision } from '../src/supervise.ts';
 
@@ -199,17 +200,37 @@ test('a deploy holds back the rolling restart of the policy engine, and keeps it
   expect(JSON.stringify(procedure && turnIsTaken(procedure).details)).not.toContain('input');
 });
 
-describe('a restarted instance', () => {
-  const before = { publicPorts: [22, 80, 5432], localPorts: { n2: [5432] }, isOpenAtNode: true, isOpenAtAddress: true };
+test('a deploy is refused while a needed service is down', () => {
+  const needy = edited(web, [
+    'configure primitive db ocf:heartbeat:Dummy meta target-role=Stopped',
+    'configure order web-after-db Mandatory: db web symmetrical=false',
+  ]);
+  expect(() => beginDeploy(needy, present, { name: 'web' }, author)).toThrow('while db is down');
+});
 
-  test('must keep the checked port open to other machines', () => {
-    expect(withdrawn(before, [80], surveyOf('n2', '127.0.0.1:80'))).toEqual(['127.0.0.1:80']);
-    expect(withdrawn(before, [80], surveyOf('n2', '127.0.0.1:80', '10.0.0.100:80', '127.0.0.1:22'))).toEqual([]);
+describe('a restarted instance', () => {
+  const holder = surveyOf('n1', '0.0.0.0:80', '[::]:80', '*:443', '*:5432', '127.0.0.1:9000');
+  const before = socketsBefore(holder, [holder, surveyOf('n2', '*:80', '*:443', '127.0.0.1:5432')]);
+
+  test.for([
+    ['keeps its ports', 80, '*:80 0.0.0.0:443 [::]:443 127.0.0.1:9000 127.0.0.1:5432', '', ''],
+    ['adds a loopback socket', 80, '127.0.0.1:80 10.0.0.100:80 [::]:80', '', ''],
+    ['moves the checked port to loopback', 80, '127.0.0.1:80 [::]:80', '127.0.0.1:80 [::]:80', ''],
+    ['moves IPv6 to loopback', 80, '0.0.0.0:80 [::1]:80', '', '0.0.0.0:80 [::1]:80'],
+    ['drops IPv6', 80, '0.0.0.0:80', '', '0.0.0.0:80'],
+    ['moves another port to loopback', 80, '*:80 127.0.0.1:443', '127.0.0.1:443', '127.0.0.1:443'],
+    ['has a private check', 9000, '127.0.0.1:9000 *:80', '', ''],
+    ['has a private check, and withdraws a port', 9000, '127.0.0.1:9000 [::1]:80', '[::1]:80', '[::1]:80'],
+  ] as const)('that %s is compared in each address family', ([, checked, sockets, ipv4, ipv6]) => {
+    const after = surveyOf('n2', ...sockets.split(' '));
+    const lost = (['IPv4', 'IPv6'] as const).map((family) => withdrawn(before, [checked], after, family).join(' '));
+    expect(lost).toEqual([ipv4, ipv6]);
   });
 
-  test('must keep its other ports open if the checked one is private', () => {
-    expect(withdrawn(before, [9000], surveyOf('n2', '127.0.0.1:9000', '*:80', '127.0.0.1:5432'))).toEqual([]);
-    expect(withdrawn(before, [9000], surveyOf('n2', '127.0.0.1:9000', '[::1]:80'))).toEqual(['[::1]:80']);
+  test('may close a port, which is only reported', () => {
+    const surveys = [surveyOf('n1', '*:80', '*:5432'), surveyOf('n2', '*:80')];
+    expect(surveys.flatMap((one) => withdrawn(before, [80], one, 'IPv4'))).toEqual([]);
+    expect(closedPorts(before, 'n2', surveys)).toEqual([443]);
   });
 });
 

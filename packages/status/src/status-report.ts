@@ -20,7 +20,7 @@ import {
 } from '@systole/cib';
 import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
 import { degradedResources, movingResources, notedCopies, lastSuperseded } from '@systole/crm';
-import { type ClusterState, hotStandbysIn, readClusterState, reportRolls } from '@systole/pe';
+import { type ClusterState, hotStandbysIn, impairedStandbysIn, readClusterState, reportRolls } from '@systole/pe';
 import { defined, printable, sh } from '@systole/kernel';
 import { configuredChecks } from '@systole/diagnostics/lint/health-checks';
 import { alertFailures } from './alert-failures.ts';
@@ -56,6 +56,7 @@ export interface CibReading extends Pick<
   | 'moving'
   | 'hotStandbys'
   | 'rollingRestarts'
+  | 'impairedStandbys'
   | 'modes'
   | 'cibVersion'
   | 'withheldFencing'
@@ -72,6 +73,7 @@ export function readCib(
   const clusterState = readClusterState(policyInput(cib, isQuorate), { now: at, timeZone });
   const moving = movingResources(cib);
   const [hotStandbys, rollingRestarts] = [hotStandbysIn(clusterState), reportRolls(clusterState)];
+  const impairedStandbys = impairedStandbysIn(clusterState);
   const { isMaintenance, stopsAll } = clusterState.options;
   const readiness = readinessIn(cib);
   const rows = asObserved(
@@ -102,6 +104,7 @@ export function readCib(
     ...(moving.length === 0 ? {} : { moving }),
     ...(hotStandbys.length === 0 ? {} : { hotStandbys }),
     ...(rollingRestarts.length === 0 ? {} : { rollingRestarts }),
+    ...(impairedStandbys.length === 0 ? {} : { impairedStandbys }),
     modes: [...(isMaintenance ? ['maintenance' as const] : []), ...(stopsAll ? ['stop-all' as const] : [])],
     failures: failureRows(clusterState, cib),
     messages: [
@@ -190,6 +193,7 @@ export function statusReport(
     moving,
     hotStandbys,
     rollingRestarts,
+    impairedStandbys,
     modes,
     failures,
     messages,
@@ -239,6 +243,7 @@ export function statusReport(
       quorumEnding: node.controller.quorumEnding,
       procedure: cib.status.procedure && withoutInput(cib.status.procedure),
       moving,
+      impairedStandbys,
     }),
     ...(node.controller.rollsStandbys && defined({ hotStandbys, rollingRestarts })),
     ...(alerts.length === 0 ? {} : { alertFailures: alerts }),

@@ -4,6 +4,8 @@ import type { Cib } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
+import { Draft } from '@systole/language/draft/draft';
+import { banUnreachable } from '@systole/language/edits/placement';
 import { inject } from '@systole/pe';
 import { expect, test } from 'vitest';
 import { renderStatus } from '../../cli/src/render/status.ts';
@@ -26,8 +28,12 @@ const shop = cluster([
 
 function statusOf(cib: Cib, more: Partial<StatusReport> = {}): StatusReport {
   const isQuorate = more.quorate ?? true;
-  const { nodes, resources } = readCib(cib, { isQuorate, dc: 'n1', at: present.now, timeZone: 'UTC' });
-  const status = report({ nodes, resources, ...more });
+  const {
+    nodes,
+    resources,
+    impairedStandbys = [],
+  } = readCib(cib, { isQuorate, dc: 'n1', at: present.now, timeZone: 'UTC' });
+  const status = report({ nodes, resources, impairedStandbys, ...more });
   return { ...status, services: serviceRows(serviceDefinitions(cib.configuration), status, present.now) };
 }
 
@@ -84,10 +90,33 @@ test.for([
   ['fails its check on all nodes', 'down', shop, { degraded: failingOn('n1', 'n2', 'n3') }],
   ['has lost a standby', 'degraded', withLost('n3'), {}],
   ['has lost the node with its address', 'unknown', withLost('n1'), {}],
+  ['is banned from a node', 'healthy', after('resource ban shop n2'), {}],
   ['has a disabled address', 'degraded', after('resource stop shop-ip'), {}],
   ['is disabled', 'stopped', after('resource stop shop'), { failures }],
 ] as const)('a stateless service that %s is %s', ([, state, cib, more]) => {
   expect(serviceIn(cib, 'shop', more)?.state).toBe(state);
+});
+
+test('a hot standby that cannot start an instance without a needed service is degraded', () => {
+  const lines = [
+    'configure order needs Mandatory: wiki shop symmetrical=false',
+    'resource stop wiki',
+    'resource clear shop',
+  ];
+  const status = statusOf(settled(edited(after('resource ban shop n2'), lines), present));
+  expect(status.services?.[0]).toMatchObject({ state: 'degraded', reason: 'not running on n2' });
+  expect(collectFindings(status, present.now)).toContainEqual(
+    expect.objectContaining({ code: 'standby.blocked', cause: 'it cannot start while wiki is down' }),
+  );
+});
+
+test('an instance that a deploy has banned degrades its service until the ban is cleared', () => {
+  const draft = new Draft(shop.configuration);
+  banUnreachable(draft, 'shop', 'n2');
+  const cib = settled({ ...shop, configuration: draft.finish() }, present);
+  expect(serviceIn(cib, 'shop')).toMatchObject({ state: 'degraded', reason: 'failed on n2' });
+  expect(collectFindings(statusOf(cib), present.now).map(({ code }) => code)).toContain('standby.unreachable');
+  expect(serviceIn(settled(edited(cib, ['resource clear shop']), present), 'shop')?.state).toBe('healthy');
 });
 
 test('a clone that has all the instances it wants is healthy, wherever it has failed before', () => {

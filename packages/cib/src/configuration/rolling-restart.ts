@@ -1,4 +1,5 @@
 /** What the CIB records for the rolling restart of a hot standby. The policy engine derives everything else. */
+import type { Configuration } from '../model/configuration.ts';
 import { type OperationRecord, startCallsName } from '../model/status.ts';
 
 /** The keys of a `StandbyRevision` in an action's meta attributes, and in the `other` attributes of its record. */
@@ -31,3 +32,16 @@ export const restartRequestName = 'restart-calls';
 /** Identifies a record in such a request. A probe stands for the start of the copy that it found. */
 export const callOf = (node: string, { callId, exitCode, other }: OperationRecord): string =>
   `${node}:${(exitCode === 0 ? other?.[startCallsName] : undefined) ?? callId}`;
+
+/** The comment on the ban with which a deploy stops an instance that other nodes cannot reach. */
+export const unreachableMarker = 'unreachable-after-deploy';
+
+/** The nodes from which a failed deploy has banned the clone. */
+export const unreachableNodes = ({ constraints }: Configuration, clone: string): readonly string[] =>
+  constraints.flatMap((one) =>
+    one.kind === 'location' &&
+    one.resource === clone &&
+    one.comments?.some((text) => text.trim() === unreachableMarker) === true
+      ? (one.node ?? [])
+      : [],
+  );

@@ -8,6 +8,7 @@ import { endMaintenance, startAll, removeConstraint } from '@systole/language/ed
 import { noFacts, type FindingFacts } from './facts.ts';
 import { fenceDeviceFindings } from './fence-devices.ts';
 import { fencingFindings } from './fencing.ts';
+import { impairedStandbyFindings } from './impaired-standbys.ts';
 import { interruptionFindings } from './interruptions.ts';
 import { configurationFindings } from './invalid-configuration.ts';
 import { lockWaits } from './lock-waits.ts';
@@ -64,6 +65,7 @@ export function collectFindings(
     ...machineFindings(report),
     ...rollingRestartFindings(report),
     ...resourceFindings(report, facts),
+    ...impairedStandbyFindings(report),
     ...interruptionFindings(report, now, facts),
     ...replicaFindings(report),
     ...(facts.databases ?? []),

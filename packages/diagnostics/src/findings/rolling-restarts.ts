@@ -8,9 +8,16 @@ const revertAdvice =
 
 export const rollingRestartFindings = ({
   rollingRestarts = [],
-}: Pick<StatusReport, 'rollingRestarts'>): readonly StatusFinding[] => rollingRestarts.map(findingOf);
+  impairedStandbys = [],
+}: Pick<StatusReport, 'rollingRestarts' | 'impairedStandbys'>): readonly StatusFinding[] =>
+  rollingRestarts.map((roll) =>
+    findingOf(roll, impairedStandbys.find((one) => one.resource === roll.resource)?.waitsFor ?? []),
+  );
 
-function findingOf({ resource, state, isRequested, updated, outdated, failed }: RollingRestart): StatusFinding {
+function findingOf(
+  { resource, state, isRequested, updated, outdated, failed }: RollingRestart,
+  waitsFor: readonly string[],
+): StatusFinding {
   const subject = `the ${isRequested ? 'rolling restart' : 'change'} of ${resource}`;
   const applied = updated.length === 0 ? '' : `applied on ${listed(updated)}, `;
   const progress = `${applied}pending on ${listed(outdated)}`;
@@ -34,6 +41,12 @@ function findingOf({ resource, state, isRequested, updated, outdated, failed }: 
         ...paused,
         cause: 'no other node has a healthy instance, so the restart would interrupt the service',
         advice: isRequested ? cancelled : `it continues when another node has one; to accept the outage: ${restart}`,
+      };
+    case 'neededServiceDown':
+      return {
+        ...paused,
+        cause: `an instance could not start again while ${waitsFor.join(' or ') || 'a service that it needs'} is down`,
+        advice: isRequested ? cancelled : 'it continues when the needed service is running',
       };
     case 'stalled':
       return {

@@ -1,5 +1,5 @@
 /** The instances of a service: the state of its resources on each node. */
-import type { FailureRow, ResourceRow, ServiceInstance, StatusReport } from '@systole/api';
+import type { FailureRow, ImpairedStandby, ResourceRow, ServiceInstance, StatusReport } from '@systole/api';
 import { replicationLabel } from '@systole/api/resource-rows';
 import { byCodeUnit, defined } from '@systole/kernel';
 import { isKnownToRun, type Service } from '@systole/pe/services';
@@ -23,12 +23,16 @@ export function activeInstances(servers: Servers): readonly ServiceInstance[] {
   });
 }
 
-/** The status has no row for a stopped instance of a clone, so only its failure shows that it is missing. */
-export const stoppedByFailure = (servers: Servers, nodes: readonly string[]): readonly ServiceInstance[] =>
-  nodes.flatMap((node) => {
-    const detail = lastFailureOn(node, servers);
-    return detail === undefined ? [] : { node, state: 'failed', detail };
-  });
+/** The status has no row for a stopped instance of a clone, so only its failure, or that of a deploy, shows that it is missing. */
+export function stoppedInstance(
+  servers: Servers,
+  node: string,
+  impaired: ImpairedStandby | undefined,
+): ServiceInstance | undefined {
+  const isUnreachable = impaired?.unreachable.includes(node) === true;
+  const detail = isUnreachable ? 'unreachable after a deploy' : lastFailureOn(node, servers);
+  return detail === undefined ? undefined : { node, state: 'failed', detail };
+}
 
 export const byNode = (a: ServiceInstance, b: ServiceInstance): number => byCodeUnit(a.node, b.node);
 

@@ -1,5 +1,12 @@
 /** The state of each service. The status, `service list`, the metrics and the console all show these rows. */
-import type { FailoverRequirements, ResourceRow, ServiceInstance, ServiceRow, StatusReport } from '@systole/api';
+import type {
+  FailoverRequirements,
+  ImpairedStandby,
+  ResourceRow,
+  ServiceInstance,
+  ServiceRow,
+  StatusReport,
+} from '@systole/api';
 import { isRunning } from '@systole/api/service-rows';
 import {
   type Configuration,
@@ -14,7 +21,7 @@ import { keepsFailingCheck, type Service, servicesOf, type ServiceState } from '
 import { isSteady } from '../findings/running.ts';
 import { listed } from '../text/listed.ts';
 import { describeFailover } from '../text/recovery.ts';
-import { activeInstances, byNode, type Servers, stoppedByFailure } from './instances.ts';
+import { activeInstances, byNode, type Servers, stoppedInstance } from './instances.ts';
 
 /** What the configuration specifies about a service. */
 export interface ServiceDefinition extends ServiceParts {
@@ -22,7 +29,10 @@ export interface ServiceDefinition extends ServiceParts {
   readonly instancesMax?: number;
 }
 
-type Report = Pick<StatusReport, 'quorate' | 'nodes' | 'resources' | 'failures' | 'degraded' | 'modes' | 'transition'>;
+type Report = Pick<
+  StatusReport,
+  'quorate' | 'nodes' | 'resources' | 'failures' | 'degraded' | 'modes' | 'transition' | 'impairedStandbys'
+>;
 type Primitive = Service<ResourceRow>;
 type Verdict = Pick<ServiceRow, 'state' | 'reason'>;
 
@@ -77,6 +87,8 @@ export function serviceRows(
     const active = activeInstances(servers);
     const vacant = available.filter((node) => !active.some((one) => one.node === node));
     const isShort = service.isCloned && !isStopped && active.length < (service.instancesMax ?? Infinity);
+    const impaired = report.impairedStandbys?.find(({ resource }) => resource === service.name);
+    const stopped = vacant.flatMap((node) => stoppedInstance(servers, node, impaired) ?? []);
     const row = {
       name: service.name,
       isCloned: service.isCloned,
@@ -86,14 +98,14 @@ export function serviceRows(
         ip,
         ...defined({ node: primitives.get(id)?.servers[0] }),
       })),
-      instances: [...active, ...(isShort ? stoppedByFailure(servers, vacant) : [])].toSorted(byNode),
+      instances: [...active, ...(isShort ? stopped : [])].toSorted(byNode),
       ...defined({ failover: service.failover }),
     };
     const verdict: Verdict = isStopped
       ? { state: 'stopped' }
       : (outage([...new Set([...servers.primitives, ...own])], report.quorate) ??
         failingCheck(servers, now) ??
-        impairment(row, about(own)));
+        impairment(row, about(own), missingOn(row.instances, impaired, report)));
     return [{ ...row, ...verdict }];
   });
 }
@@ -122,16 +134,28 @@ function failingCheck({ primitives, degraded }: Servers, now: number): Verdict |
   return failing && { state: 'down', reason: `${failing.name} keeps failing its health check` };
 }
 
+/** The nodes on which a hot standby has no instance, without a failure. A busy cluster may be about to start one. */
+const missingOn = (
+  instances: readonly ServiceInstance[],
+  impaired: ImpairedStandby | undefined,
+  report: Report,
+): readonly string[] =>
+  impaired !== undefined && (isSteady(report) || impaired.waitsFor.length > 0)
+    ? impaired.missing.filter((node) => !instances.some((one) => one.node === node))
+    : [];
+
 /** For a service that is available. */
 function impairment(
   { instances, addresses }: Pick<ServiceRow, 'instances' | 'addresses'>,
   { primitives, degraded }: Servers,
+  missing: readonly string[],
 ): Verdict {
   const isFaulty = ({ state }: ServiceInstance): boolean => state !== 'healthy' && state !== 'changing';
   const reasons = [
     ...[...Map.groupBy(instances.filter(isFaulty), ({ state }) => state)].map(
       ([state, own]) => `${state} on ${listed(own.map(({ node }) => node))}`,
     ),
+    ...(missing.length === 0 ? [] : [`not running on ${listed(missing)}`]),
     ...primitives
       .filter(({ state, rows }) => state === 'unwanted' && rows.some(({ flags }) => flags.includes('disabled')))
       .map(({ name }) => `${name} is disabled`),

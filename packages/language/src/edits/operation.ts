@@ -19,11 +19,15 @@ export interface OperationFacts {
   readonly isCopy?: boolean;
   /** The clones that the cluster restarts one node at a time. */
   readonly hotStandbys?: readonly string[] | undefined;
+  readonly impairedStandbys?: StatusReport['impairedStandbys'] | undefined;
 }
 
-export type OperationStatus = Pick<StatusReport, 'node' | 'nodes' | 'resources' | 'hotStandbys'>;
+export type OperationStatus = Pick<StatusReport, 'node' | 'nodes' | 'resources' | 'hotStandbys' | 'impairedStandbys'>;
 
-export const factsOf = ({ node, nodes, resources, hotStandbys }: OperationStatus, now: number): OperationFacts => ({
+export const factsOf = (
+  { node, nodes, resources, hotStandbys, impairedStandbys }: OperationStatus,
+  now: number,
+): OperationFacts => ({
   now,
   node,
   nodes: nodes.map(({ name }) => name),
@@ -35,6 +39,7 @@ export const factsOf = ({ node, nodes, resources, hotStandbys }: OperationStatus
     .map(({ name }) => name),
   resources,
   hotStandbys,
+  impairedStandbys,
 });
 
 /** Transient attributes to set, or with `null` to delete, after the configuration has been changed. */

@@ -8,6 +8,7 @@ import {
   resourceMeta,
   restartId,
   type Rule,
+  unreachableMarker,
 } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft/draft.ts';
@@ -65,6 +66,12 @@ export function banResource(
 ): void {
   const constraint = locationOf(subjectOf(draft, id, placement), node, -INFINITY, placement);
   draft.update({ kind: 'constraint', id: constraint.id, value: constraint });
+}
+
+/** An ordinary ban, with a comment that tells the status and the next deploy why it exists. */
+export function banUnreachable(draft: Draft, id: string, node: string): void {
+  const value = { ...locationOf(findResource(draft, id), node, -INFINITY, {}), comments: [unreachableMarker] };
+  draft.update({ kind: 'constraint', id: value.id, value });
 }
 
 /** Removes the constraints created by move and ban, optionally only those for one node. */

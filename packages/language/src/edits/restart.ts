@@ -26,13 +26,26 @@ import { beforeTime, restartBan } from './placement.ts';
 export const operationTimeoutMs = 600_000;
 
 type Status = Cib['status'];
-type Facts = Pick<OperationFacts, 'now' | 'timeoutMs'>;
+type Facts = Pick<OperationFacts, 'now' | 'timeoutMs' | 'impairedStandbys'>;
 
 const expiryOf = ({ now, timeoutMs = 0 }: Facts): number => now + Math.max(timeoutMs, operationTimeoutMs);
 
 interface RestartFacts extends Facts, Pick<OperationFacts, 'resources' | 'unavailableNodes' | 'hotStandbys'> {
   /** Needed for a rolling restart. */
   readonly status?: Status;
+}
+
+export const cannotStartAgain = (id: string, needed: readonly string[]): SystoleError =>
+  new SystoleError(
+    'refused',
+    `${id} cannot be restarted, because it could not start again while ${needed.join(' or ')} is down; start ${needed.join(' and ')} first`,
+  );
+
+/** @throws SystoleError `refused` if the resource belongs to a hot standby that needs a service which is down. */
+function needStartable(draft: Draft, id: string, { impairedStandbys = [] }: Facts): void {
+  for (const { resource, waitsFor } of impairedStandbys)
+    if (waitsFor.length > 0 && draft.find(resource) !== undefined && namesWithin(draft, [resource]).includes(id))
+      throw cannotStartAgain(id, waitsFor);
 }
 
 /** Stops the resources on all nodes. They start again when all of them have stopped. A hot standby rolls instead. */
@@ -45,6 +58,7 @@ export function restartResources(draft: Draft, given: readonly string[], facts: 
   }
   if (!ids.some((id) => rowsNamed(facts.resources, id).some(({ nodes }) => nodes.length > 0)))
     throw new SystoleError('refused', `${given.join(', ')} is not running; to find out why: systole explain ${first}`);
+  for (const id of ids) needStartable(draft, id, facts);
   const stopping = ids.filter((id) => !requestRoll(draft, id, facts));
   const [batch = ''] = stopping;
   for (const id of namesWithin(draft, stopping)) {
@@ -94,6 +108,7 @@ export function restartInstance(
   role: 'Started' | 'Promoted',
   facts: Facts,
 ): void {
+  needStartable(draft, id, facts);
   const value = restartBan(findResource(draft, id), node, { role, until: expiryOf(facts) });
   draft.update({ kind: 'constraint', id: value.id, value });
 }

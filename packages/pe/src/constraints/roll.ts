@@ -49,6 +49,8 @@ export type RollState =
   | { readonly type: 'noQuorum' }
   /** No other instance could serve the clients, but one may return. */
   | { readonly type: 'lastInstance' }
+  /** A stopped instance could not start again until these services are running. */
+  | { readonly type: 'neededServiceDown'; readonly services: readonly string[] }
   /** A procedure restarts the instances itself, and verifies each. */
   | { readonly type: 'procedure' };
 

@@ -11,7 +11,7 @@ import { rollingClones } from '../rolling/rolls.ts';
 
 interface RollReport {
   readonly resource: string;
-  readonly state: 'running' | 'stalled' | 'noQuorum' | 'lastInstance';
+  readonly state: 'running' | 'stalled' | 'noQuorum' | 'lastInstance' | 'neededServiceDown';
   readonly isRequested: boolean;
   readonly updated: readonly string[];
   readonly outdated: readonly string[];
@@ -46,6 +46,7 @@ export function reportRolls(clusterState: ClusterState): readonly RollReport[] {
 function obstacleOf({ state }: Roll): string | undefined {
   if (state.type === 'stalled') return `the rolling restart has failed on ${names(state.nodes).join(', ')}`;
   if (state.type === 'lastInstance') return 'no other instance could serve its clients';
+  if (state.type === 'neededServiceDown') return `it could not start again without ${state.services.join(', ')}`;
   return state.type === 'noQuorum' ? describeCause({ type: 'quorum' }) : undefined;
 }
 

@@ -22,6 +22,7 @@ import { runningRevision } from '../observe/standby-revisions.ts';
 import type { ChangeContext } from '../operations/changes.ts';
 import { followsHotStandby } from '../placement/links.ts';
 import { isAllowed } from '../placement/scope.ts';
+import { neededServicesDown } from './needed-services.ts';
 import { seatsOf } from './seats.ts';
 
 /** How long an updated instance must stay up before the next one follows. Records have whole seconds, so it is 5 to 6 s. */
@@ -119,7 +120,7 @@ function familiesOf(standbys: readonly CloneInstance[], needs: Needs): readonly 
   });
 }
 
-const isAvailable = (node: Node): boolean =>
+export const isAvailable = (node: Node): boolean =>
   node.isOnline && !node.isUnclean && !node.isStandby && !node.isMaintenance && !node.isShutdown;
 
 const isUp = ({ upSince }: Seat): boolean => upSince < Infinity;
@@ -170,6 +171,8 @@ function rollOf(
       return { type: 'stalled', nodes: [...failed, ...blocked].map(({ node }) => node), until };
     }
     if (!state.hasQuorum && state.options.noQuorumPolicy !== 'ignore') return { type: 'noQuorum' };
+    const services = next.update === 'restart' ? neededServicesDown(state, relations, clonesOf(family)) : [];
+    if (services.length > 0) return { type: 'neededServiceDown', services };
     if (seats.some((seat) => seat !== next && seat.isBusy)) return { type: 'busy' };
     const [youngest] = current.filter(isUp).toSorted((a, b) => b.upSince - a.upSince);
     if (youngest !== undefined && state.now < youngest.upSince + minUptimeSeconds)
@@ -183,7 +186,7 @@ function rollOf(
 const trustedAt = ({ upSince, isFailing }: Seat): number => (isFailing ? Infinity : upSince + stableSeconds);
 
 /** The nodes that the clone's location constraints allow. */
-function nodesFor(state: ClusterState, relations: Relations, clone: CloneInstance): readonly Node[] {
+export function nodesFor(state: ClusterState, relations: Relations, clone: CloneInstance): readonly Node[] {
   const bans = (relations.locationsOf.get(clone) ?? []).flatMap(({ scores }) => scores);
   const banned = new Set(bans.filter(({ score }) => score <= -INFINITY).map(({ node }) => node));
   return state.nodes.filter((node) => !banned.has(node) && isAllowed(state, relations, clone, node));

@@ -11,6 +11,7 @@ import type { NodeSurvey } from '../driven-requests.ts';
 import { done } from '../driven-steps.ts';
 import { serviceNamed } from '../service-parts.ts';
 import { activeNodeOf } from './copies.ts';
+import { closedPorts, familyOf, isLoopback, nameOf, socketsBefore, withdrawn } from './listeners.ts';
 import type { Reachability, ServiceAction, ServiceDecision, ServiceRound } from './memory.ts';
 
 /** Where clients connect to a service. */
@@ -25,8 +26,6 @@ export interface Endpoints {
 
 /** For neighbour discovery after an address has moved, and for a member that is slow to respond. */
 const retryMs = 5000;
-
-export const isLoopback = (host: string): boolean => /^(?:localhost$|127\.|\[::1\]$|\[::ffff:127\.)/.test(host);
 
 /** The port of a health check that connects to the service's own node. */
 export function checkedPort(check: string, addresses: readonly string[]): number | undefined {
@@ -59,22 +58,13 @@ function isOpen(surveys: readonly NodeSurvey[], server: string, host: string | u
   return attempts.length === 0 ? undefined : attempts.some((one) => one.isOpen);
 }
 
-const publicPortsIn = (listeners: readonly ServiceListener[]): readonly number[] => [
-  ...new Set(listeners.filter(({ address }) => !isLoopback(address)).map(({ port }) => port)),
-];
-
-/** The sockets whose port other machines cannot reach. */
-function localIn(listeners: readonly ServiceListener[]): readonly ServiceListener[] {
-  const open = publicPortsIn(listeners);
-  return listeners.filter(({ port }) => !open.includes(port));
+function listensLocally({ name, addresses }: Endpoints, sockets: readonly string[], node: string): ServiceDecision {
+  const wildcards = new Set(addresses.map((address) => (familyOf(address) === 'IPv6' ? '[::]' : '0.0.0.0')));
+  return {
+    cause: `${name} listens only on ${sockets.join(', ')} on ${node}, so clients cannot reach it at ${addresses.join(', ')}. Make it listen on all addresses (${[...wildcards].join(' and ')}), or use --force`,
+    node,
+  };
 }
-
-const nameOf = ({ address, port }: ServiceListener): string => `${address}:${port}`;
-
-const listensLocally = ({ name, addresses }: Endpoints, sockets: readonly string[], node: string): ServiceDecision => ({
-  cause: `${name} listens only on ${sockets.join(', ')} on ${node}, so clients cannot reach it at ${addresses.join(', ')}. Make it listen on all addresses (0.0.0.0), or use --force`,
-  node,
-});
 
 function activeNode({ cib, state }: ServiceRound, { name }: Endpoints): string | undefined {
   return activeNodeOf(state, serviceNamed(cib.configuration, name));
@@ -94,32 +84,14 @@ export function recordingReachability(endpoints: Endpoints): ServiceAction {
         return { ...done, warnings: [`${holder} did not respond, so ${name} is not tested from other nodes`] };
       return ask({ ...surveyOf(endpoints, [host ?? [], addresses].flat()), ...defined({ unit }) });
     }
-    const others = (listeners: readonly ServiceListener[]): readonly number[] =>
-      localIn(listeners).flatMap(({ port, isOwn }) => (isOwn === true ? [] : port));
     const before: Reachability = {
-      publicPorts: publicPortsIn(own.listeners),
-      localPorts: Object.fromEntries(surveys.map(({ node, listeners }) => [node, others(listeners)])),
+      ...socketsBefore(own, surveys),
       isOpenAtNode: isOpen(surveys, holder, host) === true,
       isOpenAtAddress: addresses.some((address) => isOpen(surveys, holder, address) === true),
     };
     return { ...done, memory: { before } };
   };
   return { text: `testing ${name} from other nodes`, decide };
-}
-
-/** The sockets of a node that clients could reach before, and now cannot. */
-export function withdrawn(
-  before: Reachability,
-  ports: readonly number[],
-  { node, listeners }: NodeSurvey,
-): readonly string[] {
-  const local = localIn(listeners);
-  if (!ports.some((port) => before.publicPorts.includes(port)))
-    return local
-      .filter(({ port }) => before.publicPorts.includes(port) && before.localPorts[node]?.includes(port) !== true)
-      .map(nameOf);
-  const isPublic = publicPortsIn(listeners).some((port) => ports.includes(port));
-  return isPublic ? [] : local.filter(({ port }) => ports.includes(port)).map(nameOf);
 }
 
 /** Returns true once `node` is as reachable as the service was, at each of the `hosts`. */
@@ -134,8 +106,10 @@ function verify(
   const { surveys = [] } = round.reply ?? {};
   const own = surveys.find((one) => one.node === node);
   if (own === undefined) return ask(surveyOf(endpoints, hosts));
-  const sockets = before === undefined ? [] : withdrawn(before, ports, own);
-  if (sockets.length > 0) return listensLocally(endpoints, sockets, node);
+  for (const [family, addresses] of Map.groupBy(endpoints.addresses, familyOf)) {
+    const sockets = before === undefined ? [] : withdrawn(before, ports, own, family);
+    if (sockets.length > 0) return listensLocally({ ...endpoints, addresses }, sockets, node);
+  }
   const closed = hosts.filter((host) => isOpen(surveys, node, host) === false);
   if (closed.length === 0) return true;
   if (round.lasted('closed') < retryMs) return ask(surveyOf(endpoints, hosts));
@@ -161,7 +135,12 @@ export function verifyingAddresses(endpoints: Endpoints, isFirst = false): Servi
     const holder = activeNode(round, endpoints);
     if (holder === undefined) return undefined;
     const result = verify(round, endpoints, holder, (before?.isOpenAtAddress ?? isFirst) ? addresses : []);
-    return result === true ? done : result;
+    if (result !== true) return result;
+    const closed = before === undefined ? [] : closedPorts(before, holder, round.reply?.surveys ?? []);
+    const warnings = closed.map(
+      (port) => `port ${port} was open before ${name} changed, and nothing listens on it now`,
+    );
+    return { ...done, warnings };
   };
   return { text: `testing ${name} from other nodes`, decide };
 }

@@ -1,12 +1,19 @@
 /** What the steps of a service procedure record for later steps, and for the command's final report. */
+import type { Failure } from '../driven-record.ts';
 import type { Deciding, Decision, Round, Step } from '../driven-steps.ts';
+
+export type AddressFamily = 'IPv4' | 'IPv6';
+
+export type PortsByFamily = Readonly<Record<AddressFamily, readonly number[]>>;
 
 /** How clients could reach the service before the procedure changed anything. */
 export interface Reachability {
-  /** The ports on which the node with the address accepted connections from other machines. */
-  readonly publicPorts: readonly number[];
-  /** By node, the ports that were already bound only to the loopback interface, and are not known to be the service's. */
-  readonly localPorts: Readonly<Record<string, readonly number[]>>;
+  /** The node that had the address. */
+  readonly holder: string;
+  /** The ports on which that node accepted connections from other machines. */
+  readonly publicPorts: PortsByFamily;
+  /** By node, those of them that were already in use but closed to other machines, and are not known to be the service's. */
+  readonly localPorts: Readonly<Record<string, PortsByFamily>>;
   /** Another node could connect to the checked port at that node's own address. */
   readonly isOpenAtNode: boolean;
   readonly isOpenAtAddress: boolean;
@@ -34,6 +41,8 @@ export interface Roll {
   /** The verified nodes, each with the start that it must keep. */
   readonly restarted: Readonly<Record<string, string>>;
   readonly current?: Restart;
+  /** Ends the roll, once the ban of the unreachable instance has been committed. */
+  readonly failure?: Failure;
 }
 
 export interface ServiceMemory {

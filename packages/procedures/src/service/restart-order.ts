@@ -1,8 +1,9 @@
 /** Whether a service may be restarted, and in which order of its nodes. */
-import { resourceIdOf, type ServiceParts } from '@systole/cib';
+import { resourceIdOf, type ServiceParts, unreachableNodes } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { noNode } from '@systole/language/edits/operation';
-import { type ClusterState, observedRows } from '@systole/pe';
+import { cannotStartAgain } from '@systole/language/edits/restart';
+import { type ClusterState, observedRows, startBlockers } from '@systole/pe';
 import { refused } from '../run.ts';
 import { serviceNamed } from '../service-parts.ts';
 import { type Copy, copiesOf, holdersOf } from './copies.ts';
@@ -20,6 +21,8 @@ export function needRestartable(state: ClusterState, { name, servers }: ServiceP
     throw refused(`${name} is unmanaged, blocked or in maintenance; see systole status`);
   if (rows.some(({ flags }) => flags.includes('disabled')))
     throw refused(`${name} is stopped; start it with: ${sh`systole resource start ${name}`}`);
+  const needed = startBlockers(state, name);
+  if (needed.length > 0) throw cannotStartAgain(name, needed);
 }
 
 /** The nodes where the service is broken, then the standbys, and then those with its address. */
@@ -27,7 +30,10 @@ export function restartOrder(state: ClusterState, service: ServiceParts): readon
   const holders = holdersOf(state, service);
   const rank = (copy: Copy): number =>
     (copy.isServing && !copy.hasFailed ? 1 : 0) + (holders.includes(copy.node) ? 2 : 0);
-  const all = copiesOf(state, service).filter((copy) => copy.isActive || (copy.hasFailed && copy.isAvailable));
+  const banned = unreachableNodes(state.cib.configuration, service.name);
+  const all = copiesOf(state, service).filter(
+    ({ node, isActive, hasFailed, isAvailable }) => isActive || (isAvailable && (hasFailed || banned.includes(node))),
+  );
   const copies =
     service.isCloned || all.every(({ isActive }) => !isActive) ? all : all.filter(({ isActive }) => isActive);
   return copies.toSorted((a, b) => rank(a) - rank(b) || (a.node < b.node ? -1 : 1)).map((copy) => copy.node);

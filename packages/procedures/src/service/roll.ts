@@ -2,8 +2,9 @@
  * Restarts a service, and verifies each instance before it touches the next. A restart is an operation that the cluster finishes
  * by itself, and the policy engine moves the address before an instance stops.
  */
-import { type Cib, pendingOperations, type ServiceParts } from '@systole/cib';
+import { type Cib, pendingOperations, type ServiceParts, unreachableNodes } from '@systole/cib';
 import { defined, sh } from '@systole/kernel';
+import { banId, banUnreachable } from '@systole/language/edits/placement';
 import { restartInstance, restartResources } from '@systole/language/edits/restart';
 import { observedRows } from '@systole/pe';
 import { type Failure, isForced } from '../driven-record.ts';
@@ -59,7 +60,8 @@ class Rollout {
   }
 
   decide(): ServiceDecision {
-    const { current } = this.#roll;
+    const { current, failure } = this.#roll;
+    if (failure !== undefined) return failure;
     // The restart of an earlier command may also still be in progress.
     if (this.#isStopping) return undefined;
     if (current === undefined) return this.#regression ?? this.#next();
@@ -72,8 +74,9 @@ class Rollout {
     const { state } = this.#round;
     const { restarted } = this.#roll;
     if (!this.#service.isCloned) return Object.keys(restarted).length > 0 ? this.#finish() : this.#begin(undefined);
+    const skipped = this.#isDeploy ? [] : this.#banned;
     const node = restartOrder(state, this.#service).find(
-      (one) => this.#plan.nodes.includes(one) && !(one in restarted),
+      (one) => this.#plan.nodes.includes(one) && !(one in restarted) && !skipped.includes(one),
     );
     return node === undefined ? this.#finish() : this.#begin(node);
   }
@@ -89,7 +92,9 @@ class Rollout {
         ? restartResources(draft, servers, facts)
         : restartInstance(draft, name, node, 'Started', facts),
     );
-    const after = mine.some(({ isActive }) => isActive) ? restart(cib) : cib;
+    const isBanned = node !== undefined && this.#banned.includes(node);
+    const allowed = isBanned ? editing((draft) => draft.remove([banId(name, node)]))(cib) : cib;
+    const after = mine.some(({ isActive }) => isActive) ? restart(allowed) : allowed;
     const wasServing = mine.some(({ isServing }) => isServing);
     const objection = node !== undefined && wasServing ? this.#outageWithout(node, after) : undefined;
     if (objection !== undefined) return objection;
@@ -157,6 +162,8 @@ class Rollout {
     if (started === undefined) {
       const isWarmingUp = mine.some(({ isActive, isServing }) => isActive && !isServing);
       if (isWarmingUp || !isSettled(round, ids) || round.lasted('idle') <= idleMs) return undefined;
+      // A needed service may have gone down since the stop.
+      needRestartable(round.state, this.#service);
       const where = node === undefined ? '' : ` on ${node}`;
       return { cause: `the cluster did not restart ${name}${where}; see: ${sh`systole explain ${name}`}` };
     }
@@ -165,11 +172,32 @@ class Rollout {
     // Only a check shows that the service has opened its port.
     if (!isStable && endpoints.ports.length === 0) return undefined;
     const verified = node === undefined || this.#slot === 'rollBack' || verifyInstance(round, endpoints, node);
-    if (verified !== true) return verified;
+    if (verified !== true) return verified && 'cause' in verified ? this.#unreachable(current, verified) : verified;
     if (!isStable) return undefined;
     const { begun, restarted } = this.#roll;
     const roll: Roll = { begun, restarted: { ...restarted, [started.node]: started.start ?? '' } };
     return { isDone: false, text: this.#textOf(current), memory: { [this.#slot]: roll } };
+  }
+
+  /**
+   * An unreachable instance passes its health check, so the address could fail over to it. A deploy cannot restore the previous
+   * release, so it bans the instance, unless that is the last one.
+   */
+  #unreachable(current: Restart, found: Failure): ServiceDecision {
+    const { node } = current;
+    const { name } = this.#service;
+    const hasPeer = this.#copies.some((one) => one.isServing && one.node !== node);
+    if (node === undefined || !this.#isDeploy || !hasPeer) return found;
+    const failure = {
+      ...found,
+      cause: `${found.cause}\n${name} is being stopped on ${node}, so that its address cannot move there.`,
+    };
+    return {
+      isDone: false,
+      cib: editing((draft) => banUnreachable(draft, name, node))(this.#round.cib),
+      text: `stopping ${name} on ${node}`,
+      memory: { [this.#slot]: { ...this.#roll, failure } },
+    };
   }
 
   /** A copy that had recovered from an earlier release by itself still has that release's failures. */
@@ -206,6 +234,15 @@ class Rollout {
   #cleanUp(copies: readonly Copy[]): ServiceDecision {
     const targets = copies.flatMap(({ node }) => this.#service.servers.map((resource) => ({ resource, node })));
     return { request: { type: 'cleanUp', targets } };
+  }
+
+  get #isDeploy(): boolean {
+    return this.#round.procedure.kind === 'deploy';
+  }
+
+  /** The nodes on which an earlier deploy has failed. Only another deploy tries them again. */
+  get #banned(): readonly string[] {
+    return unreachableNodes(this.#round.cib.configuration, this.#service.name);
   }
 
   get #isCleaned(): boolean {

@@ -136,6 +136,10 @@ export class CallerAccess {
           degraded: report.degraded?.filter(isVisible),
           hotStandbys: report.hotStandbys?.filter(isKnown),
           rollingRestarts: report.rollingRestarts?.filter(isVisible),
+          impairedStandbys: report.impairedStandbys?.filter(isVisible).map((row) => ({
+            ...row,
+            waitsFor: row.waitsFor.map((name) => (isKnown(name) ? name : 'another service')),
+          })),
           ranTwice: report.ranTwice?.filter(isVisible),
           // The reason may name another resource.
           withheldFencing: report.withheldFencing
