@@ -8,11 +8,14 @@ import { newProcedure, progressOf } from '../src/driven-record.ts';
 import type { NodeSurvey, Reply, Request } from '../src/driven-requests.ts';
 import { Driver } from '../src/driven/driver.ts';
 import { turnIsTaken } from '../src/run.ts';
+import { serviceNamed } from '../src/service-parts.ts';
 import { beginDeploy } from '../src/service/begin-deploy.ts';
 import { loopbackOnly } from '../src/service/clients.ts';
+import { activeNodeOf } from '../src/service/copies.ts';
 import { fingerprints, linesSince } from '../src/service/health.ts';
 import { closedPorts, socketsBefore, withdrawn } from '../src/service/listeners.ts';
 import type { ServiceAddition, ServiceChange } from '../src/service/steps.ts';
+import { stateOf } from '../src/services.ts';
 import { needsSupervision } from '../src/supervise.ts';
 
 const web = cluster([
@@ -198,6 +201,23 @@ test('a deploy holds back the rolling restart of the policy engine, and keeps it
   expect(procedure && needsSupervision(procedure, 'n1')).toBe(false);
   expect(() => beginDeploy(cib, present, { name: 'web' }, author)).toThrow('only one procedure');
   expect(JSON.stringify(procedure && turnIsTaken(procedure).details)).not.toContain('input');
+});
+
+test('a deploy that cannot move the address waits until a lost node has been fenced', () => {
+  const holder = activeNodeOf(stateOf(web, present), serviceNamed(web.configuration, 'web')) ?? '';
+  const other = names.find((node) => node !== holder) ?? '';
+  const lost = inject(web, { nodesFailed: [other] }, present.now);
+  if (!lost.ok) throw new Error(lost.error.join());
+  const reply = (): Reply => ({ surveys: names.map((node) => surveyOf(node)), settled: web });
+  const deploying = beginDeploy(lost.value, present, { name: 'web', node: holder }, { ...author, node: holder });
+  const waiting = `waiting for ${other} to be fenced`;
+  const { cib, step } = drive(deploying, holder, reply, waiting);
+  expect(step).toBe(waiting);
+  const fenced = withProcedure(without(web, other), cib.status.procedure);
+  const driver = new Driver(holder);
+  const nextIn = (seen: Cib) => driver.next({ cib: seen, present, remaining: [], addressOf: (node) => node });
+  expect(nextIn(cib)).toBeUndefined();
+  expect(nextIn(fenced)).toMatchObject({ cib: { status: { procedure: { step: 'preparing to restart web' } } } });
 });
 
 test('a deploy is refused while a needed service is down', () => {

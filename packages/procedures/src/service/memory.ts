@@ -41,6 +41,8 @@ export interface Roll {
   /** The verified nodes, each with the start that it must keep. */
   readonly restarted: Readonly<Record<string, string>>;
   readonly current?: Restart;
+  /** The next restart would interrupt the service, but may not once the lost nodes have been fenced. */
+  readonly awaitsFencing?: boolean;
   /** Ends the roll, once the ban of the unreachable instance has been committed. */
   readonly failure?: Failure;
 }

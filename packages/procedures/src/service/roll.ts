@@ -60,8 +60,9 @@ class Rollout {
   }
 
   decide(): ServiceDecision {
-    const { current, failure } = this.#roll;
+    const { current, failure, awaitsFencing } = this.#roll;
     if (failure !== undefined) return failure;
+    if (awaitsFencing === true) return this.#lostNodes.length > 0 ? undefined : this.#awaitFencing(false);
     // The restart of an earlier command may also still be in progress.
     if (this.#isStopping) return undefined;
     if (current === undefined) return this.#regression ?? this.#next();
@@ -97,7 +98,8 @@ class Rollout {
     const after = mine.some(({ isActive }) => isActive) ? restart(allowed) : allowed;
     const wasServing = mine.some(({ isServing }) => isServing);
     const objection = node !== undefined && wasServing ? this.#outageWithout(node, after) : undefined;
-    if (objection !== undefined) return objection;
+    if (objection !== undefined)
+      return 'cause' in objection && this.#lostNodes.length > 0 ? this.#awaitFencing(true) : objection;
     const starts = mine.flatMap(({ start }) => start ?? []);
     const known = mine.flatMap(({ failures }) => failures);
     const current: Restart = { ...defined({ node }), at: present.now, phase: 'stopping', starts, known, wasServing };
@@ -129,6 +131,18 @@ class Rollout {
     return refusal(
       `its address cannot move to ${others.join(' or ')} (see: ${sh`systole resource constraints ${followers[0] ?? name}`})`,
     );
+  }
+
+  /** A lost node can hold up the move of the address. The commit at the end of the wait discards the outdated prediction. */
+  #awaitFencing(awaitsFencing: boolean): ServiceDecision {
+    const text = awaitsFencing
+      ? `waiting for ${this.#lostNodes.join(', ')} to be fenced`
+      : `preparing to restart ${this.#service.name}`;
+    return { isDone: false, text, memory: { [this.#slot]: { ...this.#roll, awaitsFencing } } };
+  }
+
+  get #lostNodes(): readonly string[] {
+    return this.#round.state.nodes.filter(({ isUnclean }) => isUnclean).map(({ name }) => name);
   }
 
   /** The failures of a broken copy belong to an earlier release, and would delay its start. */

@@ -1,5 +1,5 @@
 /** `systole service remove`: stops a service with its own timeouts, and only then deletes it. */
-import { diff, resourceIdOf } from '@systole/cib';
+import { type Configuration, diff, resourceIdOf, servicesOfConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { setRole } from '@systole/language/edits/resource-meta';
@@ -14,8 +14,19 @@ import { needSuccess } from './report.ts';
 
 const clusterMarginMs = 60_000;
 
+/** The services that start after this one, each with its order constraint. */
+const dependentsOf = (configuration: Configuration, name: string) =>
+  servicesOfConfiguration(configuration).flatMap(({ name: dependent, needs }) =>
+    needs.filter(({ service }) => service === name).map(({ order }) => ({ dependent, order })),
+  );
+
 export async function remove(context: Context, name: string): Promise<void> {
-  const named = serviceNamed((await context.client.cib()).configuration, name);
+  const { configuration: current } = await context.client.cib();
+  const named = serviceNamed(current, name);
+  for (const { dependent, order } of dependentsOf(current, name))
+    context.remark(
+      `warning: ${dependent} needs ${name}, and may not work without it; the order ${order} is deleted too`,
+    );
   if (context.options.isDryRun)
     return void (await changeConfiguration(
       context,
@@ -39,6 +50,8 @@ export async function remove(context: Context, name: string): Promise<void> {
     const isAsked = context.terminal.isInteractive && !context.options.isForced;
     if (isAsked && !(await isAgreed(context, cib, stopped, ids))) return;
     const rest = new Draft(cib.configuration);
+    // The warning has covered these, so they need no remark.
+    rest.remove(dependentsOf(cib.configuration, name).map(({ order }) => order));
     removeService(rest, ids);
     const configuration = rest.finish();
     if (configuration.resources.length > 0) await warnOfRiskyChange(context, cib, { ...cib, configuration });
