@@ -53,6 +53,10 @@ test('a broken replica is reported, alerted and waited for', options, async () =
   expect((await lab.trySystole('n2', ['status', 'simple'])).code).toBe(1);
   await alerted('the replica of db on n3 is broken: the disk of /data is full');
 
+  expect((await lab.trySystole('n1', ['resource', 'move', 'dbs', 'n2'])).stderr).toMatch(
+    /error: .*Wait until it is in sync/,
+  );
+
   // The wait ends at its timeout, and only a forced drain then leaves the service without a primary.
   const drain = ['--wait=3s', 'node', 'standby', 'n1'];
   expect((await lab.trySystole('n1', drain)).stderr).toMatch(
