@@ -68,7 +68,7 @@ const slow = [
   'test/transcripts/{causes,long-move,parity,predictions,service-changes,sick-service}.test.ts',
 ];
 
-/** Long files that `npm run check` or `.ci/full` runs. `.ci/run` omits them, so that it takes less than 40 minutes. */
+/** Long files that `npm run check` or `.ci/full` runs. `.ci/run` omits them to save time. */
 const beyondCi = [
   'packages/compat/test/differential/**',
   'packages/ra/contract/shells.test.ts',
