@@ -115,6 +115,11 @@ export const resourceMeta = {
     default: 'false',
     help: 'A second copy does no harm, so the resource starts without quorum or fencing. Never set it on anything that stores data, or in rsc_defaults. Node checks imply it',
   },
+  'data-storage': {
+    type: choice(['auto', 'none', 'shared', 'replicated']),
+    default: 'auto',
+    help: 'Where the service keeps its data. With auto, the nodes look for data on local disks, which a failover would leave behind. The other values declare that it has none, or that it is shared or replicated outside the cluster',
+  },
   requires: {
     type: requires,
     defaultHelp: 'fencing if it is enabled, otherwise quorum',
