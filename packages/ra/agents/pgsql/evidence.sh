@@ -3,8 +3,8 @@
 
 # PostgreSQL numbers the objects that users create from here on.
 first_user_oid=16384
-# The catalog pg_largeobject.
-large_objects_oid=2613
+# The catalogs pg_largeobject, pg_authid and pg_depend.
+large_objects_oid=2613 roles_oid=1260 dependencies_oid=2608
 # The end of a timeline that is still open.
 endless=9223372036854775807
 
@@ -85,14 +85,31 @@ find_commit() {
 	[ -z "$commit" ] || commit_end=$(($(position "${commit% *}") + ${commit#* }))
 }
 
-# Whether this data was never part of the pair, and has no user's databases, tablespaces, tables or large objects. Only after a graceful
-# shutdown do the files show that. The next OID does not, because autovacuum advances it.
+# has_only_builtin_rows COLUMN FILE...: whether no row of these catalogs, even a deleted one, has a user's OID in that column.
+# Each line of od is one page, in 16-bit words. The columns up to this one must be OIDs.
+has_only_builtin_rows() {
+	column=$1
+	shift
+	for file; do [ -s "$file" ] && [ -r "$file" ] || return; done
+	od -An -v -tu2 -w8192 "$@" | awk -v column="$column" -v first="$first_user_oid" '{
+		for (pointer = 13; 2 * pointer < $7; pointer += 2) {
+			if ($(pointer + 1) < 2) continue # It has no row.
+			row = $pointer % 32768 / 2 + 1
+			value = row + $(row + 11) % 256 / 2 + 2 * (column - 1)
+			if ($value >= first || $(value + 1) > 0) exit 1
+		}
+	}'
+}
+
+# Whether this data was never part of the pair, and nobody has created anything in it. Only after a graceful shutdown do the files
+# show that. The next OID does not, because autovacuum advances it. Views, functions and types have no files, but depend on their schema.
 is_unused() {
 	case $(control_value 'Database cluster state') in 'shut down'*) ;; *) return 1 ;; esac
 	# Machines that were cloned from one image have the same system identifier.
 	[ "$system_id" != "$primary_id" ] || ! read_record || return
 	entries=$(find "$data/base/" "$data/pg_tblspc/" ! -name "$large_objects_oid" -o -size +0) &&
-		echo "$entries" | awk -F / "\$NF + 0 >= $first_user_oid || \$NF == $large_objects_oid { exit 1 }"
+		echo "$entries" | awk -F / "\$NF + 0 >= $first_user_oid || \$NF == $large_objects_oid { exit 1 }" &&
+		has_only_builtin_rows 1 "$data/global/$roles_oid" && has_only_builtin_rows 2 "$data"/base/*/"$dependencies_oid"
 }
 
 # Whether the primary has lost the directory of a tablespace that is intact here.
