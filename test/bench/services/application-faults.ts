@@ -188,7 +188,8 @@ property stonith-enabled=false
         await (manager === systole
           ? lab.systole('n1', 'resource', 'cleanup', 'app')
           : lab.machine('n1').run('crm_resource', '--cleanup'));
-        await sleep(2000 + Math.random() * intervalMs);
+        // The faults are spread evenly over the monitor interval. Random moments would decide a comparison of a few trials.
+        await sleep(2000 + ((samples.length + 0.5) / rounds) * intervalMs);
         const node = await until('the application responds', () => answers.at(-1)?.from, recoveryMaxMs);
         samples.push(await fault({ lab, answers, node }));
         console.error(`${contender.name}, ${name}: ${samples.at(-1)}`);
