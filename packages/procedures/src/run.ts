@@ -47,16 +47,16 @@ const votesTimeoutMs = 20_000;
 const shortStepMs = 60_000;
 const pollMs = 200;
 
-export const refused = (message: string): SystoleError => new SystoleError('refused', message);
+export const refused = (message: string, details = {}): SystoleError =>
+  new SystoleError('refused', message, { details });
 
 export function turnIsTaken(holder: Procedure): SystoleError {
   const { command, step, failure } = holder;
   const state =
     failure === undefined ? `is in progress (${step}); wait for it to finish. If it was interrupted,` : 'has failed;';
-  return new SystoleError(
-    'refused',
+  return refused(
     `only one procedure can run at a time, and ${describeProcedure(holder)} ${state} resume it (systole ${command}) or cancel it (systole cluster cancel)`,
-    { details: { procedure: withoutInput(holder) } },
+    { procedure: withoutInput(holder) },
   );
 }
 

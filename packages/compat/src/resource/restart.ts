@@ -1,7 +1,7 @@
 /** `crm_resource --wait` and `--restart`. */
 import { factsOf } from '@systole/language/edits/operation';
 import { notRestarted, restartInstance, restartResources } from '@systole/language/edits/restart';
-import { type ClusterState, primitivesOf, reportRolls, topOf } from '@systole/pe';
+import { type ClusterState, primitivesOf, reportRolls, startBlockers, topOf } from '@systole/pe';
 import { changeDraft } from '../call/change.ts';
 import { type CommandOutput, exitCodes, failure, needsCluster, success } from '../call/command-context.ts';
 import { activeNodesOf, type CallAbout, changeOptions, type ResourceCall, timeoutOf } from './call.ts';
@@ -46,6 +46,8 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
   if ('code' in placement) return placement;
   if (context.saveFile !== undefined) return needsCluster;
 
+  // A needed service that is failing over is running again when the cluster is idle.
+  if (startBlockers(call.state, id).length > 0 && !(await context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
   const { status } = context.cib;
   const facts = { ...factsOf(context.status(), context.wall), timeoutMs: given, status };
   const begun = await changeDraft(context, changeOptions(call, `restart ${id}${where}`), (draft) => {

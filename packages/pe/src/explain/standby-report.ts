@@ -14,9 +14,13 @@ interface ImpairedStandby {
   readonly unreachable: readonly string[];
 }
 
-/** The services that are down, and without which the top-level resource cannot start. */
+/** The services that are down, and without which the resource cannot start. */
 export const startBlockers = (state: ClusterState, id: string): readonly string[] =>
-  neededServicesDown(state, readRelations(state), state.instancesByConfigId.get(id) ?? []);
+  neededServicesDown(
+    state,
+    readRelations(state),
+    (state.instancesByConfigId.get(id) ?? []).map((one) => topOf(one, true)),
+  );
 
 /** The nodes that have no instance of a running clone, although its constraints and `clone-max` allow one. */
 function vacantNodes(state: ClusterState, relations: Relations, clone: CloneInstance): readonly Node[] {

@@ -1,12 +1,13 @@
-/** Whether a service may be restarted, and in which order of its nodes. */
+/** Whether a service may be restarted, and in which order its nodes are restarted or reloaded. */
+import type { ResourceRow } from '@systole/api';
 import { resourceIdOf, type ServiceParts, unreachableNodes } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { noNode } from '@systole/language/edits/operation';
-import { cannotStartAgain } from '@systole/language/edits/restart';
-import { type ClusterState, observedRows, startBlockers } from '@systole/pe';
+import { type ClusterState, observedRows } from '@systole/pe';
 import { refused } from '../run.ts';
 import { serviceNamed } from '../service-parts.ts';
-import { type Copy, copiesOf, holdersOf } from './copies.ts';
+import { copiesOf, holdersOf } from './copies.ts';
+import { needStartable } from './needed-services.ts';
 
 /** @throws SystoleError `refused` unless the cluster would restart the service. */
 export function needRestartable(state: ClusterState, { name, servers }: ServiceParts): void {
@@ -21,22 +22,52 @@ export function needRestartable(state: ClusterState, { name, servers }: ServiceP
     throw refused(`${name} is unmanaged, blocked or in maintenance; see systole status`);
   if (rows.some(({ flags }) => flags.includes('disabled')))
     throw refused(`${name} is stopped; start it with: ${sh`systole resource start ${name}`}`);
-  const needed = startBlockers(state, name);
-  if (needed.length > 0) throw cannotStartAgain(name, needed);
+  needStartable(state, name);
+}
+
+interface Candidate {
+  readonly node: string;
+  readonly isHealthy: boolean;
+  readonly hasClients: boolean;
+}
+
+/** Sorts nodes by the harm that a bad release or configuration would do there. */
+function byImpact(candidates: readonly Candidate[]): readonly string[] {
+  const impact = ({ isHealthy, hasClients }: Candidate): number => Number(isHealthy) + 2 * Number(hasClients);
+  return candidates.toSorted((a, b) => impact(a) - impact(b) || (a.node < b.node ? -1 : 1)).map(({ node }) => node);
+}
+
+/** The nodes that run the whole service: first the standbys, and then those with an address or the promoted role. */
+export function reloadOrder(
+  { servers, addresses, followers }: Pick<ServiceParts, 'servers' | 'addresses' | 'followers'>,
+  running: readonly Pick<ResourceRow, 'id' | 'role' | 'nodes'>[],
+): readonly string[] {
+  const rowsOf = (...ids: readonly string[]) => running.filter(({ id }) => ids.includes(resourceIdOf(id)));
+  const [first = [], ...others] = servers.map((id) => rowsOf(id).flatMap(({ nodes }) => nodes));
+  const active = [
+    ...rowsOf(...addresses.map(({ id }) => id), ...followers),
+    ...rowsOf(...servers).filter(({ role }) => role === 'Promoted'),
+  ].flatMap(({ nodes }) => nodes);
+  const complete = [...new Set(first)].filter((node) => others.every((nodes) => nodes.includes(node)));
+  return byImpact(complete.map((node) => ({ node, isHealthy: true, hasClients: active.includes(node) })));
 }
 
 /** The nodes where the service is broken, then the standbys, and then those with its address. */
 export function restartOrder(state: ClusterState, service: ServiceParts): readonly string[] {
   const holders = holdersOf(state, service);
-  const rank = (copy: Copy): number =>
-    (copy.isServing && !copy.hasFailed ? 1 : 0) + (holders.includes(copy.node) ? 2 : 0);
   const banned = unreachableNodes(state.cib.configuration, service.name);
   const all = copiesOf(state, service).filter(
     ({ node, isActive, hasFailed, isAvailable }) => isActive || (isAvailable && (hasFailed || banned.includes(node))),
   );
   const copies =
     service.isCloned || all.every(({ isActive }) => !isActive) ? all : all.filter(({ isActive }) => isActive);
-  return copies.toSorted((a, b) => rank(a) - rank(b) || (a.node < b.node ? -1 : 1)).map((copy) => copy.node);
+  return byImpact(
+    copies.map(({ node, isServing, hasFailed }) => ({
+      node,
+      isHealthy: isServing && !hasFailed,
+      hasClients: holders.includes(node),
+    })),
+  );
 }
 
 /** The nodes that a deploy would restart, in order. `node` limits it to one instance. @throws SystoleError if it cannot run. */

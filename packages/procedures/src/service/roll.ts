@@ -6,7 +6,7 @@ import { type Cib, pendingOperations, type ServiceParts, unreachableNodes } from
 import { defined, sh } from '@systole/kernel';
 import { banId, banUnreachable } from '@systole/language/edits/placement';
 import { restartInstance, restartResources } from '@systole/language/edits/restart';
-import { observedRows } from '@systole/pe';
+import { observedRows, startBlockers } from '@systole/pe';
 import { type Failure, isForced } from '../driven-record.ts';
 import { done, editing, isSettled } from '../driven-steps.ts';
 import { serviceNamed } from '../service-parts.ts';
@@ -85,6 +85,7 @@ class Rollout {
   #begin(node: string | undefined): ServiceDecision {
     const { cib, state, present } = this.#round;
     const { name, servers } = this.#service;
+    if (this.#awaitsNeededService) return undefined;
     needRestartable(state, this.#service);
     const mine = this.#copiesOn(node);
     const facts = { now: present.now, timeoutMs: this.#plan.timeoutMs, resources: observedRows(state) };
@@ -141,6 +142,13 @@ class Rollout {
     return { isDone: false, text, memory: { [this.#slot]: { ...this.#roll, awaitsFencing } } };
   }
 
+  /** A needed service is down, but the cluster may be about to start it. */
+  get #awaitsNeededService(): boolean {
+    const { state, remaining, lasted } = this.#round;
+    if (startBlockers(state, this.#service.name).length === 0) return false;
+    return remaining?.length !== 0 || lasted('blocked') <= idleMs;
+  }
+
   get #lostNodes(): readonly string[] {
     return this.#round.state.nodes.filter(({ isUnclean }) => isUnclean).map(({ name }) => name);
   }
@@ -177,6 +185,7 @@ class Rollout {
       const isWarmingUp = mine.some(({ isActive, isServing }) => isActive && !isServing);
       if (isWarmingUp || !isSettled(round, ids) || round.lasted('idle') <= idleMs) return undefined;
       // A needed service may have gone down since the stop.
+      if (this.#awaitsNeededService) return undefined;
       needRestartable(round.state, this.#service);
       const where = node === undefined ? '' : ` on ${node}`;
       return { cause: `the cluster did not restart ${name}${where}; see: ${sh`systole explain ${name}`}` };

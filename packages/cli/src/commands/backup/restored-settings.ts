@@ -1,6 +1,7 @@
 /** Adapts the configuration file in a backup to the machine that it is restored on. */
-import { BlockList, isIP } from 'node:net';
+import { isIP } from 'node:net';
 import { isMap, isSeq, parseDocument, visit, type YAMLMap } from 'yaml';
+import { subnetContains } from '../../host/subnet.ts';
 import { UsageError } from '../../shell/failure.ts';
 import type { Backup } from './archive.ts';
 
@@ -17,19 +18,11 @@ export interface RestoreTarget {
 
 const addressOf = (cidr: string): string => cidr.replace(/\/\d+$/, '');
 
-function contains(cidr: string, address: string): boolean {
-  const family = isIP(address);
-  if (family === 0 || family !== isIP(addressOf(cidr))) return false;
-  const subnet = new BlockList();
-  subnet.addSubnet(addressOf(cidr), Number(cidr.split('/')[1]), family === 4 ? 'ipv4' : 'ipv6');
-  return subnet.check(address, family === 4 ? 'ipv4' : 'ipv6');
-}
-
 /** The local address that is one of the link's known addresses or, with multicast, the only one in the same subnet. */
 function guessAddress(known: readonly string[], isUnicast: boolean, local: readonly string[]): string | undefined {
   const listed = known.find((address) => local.some((cidr) => addressOf(cidr) === address));
   if (listed !== undefined || isUnicast) return listed;
-  const near = local.filter((cidr) => known.some((address) => contains(cidr, address)));
+  const near = local.filter((cidr) => known.some((address) => subnetContains(cidr, address)));
   return near.length === 1 ? near.map(addressOf)[0] : undefined;
 }
 

@@ -159,8 +159,18 @@ export async function safeStop(context: Context, ids: readonly string[]): Promis
   await stop(context, ids);
 }
 
+/** The status, once no failover of a needed service stands in the way of a restart. */
+async function statusBeforeRestart(context: Context, ids: readonly string[]): Promise<StatusReport> {
+  const report = await context.client.status();
+  if (report.impairedStandbys?.some(({ waitsFor }) => waitsFor.length > 0) !== true) return report;
+  const { execute, startRun } = await import('../../shell/procedure.ts');
+  const { awaitNeededServices } = await import('@systole/procedures/service/needed-services');
+  await execute(context, awaitNeededServices(startRun(context), ids));
+  return await context.client.status();
+}
+
 export async function restart(context: Context, ids: readonly string[]): Promise<void> {
-  const before = await context.client.status();
+  const before = await statusBeforeRestart(context, ids);
   const begun = await changeConfiguration(
     withoutWaiting(context),
     `resource restart ${ids.join(' ')}`,

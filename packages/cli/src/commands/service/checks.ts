@@ -2,7 +2,8 @@
 import { allPrimitives, type Cib, clusterOption, type Configuration } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { slowStop, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
-import { formatDiagnostic, SystoleError } from '@systole/kernel';
+import { formatDiagnostic } from '@systole/kernel';
+import { refused } from '@systole/procedures/run';
 import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
@@ -17,8 +18,6 @@ import { parameterOf } from './settings.ts';
 interface Existing {
   readonly activeNodes: readonly string[];
 }
-
-const refused = (message: string, details = {}): SystoleError => new SystoleError('refused', message, { details });
 
 /** @throws SystoleError `refused` if another resource has one of the units, projects or addresses. */
 export function refuseDuplicates(

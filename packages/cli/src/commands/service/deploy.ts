@@ -4,6 +4,7 @@ import { defined, sh, SystoleError } from '@systole/kernel';
 import type { Failure } from '@systole/procedures/driven-record';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { deployClaim, planRoll } from '@systole/procedures/service/begin-deploy';
+import { awaitNeededServices } from '@systole/procedures/service/needed-services';
 import { releaseProblems } from '@systole/procedures/service/release-problems';
 import { present } from '../../host/time-zone.ts';
 import { deployOptions } from '../../options/service.ts';
@@ -12,6 +13,7 @@ import { liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { execute, startRun } from '../../shell/procedure.ts';
 import { serviceRow } from './list.ts';
 import { inTurn, runService } from './procedure.ts';
 import { announce, indented, logOf } from './report.ts';
@@ -24,6 +26,7 @@ export async function deploy(context: Context, args: readonly string[]): Promise
   const uptime = values['min-uptime'];
   const minUptimeMs = uptime === undefined ? undefined : durationArgument(uptime, '--min-uptime');
   await inTurn(context, 'deploy', async (turn) => {
+    await execute(context, awaitNeededServices(startRun(context), [name]));
     const cib = await liveCib(context);
     const plan = planRoll(cib, present(), { name, node: values.node, minUptimeMs });
     const service = serviceNamed(cib.configuration, name);

@@ -1,8 +1,9 @@
 /** Judges from the members' surveys whether a service can run on all of them. */
-import { BlockList, isIPv6 } from 'node:net';
 import type { Installation, ServiceSurvey } from '@systole/api';
 import { byText } from '@systole/procedures/by-text';
 import { checkedPort } from '@systole/procedures/service/clients';
+import { subnetContains } from '../../host/subnet.ts';
+import { isSameIp } from './request.ts';
 import type { Program, Settings } from './settings.ts';
 
 export interface SurveyedNode extends ServiceSurvey {
@@ -85,22 +86,14 @@ function installationProblems(nodes: readonly SurveyedNode[]): readonly string[]
   ]);
 }
 
-const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');
-
-function isWithin(ip: string, address: string, prefix = isIPv6(address) ? 128 : 32): boolean {
-  const network = new BlockList();
-  network.addSubnet(address, prefix, familyOf(address));
-  return familyOf(ip) === familyOf(address) && network.check(ip, familyOf(ip));
-}
-
 function addressProblems(ip: string, nic: string | undefined, found: Installation, isNew: boolean): readonly string[] {
   const { networks, addressOwner } = found;
-  const own = networks.find(({ address }) => isWithin(ip, address));
+  const own = networks.find(({ address }) => isSameIp(ip, address));
   if (isNew && own !== undefined) return [`${ip} is already assigned to ${own.nic}; choose an unused address`];
   if (isNew && addressOwner !== undefined) return [`${ip} is in use by the host with MAC address ${addressOwner}`];
   if (nic !== undefined) return networks.some((one) => one.nic === nic) ? [] : [`the interface ${nic} has no address`];
-  const usable = networks.filter((one) => one.nic !== 'lo' && familyOf(one.address) === familyOf(ip));
-  if (usable.some(({ address, prefix }) => isWithin(ip, address, prefix))) return [];
+  const usable = networks.filter((one) => one.nic !== 'lo');
+  if (usable.some(({ address, prefix }) => subnetContains(`${address}/${prefix}`, ip))) return [];
   return [`${ip} is not on a connected network (see: ip -brief address); choose an address on one, or specify --nic`];
 }
 

@@ -1,11 +1,12 @@
 /** `systole service reload`: reloads a service's units gracefully, one node at a time. It changes nothing in the CIB. */
 import { randomUUID } from 'node:crypto';
-import type { ReloadResult, ResourceRow, ServiceReloadRequest } from '@systole/api';
-import { resourceIdOf, type ServiceParts } from '@systole/cib';
+import type { ReloadResult, ServiceReloadRequest } from '@systole/api';
+import type { ServiceParts } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { noNode } from '@systole/language/edits/operation';
 import { isKnownToRun } from '@systole/pe/services';
 import { serviceNamed } from '@systole/procedures/service-parts';
+import { reloadOrder } from '@systole/procedures/service/restart-order';
 import { reloadOptions } from '../../options/service-reload.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
@@ -15,22 +16,6 @@ import { indented, logAfter } from './report.ts';
 
 /** The members enforce shorter timeouts. This only catches one that hangs. */
 const stepTimeoutMs = 600_000;
-
-/** The nodes that run the whole service: first the standbys, and then those with an address or the promoted role. */
-export function reloadOrder(
-  { servers, addresses, followers }: Pick<ServiceParts, 'servers' | 'addresses' | 'followers'>,
-  running: readonly Pick<ResourceRow, 'id' | 'role' | 'nodes'>[],
-): readonly string[] {
-  const rowsOf = (...ids: readonly string[]) => running.filter(({ id }) => ids.includes(resourceIdOf(id)));
-  const [first = [], ...others] = servers.map((id) => rowsOf(id).flatMap(({ nodes }) => nodes));
-  const active = [
-    ...rowsOf(...addresses.map(({ id }) => id), ...followers),
-    ...rowsOf(...servers).filter(({ role }) => role === 'Promoted'),
-  ].flatMap(({ nodes }) => nodes);
-  return [...new Set(first)]
-    .filter((node) => others.every((nodes) => nodes.includes(node)))
-    .toSorted((a, b) => Number(active.includes(a)) - Number(active.includes(b)) || (a < b ? -1 : 1));
-}
 
 export async function reload(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readCommandOptions(args, reloadOptions, { allowPositionals: true });

@@ -1,7 +1,7 @@
 /** Finds the parts of a service on which a parameter or a meta attribute that is given under its name takes effect. */
 import { allPrimitives, type Configuration, type Primitive, servicesOfConfiguration } from '@systole/cib';
 import type { AgentLookup } from '@systole/diagnostics/lint/parameters';
-import { sh, SystoleError } from '@systole/kernel';
+import { sh } from '@systole/kernel';
 import type { Route, Value } from '../resource/values.ts';
 import { layoutOf, metaOf, parameterOf } from './settings.ts';
 
@@ -48,7 +48,6 @@ export function routeMeta(configuration: Configuration, value: Value): Route {
     : toContainer(value, 'meta', holders);
 }
 
-/** @throws SystoleError `refused` if no part would use the value. */
 export function routeParameter(configuration: Configuration, value: Value, describe: AgentLookup): Route {
   const { subject, name, isSet } = value;
   const parts = partsOf(configuration, subject);
@@ -59,22 +58,17 @@ export function routeParameter(configuration: Configuration, value: Value, descr
   if (!isSet) return holders.length === 1 ? toParts(value, holders) : { ids: [subject] };
   const takers = all.filter((one) => !holders.includes(one) && declares(one, name, describe));
   const heirs = takers.filter((one) => members.includes(one));
-  if (holders.length > 0 && heirs.length > 0) return toContainer(value, 'param', holders);
-  if (holders.length > 1)
-    throw new SystoleError(
-      'refused',
-      `${idsOf(holders).join(' and ')} each have their own ${name}; change it on one of them, or use: ${sh`systole service set ${subject}`}`,
-    );
+  if (holders.length > (heirs.length > 0 ? 0 : 1)) return toContainer(value, 'param', holders);
   if (holders.length === 1) return toParts(value, holders);
   // The container would also pass the value to the other members, and restart them.
   if (takers.length > 0) return heirs.length === members.length ? { ids: [subject] } : toParts(value, takers);
   // An agent from elsewhere may read parameters that it does not declare.
   if (members.some(({ agent }) => agent === undefined || (agent.class === 'ocf' && agent.provider !== 'systole')))
     return { ids: [subject] };
-  throw new SystoleError(
-    'refused',
-    `no part of ${subject} has a parameter ${name}, so nothing was changed. For its settings, run: ${sh`systole service show ${subject}`}`,
-  );
+  return {
+    ids: [subject],
+    remark: `warning: this has no effect, because no part of ${subject} has a parameter ${name}. For its settings, run: ${sh`systole service show ${subject}`}`,
+  };
 }
 
 /** An agent that cannot be described may have any parameter. */

@@ -127,9 +127,19 @@ describe("a value under a service's name", () => {
     expect(routeMeta(web, value('clone-max'))).toEqual({ ids: ['web'] });
   });
 
-  test('is reported if a part overrides it, and refused if no part would use it', () => {
+  test('is reported if a part overrides it, or if no part would use it', () => {
     const own = fitted(web, 'test', 'primitive p systemd:p meta priority=1\ngroup g p');
     expect(routeMeta(own, { ...value('priority'), subject: 'g' }).remark).toContain('does not affect p');
-    expect(() => routeParameter(own, { ...value('port'), subject: 'g' }, noMetadata)).toThrow('no part of g');
+    const unused = routeParameter(own, { ...value('port'), subject: 'g' }, noMetadata);
+    expect(unused).toEqual({ ids: ['g'], remark: expect.stringMatching(/^warning: .* no part of g/) as string });
+  });
+
+  test('is stored with a warning if several parts have their own', () => {
+    const route = routeParameter(
+      create('web --command a --ip 10.0.0.8 --ip 10.0.0.9 --stateless'),
+      value('ip'),
+      () => ({ type: 'described', description: { parameters: [] } }) as never,
+    );
+    expect(route).toEqual({ ids: ['web'], remark: expect.stringContaining('does not affect web-ip') as string });
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { reloadOrder } from '../../../src/commands/service/reload.ts';
+import { reloadOrder } from '../src/service/restart-order.ts';
 
 const service = { servers: ['php', 'nginx'], addresses: [{ id: 'ip', ip: '10.0.0.100' }], followers: [] };
 const on = (id: string, nodes: string, role = 'Started') =>
