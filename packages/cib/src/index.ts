@@ -168,6 +168,7 @@ export {
 export { fromDefaults } from './configuration/duplicates.ts';
 export * from './configuration/floating-addresses.ts';
 export * from './configuration/services.ts';
+export * from './configuration/volumes.ts';
 export * from './model/replication.ts';
 export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';
 export { standbyMeta, checkSettings } from './configuration/check-settings.ts';

@@ -1,8 +1,9 @@
-/** What an operator means by a service: a resource, and the addresses that only follow it. */
+/** What an operator means by a service: a resource, the addresses that only follow it, and its replicated volume. */
 import type { Configuration } from '../model/configuration.ts';
 import { type Resource, resourcesWithin } from '../model/resources.ts';
 import { unconditionalValues } from '../options/read.ts';
 import { allPrimitives } from './primitives.ts';
+import { isVolumePrimitive, type Volume, volumeOf } from './volumes.ts';
 
 export interface ServiceParts {
   readonly name: string;
@@ -11,13 +12,15 @@ export interface ServiceParts {
   readonly tops: readonly string[];
   /** Those and everything in them. */
   readonly ids: readonly string[];
-  /** The primitives that are not addresses. */
+  /** The primitives that are neither addresses nor the volume. */
   readonly servers: readonly string[];
   /** For a clone: the resources that are colocated with it, whether or not they belong to it. */
   readonly followers: readonly string[];
   readonly addresses: readonly { readonly id: string; readonly ip: string }[];
   /** The other services that start before it, each with the order constraint that says so. */
   readonly needs: readonly { readonly service: string; readonly order: string }[];
+  /** Its clone is one of `tops`. */
+  readonly volume?: Volume;
 }
 
 /** The types of the OCF agents that manage a floating IP address. */
@@ -32,6 +35,7 @@ const hasOnlyAddresses = (resource: Resource): boolean =>
 
 export function servicesOfConfiguration({ resources, constraints }: Configuration): readonly ServiceParts[] {
   const clones = new Set(resources.filter(({ kind }) => kind === 'clone').map(({ id }) => id));
+  const volumes = new Set(resources.flatMap((one) => volumeOf(one)?.clone ?? []));
   const colocations = Map.groupBy(
     constraints.flatMap((one) => (one.kind === 'colocation' && Number(one.score) > 0 ? one : [])),
     ({ dependent }) => dependent,
@@ -39,9 +43,12 @@ export function servicesOfConfiguration({ resources, constraints }: Configuratio
   const primariesOf = ({ id }: Resource): readonly string[] =>
     (colocations.get(id) ?? []).flatMap(({ primary }) => primary ?? []);
   const leaderOf = (resource: Resource): string => {
+    if (volumes.has(resource.id))
+      return resources.find((one) => primariesOf(one).includes(resource.id))?.id ?? resource.id;
     const primaries = primariesOf(resource);
     const [only = ''] = primaries;
-    return hasOnlyAddresses(resource) && primaries.length === 1 && clones.has(only) ? only : resource.id;
+    const followsClone = primaries.length === 1 && clones.has(only) && !volumes.has(only);
+    return hasOnlyAddresses(resource) && followsClone ? only : resource.id;
   };
   const services = resources.filter(
     (one) => one.kind !== 'template' && (one.kind !== 'primitive' || one.agent?.class !== 'stonith'),
@@ -69,18 +76,20 @@ export function servicesOfConfiguration({ resources, constraints }: Configuratio
   return byName.map(([name, found]) => {
     const tops = found.toSorted((a, b) => Number(b.id === name) - Number(a.id === name));
     const primitives = allPrimitives(tops);
+    const [volume] = tops.flatMap((one) => volumeOf(one) ?? []);
     return {
       name,
       isCloned: clones.has(name),
       tops: tops.map(({ id }) => id),
       ids: tops.flatMap(resourcesWithin).map(({ id }) => id),
-      servers: primitives.filter((one) => !isAddress(one)).map(({ id }) => id),
+      servers: primitives.filter((one) => !isAddress(one) && !isVolumePrimitive(one)).map(({ id }) => id),
       followers: (followersOf.get(name) ?? []).map(({ id }) => id),
       addresses: primitives.filter(isAddress).map(({ id, parameters }) => {
         const values = unconditionalValues(parameters);
         return { id, ip: values.get('ip') ?? values.get('ipv6addr') ?? id };
       }),
       needs: (needsOf.get(name) ?? []).map(({ service, order }) => ({ service, order })),
+      ...(volume !== undefined && { volume }),
     };
   });
 }

@@ -1,0 +1,123 @@
+/** Replicated volumes: the parameters of `ocf:systole:volume`, and the record of which node has the only current copy. */
+import type { Configuration } from '../model/configuration.ts';
+import type { Location } from '../model/constraints.ts';
+import type { Resource } from '../model/resources.ts';
+import { INFINITY } from '../model/score.ts';
+import { unconditionalValues } from '../options/read.ts';
+
+export interface VolumeCopy {
+  readonly node: string;
+  /** The IP address on which the node replicates. */
+  readonly address: string;
+  /** 16 uppercase hexadecimal digits, not all zero. They identify the disk, so a replacement gets a new ID. */
+  readonly id: string;
+  /** The path that is tried first. It contains no white space. */
+  readonly disk: string;
+}
+
+export interface VolumeSettings {
+  /** The DRBD resource is `systole-NAME`. */
+  readonly name: string;
+  /** Absolute paths without colons. */
+  readonly directories: readonly string[];
+  readonly sizeMib: number;
+  readonly minor: number;
+  readonly port: number;
+  readonly secret: string;
+  readonly copies: readonly VolumeCopy[];
+}
+
+export interface Volume extends VolumeSettings {
+  readonly clone: string;
+  readonly primitive: string;
+}
+
+export const volumeAgent = { class: 'ocf', provider: 'systole', type: 'volume' } as const;
+
+export const isVolumePrimitive = (resource: Resource): boolean =>
+  resource.kind === 'primitive' &&
+  resource.agent?.provider === volumeAgent.provider &&
+  resource.agent.type === volumeAgent.type;
+
+/** Where the primary mounts the file system. The data of `/var/lib/wiki` is in its subdirectory `var/lib/wiki`. */
+export const volumeRoot = (name: string): string => `/run/systole-volumes/${name}`;
+
+const mib = 1024 * 1024;
+
+/** The largest volume that fits on a disk. DRBD's metadata takes 1 MiB for every 32 GiB, and less than 1 MiB more. */
+export const volumeSizeMib = (diskBytes: number): number =>
+  Math.floor(diskBytes / mib) - Math.ceil(diskBytes / mib / 32_768) - 1;
+
+export const volumeParameters = (volume: VolumeSettings): Readonly<Record<string, string>> => ({
+  name: volume.name,
+  directories: volume.directories.join(':'),
+  size: String(volume.sizeMib),
+  minor: String(volume.minor),
+  port: String(volume.port),
+  secret: volume.secret,
+  copies: volume.copies.map(({ node, address, id, disk }) => [node, address, id, disk].join(',')).join(' '),
+});
+
+function parseCopy(text: string): VolumeCopy {
+  const [node = '', address = '', id = '', ...disk] = text.split(',');
+  return { node, address, id, disk: disk.join(',') };
+}
+
+/** The volume that a top-level resource manages, if any. */
+export function volumeOf(resource: Resource): Volume | undefined {
+  if (resource.kind !== 'clone' || !isVolumePrimitive(resource.member)) return undefined;
+  const values = unconditionalValues(resource.member.parameters);
+  const list = (name: string, separator: string): readonly string[] =>
+    (values.get(name) ?? '').split(separator).filter((one) => one !== '');
+  return {
+    clone: resource.id,
+    primitive: resource.member.id,
+    name: values.get('name') ?? '',
+    directories: list('directories', ':'),
+    sizeMib: Number(values.get('size')),
+    minor: Number(values.get('minor')),
+    port: Number(values.get('port')),
+    secret: values.get('secret') ?? '',
+    copies: list('copies', ' ').map(parseCopy),
+  };
+}
+
+export const volumesOf = ({ resources }: Configuration): readonly Volume[] =>
+  resources.flatMap((one) => volumeOf(one) ?? []);
+
+/** The prefix makes undo, load and restore treat the constraint as an agent's state. */
+export const soleCopyId = (name: string): string => `drbd-fence-by-systole-${name}.record`;
+
+/** The node that has the only current copy. Without such a record, no node has written without its peer. */
+export function soleCopyOf({ constraints }: Configuration, { name }: Pick<Volume, 'name'>): string | undefined {
+  const record = constraints.find(({ id }) => id === soleCopyId(name));
+  const expression = record?.kind === 'location' ? record.rules[0]?.expressions[0] : undefined;
+  return expression?.type === 'attribute' ? expression.value : undefined;
+}
+
+/**
+ * The record that allows promotion only on `node`. Afterwards, the agent maintains it.
+ *
+ * @param cause `created` for the node that has formatted a new volume. `forced` promotes the copy even if it is
+ * outdated, and discards the other copy's changes.
+ */
+export function soleCopyRecord(
+  { name, clone }: Pick<Volume, 'name' | 'clone'>,
+  node: string,
+  cause: 'created' | 'forced',
+): Location {
+  const id = soleCopyId(name);
+  return {
+    kind: 'location',
+    id,
+    resource: clone,
+    rules: [
+      {
+        id: `${id}-${cause}`,
+        role: 'Promoted',
+        score: -INFINITY,
+        expressions: [{ type: 'attribute', id: `${id}-node`, attribute: '#uname', operation: 'ne', value: node }],
+      },
+    ],
+  };
+}
