@@ -1,5 +1,6 @@
 /** Applies the five rules of the service fault table to what was observed during one fault. */
 import type { Copy, Probe, Request, Sample } from './observer.ts';
+import { type Deadlines, falseClaimIn, type StatusAnswer } from './truth.ts';
 
 export type Rule = 'one copy' | 'no lost write' | 'no operator' | 'no harm' | 'the truth';
 
@@ -24,7 +25,9 @@ export interface Observations {
   readonly hasRecovered: boolean;
   /** The numbers of the acknowledged writes that can no longer be read after this fault. */
   readonly lostWrites: readonly number[];
-  /** What the cluster claimed while it was false. */
+  /** What the status reported during the fault, and how soon it had to reflect a failure. */
+  readonly status: { readonly answers: readonly StatusAnswer[]; readonly deadlines: Deadlines };
+  /** The false claims that the fault itself has found. */
   readonly falseClaims: readonly string[];
 }
 
@@ -49,7 +52,9 @@ export function judge(expectation: Expectation, seen: Observations): Verdict {
     violations['no harm'] = `the serving process was replaced ${exited.length} times: ${exited.join(', ')}`;
   const failedMs = outageMs(seen.requests);
   if (failedMs > outageMsMax) violations['no harm'] = `requests failed for ${Math.round(failedMs / 1000)} s`;
-  if (seen.falseClaims[0] !== undefined) violations['the truth'] = seen.falseClaims[0];
+  const { answers, deadlines } = seen.status;
+  const [falseClaim] = [...seen.falseClaims, ...answers.flatMap((one) => falseClaimIn(one, seen, deadlines) ?? [])];
+  if (falseClaim !== undefined) violations['the truth'] = falseClaim;
   return { outageMs: failedMs, violations };
 }
 

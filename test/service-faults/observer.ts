@@ -117,14 +117,18 @@ export class Observer implements Disposable {
     this.#timer.refresh();
   }
 
-  /** When all standbys, or any of them, were last seen ready to take over. Without standbys, that is now. */
-  redundantAt(standbys: 'all' | 'any' = 'all'): number {
-    if (this.#setup.standby === undefined) return performance.now();
+  /** The nodes that should be ready to take over. */
+  standbys(): readonly string[] {
+    if (this.#setup.standby === undefined) return [];
     const active = this.copies()[0]?.node;
+    return this.#lab.nodes.filter((node) => node !== active);
+  }
+
+  /** When all standbys were last seen ready to take over. Without standbys, that is now. */
+  redundantAt(): number {
     const readyAt = (node: string): number =>
       this.probes.findLast((probe) => probe.node === node && probe.state === 'ready')?.at ?? 0;
-    const times = this.#lab.nodes.filter((node) => node !== active).map(readyAt);
-    return standbys === 'all' ? Math.min(...times) : Math.max(...times);
+    return Math.min(performance.now(), ...this.standbys().map(readyAt));
   }
 
   /** The numbers of all acknowledged writes, through any address. */

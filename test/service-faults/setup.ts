@@ -31,6 +31,8 @@ export interface Replication {
   readonly bulkWrite: string;
   /** If replication is asynchronous: how many acknowledged writes one fault may lose. About four are made per second. */
   readonly lostWritesMax?: number;
+  /** How long the replica may be silent before it counts as lost, if that is not 10 s. */
+  readonly timeoutMs?: number;
 }
 
 export interface Setup {
@@ -71,6 +73,8 @@ export interface Setup {
   readonly mainProcess: RegExp;
   /** If a main process may be paused: it is a copy only while this file on its node matches. */
   readonly runsIf?: { readonly file: string; readonly matches: RegExp };
+  /** The published interval of the service's check and its timeout, if not 10 s and 5 s. They bound a false status. */
+  readonly check?: { readonly intervalMs?: number; readonly confirmationMs?: number };
   /** How long a start may take in the lab, if that is minutes. */
   readonly startMs?: number;
   /** Matches the command line of a process that the main process replaces by itself. */

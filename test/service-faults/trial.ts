@@ -7,6 +7,7 @@ import { judge, type Verdict } from './judge.ts';
 import { Observer } from './observer.ts';
 import { openSetup } from './open-setup.ts';
 import { serviceAddress, type Setup } from './setup.ts';
+import { claimsRedundancy, deadlinesOf, falseRedundancy, type StatusAnswer } from './truth.ts';
 import { holdsWithin } from './wait.ts';
 
 /** After this long, a service counts as waiting for an operator. It exceeds a check's confirmation plus a stop timeout. */
@@ -15,19 +16,10 @@ const recoveryMs = 180_000;
 const slowBootMs = 120_000;
 /** A fault has taken effect, and the service is back, when the client has had no failure for this long. */
 const stableMs = 4000;
-/** An outage, or a loss of redundancy, must be reported after one check interval and its confirmation. This allows for a busy host. */
-const reportedAfterMs = 60_000;
-
 /** How long a standby's retries are watched. It is long enough to judge what the status claims meanwhile. */
-const retriesMs = reportedAfterMs + 20_000;
-
-/** What the status may claim, and which standbys must be ready for that to be true. */
-const redundancyClaims = [
-  { text: /Cluster is healthy/u, needs: 'all' },
-  { text: /(?:^|\. )Survives/mu, needs: 'any' },
-] as const;
-
-const falseRedundancy = 'the status reported no problem while a standby could not take over';
+const retriesMs = 80_000;
+/** The pause between two status requests during a failure that must have been reported. */
+const statusEveryMs = 5000;
 
 export interface Cell extends Verdict {
   readonly setup: string;
@@ -114,8 +106,7 @@ class Trial {
       note: (text) => void notes.push(text),
       serviceWorks: () => this.#serviceWorks(),
       reportsLostRedundancy: async () => {
-        if (!(await holdsWithin(reportedAfterMs, async () => !(await this.#claimsRedundancy()), 2000)))
-          falseClaims.push(falseRedundancy);
+        if (!(await this.#reportsLostRedundancy())) falseClaims.push(falseRedundancy);
       },
     };
     const since = performance.now();
@@ -137,7 +128,7 @@ class Trial {
       return isBack && holdsWithin(this.#recoveryMs, () => observer.streakMs(true, since) > 0);
     };
     const outcome = play();
-    await this.#watchClaims(outcome, since, scene);
+    const answers = await this.#watchStatus(outcome, since);
     const hasRecovered = await outcome;
     const lostWritesMax = this.#setup.standby?.replication?.lostWritesMax ?? 0;
     const verdict = judge(
@@ -148,6 +139,7 @@ class Trial {
         samples: observer.samples.slice(firstSample),
         hasRecovered,
         lostWrites: observer.requests.at(-1)?.isOk === true ? await this.#lostWrites() : [],
+        status: { answers, deadlines: deadlinesOf(this.#setup) },
         falseClaims,
       },
     );
@@ -166,22 +158,33 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
     for (const node of this.#cluster.nodes) await this.#cluster.trySh(node, script);
   }
 
-  /** Until `done`, checks that the cluster reports a long outage as critical, and a long loss of redundancy. */
-  async #watchClaims(done: Promise<unknown>, since: number, { falseClaim }: Scene): Promise<void> {
-    const isDown = (): boolean => this.#observer.streakMs(false, since) > reportedAfterMs;
-    const lacks = (standbys: 'all' | 'any'): boolean =>
-      performance.now() - Math.max(since, this.#observer.redundantAt(standbys)) > reportedAfterMs;
-    while (await Promise.race([done.then(() => false), sleep(10_000).then(() => true)])) {
-      if (isDown() && /^(?:OK|WARNING)/u.test(await this.#ask('status simple')) && isDown())
-        falseClaim('the status reported no outage while clients failed');
-      for (const { text, needs } of redundancyClaims)
-        if (lacks(needs) && text.test(await this.#ask('status')) && lacks(needs)) falseClaim(falseRedundancy);
+  /** Until `done`, requests the status whenever a failure has outlasted its deadline. The judge checks the answers. */
+  async #watchStatus(done: Promise<unknown>, since: number): Promise<readonly StatusAnswer[]> {
+    const observer = this.#observer;
+    const { outageMs, redundancyMs } = deadlinesOf(this.#setup);
+    const isOverdue = (): boolean =>
+      observer.streakMs(false, since) > outageMs ||
+      performance.now() - Math.max(since, observer.redundantAt()) > redundancyMs;
+    const answers: StatusAnswer[] = [];
+    while (await Promise.race([done.then(() => false), sleep(1000).then(() => true)])) {
+      const askedAt = performance.now();
+      if (askedAt < (answers.at(-1)?.answeredAt ?? 0) + statusEveryMs || !isOverdue()) continue;
+      const standbys = observer.standbys();
+      const text = (await this.#ask('status simple')) + (await this.#ask('status'));
+      answers.push({ askedAt, answeredAt: performance.now(), standbys, text });
     }
+    return answers;
   }
 
-  async #claimsRedundancy(): Promise<boolean> {
-    const status = await this.#ask('status');
-    return redundancyClaims.some(({ text }) => text.test(status));
+  /** Whether the status stops claiming redundancy in time. */
+  async #reportsLostRedundancy(): Promise<boolean> {
+    const deadline = performance.now() + deadlinesOf(this.#setup).redundancyMs;
+    // Only an answer that was requested after the deadline can be late.
+    for (let isLate = false; claimsRedundancy(await this.#ask('status')); isLate = performance.now() > deadline) {
+      if (isLate) return false;
+      await sleep(2000);
+    }
+    return true;
   }
 
   #serviceWorks(): Promise<boolean> {

@@ -1,12 +1,13 @@
 /** The service fault table covers everything that is published, and its judge notices each violation. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { recipes } from '../../packages/cli/src/recipes/recipes.ts';
 import { faults } from '../service-faults/faults.ts';
 import { judge, type Observations } from '../service-faults/judge.ts';
 import type { Probe } from '../service-faults/observer.ts';
 import { knownFailures, leftOut, setups } from '../service-faults/table.ts';
+import { deadlinesOf } from '../service-faults/truth.ts';
 import { root } from '../support/repository.ts';
 
 test('every recipe and example has a set-up, or a reason why not', () => {
@@ -31,6 +32,7 @@ const seen = (...samples: readonly string[]): Observations => ({
   probes: [],
   hasRecovered: true,
   lostWrites: [],
+  status: { answers: [], deadlines: deadlinesOf({}) },
   falseClaims: [],
 });
 
@@ -75,4 +77,55 @@ test('the judge measures the outage, and applies each rule', () => {
     'no operator',
     'the truth',
   ]);
+});
+
+describe('the truth', () => {
+  const healthy =
+    'OK: 2 of 2 nodes online, 1 of 1 services healthy\nCluster is healthy.\nSurvives the loss of any one node.';
+  const oldWarning = 'WARNING: n2 was fenced (2 of 2 nodes online, 1 of 1 services healthy)';
+  const degraded = 'WARNING: web fails its check (2 of 2 nodes online, 0 of 1 services healthy)';
+  const critical = 'CRITICAL: web is down (2 of 2 nodes online, 0 of 1 services healthy)';
+  const survives = `${degraded}\nSurvives the loss of any one node.`;
+
+  /** The client, or the listed standbys, fail from second 0 until `endS`. The status is requested at `askedS`. */
+  function isFalse(text: string, askedS: number, endS: number, unready?: readonly string[]): boolean {
+    const visits = Array.from({ length: 100 }, (_, number) => ({ number, at: number * 1000, fails: number < endS }));
+    const standbys = ['n2', 'n3'];
+    const requests = visits.map((visit) => ({ ...visit, isOk: !visit.fails || unready !== undefined }));
+    const probes = visits.flatMap((visit) =>
+      standbys.map((node): Probe => ({
+        ...visit,
+        node,
+        state: visit.fails && unready?.includes(node) === true ? 'unready' : 'ready',
+      })),
+    );
+    const answers = [{ askedAt: askedS * 1000, answeredAt: askedS * 1000 + 500, standbys, text }];
+    const status = { answers, deadlines: deadlinesOf({ check: { intervalMs: 2000 } }) };
+    return broken({}, { ...seen('n1:1'), requests, probes, status }).includes('the truth');
+  }
+
+  test('a failing service may be called healthy only for one check interval and its confirmation', () => {
+    expect([12, 13].map((askedS) => isFalse(healthy, askedS, 20))).toEqual([false, true]);
+    expect([oldWarning, degraded, critical].map((text) => isFalse(text, 13, 20))).toEqual([true, false, false]);
+  });
+
+  test('an outage of a minute must be critical', () => {
+    expect([60, 61].map((askedS) => isFalse(degraded, askedS, 90))).toEqual([false, true]);
+    expect(isFalse(critical, 61, 90)).toBe(false);
+  });
+
+  test('the status may report a recovery one request before the client sees it', () => {
+    expect([17, 18, 19, 25].map((askedS) => isFalse(healthy, askedS, 20))).toEqual([true, false, false, false]);
+  });
+
+  test('a healthy cluster needs all standbys, and survival needs one', () => {
+    expect([12, 13].map((askedS) => isFalse(healthy, askedS, 20, ['n2']))).toEqual([false, true]);
+    expect([['n2'], ['n2', 'n3']].map((unready) => isFalse(survives, 13, 20, unready))).toEqual([false, true]);
+    expect(isFalse(degraded, 13, 20, ['n2', 'n3'])).toBe(false);
+  });
+
+  test('only a set-up with a very slow check gets a whole minute', () => {
+    const lenient = setups.filter((setup) => deadlinesOf(setup).outageMs > 50_000);
+    expect(lenient.map(({ name }) => name)).toEqual(['virtual-machine', 'guest-node']);
+  });
 });

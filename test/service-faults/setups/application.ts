@@ -28,6 +28,7 @@ echo 8080 >/etc/shop.conf
 systemctl daemon-reload; systemctl enable --now shop`),
   configure: add,
   resource: 'shop',
+  check: { intervalMs: 5000 },
   request: `curl -fsm 2 http://${serviceAddress}:8080/`,
   mainProcess: /^\/usr\/bin\/python3 \/opt\/shop\.py/u,
   errors: { begin: 'touch /run/shop-errors', end: 'rm /run/shop-errors' },
@@ -39,5 +40,6 @@ export const hotStandby: Setup = {
   ...application,
   name: 'hot-standby',
   configure: `${add} --stateless`,
+  check: { intervalMs: 2000 },
   standby: { isReady: 'curl -fsm 2 http://$host:8080/', overlapMsMax: 2000 },
 };

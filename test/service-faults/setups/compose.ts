@@ -42,6 +42,7 @@ cd /srv/shop; docker-compose up --detach`);
   },
   configure: `systole service add stack --compose /srv/shop --ip ${serviceAddress} --check http://localhost:8080/`,
   resource: 'stack',
+  check: { intervalMs: 5000 },
   request: `curl -fsm 2 http://${serviceAddress}:8080/`,
   mainProcess: /^httpd -f/u,
   errors: { begin: 'mv /srv/shop/www/index.html /srv/shop/', end: 'mv /srv/shop/index.html /srv/shop/www/' },

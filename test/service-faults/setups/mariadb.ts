@@ -19,6 +19,7 @@ export const mariadb: Setup = {
     await cluster.sh('client', `${sql} 'CREATE TABLE orders (number INT)'`);
   },
   resource: 'mariadb',
+  check: { intervalMs: 5000 },
   request: `${sql} "SELECT MAX(number) FROM orders; INSERT INTO orders VALUES ($n)"`,
   readBack: `${sql} 'SELECT number FROM orders'`,
   mainProcess: /^\/usr\/sbin\/mariadbd/u,

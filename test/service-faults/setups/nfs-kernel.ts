@@ -17,6 +17,7 @@ export const kernelNfs: Setup = {
     await cluster.onAll('[ ! -d /srv/export/data ] || mkdir /srv/export/data/orders');
   },
   resource: 'nfs',
+  check: { intervalMs: 20_000, confirmationMs: 10_000 },
   request: `echo $n >/run/order && timeout 5 nfs-cp /run/order ${url('$n')}`,
   readBack: `timeout 60 nfs-ls ${url('')} >/run/orders && awk '$5 > 0 { print $NF }' /run/orders`,
   mainProcess: /^\[nfsd\]$/u,

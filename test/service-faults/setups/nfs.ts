@@ -19,6 +19,7 @@ export const nfs: Setup = {
     await followExample(cluster, 'nfs', 'Set up nfs-ganesha');
   },
   resource: 'nfs',
+  check: { intervalMs: 5000, confirmationMs: 10_000 },
   request: `echo $n >/run/order && timeout 5 nfs-cp /run/order ${url('$n')}`,
   readBack: `timeout 20 nfs-ls ${url('')} >/run/orders && awk '$5 > 0 { print $NF }' /run/orders`,
   mainProcess: /^(?:\/usr\/bin\/)?ganesha\.nfsd /u,

@@ -20,6 +20,8 @@ export const virtualMachine: Setup = {
   configure: (cluster) => followExample(cluster, 'virtual-machine', 'Set up'),
   address: guestAddress,
   resource: 'vm1',
+  // The monitor of a frozen guest times out twice.
+  check: { confirmationMs: 60_000 },
   request: `curl -fsm 3 http://${guestAddress}/`,
   mainProcess: /^\S*qemu-system-x86_64 -name guest=vm1\b/u,
   // The target of a live migration is paused until the source is.

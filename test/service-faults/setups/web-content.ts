@@ -42,6 +42,8 @@ export const webContent: Setup = {
       bulkWrite: 'head -c 20M /dev/urandom | curl -fsS -T - http://$host/orders/archive',
       // The writes of about three seconds.
       lostWritesMax: 10,
+      // The agent's timeouts for a transfer and for the next connection.
+      timeoutMs: 23_000,
     },
   },
 };
