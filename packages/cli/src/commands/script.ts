@@ -6,17 +6,22 @@ import { noSuch } from '@systole/language/text/suggest';
 import { withRecipe } from '../recipes/explicit-settings.ts';
 import { fitted } from '../recipes/fitted.ts';
 import { fill, readParameters, type Recipe } from '../recipes/recipe.ts';
-import { recipes } from '../recipes/recipes.ts';
+import { coveringCommands, recipes } from '../recipes/recipes.ts';
 import { table } from '../render/table.ts';
 import { commit, liveCib } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 import { statusNow } from '../shell/wait.ts';
 import { deployed, subjectsOf } from '../shell/wanted-state.ts';
 
+/** The JSON output has every recipe. The text only names those that another command covers. */
 export function list(context: Context): void {
+  const rows = recipes.filter(({ name }) => !coveringCommands.has(name)).map(({ name, summary }) => [name, summary]);
+  const covered = [...Map.groupBy(coveringCommands, ([, command]) => command)].map(
+    ([command, entries]) => `Use "${command}" instead of ${entries.map(([name]) => name).join(', ')}.`,
+  );
   context.answer(
     recipes.map(({ name, summary }) => ({ name, summary })),
-    table(recipes.map(({ name, summary }) => [name, summary])),
+    `${table(rows)}\n\n${covered.join('\n')}\nThose recipes still work: systole script show NAME`,
   );
 }
 
@@ -34,9 +39,12 @@ export function show(context: Context, args: readonly string[]): void {
     fallback === undefined ? (isOptional === true ? 'optional' : 'required') : `default ${fallback}`,
     meaning,
   ]);
+  const command = coveringCommands.get(recipe.name);
+  const hint =
+    command === undefined ? '' : `\n\nPrefer "${command}", which also checks the nodes and rolls back if it fails.`;
   context.answer(
     recipe,
-    `${recipe.name}: ${recipe.summary}\n\n${recipe.details}\n\nParameters:\n${table(rows, '  ')}\n\nText:\n${recipe.text}`,
+    `${recipe.name}: ${recipe.summary}${hint}\n\n${recipe.details}\n\nParameters:\n${table(rows, '  ')}\n\nText:\n${recipe.text}`,
   );
 }
 

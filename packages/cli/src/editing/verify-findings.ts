@@ -37,17 +37,26 @@ function readLocalFile(path: string): string | undefined {
 }
 
 /** @param facts Quorum facts of the cluster that the configuration is meant for. Defaults to the local cluster. */
-export async function verifyConfiguration(
+export async function configurationFindings(
   context: Context,
   configuration: Configuration,
   facts?: QuorumFacts,
-): Promise<number> {
-  const findings = [
+): Promise<readonly Finding[]> {
+  return [
     ...verifyFindings(configuration, facts ?? (await liveQuorumFacts(context))),
     ...(facts === undefined ? missingGrace(configuration, detectPlatform()) : []),
     ...(facts === undefined ? await liveFindings(context, configuration) : []),
     ...(await agentFindings(configuration)),
   ];
+}
+
+/** Prints the findings. @returns 1 if one is an error. */
+export async function verifyConfiguration(
+  context: Context,
+  configuration: Configuration,
+  facts?: QuorumFacts,
+): Promise<number> {
+  const findings = await configurationFindings(context, configuration, facts);
   const text = findings.map(formatDiagnostic).join('\n');
   context.answer(findings, text === '' ? 'no problems found' : text);
   return findings.some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;

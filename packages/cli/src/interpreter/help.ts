@@ -39,14 +39,23 @@ function commandSections(command: Command, path: readonly string[], columns: num
 
 /** The top-level commands by task. Any other is listed with the last group. */
 const tasks: Readonly<Record<string, readonly string[]>> = {
-  'See what is happening:': ['status', 'explain', 'history', 'resilience', 'availability', 'report'],
-  'Operate the cluster:': ['resource', 'node', 'maintenance', 'site'],
+  'Run services:': ['service', 'postgresql'],
+  'See what is happening:': ['status', 'explain', 'history', 'availability', 'report'],
   'Set up the cluster:': ['cluster', 'stonith', 'sbd', 'quorum', 'net', 'remote', 'key'],
-  'Configure services:': ['service', 'script', 'configure', 'apply', 'diff', 'verify', 'simulate', 'rule', 'ra', 'cib'],
+  'Operate the cluster:': ['node', 'resource', 'maintenance', 'site'],
+  'Configure individual resources:': ['configure', 'script', 'apply', 'diff', 'ra', 'cib'],
+  'Check and predict:': ['resilience', 'verify', 'simulate', 'rule'],
   'Monitor:': ['console', 'metrics', 'alert'],
   'Back up and migrate:': ['backup', 'restore', 'takeover', 'import'],
   'Other commands:': [],
 };
+
+const firstSteps: readonly Option[] = [
+  ['systole cluster init', 'create a cluster'],
+  ['systole service add', 'make a service highly available'],
+  ['systole status', 'show what is wrong now'],
+  ['systole cluster health', 'run every check of the set-up'],
+];
 
 const interactiveOnly: readonly string[] = ['ls', 'cd', 'up', 'pwd', 'quit'];
 
@@ -77,10 +86,7 @@ function rootSections(commands: readonly Option[], columns: number | undefined):
   });
   return [
     'usage: systole [OPTIONS] COMMAND …',
-    wrap(
-      'To create a cluster, start with "systole cluster init". If something is wrong, run "systole status".',
-      columns,
-    ),
+    definitionList('Start here:', firstSteps, columns),
     ...groups,
     definitionList('Options:', optionHelp, columns),
     wrap(

@@ -184,3 +184,9 @@ export const recipes: readonly Recipe[] = [
   ipmi,
   ...serviceRecipes,
 ];
+
+/** The recipes that a command covers, by name. */
+export const coveringCommands: ReadonlyMap<string, string> = new Map([
+  ...[application, compose, web, hotStandby].map(({ name }) => [name, 'systole service add'] as const),
+  ['postgresql', 'systole postgresql setup'],
+]);

@@ -164,11 +164,15 @@ export const cluster: Level = {
     },
     {
       word: 'health',
-      summary: 'check the cluster, its configuration and this machine for common problems',
+      summary: 'run every check of the set-up: configuration, resilience, fence devices, nodes and this machine',
       safety: 'read-only',
-      details: 'Exits with status 1 if an error is found.',
+      details:
+        'Lists the problems that "status" reports, and runs the checks of "verify", "resilience", "stonith verify" and ' +
+        '"cluster diff". It changes nothing, and fences no node. Testing the fence devices requires write permission.\n\n' +
+        'Exits with status 1 if the status or the configuration has an error. Weak points, fence devices that fail from ' +
+        'this node, and differences between nodes are warnings, which do not affect the exit status.',
       arguments: [],
-      run: async (context) => (await clusterCommands()).health(context),
+      run: async (context) => (await import('../commands/cluster/health.ts')).health(context),
     },
     {
       word: 'wait_for_startup',

@@ -45,7 +45,7 @@ export const root: Level = {
   children: [
     {
       word: 'status',
-      summary: 'show cluster health, problems with suggested fixes, nodes and resources',
+      summary: 'show what is wrong now and how to fix it, then the services, nodes and resources',
       safety: 'read-only',
       usage: ['[VIEW …] [--watch]', 'wait [SECONDS]', 'query RESOURCE {is-state STATE | is-type KIND | get-nodes}'],
       details:
@@ -77,12 +77,12 @@ export const root: Level = {
       examples: ['systole resilience', 'systole --json resilience'],
       run: async (context) => (await import('../commands/resilience.ts')).resilience(context),
     },
+    service,
+    postgresql,
     cluster,
     node,
     remote,
-    service,
     resource,
-    postgresql,
     configure,
     cib,
     ra,

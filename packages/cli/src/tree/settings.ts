@@ -79,13 +79,14 @@ const recipeNames = [
 export const scripts: Level = {
   word: 'script',
   aliases: ['template'],
-  summary: 'generate configuration from recipes: IP address, web server, database, load balancer, fencing',
+  summary: 'generate configuration from recipes: Redis, NFS, DRBD, load balancers, fencing',
   alone: async (context) => (await scriptCommands()).list(context),
   children: [
     {
       word: 'list',
       summary: 'list the recipes',
       safety: 'read-only',
+      details: 'Recipes that "service add" or "postgresql setup" covers are only named. --json lists them all.',
       arguments: [],
       run: async (context) => (await scriptCommands()).list(context),
     },

@@ -1,16 +1,14 @@
-/** `systole cluster`: starts, stops and waits for the local daemon, and reports cluster status and health. */
+/** `systole cluster`: starts, stops and waits for the local daemon, and reports the cluster's status. */
 import type { StatusReport } from '@systole/api';
-import { formatDiagnostic, ignoreCodes, SystoleError } from '@systole/kernel';
+import { ignoreCodes, SystoleError } from '@systole/kernel';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { durationArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
 import { until } from '../../shell/until.ts';
-import { exitStatus } from '../../shell/failure.ts';
 import { warnOfLowerResilience } from '../../shell/resilience.ts';
 import { emptied } from '../../shell/wanted-state.ts';
 import { controlDaemon, type ServiceAction } from './daemon-service.ts';
-import { preflight } from './preflight.ts';
 
 export async function service(context: Context, action: ServiceAction): Promise<void> {
   const control = (): void => controlDaemon(action, context.options.config);
@@ -87,35 +85,4 @@ export async function status(context: Context): Promise<void> {
     `daemon on ${report.node}: ${report.transition.controller}\ncluster ${report.cluster}, ${report.quorate ? 'with' : 'WITHOUT'} quorum (${report.quorum.reason})\n` +
       `${report.dc === undefined ? 'no DC' : `DC: ${report.dc}`}\nmembers: ${members.join(', ')}\nconfiguration ${report.cibVersion}`,
   );
-}
-
-/** Checks the cluster status, the configuration, the managed units and this machine. */
-export async function health(context: Context): Promise<number> {
-  const report = await context.client.status();
-  const found = statusFindings(report, Date.now());
-  const [{ verifyFindings }, { quorumFacts }, { bootConflicts }, { clusterHazards }, { isInformational }] =
-    await Promise.all([
-      import('../../editing/verify-findings.ts'),
-      import('@systole/diagnostics/lint/split'),
-      import('./boot-conflicts.ts'),
-      import('../../host/unit-hazards.ts'),
-      import('@systole/diagnostics/findings/unit-hazards'),
-    ]);
-  const cib = await context.client.cib();
-  const findings = verifyFindings(cib.configuration, quorumFacts(report));
-  const machine = [...(await bootConflicts(report.resources)), ...preflight()];
-  const units = (await clusterHazards(cib, report))
-    .filter((hazard) => !isInformational(hazard))
-    .map(({ text, advice }) => `${text}; ${advice}`);
-  const lines = [
-    ...found.map(formatStatusFinding),
-    ...findings.map(formatDiagnostic),
-    ...units.map((text) => `warning: ${text}`),
-    ...machine.map((text) => `this machine: ${text}`),
-  ];
-  context.answer(
-    { troubles: found, findings, machine: [...units, ...machine] },
-    lines.length === 0 ? 'Cluster is healthy' : lines.join('\n'),
-  );
-  return [...found, ...findings].some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
 }

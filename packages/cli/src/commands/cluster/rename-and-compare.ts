@@ -22,19 +22,36 @@ export async function rename(context: Context, [name = '']: readonly string[]): 
     );
 }
 
+interface ProfileRow {
+  readonly name: string;
+  readonly values: readonly string[];
+}
+
+interface NodeProfiles {
+  readonly known: readonly { readonly node: string; readonly facts: Readonly<Record<string, string>> }[];
+  readonly rows: readonly ProfileRow[];
+  readonly differing: readonly ProfileRow[];
+  readonly missing: readonly string[];
+}
+
+/** The versions, settings and agents of all nodes. Each row has one value for each node that responded. */
+export async function nodeProfiles(context: Context): Promise<NodeProfiles> {
+  const { parts, missing } = await context.client.gather('likeness');
+  const known = parts
+    .flatMap(({ node, likeness: facts }) => (facts === undefined ? [] : [{ node, facts }]))
+    .toSorted((a, b) => (a.node < b.node ? -1 : 1));
+  const names = [...new Set(known.flatMap(({ facts }) => Object.keys(facts)))];
+  const rows = names.map((name) => ({ name, values: known.map(({ facts }) => facts[name] ?? 'not set') }));
+  return { known, rows, differing: rows.filter(({ values }) => new Set(values).size > 1), missing };
+}
+
 /**
  * Shows the versions, settings and agents that differ between nodes; with `all`, also the identical ones. @returns 1 if
  * any differ, like diff(1).
  */
 export async function compare(context: Context, [word]: readonly string[]): Promise<number> {
-  const { parts, missing } = await context.client.gather('likeness');
-  const known = parts
-    .flatMap(({ node, likeness: facts }) => (facts === undefined ? [] : [{ node, facts }]))
-    .toSorted((a, b) => (a.node < b.node ? -1 : 1));
+  const { known, rows, differing, missing } = await nodeProfiles(context);
   const nodes = known.map(({ node }) => node);
-  const names = [...new Set(known.flatMap(({ facts }) => Object.keys(facts)))];
-  const rows = names.map((name) => ({ name, values: known.map(({ facts }) => facts[name] ?? 'not set') }));
-  const differing = rows.filter(({ values }) => new Set(values).size > 1);
   const shown = word === 'all' ? rows : differing;
   const answer = {
     nodes: Object.fromEntries(known.map(({ node, facts }) => [node, facts])),

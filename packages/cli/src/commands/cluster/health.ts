@@ -1,0 +1,131 @@
+/**
+ * `systole cluster health`: the status findings, followed by every check of the set-up. Only errors in the status and the
+ * configuration affect the exit status. A cluster may have weak points by design, and nodes differ during an upgrade.
+ */
+import type { Finding, Resilience } from '@systole/api';
+import { type Configuration, fenceDevicesIn } from '@systole/cib';
+import { statusFindings } from '@systole/diagnostics/findings/findings';
+import { formatStatusFinding } from '@systole/diagnostics/findings/format';
+import { isInformational } from '@systole/diagnostics/findings/unit-hazards';
+import { listed } from '@systole/diagnostics/text/listed';
+import { formatDiagnostic, sh, SystoleError } from '@systole/kernel';
+import { configurationFindings } from '../../editing/verify-findings.ts';
+import { clusterHazards } from '../../host/unit-hazards.ts';
+import type { Context } from '../../shell/context.ts';
+import { exitStatus } from '../../shell/failure.ts';
+import { bootConflicts } from './boot-conflicts.ts';
+import { preflight } from './preflight.ts';
+import { nodeProfiles } from './rename-and-compare.ts';
+
+export async function health(context: Context): Promise<number> {
+  const report = await context.client.status();
+  const troubles = statusFindings(report, Date.now());
+  const cib = await context.client.cib();
+  const hazards = await clusterHazards(cib, report);
+  const findings = without(await configurationFindings(context, cib.configuration), hazards);
+  const units = hazards.filter((hazard) => !isInformational(hazard)).map(({ text, advice }) => `${text}; ${advice}`);
+  const machine = [...(await bootConflicts(report.resources)), ...preflight()];
+  const setup = await setupChecks(context, cib.configuration);
+  const lines = [
+    ...troubles.map(formatStatusFinding),
+    ...without(findings, troubles).map(formatDiagnostic),
+    ...units.map((text) => `warning: ${text}`),
+    ...without(Object.values(setup).flat(), [...troubles, ...findings, ...hazards]).map(formatDiagnostic),
+    ...machine.map((text) => `this machine: ${text}`),
+  ];
+  context.answer(
+    { troubles, findings, machine: [...units, ...machine], ...setup },
+    lines.length === 0 ? 'Cluster is healthy' : lines.join('\n'),
+  );
+  return [...troubles, ...findings].some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
+}
+
+/** Several checks report the same problem. An error is always kept, because it explains the exit status. */
+const without = (findings: readonly Finding[], others: readonly { readonly text: string }[]): readonly Finding[] =>
+  findings.filter(({ level, text }) => level === 'error' || !others.some((other) => other.text === text));
+
+const warning = (text: string, advice: string): Finding => ({ level: 'warning', text, advice });
+
+type SetupChecks = Readonly<Record<'weakPoints' | 'fenceDevices' | 'nodeDifferences', readonly Finding[]>>;
+
+/** The checks of `resilience`, `stonith verify` and `cluster diff`. One that is refused, or fails, is named in a note. */
+export async function setupChecks(context: Context, configuration: Configuration): Promise<SetupChecks> {
+  const run = async (what: string, check: () => Promise<readonly Finding[]>): Promise<readonly Finding[]> => {
+    context.terminal.progress(`checking ${what}`);
+    try {
+      return await check().finally(() => context.terminal.progress());
+    } catch (error) {
+      if (!(error instanceof SystoleError)) throw error;
+      context.remark(`note: could not check ${what}: ${error.message}`);
+      return [];
+    }
+  };
+  return {
+    weakPoints: await run('which failures the cluster would survive', () => weakPoints(context)),
+    fenceDevices: await run('the fence devices', () => failingDevices(context, configuration)),
+    nodeDifferences: await run('whether the nodes differ', () => nodeDifferences(context)),
+  };
+}
+
+/** These include the nodes that cannot be fenced, and the failed standby checks. */
+async function weakPoints(context: Context): Promise<readonly Finding[]> {
+  const resilience = await context.client.getResilience({ wait: true });
+  for (const note of resilienceNotes(resilience)) context.remark(`note: ${note}`);
+  const { summary, risk, fix, otherWeakPoints = [], standbyProblems = [] } = resilience;
+  const weakest = risk ?? (fix === undefined ? undefined : { text: uncapitalized(summary), fix });
+  const points = [...(weakest === undefined ? [] : [weakest]), ...otherWeakPoints, ...standbyProblems];
+  return [...new Map(points.map((point) => [point.text, warning(point.text, point.fix)])).values()];
+}
+
+function resilienceNotes({
+  state,
+  summary,
+  fencing,
+  recentDifferences = [],
+  suggestion,
+}: Resilience): readonly string[] {
+  const untested = (fencing?.nodes ?? []).flatMap(({ node, provenAt, testCommand }) =>
+    provenAt === undefined && testCommand !== undefined ? [node] : [],
+  );
+  return [
+    ...(state === 'unknown' ? [uncapitalized(summary)] : []),
+    ...recentDifferences.map(({ text }) => `${text}; tolerated for now, because a deployment may be in progress`),
+    ...(untested.length === 0
+      ? []
+      : [`the fencing of ${listed(untested)} has never been tested; for the commands, run: systole resilience`]),
+    ...[...(fencing?.limitations ?? []), ...(suggestion === undefined ? [] : [suggestion])].map(
+      ({ text, fix }) => `${text}; ${fix}`,
+    ),
+  ];
+}
+
+const uncapitalized = (sentence: string): string => sentence.charAt(0).toLowerCase() + sentence.slice(1);
+
+/**
+ * Runs only the monitor action. Not every agent has a status action, and its failure would make the cluster prefer other
+ * nodes for fencing. The resilience analysis has the results of the daemons' own status queries.
+ */
+async function failingDevices(context: Context, configuration: Configuration): Promise<readonly Finding[]> {
+  const answers = await Promise.all(
+    fenceDevicesIn(configuration.resources).map(({ id }) =>
+      context.client.queryDevice({ device: id, action: 'monitor' }),
+    ),
+  );
+  return answers
+    .filter(({ isOk }) => !isOk)
+    .map(({ device, reason }) =>
+      warning(
+        `fence device ${device} does not work from this node${reason === '' ? '' : `: ${reason}`}`,
+        `check its address and login: ${sh`systole configure show ${device}`}`,
+      ),
+    );
+}
+
+async function nodeDifferences(context: Context): Promise<readonly Finding[]> {
+  const { differing, missing } = await nodeProfiles(context);
+  if (missing.length > 0)
+    context.remark(`note: could not compare ${listed(missing)} with the other nodes: no response`);
+  if (differing.length === 0) return [];
+  const names = listed(differing.map(({ name }) => name));
+  return [warning(`the nodes differ in ${names}`, 'to compare them, run: systole cluster diff')];
+}

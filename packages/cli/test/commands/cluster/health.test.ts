@@ -1,0 +1,65 @@
+import type { Resilience } from '@systole/api';
+import { SystoleError } from '@systole/kernel';
+import { expect, test, vi } from 'vitest';
+import { setupChecks } from '../../../src/commands/cluster/health.ts';
+import { Context } from '../../../src/shell/context.ts';
+import { readOptions } from '../../../src/shell/options.ts';
+import { configured, quietTerminal } from '../../support.ts';
+
+const configuration = configured('primitive power stonith:fence_ipmilan params ip=192.0.2.1 pcmk_host_list=n1');
+const resilient: Resilience = { format: 'systole-resilience/1', state: 'resilient', summary: 'Survives', losses: [] };
+
+function cluster({ resilience = resilient, isDeviceOk = true, versionOfN2 = '1' } = {}) {
+  const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
+  const client = {
+    getResilience: () => Promise.resolve(resilience),
+    queryDevice: vi.fn(() => Promise.resolve({ device: 'power', isOk: isDeviceOk, reason: 'wrong password' })),
+    gather: () =>
+      Promise.resolve({
+        parts: [
+          { node: 'n1', likeness: { version: '1' } },
+          { node: 'n2', likeness: { version: versionOfN2 } },
+        ],
+        missing: [],
+      }),
+  };
+  Object.defineProperty(context, 'client', { value: client });
+  const check = async (): Promise<readonly string[]> =>
+    Object.values(await setupChecks(context, configuration))
+      .flat()
+      .map(({ level, text }) => `${level}: ${text}`);
+  return { check, client, remarks: context.remarks };
+}
+
+test('a sound set-up has no findings, and its fence devices are only monitored', async () => {
+  const { check, client, remarks } = cluster();
+  expect([await check(), remarks]).toEqual([[], []]);
+  expect(client.queryDevice.mock.calls).toEqual([[{ device: 'power', action: 'monitor' }]]);
+});
+
+test('weak points, a failing fence device and differing nodes are warnings', async () => {
+  const resilience: Resilience = {
+    ...resilient,
+    state: 'degraded',
+    summary: 'Would not survive the loss of n2: n2 cannot be fenced',
+    fix: 'add a device',
+    otherWeakPoints: [{ text: 'link 1 is down', fix: 'repair it' }],
+  };
+  expect(await cluster({ resilience, isDeviceOk: false, versionOfN2: '2' }).check()).toEqual([
+    'warning: would not survive the loss of n2: n2 cannot be fenced',
+    'warning: link 1 is down',
+    'warning: fence device power does not work from this node: wrong password',
+    'warning: the nodes differ in version',
+  ]);
+});
+
+test('a check that cannot run is named, and the others still run', async () => {
+  const resilience: Resilience = { ...resilient, state: 'unknown', summary: 'Resilience is unknown: no quorum' };
+  const { check, client, remarks } = cluster({ resilience, versionOfN2: '2' });
+  client.queryDevice.mockRejectedValue(new SystoleError('refused', 'write permission is required'));
+  expect(await check()).toEqual(['warning: the nodes differ in version']);
+  expect(remarks).toEqual([
+    'note: resilience is unknown: no quorum',
+    'note: could not check the fence devices: write permission is required',
+  ]);
+});
