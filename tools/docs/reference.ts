@@ -12,6 +12,7 @@ import { httpSections, openApiDescription } from './http-api.ts';
 import type { Sections } from './markdown.ts';
 import { metricSections } from './metrics.ts';
 import { optionSections } from './options.ts';
+import { serviceFaultSections } from './service-faults.ts';
 import { settingSections } from './settings.ts';
 
 const page = (name: string, sections: () => Sections): readonly [string, () => string] => {
@@ -30,6 +31,7 @@ export const generatedFiles: ReadonlyMap<string, () => string> = new Map([
   page('http-api', httpSections),
   page('metrics', metricSections),
   page('options', optionSections),
+  page('service-faults', serviceFaultSections),
   ['docs/reference/openapi.json', () => `${JSON.stringify(openApiDescription(), undefined, 2)}\n`],
 ]);
 
