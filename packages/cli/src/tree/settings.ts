@@ -86,7 +86,7 @@ export const scripts: Level = {
       word: 'list',
       summary: 'list the recipes',
       safety: 'read-only',
-      details: 'Recipes that "service add" or "postgresql setup" covers are only named. --json lists them all.',
+      details: 'Recipes that "service add" or "postgresql setup" covers are only named. The JSON output has them all.',
       arguments: [],
       run: async (context) => (await scriptCommands()).list(context),
     },
