@@ -68,14 +68,15 @@ export interface FencingMeans {
 export interface Loss {
   readonly kind: 'node' | 'link' | 'fence-device' | 'arbiter';
   readonly name: string;
-  /** Whether every running service keeps running or is recovered on another node. */
+  /** Whether every running service keeps running or is recovered on another node, with its data. */
   readonly isSurvived: boolean;
   /** The most serious first. A survived loss can have problems too, which leave the cluster unprotected afterwards. */
   readonly problems: readonly LossProblem[];
 }
 
 export interface LossProblem extends WeakPoint {
-  readonly kind: 'quorum' | 'fencing' | 'placement';
+  /** `data`: a service would be recovered, but without the data that it keeps on the lost node. */
+  readonly kind: 'quorum' | 'fencing' | 'placement' | 'data';
   /** For `placement`: the resources that would not be recovered. */
   readonly resources?: readonly string[];
   /** Set if a graceful shutdown of the node does not have this problem. */

@@ -31,6 +31,28 @@ export interface ServiceRow {
   readonly instances: readonly ServiceInstance[];
   /** Absent if the caller may read only part of the configuration. */
   readonly failover?: FailoverRequirements;
+  /** Absent for a stateless service, and if the caller may read only part of the configuration. */
+  readonly data?: ServiceData;
+}
+
+/**
+ * - `replicated`: other nodes have a copy of its data.
+ * - `shared`: other nodes can mount the storage that holds it.
+ * - `none`: it has been declared to have no data, or none was found.
+ * - `local`: at least some of it is on one node's own disk, so a failover would leave it behind.
+ * - `unknown`: no node has inspected it, because it has not run yet, runs on several nodes, or has no process of its own.
+ */
+export const dataStorages = ['replicated', 'shared', 'none', 'local', 'unknown'] as const;
+
+/** Where a service keeps its data. */
+export interface ServiceData {
+  readonly storage: (typeof dataStorages)[number];
+  /** The directories on that storage, as far as they are known. */
+  readonly directories: readonly string[];
+  /** One phrase, such as `local (/var/lib/wiki)` or `none (declared)`. */
+  readonly description: string;
+  /** For `local`: how to make the data follow the service. */
+  readonly fix?: string;
 }
 
 /** The resources of a service on one node, without its addresses. */

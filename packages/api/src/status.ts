@@ -350,7 +350,7 @@ export interface ResourceRow {
   readonly timeRule?: string;
   /** Set on an unpromoted instance if none is meant to be promoted, for example at a passive site. */
   readonly isPassive?: true;
-  /** For a running, unpromoted instance whose agent reports it. */
+  /** For a running, unpromoted instance whose agent reports it, and for both copies of a replicated volume. */
   readonly replication?: Replication;
   /** The state of the primitive, over all its instances. Absent in reports from earlier releases. */
   readonly serviceState?: 'up' | 'unknown' | 'crash-loop' | 'changing' | 'no-primary' | 'down' | 'unwanted';

@@ -1,7 +1,7 @@
 /** Why a node should not be taken out of service now. Each command decides by the code whether to wait, refuse or warn. */
 import type { LossProblem, StandbyProblem } from '@systole/api';
 import { clusterOption, describeProcedure, type Procedure } from '@systole/cib';
-import { soleCopiesOn } from '@systole/diagnostics/findings/replicas';
+import { replicaTitle, resynchronizingOn, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
 import { type ClusterState, observedRows } from '@systole/pe';
 import { describeOutage, lostServices, type Snapshot, stateOf } from './services.ts';
 
@@ -21,8 +21,10 @@ export type ObstacleCode =
   | 'maintenance'
   | 'unmanaged'
   | 'offline'
-  /** The node has a primary, and the other nodes only replicas that are out of sync. */
+  /** The node has a service's current data, and the other nodes only replicas that are out of sync. */
   | 'soleCopy'
+  /** The node's copy of a volume is being resynchronized. */
+  | 'resync'
   | 'placement'
   | 'fencing'
   | 'standbyCheck';
@@ -61,13 +63,16 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
   const absence = `${offline.join(', ')} ${offline.length === 1 ? 'is' : 'are'} offline`;
   const cause = offline.length === 0 ? '' : `, because ${absence}`;
   const { procedure } = cib.status;
+  const rows = observedRows(state);
   const lost = procedure?.node === node ? lostServices(procedure, state) : [];
   return [
     ...when(!isIdle || loss === undefined, 'busy', 'the cluster is busy, has no quorum, or has an unclean node'),
     ...immovable(node, state, offline.length < others.length),
-    ...soleCopiesOn(observedRows(state), [node]).map(({ text }): Obstacle => ({ code: 'soleCopy', text })),
+    ...soleCopiesOn(rows, [node]).map(({ text }): Obstacle => ({ code: 'soleCopy', text })),
+    ...resynchronizingOn(rows, [node]).map((copy): Obstacle => ({ code: 'resync', text: replicaTitle(copy) })),
+    // Local data never blocks a command: the operator may know that it does not matter.
     ...(loss ?? []).flatMap(({ kind, text, fix, isFailureOnly }) =>
-      when(isFailureOnly !== true, kind, `without ${node}, ${text}; ${fix}`),
+      kind === 'data' ? [] : when(isFailureOnly !== true, kind, `without ${node}, ${text}; ${fix}`),
     ),
     ...when(isNeededForQuorum === true, 'quorum', `without ${node}, the cluster would lose quorum${cause}`),
     ...when((isNeededForQuorum ?? loss) === undefined, 'quorum', `without ${node}, the cluster may lose quorum`),

@@ -2,7 +2,7 @@
 import { witnessTest } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption, withoutInput, withQuorum } from '@systole/cib';
-import { type SoleCopy, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
+import { replicaTitle, resynchronizingOn, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
 import { SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
@@ -164,16 +164,19 @@ export const watching = (seen: Observation, mayStop: readonly string[] = []): Re
   down: [...downIn(stateIn(seen)), ...mayStop].join(' '),
 });
 
-/** Waits while a replica that has to take over from these nodes is catching up. The caller warns of what is left, or refuses. */
+/**
+ * Waits while a replica that has to take over from these nodes, or their own copy of a volume, is catching up. The caller warns of
+ * what is left, or refuses.
+ */
 export function* awaitReplicas(run: Run, nodes: readonly string[]): Steps {
-  const awaitedIn = ({ status }: Observation): SoleCopy | undefined =>
+  const awaitedIn = ({ status }: Observation): string | undefined =>
     soleCopiesOn(status.resources, nodes).find(({ replicas }) =>
       replicas.some(({ replication }) => replication.state === 'catching-up'),
-    );
+    )?.text ?? resynchronizingOn(status.resources, nodes).map(replicaTitle)[0];
   const awaited = run.options.isForced ? undefined : awaitedIn(yield* run.observe());
   if (awaited === undefined) return;
   const { timeoutMs = catchUpTimeoutMs } = run.options;
-  yield* call('remark', `waiting up to ${Math.round(timeoutMs / 1000)} s, because ${awaited.text}`);
+  yield* call('remark', `waiting up to ${Math.round(timeoutMs / 1000)} s, because ${awaited}`);
   yield* run.poll((seen) => awaitedIn(seen) === undefined, timeoutMs);
 }
 

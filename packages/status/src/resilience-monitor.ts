@@ -2,7 +2,14 @@
  * Runs the resilience analysis on demand and caches its result. It runs only while the cluster is idle or retrying, so it never
  * competes with a failover. The policy engine runs elsewhere, with one bounded query per node.
  */
-import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest, StatusReport } from '@systole/api';
+import type {
+  FencingMeans,
+  Loss,
+  Resilience,
+  ResiliencePreview,
+  ResiliencePreviewRequest,
+  StatusReport,
+} from '@systole/api';
 import { allPrimitives, applyChange, type Cib, clusterRecoveryClass, withQuorum } from '@systole/cib';
 import { noneStranded, type Predicted, type Prediction } from '@systole/diagnostics/decision/prediction';
 import { defined, epoch, SystoleError } from '@systole/kernel';
@@ -16,6 +23,7 @@ import { withCurrentOutages } from './resilience/current-outages.ts';
 import { type FenceCheck, pendingFenceChecks } from './resilience/fence-checks.ts';
 import { FencingCoverage } from './resilience/fencing-coverage.ts';
 import { fencingEvidence } from './resilience/fencing-proofs.ts';
+import { withLocalData } from './resilience/local-data.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
@@ -59,6 +67,9 @@ interface Analysis {
 const isSmall = ({ cib, report }: LossFacts): boolean =>
   report.nodes.length * Math.max(report.resources.length, allPrimitives(cib.configuration.resources).length) <=
   smallClusterMax;
+
+const summarize = (losses: readonly Loss[], facts: LossFacts): Resilience =>
+  summarizeLosses(withLocalData(losses, facts), risksOf(facts));
 
 /** A lag changes at every monitor, and affects no prediction. */
 const withoutLag = (key: string, value: unknown): unknown =>
@@ -149,8 +160,8 @@ export class ResilienceMonitor {
     const waitMs = isSmall(facts) ? analysis.startedAt + smallWaitMs - now() : 0;
     const result = await withinMs(waitMs, () => analysis.result);
     if (result !== undefined) return result;
-    // Quorum and fencing need no policy engine, so their weak points are known immediately.
-    const partial = summarizeLosses(await analyzeLosses(facts, () => Promise.resolve(noneStranded)), risksOf(facts));
+    // Quorum, fencing and local data need no policy engine, so their weak points are known immediately.
+    const partial = summarize(await analyzeLosses(facts, () => Promise.resolve(noneStranded)), facts);
     return partial.state === 'degraded'
       ? { ...partial, losses: partial.losses.filter(({ isSurvived }) => !isSurvived) }
       : unknownResilience('the analysis is still running; run "systole resilience" to wait for it');
@@ -230,7 +241,7 @@ export class ResilienceMonitor {
       return await this.#ask({ type: 'nodeLoss', node: lost }, cib);
     };
     const result = analyzeLosses({ ...facts, cib: withoutEmptyProbes(facts.cib) }, predict)
-      .then((losses) => summarizeLosses(losses, risksOf(facts)))
+      .then((losses) => summarize(losses, facts))
       .catch((error: unknown) => {
         analysis.validUntil = now() + retryMs;
         if (isOutdated && this.#analysis === analysis) this.#analysis = undefined;

@@ -4,6 +4,7 @@ import { type Cib, resourceIdOf } from '@systole/cib';
 import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/prediction';
 import { soleCopiesLost } from '@systole/diagnostics/findings/replicas';
 import { readCib } from './status-report.ts';
+import { dataLeftBehind } from './resilience/local-data.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
@@ -70,6 +71,7 @@ export async function previewResilience(
       text: `${resource} would have no up-to-date primary, because ${text}`,
       fix: 'wait until a replica is in sync',
     })),
+    ...dataLeftBehind(current, after),
     ...risksOf(after).filter(({ fix }) => !known.includes(fix)),
   ];
   return {

@@ -11,7 +11,7 @@ import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { redisFindings } from '@systole/diagnostics/findings/kept-data';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
-import { type ServiceDefinition, serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
+import { type ServiceDefinition, serviceRows } from '@systole/diagnostics/services/service-rows';
 import type { StatusReport } from '@systole/api';
 import { type Cib, leftRunning } from '@systole/cib';
 import { defined } from '@systole/kernel';
@@ -21,6 +21,7 @@ import { settingsProblems } from './settings-problems.ts';
 import { networkProblemsOf } from './network-problems.ts';
 import { onlyWith } from './one-resource.ts';
 import { ResilienceMonitor } from './resilience-monitor.ts';
+import { servicesWithData } from './resilience/local-data.ts';
 import { type CibReading, readCib, statusReport } from './status-report.ts';
 import type { StatusSources } from './status-sources.ts';
 import { ConfigurationReader, memberFacts, promotionFacts } from './finding-facts.ts';
@@ -83,7 +84,8 @@ export class SharedStatus {
 
   /** Computes the status immediately, regardless of cost. For agents, on which a failover may be waiting. */
   report(): StatusReport {
-    return this.#explained(this.#bare(), this.#facts(), serviceDefinitions(this.#sources.node.cib.configuration));
+    const bare = this.#bare();
+    return this.#explained(bare, this.#facts(), servicesWithData(this.#sources.node.cib, bare.resources));
   }
 
   /**

@@ -14,6 +14,16 @@ export const names = ['n1', 'n2', 'n3'];
 export const fence = 'primitive fence stonith:fence_dummy';
 export const web = ['primitive web ocf:heartbeat:Dummy', 'location home web 100: n1'];
 
+/** The replicated volume of the resource `wiki`. */
+export const volume = [
+  'primitive wiki-volume ocf:systole:volume params name=wiki directories=/srv/wiki size=100 minor=100 port=7790 secret=s ' +
+    'copies="n1,10.0.0.1,1,/dev/vdb n2,10.0.0.2,2,/dev/vdb" op monitor role=Promoted interval=4s op monitor role=Unpromoted interval=5s',
+  'clone wiki-data wiki-volume meta promotable=true clone-max=2 interleave=true',
+  'location wiki-data-nodes wiki-data resource-discovery=never -inf: n3',
+  'colocation wiki-with-data inf: wiki wiki-data:Promoted',
+  'order wiki-after-data Mandatory: wiki-data:promote wiki:start',
+];
+
 export function edited(cib: Cib, lines: readonly string[], nodes = names): Cib {
   const known = { now: present.now, node: 'n1', nodes, resources: [] };
   return { ...cib, configuration: editByLines(cib, lines, known).draft.finish() };

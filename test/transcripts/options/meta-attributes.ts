@@ -2,6 +2,7 @@
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
 import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
+import { serviceData } from '@systole/diagnostics/services/service-data';
 import { LocalStandbyChecks } from '../../../packages/daemon/src/host/readiness/local-standby-checks.ts';
 import { launchByFork } from '../../../packages/linux/src/processes/launch.ts';
 import { readCib } from '../../../packages/status/src/status-report.ts';
@@ -111,6 +112,10 @@ export const resourceMetaEffects: Effects = {
       Promise.resolve('LoadState=loaded\nUnitFileState=enabled'),
     );
     return unitHazards(services, units, true).map(({ kind }) => kind);
+  }),
+  'data-storage': effect('none', 'local', 'none', (setting) => {
+    const found = { resource: 'web', directories: [{ path: '/srv/web', storage: 'local', isInUse: true }] } as const;
+    return serviceData(cluster(web(meta(setting))).cib.configuration, 'web', [found])?.storage;
   }),
   'standby-check': effect('false', [], ['exit status 1'], standbyResults),
   'standby-files': effect('/dev/null', [], ['/dev/null'], standbyResults),

@@ -1,5 +1,5 @@
 /** One service: its instances and addresses, what its failover waits for, its logs, and the actions on it. */
-import type { FailoverRequirements, ServiceInstance, ServiceRow } from '@systole/api';
+import type { FailoverRequirements, ServiceData, ServiceInstance, ServiceRow } from '@systole/api';
 import { describeAddresses, isRunning } from '@systole/api/service-rows';
 import { Rocket } from 'lucide';
 import type { JSX } from 'preact';
@@ -23,7 +23,7 @@ interface Props {
 
 export function Service({ service }: Props): JSX.Element {
   const { status, instances } = useCluster();
-  const { name, state, reason, isCloned, resources, addresses, failover } = service;
+  const { name, state, reason, isCloned, resources, addresses, failover, data } = service;
   const { tone, label } = stateStyles[state];
   const own = instancesNamed(instances, name);
   const names = new Set([...resources, ...own.map((one) => one.name)]);
@@ -60,6 +60,7 @@ export function Service({ service }: Props): JSX.Element {
         </div>
         <div class="stack">
           {failover !== undefined && <Failover failover={failover} />}
+          {data !== undefined && data.storage !== 'unknown' && <Data data={data} />}
           {resources.length > 1 && <Parts service={service} />}
           <RelatedLinks name={name} isResource />
         </div>
@@ -159,6 +160,13 @@ const Failover = ({ failover: { waitsFor, reason } }: { readonly failover: Failo
       <strong>Waits for {waitsFor ?? 'neither quorum nor fencing'}</strong>
     </p>
     <p class="muted">Reason: {reason}</p>
+  </Card>
+);
+
+const Data = ({ data: { description, fix } }: { readonly data: ServiceData }): JSX.Element => (
+  <Card title="Data">
+    <StatusLine tone={fix === undefined ? 'ok' : 'warning'}>Storage: {description}</StatusLine>
+    {fix !== undefined && <p class="muted">A failover would leave this data behind. To fix that, {fix}</p>}
   </Card>
 );
 

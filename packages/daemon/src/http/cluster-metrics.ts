@@ -8,7 +8,7 @@ import { replicasIn } from '@systole/diagnostics/findings/replicas';
 import { isFailureIgnored } from '@systole/diagnostics/findings/running';
 import { silenceOf } from '@systole/diagnostics/history/logged-outages';
 import type { EventRow, Resilience, ResourceRow, ServiceRow, StatusReport } from '@systole/api';
-import { instanceStates, serviceStates } from '@systole/api/service-rows';
+import { dataStorages, instanceStates, serviceStates } from '@systole/api/service-rows';
 import { isMeantToRun, isUnavailable, servicesOf } from '@systole/pe/services';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ConfiguredPrimitive } from '@systole/status/configured-resources';
@@ -105,9 +105,15 @@ function serviceMetrics(gauge: CreateGauge): (rows: readonly ServiceRow[]) => vo
   const labels = ['service', 'state'];
   const states = gauge('service_state', `1 for the state of a service: ${serviceStates.join(', ')}`, labels);
   const counts = gauge('service_instances', `instances of a service by state: ${instanceStates.join(', ')}`, labels);
+  const places = gauge('service_data', `1 for where a service keeps its data: ${dataStorages.join(', ')}`, [
+    'service',
+    'storage',
+  ]);
   return (rows) => {
-    for (const one of [states, counts]) one.reset();
-    for (const { name: service, state: current, instances } of rows) {
+    for (const one of [states, counts, places]) one.reset();
+    for (const { name: service, state: current, instances, data } of rows) {
+      if (data !== undefined)
+        for (const storage of dataStorages) places.set({ service, storage }, Number(storage === data.storage));
       for (const state of serviceStates) states.set({ service, state }, Number(state === current));
       for (const state of instanceStates)
         counts.set({ service, state }, instances.filter((one) => one.state === state).length);

@@ -4,6 +4,7 @@ import { describeLag } from '@systole/api/resource-rows';
 import type { Replication } from '@systole/cib';
 import { defined, sh } from '@systole/kernel';
 import { isKnownToRun, serviceNameOf } from '@systole/pe/services';
+import { type VolumeCopy, volumeCopyAdvice, volumePromotionAdvice } from './volume-copies.ts';
 
 export interface Replica {
   /** The primitive. */
@@ -18,6 +19,8 @@ export const replicasIn = (rows: readonly ResourceRow[]): readonly Replica[] =>
     const { replication, nodes } = row;
     return replication === undefined ? [] : nodes.map((node) => ({ resource: serviceNameOf(row), node, replication }));
   });
+
+const isVolumeCopy = (replica: Replica): replica is Replica & VolumeCopy => replica.replication.volume !== undefined;
 
 /** A replica whose agent reports nothing is not known to be behind. */
 export const isOutOfSync = ({ replication }: { readonly replication?: Replication | undefined }): boolean =>
@@ -42,15 +45,25 @@ export interface SoleCopy {
   readonly text: string;
 }
 
-/** The services that have their primary on one of these nodes, and only stale replicas on the others. */
+/** The current copy of a volume need not be the primary's, whose disk may have failed or be resynchronizing. */
+const isSource = (row: ResourceRow): boolean =>
+  row.replication?.volume === undefined ? row.role === 'Promoted' : !isOutOfSync(row);
+
+/** The services that have their current data on one of these nodes, and only stale replicas on the others. */
 export function soleCopiesOn(rows: readonly ResourceRow[], nodes: readonly string[]): readonly SoleCopy[] {
-  const primaries = rows.filter((row) => row.role === 'Promoted' && row.nodes.some((node) => nodes.includes(node)));
+  const primaries = rows.filter((row) => isSource(row) && row.nodes.some((node) => nodes.includes(node)));
   return [...Map.groupBy(primaries, serviceNameOf)].flatMap(([resource, [primary]]) => {
     const replicas = staleReplicas(rows, resource, nodes);
     const text = `${primary?.nodes.join()} has the only current copy of ${resource}: ${describeReplicas(replicas)}`;
     return replicas.length === 0 ? [] : [{ resource, replicas, text }];
   });
 }
+
+/** The copies of volumes on these nodes that are being resynchronized. Taking them offline prolongs the lack of redundancy. */
+export const resynchronizingOn = (rows: readonly ResourceRow[], nodes: readonly string[]): readonly Replica[] =>
+  replicasIn(rows).filter(
+    (one) => isVolumeCopy(one) && one.replication.state === 'catching-up' && nodes.includes(one.node),
+  );
 
 /** The services for which the step from `before` to `after` takes the only current copy out of service. */
 export const soleCopiesLost = (before: readonly ResourceRow[], after: readonly ResourceRow[]): readonly SoleCopy[] =>
@@ -76,20 +89,26 @@ const phrases: Readonly<Record<Replication['state'], string>> = {
   invalid: 'has an invalid replication report',
 };
 
-const replicaTitle = ({ resource, node, replication }: Replica): string =>
-  `the replica of ${resource} on ${node} ${phrases[replication.state]}`;
+export const replicaTitle = ({ resource, node, replication: { state, volume } }: Replica): string =>
+  `the replica of ${volume === undefined ? resource : `${volume.service}'s data`} on ${node} ${phrases[state]}`;
 
-/** Without the lag, so that the text stays the same while the problem lasts. */
+/** Without the lag and the progress, so that the text stays the same while the problem lasts. */
 export const describeReplicas = (replicas: readonly Replica[]): string =>
   replicas
-    .map(({ node, replication: { state, cause } }) =>
-      cause === undefined
+    .map(({ node, replication: { state, cause, volume } }) =>
+      cause === undefined || (volume !== undefined && state === 'catching-up')
         ? `the replica on ${node} ${phrases[state]}`
         : `the replica on ${node} ${phrases[state]} (${cause})`,
     )
     .join(', ');
 
-export function replicaAdvice({ resource, node, replication: { state } }: Replica): string {
+export function replicaAdvice(replica: Replica): string {
+  const {
+    resource,
+    node,
+    replication: { state },
+  } = replica;
+  if (isVolumeCopy(replica) && state !== 'invalid') return volumeCopyAdvice(replica);
   if (state === 'catching-up') return `wait until the replica of ${resource} on ${node} is in sync`;
   return state === 'invalid'
     ? `fix the agent: replication-${resource} must be in-sync, catching-up or broken, optionally followed by " lag=45s" and ": CAUSE"`
@@ -97,7 +116,8 @@ export function replicaAdvice({ resource, node, replication: { state } }: Replic
 }
 
 /** What to do about a clone that has no primary, because no replica is in sync. */
-export const stalePromotionAdvice = (clone: string): string =>
+export const stalePromotionAdvice = (clone: string, replicas: readonly Replica[]): string =>
+  volumePromotionAdvice(replicas.filter(isVolumeCopy)) ??
   `bring back the former primary, which has the newest data; to see why it does not run: ${sh`systole explain ${clone}`}. If it is lost permanently, promote a replica manually, which loses the writes that it has missed (docs/how-to/troubleshooting.md)`;
 
 /** A replica that is catching up needs no attention while another one could take over. */
@@ -107,9 +127,11 @@ export const replicaFindings = ({ resources }: Pick<StatusReport, 'resources'>):
     .map((replica) => {
       const { resource, node, replication } = replica;
       const lag = describeLag(replication);
-      const hasSpare = resources.some(
-        (row) => serviceNameOf(row) === resource && row.role === 'Unpromoted' && isKnownToRun(row) && !isOutOfSync(row),
-      );
+      const hasSpare =
+        resources.some(
+          (row) =>
+            serviceNameOf(row) === resource && row.role === 'Unpromoted' && isKnownToRun(row) && !isOutOfSync(row),
+        ) && !isVolumeCopy(replica);
       return {
         code: codes[replication.state] ?? 'replica.broken',
         level: replication.state === 'catching-up' && hasSpare ? 'note' : 'warning',

@@ -268,16 +268,19 @@ function unpromotedFindings(report: StatusReport): readonly StatusFinding[] {
   const services = [...servicesOf(report).values()].filter(
     ({ name, state }) => state === 'no-primary' && !aboutToStart(report).includes(name),
   );
-  return [...Map.groupBy(services, ({ name, rows }) => rows[0]?.within ?? name)].map(([clone, members]) => ({
-    code: 'resource.unpromoted',
-    level: 'error',
-    text: `${clone} is running but has no promoted instance`,
-    ...(members.some(({ name, rows }) => staleReplicas(rows, name).length > 0)
-      ? { cause: 'no replica is in sync', advice: stalePromotionAdvice(clone) }
-      : { advice: `for details: ${sh`systole explain ${clone}`}` }),
-    about: { resource: clone },
-    cures: [],
-  }));
+  return [...Map.groupBy(services, ({ name, rows }) => rows[0]?.within ?? name)].map(([clone, members]) => {
+    const stale = members.flatMap(({ name, rows }) => staleReplicas(rows, name));
+    return {
+      code: 'resource.unpromoted',
+      level: 'error',
+      text: `${clone} is running but has no promoted instance`,
+      ...(stale.length > 0
+        ? { cause: 'no replica is in sync', advice: stalePromotionAdvice(clone, stale) }
+        : { advice: `for details: ${sh`systole explain ${clone}`}` }),
+      about: { resource: clone },
+      cures: [],
+    };
+  });
 }
 
 /** Returns the name to use in commands: the bundle's for a replica, otherwise the resource's own. */

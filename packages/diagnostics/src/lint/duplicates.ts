@@ -17,7 +17,7 @@ import { error, warning } from './violation.ts';
 const words = (text: string): ReadonlySet<string> => new Set(text.split(/\s+/u));
 
 const dataAgents =
-  words(`Filesystem LVM LVM-activate Raid1 mdraid ZFS drbd iSCSILogicalUnit iSCSITarget nfsserver exportfs
+  words(`Filesystem LVM LVM-activate Raid1 mdraid ZFS drbd volume iSCSILogicalUnit iSCSITarget nfsserver exportfs
   pgsql pgsqlms mysql mariadb galera redis oracle db2 SAPDatabase SAPHana slapd rabbitmq-cluster VirtualDomain Xen`);
 
 const dataUnits =

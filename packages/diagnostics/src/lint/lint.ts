@@ -36,6 +36,7 @@ import { sharedLocks } from './storage.ts';
 import { tickets } from './tickets.ts';
 import { unfencedWait } from './unfenced-wait.ts';
 import { warning } from './violation.ts';
+import { volumeHazards } from './volumes.ts';
 
 /** Facts about the cluster that are not in the configuration. */
 export interface LintFacts extends QuorumFacts {
@@ -88,6 +89,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...primitives.flatMap((primitive) => scriptChecks(primitive, facts.readFile)),
     ...migrations(items, primitives),
     ...sharedLocks(items, primitives),
+    ...volumeHazards(configuration),
     ...promotable(configuration.resources, checks),
     ...unsafeRetries(configuration),
     ...manualRejoins(configuration),

@@ -1,5 +1,5 @@
 /** Finds the planned moves that would hand a primary's role to a replica that is broken, or that may not be promoted yet. */
-import { type Cib, parseScore, policyInput } from '@systole/cib';
+import { type Cib, parseScore, policyInput, soleCopyId, volumesOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { observedRows, readClusterState } from '@systole/pe';
@@ -18,12 +18,19 @@ const isPrimaryOf = (resource: string, row: ObservedRow): boolean =>
 
 /** Only for services that have a working primary. Without one, a promotion is a failover, which the agent decides. */
 const replicasOutOfSync = (rows: readonly ObservedRow[]): readonly Replica[] =>
-  replicasIn(rows).filter((one) => isOutOfSync(one) && rows.some((row) => isPrimaryOf(one.resource, row)));
+  replicasIn(rows.filter(({ role }) => role !== 'Promoted')).filter(
+    (one) => isOutOfSync(one) && rows.some((row) => isPrimaryOf(one.resource, row)),
+  );
 
 const isBroken = ({ replication }: Replica): boolean => replication.state === 'broken';
 
-export const brokenReplicas = (rows: readonly ObservedRow[]): readonly Replica[] =>
-  replicasOutOfSync(rows).filter(isBroken);
+/** The replica on `node` that keeps these resources from moving there. A service cannot move ahead of its volume. */
+export const unfitTarget = (rows: readonly ObservedRow[], ids: readonly string[], node: string): Replica | undefined =>
+  replicasOutOfSync(rows).find(
+    (one) =>
+      one.node === node &&
+      (ids.includes(one.replication.volume?.service ?? '') || (isBroken(one) && ids.includes(one.resource))),
+  );
 
 export const brokenPromotionRefusal = (replica: Replica): string =>
   `${replica.resource} would have to be promoted on ${replica.node}, and could lose data or be left without a primary, because ${describeReplicas([replica])}. ${isBroken(replica) ? 'Repair the replication first' : 'Wait until it is in sync'}`;
@@ -32,16 +39,25 @@ export const brokenPromotionRefusal = (replica: Replica): string =>
 const asIfPromotable = (cib: Cib, replicas: readonly Replica[]): Cib =>
   replicas.reduce(
     (all, { resource, node }) => withAttributeUpdate(all, { node, values: { [`master-${resource}`]: '1' } }),
-    cib,
+    withoutSoleCopyRecords(cib),
   );
+
+function withoutSoleCopyRecords(cib: Cib): Cib {
+  const { configuration } = cib;
+  const records = new Set(volumesOf(configuration).map(({ name }) => soleCopyId(name)));
+  const constraints = configuration.constraints.filter(({ id }) => !records.has(id));
+  return records.size === 0 ? cib : { ...cib, configuration: { ...configuration, constraints } };
+}
 
 /** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica is not in sync. */
 export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Present): string | undefined {
   const state = readClusterState(policyInput(before, 'recorded'), present);
   const hasScore = ({ resource, node }: Replica): boolean =>
     (parseScore(state.nodeByName.get(node)?.attributes.get(`master-${resource}`) ?? '') ?? -1) >= 0;
-  // A replica that is catching up is a valid destination if its agent allows that.
-  const unfit = replicasOutOfSync(observedRows(state)).filter((one) => isBroken(one) || !hasScore(one));
+  // A replica that is catching up is a valid destination if its agent allows that, which a volume never does.
+  const unfit = replicasOutOfSync(observedRows(state)).filter(
+    (one) => isBroken(one) || !hasScore(one) || one.replication.volume !== undefined,
+  );
   if (unfit.length === 0) return undefined;
   const promotedIn = (cib: Cib): readonly Replica[] => {
     const rows = rowsIn(settled(asIfPromotable(cib, unfit), present), present);

@@ -3,10 +3,12 @@ import type {
   FailoverRequirements,
   ImpairedStandby,
   ResourceRow,
+  ServiceData,
   ServiceInstance,
   ServiceRow,
   StatusReport,
 } from '@systole/api';
+import { replicationLabel } from '@systole/api/resource-rows';
 import { isRunning } from '@systole/api/service-rows';
 import {
   type Configuration,
@@ -27,6 +29,8 @@ import { activeInstances, byNode, type Servers, stoppedInstance } from './instan
 export interface ServiceDefinition extends ServiceParts {
   readonly failover?: FailoverRequirements;
   readonly instancesMax?: number;
+  /** Also depends on what the nodes have found. */
+  readonly data?: ServiceData;
 }
 
 type Report = Pick<
@@ -81,7 +85,8 @@ export function serviceRows(
     const own = service.ids.flatMap((id) => primitives.get(id) ?? []);
     // A group of fence devices, or one that is defined by a template.
     if (own.length > 0 && own.every(({ isFenceDevice }) => isFenceDevice)) return [];
-    const programs = own.filter(({ name }) => !service.addresses.some(({ id }) => id === name));
+    const volume = own.find(({ name }) => name === service.volume?.primitive);
+    const programs = own.filter((one) => one !== volume && !service.addresses.some(({ id }) => id === one.name));
     const servers = about(programs.length > 0 ? programs : own);
     const isStopped = servers.primitives.every(({ state }) => state === 'unwanted');
     const active = activeInstances(servers);
@@ -99,13 +104,13 @@ export function serviceRows(
         ...defined({ node: primitives.get(id)?.servers[0] }),
       })),
       instances: [...active, ...(isShort ? stopped : [])].toSorted(byNode),
-      ...defined({ failover: service.failover }),
+      ...defined({ failover: service.failover, data: service.data }),
     };
     const verdict: Verdict = isStopped
       ? { state: 'stopped' }
-      : (outage([...new Set([...servers.primitives, ...own])], report.quorate) ??
+      : (outage([...new Set([...(volume ? [volume] : []), ...servers.primitives, ...own])], report.quorate) ??
         failingCheck(servers, now) ??
-        impairment(row, about(own), missingOn(row.instances, impaired, report)));
+        impairment(row, about(own), missingOn(row.instances, impaired, report), lostRedundancy(service, volume)));
     return [{ ...row, ...verdict }];
   });
 }
@@ -144,11 +149,21 @@ const missingOn = (
     ? impaired.missing.filter((node) => !instances.some((one) => one.node === node))
     : [];
 
+/** The copies of a service's volume that could not take over. */
+const lostRedundancy = ({ volume }: ServiceParts, primitive: Primitive | undefined): readonly string[] =>
+  (volume?.copies ?? []).flatMap(({ node }) => {
+    const { replication } = primitive?.rows.find(({ nodes }) => nodes.includes(node)) ?? {};
+    if (replication?.state === 'in-sync') return [];
+    const cause = replication === undefined ? 'offline' : (replication.cause ?? replicationLabel(replication));
+    return `no redundancy (${node}: ${cause})`;
+  });
+
 /** For a service that is available. */
 function impairment(
   { instances, addresses }: Pick<ServiceRow, 'instances' | 'addresses'>,
   { primitives, degraded }: Servers,
   missing: readonly string[],
+  redundancy: readonly string[],
 ): Verdict {
   const isFaulty = ({ state }: ServiceInstance): boolean => state !== 'healthy' && state !== 'changing';
   const reasons = [
@@ -156,6 +171,7 @@ function impairment(
       ([state, own]) => `${state} on ${listed(own.map(({ node }) => node))}`,
     ),
     ...(missing.length === 0 ? [] : [`not running on ${listed(missing)}`]),
+    ...redundancy,
     ...primitives
       .filter(({ state, rows }) => state === 'unwanted' && rows.some(({ flags }) => flags.includes('disabled')))
       .map(({ name }) => `${name} is disabled`),

@@ -12,15 +12,26 @@ const cacheMs = 200;
 /** The kernel's limit. */
 const symlinksMax = 40;
 
-/** The mount points of all other storage, given the contents of `/proc/self/mountinfo`. */
-export function separateMounts(mountinfo: string, program = process.execPath): ReadonlySet<string> {
-  const mounts = mountinfo.split('\n').flatMap((line) => {
+export interface Mount {
+  /** `MAJOR:MINOR`. */
+  readonly device: string;
+  readonly point: string;
+  readonly type: string;
+}
+
+/** Parses `/proc/self/mountinfo`. A later mount hides an earlier one on the same directory. */
+export const parseMounts = (mountinfo: string): readonly Mount[] =>
+  mountinfo.split('\n').flatMap((line) => {
     const [, device = '', escaped, type = ''] = /^\S+ \S+ (\S+) \S+ (\S+) .*? - (\S+)/u.exec(line) ?? [];
     const point = escaped?.replaceAll(/\\(\d{3})/gu, (_, octal: string) =>
       String.fromCharCode(Number.parseInt(octal, 8)),
     );
     return point === undefined ? [] : [{ device, point, type }];
   });
+
+/** The mount points of all other storage, given the contents of `/proc/self/mountinfo`. */
+export function separateMounts(mountinfo: string, program = process.execPath): ReadonlySet<string> {
+  const mounts = parseMounts(mountinfo);
   const ofProgram = mounts.filter(({ point }) => program.startsWith(`${point}/`));
   const trusted = new Set([...mounts.filter(({ point }) => point === '/'), ...ofProgram].map(({ device }) => device));
   return new Set(

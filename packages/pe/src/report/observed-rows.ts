@@ -20,6 +20,7 @@ import { cloneOf, type ClusterState, type History, isPrimitive } from '../observ
 import { isKnownToRun, type Service, servicesOf } from './services.ts';
 import { resourceRows, type ResourceStatusRow } from './status-rows.ts';
 import { outsideTimeRules } from './time-rules.ts';
+import { serviceVolumes, volumeCopyState } from './volume-copies.ts';
 
 export interface ObservedRow extends Omit<ResourceStatusRow, 'flags'> {
   readonly flags: readonly string[];
@@ -38,6 +39,7 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
   const hasTickets = state.cib.configuration.constraints.some(({ kind }) => kind === 'ticket');
   const tickets = hasTickets ? ticketDependents(readConstraints(state)) : undefined;
   let timeRules: ReadonlyMap<string, string> | undefined;
+  const volumes = serviceVolumes(state.cib.configuration);
   return resourceRows(state, { isComplete: true }).map((planned): ObservedRow => {
     const row = withoutLostCopies(state, planned);
     const name = row.inside ?? resourceIdOf(row.id);
@@ -46,11 +48,14 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
       return { ...row, failed: true };
     if (row.managed && historiesOf(state, row).some((history) => isLooping(history, state.now)))
       return { ...row, flags: [...row.flags, 'crash-loop'] };
+    const volume = isKnownToRun(row) ? volumes.get(name) : undefined;
+    const copy = volume && volumeCopyState(volume, row.nodes[0] ?? '', replicationOf(state, row, name));
+    if (row.role === 'Promoted') return { ...row, ...defined({ replication: copy }) };
     if (row.role === 'Unpromoted')
       return {
         ...row,
         ...(isPassive(state, name, tickets?.promoted.get(name)) && { isPassive: true }),
-        ...defined({ replication: replicationOf(state, row, name) }),
+        ...defined({ replication: copy ?? replicationOf(state, row, name) }),
       };
     if (row.role !== 'Stopped') return row;
     const ticket = tickets?.started.get(name);

@@ -8,7 +8,7 @@ interface Instances {
   readonly name: string;
   readonly nodes: readonly string[];
   readonly isReplicated: boolean;
-  /** Those that are promoted, or have a positive promotion score and are not out of sync. */
+  /** Those that are promoted or have a positive promotion score, and are not out of sync. */
   readonly promotable: number;
   readonly stale: readonly Replica[];
 }
@@ -21,7 +21,7 @@ function instancesIn(state: ClusterState): readonly Instances[] {
     const promotable = replicated.filter(({ id, role, replication, nodes: [node = ''] }) => {
       const attributes = state.nodeByName.get(node)?.attributes;
       const score = attributes?.get(`master-${id}`) ?? attributes?.get(`master-${name}`);
-      return role === 'Promoted' || ((parseScore(score ?? '0') ?? 0) > 0 && !isOutOfSync({ replication }));
+      return (role === 'Promoted' || (parseScore(score ?? '0') ?? 0) > 0) && !isOutOfSync({ replication });
     });
     const nodes = running.flatMap((row) => row.nodes);
     return {

@@ -5,6 +5,7 @@
 import type { UnitHazard } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { transientAttributes } from '@systole/crm';
+import type { ObservedData } from '@systole/diagnostics/services/service-data';
 import type { PortFacts } from './port-conflicts.ts';
 import type { UnreadyBundle } from './unready-bundles.ts';
 
@@ -28,6 +29,8 @@ export interface Readiness extends Partial<PortFacts> {
   /** The daemon's unit and managed units, if they run a program or library that an update has replaced. */
   readonly outdatedUnits?: readonly string[];
   readonly isRebootRequired?: true;
+  /** Where the services that run on this node, or have run there, keep their data. */
+  readonly data?: readonly ObservedData[];
 }
 
 /**
@@ -60,6 +63,7 @@ const lists = [
   'ports',
   'portConflicts',
   'outdatedUnits',
+  'data',
 ] as const;
 
 /** Returns null if there is nothing to report. */

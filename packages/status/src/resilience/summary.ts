@@ -1,5 +1,5 @@
 /** Condenses the predicted losses into the lines that `status` shows. */
-import type { Loss, Resilience, StandbyProblem, WeakPoint } from '@systole/api';
+import type { Loss, LossProblem, Resilience, StandbyProblem, WeakPoint } from '@systole/api';
 import { counted } from '@systole/kernel';
 
 const format = 'systole-resilience/1';
@@ -11,6 +11,10 @@ export const unknownResilience = (reason: string): Resilience => ({
   losses: [],
 });
 
+/** How many services a problem affects. Lost quorum and blocked fencing affect all of them. */
+const reachOf = ({ kind, resources }: LossProblem): number =>
+  kind === 'data' ? 1 : (resources?.length ?? Number.MAX_SAFE_INTEGER);
+
 /** Weak points with the same fix are listed once. */
 export function summarizeLosses(losses: readonly Loss[], risks: readonly WeakPoint[]): Resilience {
   const problems = losses
@@ -18,10 +22,7 @@ export function summarizeLosses(losses: readonly Loss[], risks: readonly WeakPoi
     .flatMap(({ name, problems: own }) =>
       own.filter(({ isDrainOnly }) => isDrainOnly !== true).map((problem) => ({ name, ...problem })),
     )
-    // Lost quorum and blocked fencing affect every service.
-    .toSorted(
-      (a, b) => (b.resources?.length ?? Number.MAX_SAFE_INTEGER) - (a.resources?.length ?? Number.MAX_SAFE_INTEGER),
-    );
+    .toSorted((a, b) => reachOf(b) - reachOf(a));
   const fatal = [...Map.groupBy(problems, ({ fix }) => fix)].map(([fix, [first, ...more]]) => {
     const others =
       more.length === 0

@@ -3,6 +3,7 @@ import type { NodeRow } from '@systole/api';
 import { declaredDown, isOnlyByWatchdog, SystoleError } from '@systole/kernel';
 import { factsOf, namedNodes, noNode } from '@systole/language/edits/operation';
 import { table } from '../../render/table.ts';
+import { letReplicasCatchUp } from '../../shell/broken-replicas.ts';
 import { changeConfiguration, type Edit } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
@@ -58,18 +59,6 @@ export async function standby(context: Context, args: readonly string[]): Promis
   await changeNodes(context, 'standby', nodes, (draft) => beginStandby(draft, nodes, isTransient), emptied(nodes));
   for (const node of isTransient && !context.options.isDryRun ? nodes : [])
     context.remark(`${node} is in standby until it leaves the cluster or you run: systole node online ${node}`);
-}
-
-/** The procedures are loaded only if they may have to wait. */
-async function letReplicasCatchUp(context: Context, nodes: readonly string[]): Promise<void> {
-  if (context.options.isDryRun || context.copy !== undefined) return;
-  const { resources, isPartial } = await context.client.status();
-  if (isPartial === true || !resources.some(({ replication }) => replication?.state === 'catching-up')) return;
-  const [{ execute, startRun }, { awaitReplicas }] = await Promise.all([
-    import('../../shell/procedure.ts'),
-    import('@systole/procedures/take-out'),
-  ]);
-  await execute(context, awaitReplicas(startRun(context), nodes));
 }
 
 export async function online(context: Context, args: readonly string[]): Promise<void> {

@@ -1,5 +1,5 @@
 /** `systole resource move`, `ban`, `clear` and `relocate`. */
-import type { Cib } from '@systole/cib';
+import { type Cib, servicesOfConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { namesWithin } from '@systole/language/edits/find';
@@ -7,7 +7,7 @@ import { rowsNamed } from '@systole/language/edits/find';
 import * as edits from '@systole/language/edits/move';
 import { clearPlacement } from '@systole/language/edits/placement';
 import { relocateResources } from '@systole/language/edits/restart';
-import { refuseBrokenTarget } from '../../shell/broken-replicas.ts';
+import { letReplicasCatchUp, refuseBrokenTarget } from '../../shell/broken-replicas.ts';
 import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { operationFacts, untilFinished, withoutWaiting } from '../../shell/operations.ts';
@@ -23,7 +23,12 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   const target = await readTarget(context, edits.withMovedResource(new Draft(configuration), args));
   const { id, node = '', isTemporary } = target;
   if (edits.isThereAlready(target)) return context.remark(`${id} is already on ${node}`);
-  await refuseBrokenTarget(current, namesWithin(new Draft(configuration), [id]), node);
+  const hasVolume = servicesOfConfiguration(configuration).some(
+    (one) => one.volume !== undefined && one.ids.includes(id),
+  );
+  if (hasVolume) await letReplicasCatchUp(context, [node]);
+  const latest = hasVolume ? await context.client.cib() : current;
+  await refuseBrokenTarget(latest, [id, ...namesWithin(new Draft(configuration), [id])], node);
   let ids: readonly string[] = [];
   let planned: Cib | undefined;
   const hasInstances = configuration.resources.some(

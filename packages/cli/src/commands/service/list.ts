@@ -54,17 +54,22 @@ export async function list(context: Context): Promise<void> {
   // The daemon of an earlier release reports no services.
   const rows =
     report.services ?? serviceRows(serviceDefinitions((await context.client.cib()).configuration), report, Date.now());
+  const hasData = rows.some(({ data }) => data !== undefined && data.storage !== 'unknown');
   const lines = printableValues(rows).map((row) => [
     row.name,
     row.state,
     describeAddresses(row) || '-',
     describeInstances(row) || 'not running',
     row.failover === undefined ? '-' : `${row.failover.waitsFor ?? 'nothing'} (${row.failover.reason})`,
+    ...(hasData ? [row.data?.description ?? '-'] : []),
   ]);
   context.answer(
-    rows.map((row) => ({ ...summaryOf(row), ...defined({ failover: row.failover }) })),
+    rows.map((row) => ({ ...summaryOf(row), ...defined({ failover: row.failover, data: row.data }) })),
     rows.length === 0
       ? 'no services; add one with: systole service add'
-      : table([['Service', 'State', 'Address', 'Instances', 'Failover waits for'], ...lines]),
+      : table([
+          ['Service', 'State', 'Address', 'Instances', 'Failover waits for', ...(hasData ? ['Data'] : [])],
+          ...lines,
+        ]),
   );
 }

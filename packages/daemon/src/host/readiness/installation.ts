@@ -10,11 +10,18 @@ import type { Installation, ServiceSurveyRequest } from '@systole/api';
 import { inspectUnits, withParts } from '@systole/diagnostics/findings/unit-facts';
 import { persistentTimerWarning, timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
 import { defined, ignoreCodes } from '@systole/kernel';
+import { separateStorageOf } from '@systole/linux/system/separate-storage';
 import { runFile } from '../runtime/run-file.ts';
 import { type Interface, listOf } from '../takeover/network-state.ts';
 import { programMs, systemctlOutput } from '../takeover/systemctl.ts';
 import { FileScan } from './file-facts.ts';
-import { localStateDirectories, mayBeState, processesOfSession, processesOfUnits } from './local-state.ts';
+import {
+  localStateDirectories,
+  mayBeState,
+  processesOfSession,
+  processesOfUnits,
+  type StateClues,
+} from './local-state.ts';
 import { isLinked } from './unit-links.ts';
 
 /** How long a neighbour may take to respond. The kernel repeats its request after a second. */
@@ -111,17 +118,7 @@ async function installedUnit(unit: string): Promise<Software> {
     return spans.length > 0 && spans.every(Number.isFinite) ? Math.max(...spans) : undefined;
   };
   const paths = all.flatMap(({ value, needs }) => [value('FragmentPath') ?? '', ...needs.environmentFiles]);
-  const words = (key: string): readonly string[] => all.flatMap(({ value }) => value(key)?.split(' ') ?? []);
-  const state = {
-    declared: [
-      ...words('StateDirectory').map((name) => `/var/lib/${name.replace(/:.*/, '')}`),
-      ...words('ReadWritePaths')
-        .map((path) => path.replace(/^[-+]+/, ''))
-        .filter((path) => existsSync(path)),
-    ],
-    likely: all.flatMap(({ name, needs }) => likelyState(name.replace(/(?:@.*)?\.\w+$/, ''), needs)),
-    pids: await processesOfUnits(all.map(({ name }) => name)),
-  };
+  const state = { ...cluesOfUnits(all), pids: await processesOfUnits(all.map(({ name }) => name)) };
   return {
     ...nothing,
     stateDirectories: await localStateDirectories(state, mayBeState),
@@ -142,8 +139,28 @@ async function installedUnit(unit: string): Promise<Software> {
   };
 }
 
+function cluesOfUnits(all: readonly Awaited<ReturnType<typeof showUnit>>[]): Omit<StateClues, 'pids'> {
+  const words = (key: string): readonly string[] => all.flatMap(({ value }) => value(key)?.split(' ') ?? []);
+  return {
+    declared: [
+      ...words('StateDirectory').map((name) => `/var/lib/${name.replace(/:.*/, '')}`),
+      ...words('ReadWritePaths')
+        .map((path) => path.replace(/^[-+]+/, ''))
+        .filter((path) => separateStorageOf(path) !== undefined || existsSync(path)),
+    ],
+    likely: all.flatMap(({ name, needs }) => likelyState(name.replace(/(?:@.*)?\.\w+$/, ''), needs.user)),
+    searched: words('WorkingDirectory').filter((path) => path.startsWith('/')),
+  };
+}
+
+/** Where the units of a service may keep state, and their names. */
+export async function stateCluesOf(unit: string): Promise<Omit<StateClues, 'pids'> & { units: readonly string[] }> {
+  const units = await unitsOfService(unit);
+  return { ...cluesOfUnits(await Promise.all(units.map(showUnit))), units };
+}
+
 /** Packages name a service's directory after the service or its user. */
-const likelyState = (name: string, { user = name }: Needs): readonly string[] =>
+export const likelyState = (name: string, user = name): readonly string[] =>
   [name, name.replace(/-server$/, ''), user].map((one) => `/var/lib/${one}`);
 
 async function installedCommand(command: string, request: ServiceSurveyRequest, agentState: string): Promise<Software> {
@@ -155,7 +172,7 @@ async function installedCommand(command: string, request: ServiceSurveyRequest, 
   const needs = { program: isKnown ? first : undefined, user, directory, environmentFiles, args };
   const pids = await processesOfSession(`${agentState}/command-${name}-server/pid`);
   const stateDirectories = await localStateDirectories(
-    { declared: [], likely: likelyState(name, needs), pids },
+    { declared: [], likely: likelyState(name, user), searched: directory === undefined ? [] : [directory], pids },
     mayBeState,
   );
   return {
@@ -166,11 +183,14 @@ async function installedCommand(command: string, request: ServiceSurveyRequest, 
   };
 }
 
+export const volumesInSurvey = (report: string): readonly string[] =>
+  [...report.matchAll(/^volume (.+)$/gm)].map(([, path = '']) => path);
+
 async function installedProject(compose: ComposeAgent): Promise<Software> {
   try {
     const report = await compose('survey');
     const images = [...report.matchAll(/^missing-image (\S+)$/gm)].map(([, image]) => image);
-    const declared = [...report.matchAll(/^volume (.+)$/gm)].map(([, path = '']) => path);
+    const declared = volumesInSurvey(report);
     return {
       ...nothing,
       stateDirectories: await localStateDirectories({ declared, likely: [], pids: [] }, mayBeState),

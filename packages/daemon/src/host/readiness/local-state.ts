@@ -1,16 +1,31 @@
-/** Finds the directories in which a service keeps state on this machine's own disks. A failover would leave that data behind. */
+/** Finds the directories in which a service keeps state, and the storage that they are on. A failover leaves local ones behind. */
 import { constants } from 'node:fs';
-import { opendir, readdir, readFile, readlink, realpath, stat, statfs } from 'node:fs/promises';
+import { lstat, opendir, readdir, readFile, readlink, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { type DataDirectory, isWithin } from '@systole/diagnostics/services/service-data';
 import { ignoreCodes } from '@systole/kernel';
 import { statOf } from '@systole/linux/processes/process-stat';
+import { type Mount, parseMounts } from '@systole/linux/system/separate-storage';
 
 export interface StateClues {
+  /** Directories that are known to hold its state, such as Compose volumes. */
+  readonly certain?: readonly string[];
   /** Directories that the service has declared for its state. They count even while they are empty. */
   readonly declared: readonly string[];
   /** Directories in which it may keep state. They count if they contain a file. */
   readonly likely: readonly string[];
+  /** Directories that hold its program. Only those with a database file count. */
+  readonly searched?: readonly string[];
   readonly pids: readonly number[];
+}
+
+export interface Search {
+  readonly counts: (path: string) => boolean;
+  readonly mounts: readonly Mount[];
+  /** The mount points of cluster resources. They are never opened, because that could make their unmount fail. */
+  readonly managed: readonly string[];
+  /** A file that was modified since then, in Unix milliseconds, shows that its directory is in use. */
+  readonly since: number;
 }
 
 /** Configuration, logs, caches, and whatever does not outlive a boot. */
@@ -19,11 +34,11 @@ const notState =
 
 export const mayBeState = (path: string): boolean => !notState.test(path);
 
-/** The types of NFS, CIFS, SMB, CephFS, GFS2, OCFS2, Lustre, 9P and FUSE, from statfs(2). Other machines can mount them. */
-const sharedFileSystems: ReadonlySet<number> = new Set([
-  0x69_69, 0xff_53_4d_42, 0xfe_53_4d_42, 0x00_c3_64_00, 0x01_16_19_70, 0x74_61_63_6f, 0x0b_d0_0b_d0, 0x01_02_19_97,
-  0x65_73_55_46,
-]);
+const isDatabase = (path: string): boolean => /\.(?:db3?|sqlite3?)$/u.test(path);
+
+/** Other machines can mount these file systems. */
+const sharedTypes = /^(?:nfs4?|cifs|smb3|ceph|gfs2|ocfs2|lustre|gpfs|9p|virtiofs|fuse(?:\..*)?)$/u;
+const drbdMajor = '147';
 
 /** Limits the search for a file in a directory, and the descriptors that are read of one process. */
 const entriesMax = 1000;
@@ -32,29 +47,77 @@ const entriesMax = 1000;
 const ifPresent = <T>(result: Promise<T>): Promise<T | undefined> =>
   result.catch(ignoreCodes('ENOENT', 'ENOTDIR', 'ESRCH', 'EACCES', 'ELOOP', 'ENAMETOOLONG'));
 
-export async function localStateDirectories(
-  { declared, likely, pids }: StateClues,
-  counts: typeof mayBeState,
-): Promise<readonly string[]> {
-  const found = declared.filter((path) => counts(path));
-  for (const path of likely) if (counts(path) && (await containsFile(path, counts))) found.push(path);
-  for (const pid of pids)
-    found.push(...(await filesOpenForWriting(pid)).filter((path) => counts(path)).map((path) => dirname(path)));
-  const local = new Set<string>();
-  for (const path of found) {
-    const real = (await ifPresent(realpath(path))) ?? path;
-    if (!sharedFileSystems.has((await ifPresent(statfs(real)))?.type ?? 0)) local.add(real);
-  }
-  return [...local].filter((path) => !local.values().some((other) => path.startsWith(`${other}/`))).toSorted();
+export const readMounts = async (): Promise<readonly Mount[]> =>
+  parseMounts(await readFile('/proc/self/mountinfo', 'utf8'));
+
+const mountOf = (path: string, { mounts }: Search): Mount | undefined =>
+  mounts
+    .filter(({ point }) => isWithin(path, point))
+    .toSorted((a, b) => a.point.length - b.point.length)
+    .at(-1);
+
+function storageOf(path: string, search: Search): DataDirectory['storage'] {
+  const { device = '', point = '', type = '' } = mountOf(path, search) ?? {};
+  if (device.startsWith(`${drbdMajor}:`)) return 'replicated';
+  return sharedTypes.test(type) || search.managed.includes(point) ? 'shared' : 'local';
 }
 
-async function containsFile(directory: string, counts: typeof mayBeState): Promise<boolean> {
-  let count = 0;
-  for await (const entry of (await ifPresent(opendir(directory, { recursive: true }))) ?? []) {
-    if (entry.isFile() && counts(join(entry.parentPath, entry.name))) return true;
-    if (++count > entriesMax) break;
+export const resolved = async (path: string): Promise<string> => (await ifPresent(realpath(path))) ?? path;
+
+/** One call is in progress at a time, so that hung storage can occupy only one thread of the pool. */
+export async function stateDirectories(clues: StateClues, search: Search): Promise<readonly DataDirectory[]> {
+  const { counts, since } = search;
+  const found: DataDirectory[] = [];
+  const add = (path: string, isInUse: boolean): void =>
+    void found.push({ path, storage: storageOf(path, search), isInUse });
+  for (const clue of (clues.certain ?? []).filter(counts)) add(await resolved(clue), true);
+  for (const clue of new Set([...clues.declared, ...clues.likely].filter(counts))) {
+    const path = await resolved(clue);
+    const files = await filesIn(path, search, counts);
+    const isInUse = files.some(({ modifiedAt }) => modifiedAt >= since);
+    if (files.length > 0 || clues.declared.includes(clue) || storageOf(path, search) !== 'local') add(path, isInUse);
   }
-  return false;
+  for (const clue of (clues.searched ?? []).filter(counts))
+    for (const file of await filesIn(await resolved(clue), search, (path) => counts(path) && isDatabase(path)))
+      add(dirname(file.path), file.modifiedAt >= since);
+  for (const pid of clues.pids)
+    for (const file of (await filesOpenForWriting(pid)).filter(counts)) add(dirname(file), true);
+  return outermost(found);
+}
+
+/** Merges each directory into the outermost one that contains it on the same kind of storage. */
+export function outermost(all: readonly DataDirectory[]): readonly DataDirectory[] {
+  const contains = (outer: DataDirectory, inner: DataDirectory): boolean =>
+    outer.storage === inner.storage && isWithin(inner.path, outer.path);
+  const distinct = [...new Map(all.map((one) => [one.path, one])).values()];
+  return distinct
+    .filter((one) => !distinct.some((other) => other !== one && contains(other, one)))
+    .map((one) => ({ ...one, isInUse: all.some((inner) => inner.isInUse && contains(one, inner)) }))
+    .toSorted((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** For a service that the cluster does not manage yet. */
+export async function localStateDirectories(clues: StateClues, counts: typeof mayBeState): Promise<readonly string[]> {
+  const found = await stateDirectories(clues, { counts, mounts: await readMounts(), managed: [], since: Infinity });
+  return found.filter(({ storage }) => storage === 'local').map(({ path }) => path);
+}
+
+/** The first files below a directory, nearest first. Only local storage is read. */
+async function filesIn(root: string, search: Search, counts: Search['counts']) {
+  const files: { readonly path: string; readonly modifiedAt: number }[] = [];
+  const directories = [root];
+  let remaining = entriesMax;
+  for (const directory of directories) {
+    if (storageOf(directory, search) !== 'local') continue;
+    for await (const entry of (await ifPresent(opendir(directory))) ?? []) {
+      if (remaining-- === 0) return files;
+      const path = join(directory, entry.name);
+      if (entry.isDirectory()) directories.push(path);
+      else if (entry.isFile() && counts(path))
+        files.push({ path, modifiedAt: (await ifPresent(lstat(path)))?.mtimeMs ?? 0 });
+    }
+  }
+  return files;
 }
 
 async function filesOpenForWriting(pid: number): Promise<readonly string[]> {
@@ -76,13 +139,26 @@ async function filesOpenForWriting(pid: number): Promise<readonly string[]> {
 const allProcesses = async (): Promise<readonly number[]> =>
   (await readdir('/proc')).map(Number).filter(Number.isInteger);
 
-export async function processesOfUnits(units: readonly string[]): Promise<readonly number[]> {
-  const pids: number[] = [];
+/** The processes in each systemd unit or slice, by its name. */
+export async function processesByGroup(): Promise<ReadonlyMap<string, readonly number[]>> {
+  const groups = new Map<string, readonly number[]>();
   for (const pid of await allProcesses()) {
     const cgroups = (await ifPresent(readFile(`/proc/${pid}/cgroup`, 'utf8'))) ?? '';
-    if (cgroups.split(/[/\n]/u).some((name) => units.includes(name))) pids.push(pid);
+    for (const name of new Set(cgroups.split(/[/\n]/u).filter((one) => one.includes('.'))))
+      groups.set(name, [...(groups.get(name) ?? []), pid]);
   }
-  return pids;
+  return groups;
+}
+
+export async function processesOfUnits(units: readonly string[]): Promise<readonly number[]> {
+  const groups = await processesByGroup();
+  return units.flatMap((unit) => groups.get(unit) ?? []);
+}
+
+/** A service that an agent has started inherits the name of its resource, unless it overwrites its environment. */
+export async function resourceOfProcess(pid: number): Promise<string | undefined> {
+  const environment = (await ifPresent(readFile(`/proc/${pid}/environ`, 'latin1'))) ?? '';
+  return /(?:^|\0)OCF_RESOURCE_INSTANCE=([^\0]+)/u.exec(environment)?.[1];
 }
 
 /** The session of the process whose ID begins this file. */

@@ -2,6 +2,7 @@
 import process from 'node:process';
 import type { Configuration } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
+import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined, epoch } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
 import type { AgentPlaces } from '@systole/ra';
@@ -12,6 +13,7 @@ import type { StatusSources } from '@systole/status/status-sources';
 import type { Backend } from '../../http/request/backend.ts';
 import { BundleWatch } from './bundles.ts';
 import { type ConfiguredService, configuredServices } from './configured-services.ts';
+import { DataWatch } from './data-watch.ts';
 import { FenceHostWatch } from './fence-hosts.ts';
 import { PortWatch } from './listening-ports.ts';
 import { PendingUpdates } from './pending-updates.ts';
@@ -39,6 +41,9 @@ interface ReadinessParts {
   readonly log: Logger;
 }
 
+const movesItsCheck = ({ agent }: ConfiguredService): boolean =>
+  agent.class === 'stonith' || ownUnit(agent) !== undefined || isComposeAgent(agent) || agent.type === 'command';
+
 export class ReadinessReporter {
   readonly #parts: ReadinessParts;
   readonly #software: SoftwareWatch;
@@ -46,6 +51,7 @@ export class ReadinessReporter {
   readonly #bundles: BundleWatch;
   readonly #ports = new PortWatch();
   readonly #fenceHosts: FenceHostWatch;
+  readonly #data: DataWatch;
   #timer: NodeJS.Timeout | undefined;
   #isChecking = false;
   #isStopped = false;
@@ -61,6 +67,13 @@ export class ReadinessReporter {
     this.#software = new SoftwareWatch(parts.places);
     this.#updates = new PendingUpdates(parts.runDirectory);
     this.#bundles = new BundleWatch(parts.runtimes);
+    this.#data = new DataWatch({
+      places: parts.places,
+      now: parts.sources.now,
+      resultChanged: () => this.#checkSoon(),
+      failed: (err) =>
+        parts.log.warn({ event: 'readiness.failed', err }, 'could not find where a service keeps its data'),
+    });
     this.#fenceHosts = new FenceHostWatch({
       request: parts.request,
       now: parts.sources.now,
@@ -73,8 +86,8 @@ export class ReadinessReporter {
   /** Call after every turn of the node. The first call starts the checks. */
   update(): void {
     const { configuration } = this.#parts.sources.node.cib;
-    // A transition may have moved a fence device, and its check with it.
-    const hasSettled = this.#isIdle && !this.#wasIdle && this.#services.some(({ agent }) => agent.class === 'stonith');
+    // A transition may have moved a fence device or a service, and its check with it.
+    const hasSettled = this.#isIdle && !this.#wasIdle && this.#services.some(movesItsCheck);
     if (configuration !== this.#seen || (hasSettled && this.#services.length <= eagerServicesMax)) this.#checkSoon();
     this.#seen = configuration;
     this.#wasIdle = this.#isIdle;
@@ -136,12 +149,14 @@ export class ReadinessReporter {
     this.#checked = configuration;
     const history = nodeState(node.cib, node.self)?.history ?? [];
     this.#askFenceDevices();
+    const data = this.#data.check(configuration, this.#services, history);
     const { units, own, hazards } = await this.#parts.units.inspect();
     return {
       missing: await this.#software.check(this.#services, history, units),
       unreadyBundles: await this.#bundles.check(configuration, history, at),
       ...defined({ fenceChecks: this.#fenceHosts.results }),
       downLinks: memberFacts(node.messagingStatus(now()), (id) => node.nodeName(id)).downLinks,
+      data,
       unitHazards: hazards,
       enabledUnits: hazards
         .filter(({ kind, unit, detail }) => kind === 'boot' && detail === unit)

@@ -1,7 +1,7 @@
 import { closeSync, mkdirSync, mkdtempSync, openSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { localStateDirectories, mayBeState } from '../../../src/host/readiness/local-state.ts';
+import { localStateDirectories, mayBeState, stateDirectories } from '../../../src/host/readiness/local-state.ts';
 import { tmpdir } from 'node:os';
 
 /** Everything in a temporary directory would be excluded, so the real rule has a test of its own. */
@@ -58,4 +58,19 @@ test('a file that is open for writing counts, but not one that is only read, nor
   const found = await localStateDirectories({ declared: [], likely: [], pids: [process.pid] }, isData);
   for (const file of files) closeSync(file);
   expect(found.filter((path) => path.startsWith(root))).toEqual([`${root}/db`]);
+});
+
+test('a directory is classified by its mount, and is in use if a file has changed since the start', async () => {
+  const root = tree('old/db', 'nfs/db', 'drbd/db', 'san/db', 'app/main.py', 'app/instance/wiki.sqlite');
+  const mount = (name: string, device: string, type: string) => ({ point: `${root}/${name}`, device, type });
+  const mounts = [mount('nfs', '0:50', 'nfs4'), mount('drbd', '147:0', 'ext4'), mount('san', '8:16', 'xfs')];
+  const likely = ['old', 'nfs', 'drbd', 'san'].map((name) => `${root}/${name}`);
+  const find = async (since: number): Promise<readonly string[]> => {
+    const search = { counts: isData, mounts, managed: [`${root}/san`], since };
+    const found = await stateDirectories({ declared: [], likely, searched: [`${root}/app`], pids: [] }, search);
+    return found.map(({ path, storage, isInUse }) => `${path.slice(root.length)} ${storage}${isInUse ? ' used' : ''}`);
+  };
+  const remote = ['/drbd replicated', '/nfs shared'];
+  expect(await find(Infinity)).toEqual(['/app/instance local', ...remote, '/old local', '/san shared']);
+  expect(await find(0)).toEqual(['/app/instance local used', ...remote, '/old local used', '/san shared']);
 });

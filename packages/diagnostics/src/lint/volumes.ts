@@ -1,0 +1,163 @@
+/** Lint checks for manual edits that would let a replicated volume lose data, or let its service run without it. */
+import {
+  type Configuration,
+  clusterOption,
+  INFINITY,
+  metaAttribute,
+  resourcesWithin,
+  type ServiceParts,
+  servicesOfConfiguration,
+  soleCopyId,
+  soleCopyOf,
+  unconditionalValues,
+  type Volume,
+  volumesOf,
+} from '@systole/cib';
+import { sh } from '@systole/kernel';
+import type { Finding } from './finding.ts';
+import { warning } from './violation.ts';
+
+export function volumeHazards(configuration: Configuration): readonly Finding[] {
+  const volumes = volumesOf(configuration);
+  const services = volumes.length === 0 ? [] : servicesOfConfiguration(configuration);
+  return volumes.flatMap((volume) => [
+    ...cloneSettings(configuration, volume),
+    ...copies(configuration, volume),
+    ...conflicts(volume, volumes),
+    ...services.filter(({ tops }) => tops.includes(volume.clone)).flatMap((one) => ties(configuration, one, volume)),
+    ...protection(configuration, volume),
+  ]);
+}
+
+function cloneSettings({ resources }: Configuration, { clone }: Volume): readonly Finding[] {
+  const meta = unconditionalValues(resources.find(({ id }) => id === clone)?.meta ?? []);
+  const wrong = (name: string, value: string, harm: string): Finding =>
+    warning(clone, `${clone}: ${harm}`, sh`systole resource meta ${clone} set ${name} ${value}`);
+  return [
+    ...(metaAttribute(meta, 'promotable')
+      ? []
+      : [wrong('promotable', 'true', 'the volume is not promotable, so it is never mounted')]),
+    ...(metaAttribute(meta, 'promoted-max') > 1
+      ? [wrong('promoted-max', '1', 'a volume can be mounted on only one node, so a second promotion fails')]
+      : []),
+    ...((metaAttribute(meta, 'clone-max') ?? 2) < 2
+      ? [wrong('clone-max', '2', 'with fewer than two instances, the data is not replicated')]
+      : []),
+    ...(metaAttribute(meta, 'globally-unique') === true
+      ? [wrong('globally-unique', 'false', 'the instances of a volume are interchangeable')]
+      : []),
+  ];
+}
+
+function copies(configuration: Configuration, volume: Volume): readonly Finding[] {
+  const { primitive, name } = volume;
+  const nodes = volume.copies.map(({ node }) => node);
+  const holder = soleCopyOf(configuration, volume);
+  const known = configuration.nodes.map((node) => node.name);
+  const replace = (node: string): string => `${sh`systole service replace-node ${name} ${node}`} NODE DEVICE`;
+  return [
+    ...(new Set(nodes).size === 2
+      ? []
+      : [
+          warning(
+            primitive,
+            `${primitive}: the parameter copies must name two different nodes`,
+            `restore it: ${sh`systole configure edit ${primitive}`}`,
+          ),
+        ]),
+    // A file that is checked without a cluster may have no nodes.
+    ...nodes
+      .filter((node) => known.length > 0 && !known.includes(node))
+      .map((node) =>
+        warning(primitive, `${primitive} has a copy on ${node}, which is not a node of the cluster`, replace(node)),
+      ),
+    ...(holder === undefined || nodes.includes(holder)
+      ? []
+      : [
+          warning(
+            soleCopyId(name),
+            `${primitive} cannot be promoted: ${holder} has the only current copy, but is not in the parameter copies`,
+            `put ${holder} back, or accept the loss of its newer data: ${sh`systole service promote ${name}`} NODE`,
+          ),
+        ]),
+  ];
+}
+
+/** Each pair is reported once. */
+const conflicts = (volume: Volume, all: readonly Volume[]): readonly Finding[] =>
+  all
+    .slice(0, all.indexOf(volume))
+    .filter((other) => other.directories.some((directory) => volume.directories.includes(directory)))
+    .map((other) =>
+      warning(
+        volume.primitive,
+        `${volume.primitive} and ${other.primitive} are mounted on the same directory, so one hides the other's data`,
+        'give each service its own directory',
+      ),
+    );
+
+function ties({ constraints }: Configuration, { name, ids }: ServiceParts, { clone }: Volume): readonly Finding[] {
+  if (name === clone)
+    return [
+      warning(
+        clone,
+        `no service is colocated with the volume ${clone}, so its service may start on a node without the data`,
+        `add: colocation ID inf: SERVICE ${clone}:Promoted`,
+      ),
+    ];
+  const isColocated = constraints.some(
+    (one) =>
+      one.kind === 'colocation' &&
+      one.dependent === name &&
+      one.primary === clone &&
+      one.primaryRole === 'Promoted' &&
+      (one.score ?? 0) >= INFINITY,
+  );
+  const isOrdered = constraints.some(
+    (one) =>
+      one.kind === 'order' &&
+      one.first === clone &&
+      one.firstAction === 'promote' &&
+      ids.includes(one.then ?? '') &&
+      (one.orderKind ?? (one.score === 0 ? 'Optional' : 'Mandatory')) === 'Mandatory' &&
+      one.symmetrical !== false,
+  );
+  return [
+    ...(isColocated
+      ? []
+      : [
+          warning(
+            name,
+            `${name} may start on a node where its volume is not mounted`,
+            `add: colocation ${name}-with-data inf: ${name} ${clone}:Promoted`,
+          ),
+        ]),
+    ...(isOrdered
+      ? []
+      : [
+          warning(
+            name,
+            `${name} may start before its volume is mounted, or still be running when it is unmounted`,
+            `add: order data-then-${name} Mandatory: ${clone}:promote ${name}:start`,
+          ),
+        ]),
+  ];
+}
+
+/** The record of the current copy protects the data only while one partition at a time can change it. */
+function protection(configuration: Configuration, { clone }: Volume): readonly Finding[] {
+  const own = configuration.resources.filter(({ id }) => id === clone).flatMap(resourcesWithin);
+  const relaxed = own.find(({ meta }) =>
+    ['nothing', 'quorum'].includes(unconditionalValues(meta).get('requires') ?? ''),
+  );
+  const harm = `in a split brain, both copies of ${clone} could accept writes, and those of one would be lost`;
+  const risk = (cause: string, advice: string): Finding => warning(clone, `${cause}: ${harm}`, advice);
+  return [
+    ...(clusterOption(configuration, 'no-quorum-policy') === 'ignore'
+      ? [risk('no-quorum-policy is ignore', 'systole configure property no-quorum-policy=stop')]
+      : []),
+    ...(relaxed === undefined
+      ? []
+      : [risk(`${relaxed.id} does not require fencing`, sh`systole resource meta ${relaxed.id} delete requires`)]),
+  ];
+}

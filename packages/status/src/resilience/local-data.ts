@@ -1,0 +1,68 @@
+/** Services that a failover would separate from their data. */
+import type { Loss, LossProblem, ServiceData, WeakPoint } from '@systole/api';
+import { type Cib, resourceIdOf } from '@systole/cib';
+import { serviceData } from '@systole/diagnostics/services/service-data';
+import { type ServiceDefinition, serviceDefinitions } from '@systole/diagnostics/services/service-rows';
+import { defined } from '@systole/kernel';
+import { listed, type LossFacts } from './loss-facts.ts';
+import { readinessIn } from './readiness.ts';
+
+type Rows = LossFacts['report']['resources'];
+
+interface LocatedService extends ServiceDefinition {
+  /** The nodes on which its programs run. */
+  readonly hosts: readonly string[];
+}
+
+/** The configured services, each with the place of its data. */
+export function servicesWithData(cib: Cib, rows: Rows): readonly LocatedService[] {
+  const observed = [...readinessIn(cib)].flatMap(([node, { data = [] }]) => data.map((one) => ({ ...one, node })));
+  const observations = Map.groupBy(observed, ({ resource }) => resource);
+  const rowsOf = Map.groupBy(rows, ({ rsc }) => resourceIdOf(rsc));
+  return serviceDefinitions(cib.configuration).map((service) => {
+    const hosts = [...new Set(service.servers.flatMap((id) => rowsOf.get(id) ?? []).flatMap(({ nodes }) => nodes))];
+    // Until the node that runs it has looked, what the previous one has found is the best that is known.
+    const current = service.servers.flatMap((id) => {
+      const all = observations.get(id) ?? [];
+      return all.find(({ node }) => hosts.includes(node)) ?? all;
+    });
+    return { ...service, hosts, ...defined({ data: serviceData(cib.configuration, service.name, current) }) };
+  });
+}
+
+const withLocalDataIn = ({ cib, report }: LossFacts): readonly (LocatedService & { readonly data: ServiceData })[] =>
+  servicesWithData(cib, report.resources).flatMap(({ data, ...rest }) =>
+    data?.storage === 'local' ? { ...rest, data } : [],
+  );
+
+/** A service that would not be recovered at all has a problem already. */
+export function withLocalData(losses: readonly Loss[], facts: LossFacts): readonly Loss[] {
+  const services = withLocalDataIn(facts);
+  return losses.map((loss) => {
+    const stranded = loss.problems.flatMap(({ resources = [], isDrainOnly }) =>
+      isDrainOnly === true ? [] : resources,
+    );
+    const problems = services
+      .filter(({ hosts }) => loss.kind === 'node' && hosts.includes(loss.name))
+      .filter(({ servers }) => !servers.some((id) => stranded.includes(id)))
+      .map(({ name, data: { directories, fix = '' } }): LossProblem => ({
+        kind: 'data',
+        text: `${name} keeps data in ${listed(directories)} on a local disk, so another node would start it without that data`,
+        fix,
+      }));
+    return problems.length === 0 ? loss : { ...loss, isSurvived: false, problems: [...loss.problems, ...problems] };
+  });
+}
+
+/** The services that a planned operation would move away from their data. */
+export function dataLeftBehind(before: LossFacts, after: LossFacts): readonly WeakPoint[] {
+  const services = withLocalDataIn(before);
+  const moved = services.length === 0 ? [] : servicesWithData(after.cib, after.report.resources);
+  return services.flatMap(({ name, hosts: [from], data: { directories, fix = '' } }) => {
+    const { hosts: [to] = [], data } = moved.find((one) => one.name === name) ?? {};
+    const isExempt = data === undefined || data.storage === 'replicated' || data.storage === 'shared';
+    return from === undefined || to === undefined || to === from || isExempt
+      ? []
+      : { text: `${name} would run on ${to} without the data in ${listed(directories)} on ${from}`, fix };
+  });
+}

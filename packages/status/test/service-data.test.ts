@@ -1,0 +1,85 @@
+/** The cluster knows where each service keeps its data, and does not promise a failover that would leave it behind. */
+import type { Cib } from '@systole/cib';
+import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import type { DataDirectory } from '@systole/diagnostics/services/service-data';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { expect, test } from 'vitest';
+import { dataLeftBehind, servicesWithData, withLocalData } from '../src/resilience/local-data.ts';
+import { analyzeLosses } from '../src/resilience/losses.ts';
+import { formatReadiness, readinessAttribute } from '../src/resilience/readiness.ts';
+import { summarizeLosses } from '../src/resilience/summary.ts';
+import { cluster, edited, factsOf, fence, present, volume } from './resilience-support.ts';
+
+const unit = 'primitive wiki systemd:wiki';
+const home = 'location home wiki 100: n1';
+const written = (path: string, storage: DataDirectory['storage'] = 'local'): DataDirectory => ({
+  path,
+  storage,
+  isInUse: true,
+});
+const leftover: DataDirectory = { path: '/var/lib/wiki', storage: 'local', isInUse: false };
+const mount = (device: string): readonly string[] => [
+  `primitive disk ocf:heartbeat:Filesystem params device=${device} directory=/srv/ fstype=ext4`,
+  'order disk-first Mandatory: disk wiki',
+];
+
+const found = (cib: Cib, directories: readonly DataDirectory[], node = 'n1'): Cib =>
+  withAttributeUpdate(cib, {
+    node,
+    values: { [readinessAttribute]: formatReadiness({ data: [{ resource: 'wiki', directories }] }) },
+  });
+
+const dataOf = (cib: Cib): string | undefined =>
+  servicesWithData(cib, factsOf(cib).report.resources).find(({ servers }) => servers.includes('wiki'))?.data
+    ?.description;
+
+test.for<readonly [readonly string[], readonly DataDirectory[], string | undefined]>([
+  [[unit], [leftover], 'local (/var/lib/wiki)'],
+  [[unit], [], 'none (no data found)'],
+  [[`${unit} meta data-storage=none`], [leftover], 'none (declared)'],
+  [[unit, 'group all wiki meta data-storage=shared'], [leftover], 'shared (declared)'],
+  [[`${unit} meta allow-duplicates=true`], [leftover], undefined],
+  [[unit], [leftover, written('/mnt/nfs', 'shared')], 'shared (/mnt/nfs)'],
+  [[unit], [written('/opt/wiki'), written('/mnt/nfs', 'shared')], 'local (/opt/wiki)'],
+  [[unit, ...mount('/dev/sdb')], [leftover, written('/srv/wiki')], 'shared (/srv/)'],
+  [[unit, ...mount('/dev/drbd0')], [leftover], 'replicated (/srv/, DRBD)'],
+  [[unit, 'clone all wiki'], [leftover], 'unknown'],
+  [
+    ['primitive wiki ocf:heartbeat:Stateful', 'clone all wiki meta promotable=true'],
+    [leftover],
+    'replicated (by the service)',
+  ],
+  [[unit, ...volume], [leftover, written('/srv/wiki', 'replicated')], 'replicated (/srv/wiki, on n1 and n2)'],
+  [[unit, ...volume], [written('/srv/wiki2'), written('/srv/wiki', 'replicated')], 'local (/srv/wiki2)'],
+])('%j with the directories %j is %s', ([statements, directories, expected]) => {
+  expect(dataOf(found(cluster([fence, ...statements, home]), directories))).toBe(expected);
+});
+
+const running = cluster([fence, unit, home]);
+
+test('what another node has found counts only until the active node has looked', () => {
+  expect(dataOf(running)).toBe('unknown');
+  const moved = found(running, [leftover], 'n2');
+  expect(dataOf(moved)).toBe('local (/var/lib/wiki)');
+  expect(dataOf(found(moved, []))).toBe('none (no data found)');
+});
+
+test('the loss of the node that has local data is not survived, and the fix is a command', async () => {
+  const facts = factsOf(found(running, [leftover]));
+  const losses = await analyzeLosses(facts, (cib, node) => Promise.resolve(strandedServices(cib, node, present)));
+  expect(summarizeLosses(withLocalData(losses, facts), [])).toMatchObject({
+    state: 'degraded',
+    summary:
+      'Would not survive the loss of n1: wiki keeps data in /var/lib/wiki on a local disk, so another node would start it without that data',
+    fix: 'replicate it to a spare disk: systole service set wiki --data /var/lib/wiki --disk DEVICE; if a failover does not need it: systole service set wiki --no-data',
+  });
+});
+
+test('a planned move warns of the data that it leaves behind', () => {
+  const before = found(running, [leftover]);
+  const after = (line: string) => dataLeftBehind(factsOf(before), factsOf(settled(edited(before, [line]), present)));
+  expect(after('resource move wiki n3')).toMatchObject([
+    { text: 'wiki would run on n3 without the data in /var/lib/wiki on n1' },
+  ]);
+  expect(after('node standby n2')).toEqual([]);
+});

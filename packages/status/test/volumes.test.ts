@@ -1,0 +1,129 @@
+/** A replicated volume is reported as a part of its service, with a remedy for each state of its copies. */
+import type { StatusReport } from '@systole/api';
+import { type Cib, soleCopyRecord } from '@systole/cib';
+import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { replicaFindings, resynchronizingOn, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
+import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
+import { lint } from '@systole/diagnostics/lint/lint';
+import { refusalOfBrokenPromotion, rowsIn, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
+import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { expect, test } from 'vitest';
+import { analyzeLosses } from '../src/resilience/losses.ts';
+import { summarizeLosses } from '../src/resilience/summary.ts';
+import { cluster, edited, factsOf, fence, present, volume } from './resilience-support.ts';
+
+const base = cluster([fence, 'primitive wiki systemd:wiki op monitor interval=5s', ...volume]);
+
+/** The reports of n1 and n2, and the node that the record names. A copy without a report is in standby. */
+function copies(n1: string | undefined, n2: string | undefined, holder?: string): Cib {
+  let cib = base;
+  for (const [node, report] of Object.entries({ n1, n2 })) {
+    const score = node === 'n1' ? '10' : report === 'in-sync' ? '5' : null;
+    const values = { 'replication-wiki-volume': report ?? null, 'master-wiki-volume': score };
+    cib = report === undefined ? edited(cib, [`node standby ${node}`]) : withAttributeUpdate(cib, { node, values });
+  }
+  const record = holder === undefined ? [] : [soleCopyRecord({ name: 'wiki', clone: 'wiki-data' }, holder, 'created')];
+  const { configuration } = cib;
+  return settled(
+    { ...cib, configuration: { ...configuration, constraints: [...configuration.constraints, ...record] } },
+    present,
+  );
+}
+
+const statusOf = (cib: Cib): StatusReport =>
+  ({
+    ...factsOf(cib).report,
+    quorate: true,
+    dc: 'n1',
+    transition: { state: 'idle' },
+    fencing: [],
+  }) as unknown as StatusReport;
+const servicesOf = (cib: Cib) => serviceRows(serviceDefinitions(cib.configuration), statusOf(cib), present.now);
+const summaryOf = async (cib: Cib): Promise<string> =>
+  summarizeLosses(
+    await analyzeLosses(factsOf(cib), (input, node) => Promise.resolve(strandedServices(input, node, present))),
+    [],
+  ).summary;
+
+const resync = 'catching-up lag=1048576B: resynchronizing, 37% done';
+
+test('with both copies in sync, there is one healthy service, which survives the loss of any node', async () => {
+  const cib = copies('in-sync', 'in-sync');
+  expect(servicesOf(cib)).toMatchObject([{ name: 'wiki', state: 'healthy', instances: [{ node: 'n1' }] }]);
+  expect(incidentsOf(statusOf(cib), present.now)).toEqual([]);
+  expect(await summaryOf(cib)).toBe('Survives the loss of any one node');
+});
+
+test.for([
+  [resync, 'n1', 'n2: resynchronizing, 37% done', 'wait until the data of wiki on n2 is in sync'],
+  ['in-sync', 'n1', 'n2: outdated until n1 has resynchronized it', 'wait until'],
+  ['broken: the disk has failed', 'n1', 'n2: the disk has failed', 'systole service replace-disk wiki n2 DEVICE'],
+  ['broken: not connected to n1', undefined, 'n2: not connected to n1', 'allow the replication port between n2 and n1'],
+] as const)('a secondary that reports %j leaves no redundancy', async ([report, holder, cause, advice]) => {
+  const cib = copies('in-sync', report, holder);
+  expect(servicesOf(cib)).toMatchObject([{ state: 'degraded', reason: `no redundancy (${cause})` }]);
+  expect(replicaFindings(statusOf(cib))).toMatchObject([
+    { level: 'warning', advice: expect.stringContaining(advice) as string },
+  ]);
+  expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n1/);
+  expect(soleCopiesOn(statusOf(cib).resources, ['n1'])).toHaveLength(1);
+  expect(unfitTarget(rowsIn(cib, present), ['wiki'], 'n2')).toMatchObject({ resource: 'wiki-volume' });
+  expect(refusalOfBrokenPromotion(cib, edited(cib, ['node standby n1']), present)).toMatch(
+    /^wiki-volume would have to be promoted on n2/,
+  );
+});
+
+test('a copy that is not running leaves no redundancy', async () => {
+  const cib = copies('in-sync', undefined, 'n1');
+  expect(servicesOf(cib)).toMatchObject([{ state: 'degraded', reason: 'no redundancy (n2: offline)' }]);
+  expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n1/);
+});
+
+test('the secondary has the only current copy if the disk of the primary has failed', async () => {
+  const cib = copies('broken: the disk has failed', 'in-sync');
+  expect(soleCopiesOn(statusOf(cib).resources, ['n1'])).toEqual([]);
+  expect(soleCopiesOn(statusOf(cib).resources, ['n2'])).toMatchObject([
+    { text: expect.stringMatching(/^n2 has the only/) as string },
+  ]);
+  expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n2/);
+});
+
+test('a drain waits for the target of a resynchronization, but not for a failed disk', () => {
+  expect(resynchronizingOn(statusOf(copies('in-sync', resync, 'n1')).resources, ['n2'])).toHaveLength(1);
+  expect(resynchronizingOn(statusOf(copies('in-sync', 'broken: the disk has failed', 'n1')).resources, ['n2'])).toEqual(
+    [],
+  );
+});
+
+test.for([
+  ['broken: waiting for n1, which may have newer data', undefined, /bring back n1.*systole service promote wiki n2/i],
+  ['broken: outdated, and not connected to n1', 'n1', /bring back n1.*systole service promote wiki n2/i],
+  ['broken: incomplete, and not connected to n1', 'n1', /bring back n1.*cannot be promoted/i],
+] as const)('without its peer, a copy that reports %j is an outage with one next step', ([report, holder, next]) => {
+  const [incident] = incidentsOf(statusOf(copies(undefined, report, holder)), present.now);
+  expect(incident).toMatchObject({ level: 'down', next: expect.stringMatching(next) as string });
+});
+
+const clone = (meta: string): string => `configure clone wiki-data wiki-volume meta promotable=true ${meta}`;
+
+test.for([
+  [[], undefined],
+  [['configure delete wiki-after-data'], 'wiki may start before its volume is mounted'],
+  [['configure delete wiki-with-data'], 'no service is colocated with the volume wiki-data'],
+  [
+    ['configure delete wiki-with-data', 'configure colocation near 100: wiki wiki-data'],
+    'wiki may start on a node where',
+  ],
+  [[clone('promoted-max=2')], 'only one node'],
+  [[clone('clone-max=1')], 'not replicated'],
+  [[clone('requires=quorum')], 'does not require fencing'],
+  [[clone('allow-duplicates=true')], 'stores data'],
+  [['configure property no-quorum-policy=ignore'], 'both copies of wiki-data could accept writes'],
+  [['resource param wiki-volume set copies "n1,a,1,/dev/b n9,a,2,/dev/b"'], 'n9, which is not a node'],
+] as const)('the configuration check after %j finds: %s', ([lines, text]) => {
+  const about = lint(edited(base, lines).configuration, present.now).filter((one) => /wiki/.test(one.text));
+  expect(about.map((one) => one.text)).toEqual(
+    text === undefined ? [] : expect.arrayContaining([expect.stringContaining(text)]),
+  );
+});
