@@ -22,7 +22,7 @@ const file = withContents(options.architecture, directories, (tree) => {
   const relations = {
     Depends: 'libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, passwd',
     Recommends: 'resource-agents, fence-agents, openssl',
-    Suggests: 'ipvsadm',
+    Suggests: 'drbd-utils, ipvsadm',
   };
   const { summary, text } = description;
   return buildDeb(

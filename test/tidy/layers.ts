@@ -58,6 +58,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'interpreter/pcs',
     'editing',
     'shell',
+    'host/volume',
     'host',
     'options render',
   ],

@@ -20,6 +20,7 @@ export type { FailoverRequirements, ServiceData, ServiceInstance, ServiceRow } f
 export * from './service-reload.ts';
 export * from './service-survey.ts';
 export * from './status.ts';
+export type { DirectoryFacts, DiskFacts, Ownership, StorageSurvey, StorageSurveyRequest } from './storage-survey.ts';
 export * from './takeover.ts';
 export type * from './status-finding.ts';
 export type * from './resilience.ts';

@@ -1,5 +1,6 @@
 /** What the `service` commands need to know about each member, and the steps that they run there outside the cluster's control. */
 import { Type } from 'typebox';
+import { type StorageSurvey, type StorageSurveyRequest, storageSurveySchema } from './storage-survey.ts';
 import { strictObject } from './strict-object.ts';
 
 /**
@@ -25,6 +26,10 @@ export interface ServiceSurveyRequest {
   readonly url?: string;
   /** TCP ports to connect to once. Release 0.6.0 ignores a request that has this field. */
   readonly connect?: readonly { readonly host: string; readonly port: number }[];
+  /** Directories and disks to inspect. Release 0.6.0 ignores a request that has this field, or `listen`. */
+  readonly storage?: StorageSurveyRequest;
+  /** A TCP port on which to accept connections for a few seconds, to test a firewall. Zero closes it again. */
+  readonly listen?: number;
   /** Also reports the `installation`, which takes longer. */
   readonly isFull?: boolean;
   readonly orders?: readonly { readonly node: string; readonly action: ServiceAction }[];
@@ -53,6 +58,8 @@ export const serviceSurveySchema = strictObject({
   address: text,
   url: text,
   connect: Type.Optional(Type.Array(endpoint, { maxItems: 64 })),
+  storage: Type.Optional(storageSurveySchema),
+  listen: Type.Optional(Type.Integer({ minimum: 0, maximum: 65_535 })),
   isFull: Type.Optional(Type.Boolean()),
   orders: Type.Optional(Type.Array(order, { maxItems: 64 })),
 });
@@ -69,6 +76,9 @@ export interface ServiceSurvey {
   /** The results of `connect`. */
   readonly connections?: readonly { readonly host: string; readonly port: number; readonly isOpen: boolean }[];
   readonly installation?: Installation;
+  readonly storage?: StorageSurvey;
+  /** With `storage`: the other members' addresses on the first link, by name. */
+  readonly peers?: Readonly<Record<string, string>>;
 }
 
 export interface ServiceListener {

@@ -2,13 +2,21 @@
 import process from 'node:process';
 import { json } from 'node:stream/consumers';
 import { Client } from '@systole/api/client';
-import type { Task } from '@systole/procedures/task';
+import { isVolumeTask, type Task } from '@systole/procedures/task';
 import { runTask } from './commands/postgresql/tasks.ts';
+import { runVolumeTask } from './host/volume/tasks.ts';
 import { socketTransport } from './shell/transport.ts';
 
-const { task, socket, state } = (await json(process.stdin)) as { task: Task; socket: string; state: string };
+const { task, socket, state, agents } = (await json(process.stdin)) as {
+  task: Task;
+  socket: string;
+  state: string;
+  agents: string;
+};
 try {
-  const result = await runTask(task, { client: new Client(socketTransport(socket)), state });
+  const result = isVolumeTask(task)
+    ? runVolumeTask(task, agents)
+    : await runTask(task, { client: new Client(socketTransport(socket)), state });
   process.stdout.write(JSON.stringify(result ?? null));
 } catch (error) {
   process.stderr.write(`${(error as Error).message}\n`);

@@ -3,7 +3,7 @@
  * and make the plan again.
  */
 import type { NetworkChange } from '@systole/api';
-import { clusterOption, mayStillRun } from '@systole/cib';
+import { clusterOption, mayStillRun, soleCopyOf, volumesOf } from '@systole/cib';
 import { clusterMembersMax, sh, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import { drain, type DrainPlan, lacksTieRule, planDrain } from './drain.ts';
@@ -40,6 +40,7 @@ export function* planMemberChange(run: Run, request: MemberRequest): Steps<Membe
   const { kind, node } = request;
   const seen = yield* run.begin(claimOf(request));
   checkNode(request, seen);
+  if (kind !== 'add' && !run.options.isForced) needOtherCopies(node, seen);
   const change = kind === 'remove' ? ({ type: 'removeNode', name: node } as const) : additionOf(request, seen.settings);
   const isMember = isOnline(seen, node);
   // The members cannot check the removal of one of themselves.
@@ -64,6 +65,15 @@ function checkNode(request: MemberRequest, seen: Observation): void {
     );
   const running = mayStillRun(seen.cib, node);
   if (running !== undefined) throw refused(`${running.text}; ${running.advice}`);
+}
+
+function needOtherCopies(node: string, { cib: { configuration } }: Observation): void {
+  const volume = volumesOf(configuration).find((one) => soleCopyOf(configuration, one) === node);
+  if (volume === undefined) return;
+  const other = volume.copies.find((one) => one.node !== node)?.node ?? '';
+  throw refused(
+    `${node} has the only current copy of the data of ${volume.name}. Keep it online until ${other} has been synchronized. If its data is lost permanently, first run: ${sh`systole service promote ${volume.name} ${other}`}`,
+  );
 }
 
 function additionOf({ node, addresses: given }: MemberRequest, { links, members }: ClusterSettings): NetworkChange {

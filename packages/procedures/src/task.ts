@@ -1,4 +1,5 @@
 /** Work on one machine's own files and services, outside the cluster's control. `cli/src/task.ts` implements the tasks. */
+import type { Ownership, StorageSurveyRequest } from '@systole/api';
 
 /** A PostgreSQL server, described by its `ocf:systole:pgsql` primitive. */
 export interface PairMember {
@@ -36,7 +37,33 @@ export interface StandbySetup extends ServerSetup {
   readonly startedAt: number;
 }
 
+/** One node's copy of a volume, described by the parameters of `ocf:systole:volume`. */
+export interface LocalCopy {
+  readonly node: string;
+  readonly disk: string;
+  readonly parameters: Readonly<Record<string, string>>;
+}
+
+/** The directories of a service on one node. */
+export interface DataDirectories {
+  readonly name: string;
+  readonly directories: readonly string[];
+  /** Appended to the name of each original directory. */
+  readonly suffix: string;
+  /** The units that must not start unless the directories are mounted. */
+  readonly units: readonly string[];
+}
+
 interface TaskInputs {
+  readonly 'volume-survey': StorageSurveyRequest;
+  readonly 'volume-initialize': LocalCopy;
+  readonly 'volume-erase': LocalCopy;
+  /** Missing parent directories are created as `parents` describes them. */
+  readonly 'volume-set-aside': DataDirectories & { readonly parents: readonly Ownership[] };
+  readonly 'volume-put-back': DataDirectories;
+  readonly 'volume-import': DataDirectories & LocalCopy;
+  /** With `isOptional`, data that does not fit is left on the disk. */
+  readonly 'volume-export': DataDirectories & LocalCopy & { readonly isOptional: boolean };
   readonly 'postgresql-read-login': Pick<PairMember, 'parameters'>;
   readonly 'postgresql-check-restart': Pick<PairMember, 'parameters'>;
   readonly 'postgresql-prepare-primary': PrimarySetup;
@@ -52,3 +79,7 @@ interface TaskInputs {
 export type Task = {
   readonly [Name in keyof TaskInputs]: { readonly name: Name; readonly input: TaskInputs[Name] };
 }[keyof TaskInputs];
+
+export type VolumeTask = Extract<Task, { readonly name: `volume-${string}` }>;
+
+export const isVolumeTask = (task: Task): task is VolumeTask => task.name.startsWith('volume-');

@@ -11,6 +11,14 @@ export const addOptions = [
     'the health check: a URL such as http://localhost:8080/health or tcp://localhost:5432, or a command',
   ],
   ['--stateless', 'declare that the service stores no data: it runs on every node, and only the address moves'],
+  ['--data DIRECTORY', 'a directory or Compose volume to replicate between two nodes; may be repeated', 'repeatable'],
+  [
+    '--disk [NODE=]DEVICE',
+    'an unused block device for that data; specify it once, or once for each of the two nodes',
+    'repeatable',
+  ],
+  ['--data-from NODE', 'the node whose data is replicated, if several nodes have some'],
+  ['--no-data', 'declare that the service needs none of its local files after a failover'],
   ['--needs SERVICE', 'another service that must be running before this one starts; may be repeated', 'repeatable'],
   ['--start-timeout DURATION', "time allowed for a start, including the warm-up (default: the unit's, or 100s)"],
   ['--stop-timeout DURATION', "time allowed for a graceful shutdown (default: the unit's, or 10s for a command)"],
@@ -29,6 +37,7 @@ export const addOptions = [
 
 export const setOptions = [
   ...addOptions,
+  ['--grow', 'grow the replicated volume, after you have enlarged its disks on both nodes'],
   [
     '--unset OPTION[=VALUE]',
     'remove a setting, such as check, or one of its values, such as ip=10.0.0.100 or env=PORT; may be repeated',

@@ -24,11 +24,14 @@ export const service: Level = {
         'Several units and commands start in the given order, and the health check runs when the last one has started. ' +
         'Several addresses stay on the same node.\n\n' +
         'The service runs on one node at a time, which requires fencing. With --stateless, it needs no fencing, and fails ' +
-        'over without a warm-up. With --force, a failed check of the nodes is only a warning.',
+        'over without a warm-up. With --force, a failed check of the nodes is only a warning.\n\n' +
+        'With --data and --disk, DRBD replicates its directories between two nodes. The existing data is copied and verified, ' +
+        'and the original directories are kept. A disk that is in use or has a signature is never overwritten.',
       options: addOptions,
       examples: [
         'systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/ --stateless',
         'systole service add worker --command "/opt/shop/worker --queue mail" --user shop',
+        'systole service add wiki --unit wiki --ip 10.0.0.100 --data /var/lib/wiki --disk /dev/vdb',
         'systole service add report --unit report.timer',
         'systole service add blog --unit php8.2-fpm --unit nginx --ip 10.0.0.100 --ip fd00::100 --needs db --stateless',
       ],
@@ -61,6 +64,7 @@ export const service: Level = {
       examples: [
         'systole service set web --check http://localhost/health',
         'systole service set web --ip 10.0.0.100 --ip fd00::100',
+        'systole service set wiki --data /var/lib/wiki --disk n1=/dev/vdb --disk n2=/dev/vg0/wiki',
         'systole service set worker --env QUEUE=mail --unset needs=db',
       ],
       arguments: [one('NAME', 'resource'), any('OPTION', 'text')],
@@ -103,6 +107,51 @@ export const service: Level = {
       run: async (context, args) => (await import('../commands/service/reload.ts')).reload(context, args),
     },
     {
+      word: 'replace-disk',
+      summary: "replace a failed or small disk of a service's replicated volume",
+      safety: { simulatedAs: 'import' },
+      needsCluster: true,
+      details:
+        'The new disk must be unused, and the other copy must be current. If the service runs on that node, it moves to the ' +
+        'other one first. The new copy is synchronized in the background. The old disk is not erased.',
+      examples: ['systole service replace-disk wiki n2 /dev/vdc'],
+      arguments: [one('NAME', 'resource'), one('NODE', 'node'), one('DEVICE', 'text')],
+      run: async (context, args) => {
+        const [name = '', node = '', device = ''] = args;
+        const { replaceCopy } = await import('../commands/service/volume-repair.ts');
+        await replaceCopy(context, 'replace-disk', args, { name, from: node, to: node, device });
+      },
+    },
+    {
+      word: 'replace-node',
+      summary: "move one copy of a service's replicated volume to another node",
+      safety: { simulatedAs: 'import' },
+      needsCluster: true,
+      details:
+        'The old node may be offline or already removed. The new node must be a member, with the service and DRBD installed, and ' +
+        'an unused disk. The new copy is synchronized in the background. The old disk is not erased.',
+      examples: ['systole service replace-node wiki n2 n3 /dev/vdb'],
+      arguments: [one('NAME', 'resource'), one('OLD-NODE', 'node'), one('NEW-NODE', 'node'), one('DEVICE', 'text')],
+      run: async (context, args) => {
+        const [name = '', from = '', to = '', device = ''] = args;
+        const { replaceCopy } = await import('../commands/service/volume-repair.ts');
+        await replaceCopy(context, 'replace-node', args, { name, from, to, device });
+      },
+    },
+    {
+      word: 'promote',
+      summary: 'start a service on an outdated copy of its replicated volume, and lose the newer data',
+      safety: { simulatedAs: 'import' },
+      needsCluster: true,
+      details:
+        'Use it only if the node or the disk with the current data is lost permanently. The command states what will be lost, ' +
+        'and asks for confirmation; without a terminal, it requires --force. If the other node returns, its copy is overwritten.',
+      examples: ['systole service promote wiki n2'],
+      arguments: [one('NAME', 'resource'), one('NODE', 'node')],
+      run: async (context, [name = '', node = '']) =>
+        (await import('../commands/service/volume-repair.ts')).promote(context, name, node),
+    },
+    {
       word: 'list',
       summary: 'list the services with their addresses, their nodes, and what a failover waits for',
       safety: 'read-only',
@@ -124,7 +173,9 @@ export const service: Level = {
       summary: 'stop a service, and delete it and its address from the cluster',
       safety: { simulatedAs: 'import' },
       needsCluster: true,
-      details: 'The software stays installed and stopped. On a terminal, the command asks for confirmation.',
+      details:
+        'The software stays installed and stopped. Replicated data is copied back to its directories on the node that has the ' +
+        'newest copy, and also stays on the disks. On a terminal, the command asks for confirmation.',
       arguments: [one('NAME', 'resource')],
       run: async (context, [name = '']) => (await import('../commands/service/remove.ts')).remove(context, name),
     },

@@ -10,6 +10,8 @@ import {
   type ServiceDeploy,
   type ServiceRemoval,
 } from '../service/steps.ts';
+import { type CopyReplacement, replacementSteps } from '../service/volume-replacement.ts';
+import { setupSteps, type VolumeSetup } from '../service/volume-setup.ts';
 import {
   type NewPrimary,
   type NewStandby,
@@ -35,7 +37,12 @@ export function stepsOf(kind: string, input: unknown): readonly Step[] | undefin
     case 'deploy':
       return deploySteps(input as ServiceDeploy);
     case 'service-remove':
+    case 'service-remove-volume':
       return removalSteps(input as ServiceRemoval);
+    case 'service-replicate':
+      return setupSteps(input as VolumeSetup);
+    case 'service-replace-copy':
+      return replacementSteps(input as CopyReplacement);
     default:
       return undefined;
   }

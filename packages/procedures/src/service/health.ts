@@ -9,6 +9,8 @@ import type { ServiceAction, ServiceDecision, ServiceRound } from './memory.ts';
 export interface Startup {
   readonly name: string;
   readonly primitives: readonly string[];
+  /** The nodes that can run them, if not all can. */
+  readonly nodes?: readonly string[];
   /** How long they must keep running. */
   readonly stableMs: number;
   readonly timeoutMs: number;
@@ -36,7 +38,9 @@ export const starting = (startup: Startup): ServiceAction => ({
   timeoutMs: startup.timeoutMs,
   decide: (round) => {
     const { known = [] } = round.memory;
-    const problem = problemsOf(round.state, startup.primitives).find(({ key }) => !known.includes(key));
+    const problem = problemsOf(round.state, startup.primitives).find(
+      ({ key, node }) => !known.includes(key) && startup.nodes?.includes(node) !== false,
+    );
     if (problem === undefined) return awaitRunning(round, startup);
     const { resource, what, node, reason } = problem;
     return { cause: `${resource} ${what} on ${node}: ${reason}`, node };

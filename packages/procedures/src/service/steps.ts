@@ -27,6 +27,7 @@ import {
 import type { ServiceAction, ServiceMemory, ServiceStep } from './memory.ts';
 import { type Pin, pinned } from './pin.ts';
 import { rolling, type RollPlan } from './roll.ts';
+import { confirmingNewest, releasing, type VolumeRelease } from './volume-tasks.ts';
 
 export interface ServiceAddition extends Startup {
   /** Creates the resources. */
@@ -67,6 +68,7 @@ export interface ServiceRemoval {
   readonly stop: Change;
   readonly ids: readonly string[];
   readonly timeoutMs: number;
+  readonly volume?: VolumeRelease;
 }
 
 /** An instance that returns to its earlier settings needs no long observation. */
@@ -91,7 +93,7 @@ const reversible = (text: string, change: Change, recovery: readonly ServiceActi
 });
 
 /** Fails before any unit is touched if another command has made the change impossible. */
-const checkingChange = (change: Change, undo: readonly ServiceAction[]): ServiceStep => ({
+export const checkingChange = (change: Change, undo: readonly ServiceAction[]): ServiceStep => ({
   text: 'checking the configuration',
   edit: (cib) => ({ ...applying(change)(cib), configuration: cib.configuration }),
   undo,
@@ -205,7 +207,7 @@ export function deploySteps(deploy: ServiceDeploy): readonly ServiceStep[] {
 }
 
 /** The service is stopped with its own timeouts, and only then deleted. */
-export function removalSteps({ name, stop, ids, timeoutMs }: ServiceRemoval): readonly ServiceStep[] {
+export function removalSteps({ name, stop, ids, timeoutMs, volume }: ServiceRemoval): readonly ServiceStep[] {
   const text = `stopping ${name}`;
   const decide: ServiceAction['decide'] = (round) => {
     const blocked = observedRows(round.state).find(
@@ -218,6 +220,8 @@ export function removalSteps({ name, stop, ids, timeoutMs }: ServiceRemoval): re
   return [
     reversible(text, stop),
     { text, decide, timeoutMs },
+    ...(volume === undefined ? [] : [confirmingNewest(volume)]),
     { text: `deleting ${name}`, edit: editing((draft) => removeService(draft, ids)) },
+    ...(volume === undefined ? [] : releasing(volume)),
   ];
 }

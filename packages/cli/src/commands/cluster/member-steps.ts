@@ -1,5 +1,5 @@
 /** What the operator still has to do after `cluster add`, `replace`, `remove` and `join`. */
-import { allPrimitives, clusterOption, type Configuration, isFenceHost } from '@systole/cib';
+import { allPrimitives, clusterOption, type Configuration, isFenceHost, volumesOf } from '@systole/cib';
 import { configuredDevices } from '@systole/diagnostics/lint/configured-fencing';
 import { pairFencingAdvice } from '@systole/diagnostics/lint/pair';
 import { splitBrainFindings } from '@systole/diagnostics/lint/split';
@@ -50,8 +50,16 @@ export function stepsToJoin(change: MemberChange, addresses: readonly string[], 
     ...(hasNoVote ? [`Give ${node} a vote: systole quorum votes ${node}=1`] : []),
     ...pairSteps(change),
     `Check systole status, then let ${node} run resources: systole node online ${node}`,
+    ...replicatedOn(change).map(
+      (name) =>
+        `${name} has no second copy of its data. Install it and drbd-utils on ${node}, and run: systole service replace-disk ${name} ${node} DEVICE`,
+    ),
   ];
 }
+
+/** The services that keep a copy of their data on the node. */
+const replicatedOn = ({ node, configuration }: MemberChange): readonly string[] =>
+  volumesOf(configuration).flatMap(({ name, copies }) => (copies.some((one) => one.node === node) ? name : []));
 
 /** For a machine that has joined by invitation, and whose daemon is running. */
 export function notesAfterJoin(joined: Omit<MemberChange, 'pair'>, isInStandby: boolean): readonly string[] {
@@ -116,6 +124,10 @@ export function stepsAfterRemoval(change: MemberChange): string[] {
   const constraints = configuration.constraints.filter((one) => one.kind === 'location' && one.node === node);
   const unused = [...devices.filter((one) => !isShared(one)), ...constraints].map(({ id }) => id);
   return [
+    ...replicatedOn(change).map(
+      (name) =>
+        `${name} has no second copy of its data. Give it one: systole service replace-node ${name} ${node} NEW-NODE DEVICE`,
+    ),
     ...(unused.length === 0 ? [] : [`Delete what only ${node} used: systole configure delete ${unused.join(' ')}`]),
     ...devices.filter(isShared).map(({ id }) => `Remove ${node} from the pcmk_host_list or pcmk_host_map of ${id}`),
     ...(settings.isOverCorosync === true ? [`Remove ${node} from corosync.conf on all nodes`] : []),

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import type { Client, ReplicationLogin } from '@systole/api';
 import { defined, SystoleError } from '@systole/kernel';
 import { standbyRules, withoutRules, withRules } from '@systole/procedures/postgresql/hba';
-import type { PairMember, PrimarySetup, StandbySetup, Task } from '@systole/procedures/task';
+import type { PairMember, PrimarySetup, StandbySetup, Task, VolumeTask } from '@systole/procedures/task';
 import { agentDirectories } from './agent-state.ts';
 import { disableUnit, editHba, listenEverywhere, readHba, restoreStandAlone, stopUnit } from './debian.ts';
 import { isRunning, type LocalServer, query, runAs, serverOf, stop, whileRunning } from './local-server.ts';
@@ -18,7 +18,10 @@ export interface TaskHost {
   readonly state: string;
 }
 
-export async function runTask(task: Task, host: TaskHost): Promise<ReplicationLogin | readonly string[] | void> {
+export async function runTask(
+  task: Exclude<Task, VolumeTask>,
+  host: TaskHost,
+): Promise<ReplicationLogin | readonly string[] | void> {
   const server = serverOf(new Map(Object.entries(task.input.parameters)));
   switch (task.name) {
     case 'postgresql-read-login':

@@ -18,10 +18,10 @@ import { ignoreRequestError } from '../../shell/failure.ts';
 import { startupOf } from './change-plan.ts';
 import { checkService, refuseDuplicates } from './checks.ts';
 import { definitionOf } from './definition.ts';
-import { edited } from './draft-edits.ts';
+import { assign, edited } from './draft-edits.ts';
 import { withSettings } from './edit.ts';
 import { describeService, serviceRow } from './list.ts';
-import { warnOfLocalData } from './local-data.ts';
+import { askAboutLocalData, warnOfLocalData } from './local-data.ts';
 import { survey, surveyNodes, targetOf } from './nodes.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
@@ -37,15 +37,26 @@ import {
   variableName,
 } from './settings.ts';
 import { nodesToDisable, nodesWithData, outsideCopies } from './unit-installation.ts';
+import { withVolume } from './volume-definition.ts';
+import { describeVolume, needSameVolume, onDataNodes, planVolume, setupOf, shownSteps } from './volume-setup.ts';
 
 const explainEveryMs = 5000;
 
 /** The nodes decide their defaults, or the operator adds them later, so a repeated command compares them only if it names them. */
-const derived: readonly string[] = ['startTimeoutMs', 'stopTimeoutMs', 'standbyCheck', 'standbyFiles', 'needs'];
+const derived: readonly string[] = [
+  'startTimeoutMs',
+  'stopTimeoutMs',
+  'standbyCheck',
+  'standbyFiles',
+  'needs',
+  'hasNoData',
+];
 
 export async function add(context: Context, args: readonly string[]): Promise<void> {
   const requested = readNewService(args);
-  await inTurn(context, 'service-add', (turn) => addService(context, turn, requested, args));
+  await inTurn(context, requested.storage === undefined ? 'service-add' : 'service-replicate', (turn) =>
+    addService(context, turn, requested, args),
+  );
 }
 
 async function addService(
@@ -56,9 +67,17 @@ async function addService(
 ): Promise<void> {
   const cib = await liveCib(context);
   if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service add" requires quorum');
-  const { request, surveys } = await surveyNodes(context, requested, cib.configuration);
-  const { name, settings } = request;
-  if (isDefinedAs(cib.configuration, request, surveys.programs)) {
+  const { request: given, surveys: everywhere } = await surveyNodes(context, requested, cib.configuration);
+  const { name, settings } = given;
+  if (isDefinedAs(cib.configuration, given, everywhere.programs)) {
+    const { volume } = serviceNamed(cib.configuration, name);
+    if (given.storage !== undefined) {
+      if (volume === undefined)
+        throw refused(
+          `${name} already exists without a volume. To add it, run ${sh`systole service set ${name}`} with the same options`,
+        );
+      await needSameVolume(context, volume, given.storage);
+    }
     if (!settings.isStateless && recoveryClass(cib.configuration, name) !== 'exclusive')
       context.remark(
         `warning: ${name} has or inherits allow-duplicates=true, so it can run twice; to prevent that, run: ${sh`systole resource meta ${name} set allow-duplicates false`}`,
@@ -68,15 +87,21 @@ async function addService(
       `${name} already exists with these settings; nothing to change`,
     );
   }
-  refuseDuplicates(cib.configuration, request);
+  refuseDuplicates(cib.configuration, given);
+  const request = await askAboutLocalData(context, given, everywhere.programs);
+  const plan =
+    request.storage && (await planVolume(context, cib.configuration, [request, request.storage], everywhere));
+  const surveys = plan === undefined ? everywhere : onDataNodes(everywhere, plan.volume);
   const { configuration, text } = withNewService(cib.configuration, request, surveys.programs);
-  await checkService(context, request, surveys, [cib, { ...cib, configuration }]);
+  const final = plan === undefined ? configuration : withVolume(configuration, plan.volume, plan.source.node);
+  await checkService(context, request, surveys, [cib, { ...cib, configuration: final }]);
 
-  const outside = surveys.programs.flatMap(({ program, nodes }) =>
+  const outside = everywhere.programs.flatMap(({ program, nodes }) =>
     outsideCopies(targetOf(name, settings, program), nodes),
   );
-  const homes = settings.isStateless ? [] : nodesWithData(name, outside, context.options.isForced);
-  const steps = describeSteps(outside, text, turn.isUpgraded);
+  const homes =
+    settings.isStateless || plan !== undefined ? [] : nodesWithData(name, outside, context.options.isForced);
+  const steps = describeSteps(outside, text, turn.isUpgraded, plan?.steps);
   const all = (key: 'running' | 'enabled'): readonly string[] => [...new Set(outside.flatMap((one) => one[key]))];
   if (context.options.isDryRun)
     return context.answer(
@@ -96,18 +121,31 @@ async function addService(
     canEnable: turn.isUpgraded,
     endpoints: endpointsOf(configuration, name),
   };
-  const claim = { kind: 'service-add', node: status.node, command: commandLine('add', args, configuration), input };
-  const watcher = { progress: announcing(context, /^starting /), poll: explainingTheWait(context, request, ids) };
+  const command = commandLine('add', args, configuration);
+  const claim = { kind: 'service-add', node: status.node, command, input };
+  const withData = plan && {
+    kind: 'service-replicate',
+    node: plan.source.node,
+    command,
+    input: setupOf(cib, configuration, plan, outside),
+  };
+  const watcher = {
+    progress: announcing(context, plan === undefined ? /^starting / : shownSteps),
+    poll: explainingTheWait(context, request, ids),
+  };
   const restored = outside
     .filter(({ running }) => running.length > 0)
     .map((one) => `, and ${labelOf(one)} was started again on ${one.running.join(', ')}`);
-  await needSuccess(context, name, await runService(context, turn, claim, watcher), {
+  await needSuccess(context, name, await runService(context, turn, withData ?? claim, watcher), {
     verb: 'added',
     restored: restored.join(''),
   });
-  await warnAfterStart(context, request, surveys.programs);
+  await warnAfterStart(context, request, surveys.programs, plan?.volume.directories);
   const row = serviceRow(serviceNamed((await context.client.cib()).configuration, name), await context.client.status());
-  context.answer({ ...row, changed: true, text }, describeService(row));
+  context.answer(
+    { ...row, changed: true, text },
+    `${describeService(row)}${plan === undefined ? '' : `\n${describeVolume(plan)}`}`,
+  );
 }
 
 /** The recipe defines the last program and the first address. The rest is added as `service set` would add it. */
@@ -125,8 +163,10 @@ export function withNewService(
     throw refused(
       `${taken} already exists with other settings. Choose another name, or edit it (${sh`systole configure edit ${taken}`})`,
     );
-  const base = fitted(before, name, text);
-  if (programs.length === 1 && settings.addresses.length <= 1 && settings.needs.length === 0)
+  const plain = fitted(before, name, text);
+  const base =
+    settings.hasNoData === true ? edited(plain, (draft) => assign(draft, name, 'meta', 'data-storage', 'none')) : plain;
+  if (programs.length === 1 && settings.addresses.length <= 1 && settings.needs.length === 0 && base === plain)
     return { configuration: base, text };
   const configuration = withSettings(base, request, programs);
   const items = fromConfiguration(configuration);
@@ -172,12 +212,18 @@ export function isDefinedAs(
   );
 }
 
-function describeSteps(outside: readonly OutsideCopies[], text: string, disablesFirst: boolean): readonly string[] {
+function describeSteps(
+  outside: readonly OutsideCopies[],
+  text: string,
+  disablesFirst: boolean,
+  ofVolume: readonly string[] = [],
+): readonly string[] {
   const each = (key: 'running' | 'enabled', describe: (label: string, nodes: string) => string): readonly string[] =>
     outside.filter((one) => one[key].length > 0).map((one) => describe(labelOf(one), one[key].join(', ')));
   const disable = each('enabled', (unit, nodes) => `disable ${unit} on ${nodes}, so that it does not start at boot`);
   const start = [
     ...each('running', (unit, nodes) => `stop ${unit} on ${nodes}, so that the cluster can start it`),
+    ...ofVolume,
     `create these resources:${indented(text.split('\n').map((line) => `  ${line}`))}`,
   ];
   return disablesFirst ? [...disable, ...start] : [...start, ...disable];
@@ -220,6 +266,7 @@ async function warnAfterStart(
   context: Context,
   request: ServiceRequest,
   programs: readonly SurveyedProgram[],
+  replicated: readonly string[] | undefined,
 ): Promise<void> {
   const { name, settings } = request;
   for (const { program, nodes } of programs) {
@@ -231,6 +278,6 @@ async function warnAfterStart(
     // Only a running service shows which files it writes.
     if (settings.isStateless) continue;
     const found = await survey(context, { ...targetOf(name, settings, program), isFull: true });
-    warnOfLocalData(context, request, found.nodes);
+    warnOfLocalData(context, request, found.nodes, replicated);
   }
 }

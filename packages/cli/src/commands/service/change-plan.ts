@@ -44,6 +44,7 @@ export function startupOf(configuration: Configuration, name: string): Startup {
   return {
     name,
     primitives: [...service.servers, ...service.addresses.map(({ id }) => id)],
+    ...(service.volume !== undefined && { nodes: service.volume.copies.map(({ node }) => node) }),
     stableMs: stableMs[layoutOf(configuration, service).check === undefined ? 'unchecked' : 'checked'],
     timeoutMs: startMs + stopMs + clusterMarginMs,
   };

@@ -4,6 +4,7 @@ import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { slowStop, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
 import { formatDiagnostic } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
+import { serviceNamed } from '@systole/procedures/service-parts';
 import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
@@ -69,13 +70,15 @@ export async function checkService(
       problems,
     });
   for (const text of [...problems, ...warnings]) context.remark(`warning: ${text}`);
-  for (const one of programs) warnOfLocalData(context, request, one.nodes);
+  const replicated = serviceNamed(after.configuration, name).volume?.directories;
+  for (const one of programs) warnOfLocalData(context, request, one.nodes, replicated);
   if (existing === undefined || named.has('stopTimeoutMs'))
     await remarkOnStopLimit(context, request, after.configuration);
   // The daemon would refuse the same, but only after the running copies have been stopped.
   printWarnings(context, await admitLocally(before, after, overrideOf(context)));
   // The preview would judge a hot standby in the middle of its roll, when only some instances have the new programs.
-  if (existing === undefined || !settings.isStateless || !named.has('programs'))
+  // It would also judge a new volume before its first synchronization.
+  if (request.storage === undefined && (existing === undefined || !settings.isStateless || !named.has('programs')))
     await warnOfRiskyChange(context, before, after);
 }
 
@@ -93,19 +96,25 @@ async function remarkOnStopLimit(
   else if (note !== undefined) context.remark(`note: ${note}`);
 }
 
+/** Why the first of these nodes that cannot be fenced cannot. */
+export async function fencingProblem({ client }: Context, nodes: readonly string[]) {
+  for (const node of nodes) {
+    const { problem } = await client.listDevices({ target: node });
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
+}
+
 async function fencingProblems(
-  { client }: Context,
+  context: Context,
   { settings }: ServiceRequest,
   nodes: readonly string[],
 ): Promise<readonly string[]> {
-  for (const node of nodes) {
-    const { problem } = await client.listDevices({ target: node });
-    if (problem === undefined) continue;
-    const stateless =
-      settings.addresses.length === 0 ? '' : 'If the service stores no data, add --stateless. Otherwise, ';
-    return [
-      `a service that runs on one node at a time needs fencing, but ${problem.text}.\n    → ${stateless}${problem.fix}`,
-    ];
-  }
-  return [];
+  const problem = await fencingProblem(context, nodes);
+  if (problem === undefined) return [];
+  const stateless =
+    settings.addresses.length === 0 ? '' : 'If the service stores no data, add --stateless. Otherwise, ';
+  return [
+    `a service that runs on one node at a time needs fencing, but ${problem.text}.\n    → ${stateless}${problem.fix}`,
+  ];
 }

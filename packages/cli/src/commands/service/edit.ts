@@ -147,6 +147,9 @@ function withValues(
   const isChanged = (setting: Setting): boolean =>
     named.has(setting) && (settings[setting] || undefined) !== current[setting];
   return edited(configuration, (draft) => {
+    if (isChanged('hasNoData'))
+      for (const id of new Set([name, ...[...containers, ...own].map((one) => one.id)]))
+        assign(draft, id, 'meta', 'data-storage', id === name && settings.hasNoData === true ? 'none' : undefined);
     if (named.has('nic')) for (const { id } of addresses) assign(draft, id, 'parameters', 'nic', settings.nic);
     for (const primitive of own) {
       const { id } = primitive;

@@ -1,21 +1,101 @@
-/** Warns that a service which runs on one node at a time keeps data that a failover would leave behind. */
+/** Warns, or asks on a terminal, if a service that runs on one node at a time keeps data that a failover would leave behind. */
 import type { ServiceSurvey } from '@systole/api';
-import { printable } from '@systole/kernel';
+import { printable, sh } from '@systole/kernel';
+import { refused } from '@systole/procedures/run';
 import type { Context } from '../../shell/context.ts';
+import { daemonsDrive } from '../../shell/driven.ts';
+import type { SurveyedProgram } from './preflight.ts';
 import type { ServiceRequest } from './request.ts';
+import { formatSize } from './volume-checks.ts';
+import { isWithin } from './volume-request.ts';
+import { surveyStorage } from './volume-survey.ts';
+
+function localDirectories({ settings }: ServiceRequest, nodes: readonly ServiceSurvey[]): readonly string[] {
+  if (settings.isStateless || settings.hasNoData === true || nodes.length < 2) return [];
+  return [...new Set(nodes.flatMap(({ installation }) => installation?.stateDirectories ?? []))];
+}
+
+const dataOptions = (directories: readonly string[]): string => directories.map((path) => sh`--data ${path}`).join(' ');
 
 /** Names each directory once, although the nodes are surveyed before and after the start. */
 export function warnOfLocalData(
   context: Context,
-  { name, settings }: ServiceRequest,
+  request: ServiceRequest,
   nodes: readonly ServiceSurvey[],
+  replicated: readonly string[] = [],
 ): void {
-  if (settings.isStateless || nodes.length < 2) return;
-  for (const directory of new Set(nodes.flatMap(({ installation }) => installation?.stateDirectories ?? []))) {
-    const warning = printable(
-      `warning: ${name} keeps data in ${directory} on a local disk, and Systole does not copy it. After a failover or a move, it ` +
-        'runs without that data. Put the directory on shared or replicated storage (docs/how-to/applications.md#keep-the-data-with-the-service)',
+  const { name } = request;
+  const all = localDirectories(request, nodes);
+  // A Compose volume that does not exist on a node is reported by its name.
+  const isReplicated = (path: string): boolean =>
+    replicated.some((one) => isWithin(path, one) || one.endsWith(`/${path}/_data`));
+  for (const directory of all.filter((path) => !isReplicated(path))) {
+    const fact = printable(
+      `warning: ${name} keeps data in ${directory} on a local disk, and Systole does not copy it.`,
     );
-    if (!context.remarks.includes(warning)) context.remark(warning);
+    const remedy =
+      replicated.length === 0
+        ? `To replicate it, run: ${sh`systole service set ${name}`} ${dataOptions(all)} --disk DEVICE (docs/how-to/replicated-data.md)`
+        : 'Move it into a replicated directory';
+    if (!context.remarks.some((remark) => remark.startsWith(fact)))
+      context.remark(`${fact} After a failover or a move, it runs without that data. ${printable(remedy)}`);
   }
+}
+
+/** Returns the request with the operator's answer. @throws SystoleError `refused` if they cancel. */
+export async function askAboutLocalData(
+  context: Context,
+  request: ServiceRequest,
+  programs: readonly SurveyedProgram[],
+): Promise<ServiceRequest> {
+  const { terminal, options } = context;
+  const { name, settings, storage } = request;
+  const directories = [...new Set(programs.flatMap(({ nodes }) => localDirectories(request, nodes)))];
+  if (
+    storage !== undefined ||
+    directories.length === 0 ||
+    !terminal.isInteractive ||
+    options.isForced ||
+    options.isDryRun
+  )
+    return request;
+  const question = { directories: [], disks: [], findsSpares: true };
+  const found = (await daemonsDrive(context)) ? await surveyStorage(context, name, question, []) : [];
+  const spares = Map.groupBy(
+    found.flatMap((one) => one.storage.spares),
+    ({ path }) => path,
+  );
+  const [[disk] = [], second] = [...spares.values()].filter((all) => all.length >= 2);
+  const offer = second === undefined ? disk : undefined;
+  const manual = `${dataOptions(directories)} --disk DEVICE`;
+  const answers = [
+    [
+      'cancel',
+      offer === undefined
+        ? `change nothing. To replicate the data, repeat the command with ${manual}`
+        : 'change nothing',
+    ],
+    ...(offer === undefined
+      ? []
+      : [
+          [
+            'replicate',
+            `replicate it between two nodes, on their unused disk ${offer.path} (${formatSize(offer.bytes)})`,
+          ],
+        ]),
+    ['local', 'leave it on the local disk; the status keeps warning'],
+    ['no-data', 'declare that the service does not need these files after a failover'],
+  ];
+  const text =
+    `${name} keeps data in ${directories.join(', ')}. After a failover, it would run without that data.\n` +
+    `${answers.map(([word = '', meaning]) => `  ${word.padEnd(9)}  ${meaning}\n`).join('')}What should happen to the data?`;
+  const answer = await terminal.ask(
+    text,
+    answers.map(([word = '']) => word),
+  );
+  if (answer === 'replicate' && offer !== undefined)
+    return { ...request, storage: { directories, disks: [{ path: offer.path }] } };
+  if (answer === 'no-data') return { ...request, settings: { ...settings, hasNoData: true } };
+  if (answer === 'local') return request;
+  throw refused(`${name} was not added. To replicate its data, repeat the command with ${manual}`);
 }

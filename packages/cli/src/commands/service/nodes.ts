@@ -1,6 +1,6 @@
 /** Asks all members about the programs and the addresses of a service. */
 import type { ServiceSurveyRequest } from '@systole/api';
-import type { Configuration } from '@systole/cib';
+import { type Configuration, servicesOfConfiguration } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
 import type { Context } from '../../shell/context.ts';
@@ -53,12 +53,16 @@ export async function surveyNodes(
   current?: Settings,
 ): Promise<{ readonly request: ServiceRequest; readonly surveys: Surveys }> {
   const { name, settings, named } = request;
-  const members = (await context.client.status()).nodes.filter(({ kind }) => kind === 'member');
+  const { volume } = servicesOfConfiguration(configuration).find((one) => one.name === name) ?? {};
+  const canRun = (member: string): boolean => volume?.copies.some(({ node }) => node === member) ?? true;
+  const members = (await context.client.status()).nodes.filter((one) => one.kind === 'member' && canRun(one.name));
   announce(context, `Checking ${members.map((one) => one.name).join(', ')} …`);
   const unchecked = new Set<string>();
   const ask = async (question: ServiceSurveyRequest): Promise<readonly SurveyedNode[]> => {
     const found = await survey(context, { ...question, isFull: true });
-    const nodes = found.nodes.flatMap(({ installation, ...rest }) => (installation ? { ...rest, installation } : []));
+    const nodes = found.nodes.flatMap(({ installation, ...rest }) =>
+      installation && canRun(rest.node) ? { ...rest, installation } : [],
+    );
     for (const { name: member, maintenance } of members) {
       const reason = found.missing.find(({ node }) => node === member)?.reason ?? 'it is offline';
       if (maintenance === true) unchecked.add(`${member} is in maintenance`);

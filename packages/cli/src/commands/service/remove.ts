@@ -1,16 +1,18 @@
 /** `systole service remove`: stops a service with its own timeouts, and only then deletes it. */
 import { type Configuration, diff, resourceIdOf, servicesOfConfiguration } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { defined, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { setRole } from '@systole/language/edits/resource-meta';
 import { operationTimeouts, serviceNamed } from '@systole/procedures/service-parts';
 import { removeService, type ServiceRemoval } from '@systole/procedures/service/steps';
 import { changeConfiguration, isAgreed, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
+import { needDrivenProcedures } from '../../shell/driven.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
 import { edited } from './draft-edits.ts';
-import { commandLine, inTurn, runService } from './procedure.ts';
+import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { needSuccess } from './report.ts';
+import { describeRelease, planRelease } from './volume-removal.ts';
 
 const clusterMarginMs = 60_000;
 
@@ -35,9 +37,14 @@ export async function remove(context: Context, name: string): Promise<void> {
       named.tops,
     ));
   if (context.terminal.isInteractive && !(await context.confirm(`Stop and delete ${named.ids.join(', ')}?`))) return;
-  await inTurn(context, 'service-remove', async (turn) => {
+  // Only the daemons can work on the disks, so a service with a volume must wait for the turn.
+  const kind = named.volume === undefined ? 'service-remove' : 'service-remove-volume';
+  if (named.volume !== undefined) await needDrivenProcedures(context);
+  await inTurn(context, kind, async (turn) => {
     const [cib, status] = [await liveCib(context), await context.client.status()];
-    const { ids, tops } = serviceNamed(cib.configuration, name);
+    const service = serviceNamed(cib.configuration, name);
+    const { ids, tops } = service;
+    const volume = planRelease(context, cib.configuration, service, status);
     const held = status.resources.find(
       ({ id, managed, nodes }) => ids.includes(resourceIdOf(id)) && !managed && nodes.length > 0,
     );
@@ -61,11 +68,21 @@ export async function remove(context: Context, name: string): Promise<void> {
       ids,
       stop: diff(cib, stopped),
       timeoutMs: startMs + stopMs + clusterMarginMs,
+      ...(volume !== undefined && { volume }),
     };
     const command = commandLine('remove', [name], cib.configuration);
-    const progress = await runService(context, turn, { kind: 'service-remove', node: status.node, command, input });
+    const progress = await runService(
+      context,
+      turn,
+      { kind, node: volume?.newest?.node ?? status.node, command, input },
+      volume && { progress: announcing(context, /^(?:stopping|copying) /) },
+    );
     await needSuccess(context, name, progress, { verb: 'removed' });
     for (const remark of rest.remarks) context.remark(remark);
-    context.answer({ service: name, removed: ids }, `${name} was stopped and removed.`);
+    const data = volume && (await describeRelease(context, volume));
+    context.answer(
+      { service: name, removed: ids, ...defined({ data }) },
+      `${name} was stopped and removed.${data === undefined ? '' : `\n${data}`}`,
+    );
   });
 }

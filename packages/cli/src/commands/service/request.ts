@@ -21,12 +21,16 @@ import {
   singleOptions,
   variableName,
 } from './settings.ts';
+import { readStorage, type StorageRequest } from './volume-request.ts';
 
 export interface ServiceRequest {
   readonly name: string;
   readonly settings: Settings;
   /** The settings that the command line gives or removes. */
   readonly named: ReadonlySet<Setting>;
+  /** The volume that the command line asks for. */
+  readonly storage?: StorageRequest;
+  readonly grows?: boolean;
 }
 
 const example = '  For example: systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/';
@@ -40,14 +44,20 @@ export function readNewService(args: readonly string[]): ServiceRequest {
     throw new UsageError(`invalid name "${name}": start with a letter, and use letters, digits, dots and hyphens`);
   const given = givenSettings(values, args);
   if (given.programs === undefined) throw new UsageError('specify --unit, --command or --compose', example);
-  return validated({ name, settings: { ...noSettings, ...given }, named: new Set(Object.keys(given) as Setting[]) });
+  return validated({
+    name,
+    settings: { ...noSettings, ...given },
+    named: new Set(Object.keys(given) as Setting[]),
+    ...defined({ storage: readStorage(values) }),
+  });
 }
 
 /** Returns the name, and a function that applies the options to the current settings. @throws UsageError */
 export function readChange(args: readonly string[]): readonly [string, (current: Settings) => ServiceRequest] {
   const { values, positionals } = readCommandOptions(args, setOptions, { allowPositionals: true });
   const name = nameIn(positionals, 'service set', setExample);
-  const { unset = [], ...options } = values;
+  const { unset = [], grow: grows, ...options } = values;
+  const storage = readStorage(options);
   const given = givenSettings(options, args);
   if (Object.keys(values).length === 0) throw new UsageError('service set: specify the settings to change', setExample);
   const apply = (current: Settings): ServiceRequest => {
@@ -75,7 +85,7 @@ export function readChange(args: readonly string[]): readonly [string, (current:
         `${name} cannot be changed to ${settings.isStateless ? 'a stateless service' : 'run on one node at a time'} in place. Run ${sh`systole service remove ${name}`}, and add it again`,
       );
     refuseStaleCheck(current, settings);
-    return validated({ name, settings, named });
+    return validated({ name, settings, named, ...defined({ storage, grows }) });
   };
   return [name, apply];
 }
@@ -107,6 +117,7 @@ function givenSettings(options: OptionValues<typeof addOptions>, args: readonly 
     nic: options.nic,
     check: options.check?.trim(),
     isStateless: options.stateless,
+    hasNoData: options['no-data'],
     needs: options.needs && [...new Set(options.needs)],
     startTimeoutMs: duration('start-timeout'),
     stopTimeoutMs: duration('stop-timeout'),
@@ -197,6 +208,12 @@ function without(settings: Settings, option: string, value: string | undefined):
       return { needs: kept(settings.needs, (other, text) => other === text) };
     case 'env':
       return { environment: kept(settings.environment, (word, text) => variableName(word) === variableName(text)) };
+    case 'data':
+    case 'disk':
+    case 'data-from':
+      throw new UsageError(
+        'to stop replicating, run "systole service remove", which copies the data back, and add the service again',
+      );
     case 'stateless':
       return { isStateless: false };
     default: {

@@ -15,11 +15,26 @@ import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { announce, indented, needSuccess } from './report.ts';
 import { readChange } from './request.ts';
 import { describeDifference, differences, readSettings } from './settings.ts';
+import { grow, type Outcome, replicate } from './volume-set.ts';
 
 export async function set(context: Context, args: readonly string[]): Promise<void> {
   const [name, apply] = readChange(args);
   // The policy engine of an earlier release would restart all instances at the same time.
   await needDrivenProcedures(context);
+  const { configuration } = await context.client.cib();
+  const existing = serviceNamed(configuration, name);
+  const { storage, grows, named, settings } = apply(readSettings(configuration, existing));
+  if (existing.volume !== undefined && named.has('hasNoData') && settings.hasNoData === true)
+    throw new SystoleError('refused', `${name} has replicated data, which contradicts --no-data`);
+  const outcomes: Outcome[] = [];
+  if (storage !== undefined)
+    outcomes.push(await inTurn(context, 'service-replicate', (turn) => replicate(context, turn, name, storage, args)));
+  if (grows === true) outcomes.push(await grow(context, name));
+  const hasChangedVolume = outcomes.some(({ facts }) => facts.changed);
+  const report = outcomes.map(({ text }) => text).join('\n');
+  if (named.size === 0 && outcomes.length > 0)
+    return context.answer({ service: name, ...outcomes.at(-1)?.facts, changed: hasChangedVolume }, report);
+  if (hasChangedVolume) context.remark(report);
   await inTurn(context, 'service-set', async (turn) => {
     const cib = await liveCib(context);
     if (cib.header.hasQuorum !== true) throw new SystoleError('noQuorum', '"service set" requires quorum');
@@ -30,7 +45,10 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
     const stages = stagesOf(cib.configuration, request, surveys.programs);
     const after = { ...cib, configuration: stages.final };
     if (diff(cib, after).edits.length === 0)
-      return context.answer({ service: name, changed: false }, `${name} already has these settings; nothing to change`);
+      return context.answer(
+        { service: name, changed: hasChangedVolume },
+        `${name} already has ${hasChangedVolume ? 'the other settings' : 'these settings; nothing to change'}`,
+      );
     const status = await context.client.status();
     await checkService(context, request, surveys, [cib, after], { activeNodes: serviceRow(service, status).nodes });
     const input = planChange(cib, present(), request, surveys.programs, stages, context.options.isForced);

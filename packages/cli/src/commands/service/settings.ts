@@ -35,6 +35,7 @@ export interface Settings {
   readonly nic?: string | undefined;
   readonly check?: string | undefined;
   readonly isStateless: boolean;
+  readonly hasNoData?: boolean | undefined;
   readonly needs: readonly string[];
   readonly startTimeoutMs?: number | undefined;
   readonly stopTimeoutMs?: number | undefined;
@@ -66,6 +67,7 @@ export const singleOptions = {
   environmentFile: 'env-file',
   isForking: 'forking',
   engine: 'engine',
+  hasNoData: 'no-data',
 } as const satisfies Partial<Record<Setting, string>>;
 
 /** The cluster's stop timeout must expire after the unit's own. */
@@ -170,6 +172,7 @@ export function readSettings(configuration: Configuration, service: ServiceParts
     nic: parameterOf(addresses[0], 'nic'),
     check,
     isStateless: service.isCloned && !isPromotable,
+    hasNoData: [...containers, ...own].some((one) => metaOf(one, 'data-storage') === 'none') || undefined,
     needs: [...new Set(ownNeeds(configuration, service).map((one) => one.service))],
     startTimeoutMs: longest(own.map((one) => timeoutOf(one, 'start'))),
     stopTimeoutMs: longest(own.map(stopTimeOf)),

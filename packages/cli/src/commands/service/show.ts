@@ -20,15 +20,29 @@ export async function show(context: Context, name: string): Promise<void> {
   const settings = withoutSecretSettings(readSettings(configuration, service));
   const { programs, addresses, isForking = false, ...rest } = settings;
   const { data } = (await context.client.status()).services?.find((one) => one.name === name) ?? {};
+  const { directories = [], copies = [], sizeMib, port } = service.volume ?? {};
+  const ofVolume = [
+    ...directories.map((path) => ['data', path]),
+    ...copies.map(({ node, disk }) => ['disk', `${node}=${disk}`]),
+  ];
   const facts = {
     service: name,
     programs: programs.map(({ kind, value }) => ({ [kind]: value })),
     addresses: addresses.map(formatAddress),
     ...defined(rest),
     isForking,
+    ...(service.volume !== undefined && {
+      volume: { directories, disks: copies.map(({ node, disk }) => ({ node, disk })), sizeMib, port },
+    }),
     resources: service.ids,
     ...defined({ storage: data }),
   };
-  const rows = [['service', name], ...optionsOf(settings), ...storageRows(data), ['resources', service.ids.join(', ')]];
+  const rows = [
+    ['service', name],
+    ...optionsOf(settings),
+    ...ofVolume,
+    ...storageRows(data),
+    ['resources', service.ids.join(', ')],
+  ];
   context.answer(facts, table(rows.map(([option = '', value = '']) => [`${option}:`, value])));
 }

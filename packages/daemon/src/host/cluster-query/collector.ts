@@ -29,6 +29,7 @@ import { nodeProfile, type NodeProfileParts } from './node-profile.ts';
 import { readReplicationLogin } from './replication-login.ts';
 import { resourceLogs } from './resource-logs.ts';
 import { restartProblem } from './restart-problem.ts';
+import { surveyStorage } from './storage-survey.ts';
 import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 
 const compress = promisify(zstdCompress);
@@ -92,8 +93,8 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
     case 'standby':
       return await pack(defined({ standby: await parts.standbyChecks.reply() }));
     case 'service':
-      return await parts.surveyor.reply(question.request).then(
-        (service) => pack({ service }),
+      return await Promise.all([parts.surveyor.reply(question.request), surveyStorage(parts, question.request)]).then(
+        ([service, storage]) => pack({ service: { ...service, ...storage } }),
         (error: unknown) => pack({ problem: (error as Error).message }),
       );
     case 'reload':

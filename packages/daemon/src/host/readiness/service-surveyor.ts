@@ -11,6 +11,7 @@ import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { runFile } from '../runtime/run-file.ts';
 import { programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
 import { installation, unitsOfService } from './installation.ts';
+import { PortProbe } from './port-probe.ts';
 import { guardDropInOf } from './start-guards.ts';
 import { disableUnit } from './unit-links.ts';
 
@@ -33,6 +34,7 @@ export class ServiceSurveyor {
   readonly #places: AgentPlaces;
   /** The last order for each service name. Orders for one service run in sequence. */
   readonly #jobs = new Map<string, Job>();
+  readonly #probe = new PortProbe();
 
   constructor(self: string, places: AgentPlaces) {
     this.#self = self;
@@ -40,7 +42,8 @@ export class ServiceSurveyor {
   }
 
   async reply(request: ServiceSurveyRequest): Promise<ServiceSurvey> {
-    const { name, orders = [], url, connect, isFull } = request;
+    const { name, orders = [], url, connect, listen, isFull } = request;
+    if (listen !== undefined) await this.#probe.listen(listen);
     for (const { node, action } of orders) if (node === this.#self) this.#begin(action, request);
     const job = this.#jobs.get(name);
     if (job !== undefined) await Promise.race([job.done, sleep(replyWithinMs, undefined, { ref: false })]);

@@ -53,7 +53,9 @@ export class TaskRunner {
     const [program, ...args] = [...prefix, process.execPath, '--', script ?? ''];
     const { PATH, HA_RSCTMP } = process.env;
     const running = runFile(program, args, { env: { PATH, HA_RSCTMP }, timeout });
-    running.child.stdin?.on('error', () => running.child.kill()).end(JSON.stringify({ task, socket, state }));
+    running.child.stdin
+      ?.on('error', () => running.child.kill())
+      .end(JSON.stringify({ task, socket, state, agents: join(packages, 'ra', 'agents') }));
     try {
       return (await running).stdout;
     } catch (error) {

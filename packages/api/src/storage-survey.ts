@@ -1,0 +1,73 @@
+/** What the `service` commands need to know about a member before they replicate a service's directories. */
+import { Type } from 'typebox';
+import { strictObject } from './strict-object.ts';
+
+export interface StorageSurveyRequest {
+  readonly directories: readonly string[];
+  readonly disks: readonly string[];
+  /** Also looks for unused disks. */
+  readonly findsSpares?: boolean;
+}
+
+const paths = Type.Array(Type.String({ pattern: '^/', maxLength: 4096 }), { maxItems: 64 });
+
+export const storageSurveySchema = strictObject({
+  directories: paths,
+  disks: paths,
+  findsSpares: Type.Optional(Type.Boolean()),
+});
+
+export interface StorageSurvey {
+  /** The kernel module and the packages that are missing. */
+  readonly missing: readonly string[];
+  /** In the order of the request. */
+  readonly disks: readonly DiskFacts[];
+  readonly spares: readonly DiskFacts[];
+  /** In the order of the request. */
+  readonly directories: readonly DirectoryFacts[];
+  /** The device numbers and TCP ports of the DRBD resources that are running or configured. */
+  readonly minors: readonly number[];
+  readonly ports: readonly number[];
+  /** The IDs of the local accounts, by name. */
+  readonly users: Readonly<Record<string, number>>;
+  readonly groups: Readonly<Record<string, number>>;
+}
+
+export interface DiskFacts {
+  readonly path: string;
+  /** A path that does not depend on the order in which the kernel finds the disks, if there is one. */
+  readonly stablePath: string;
+  /** Zero if it is not a block device. */
+  readonly bytes: number;
+  /** Why it must not be overwritten, as the rest of a sentence about it. */
+  readonly problem?: string;
+}
+
+export interface Ownership {
+  readonly path: string;
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+}
+
+export interface DirectoryFacts {
+  readonly path: string;
+  readonly exists: boolean;
+  /** Why it cannot be replicated, as the rest of a sentence about it. */
+  readonly problem?: string;
+  /** The number of entries other than directories, and the space that all entries use. For a very large tree, a lower bound. */
+  readonly files: number;
+  readonly bytes: number;
+  /** The latest modification of a file, as Unix time in milliseconds. */
+  readonly modifiedAt: number;
+  readonly uids: readonly number[];
+  readonly gids: readonly number[];
+  /** The names of the processes that have one of its files open for writing. */
+  readonly writers: readonly string[];
+  /** The existing directories above it, from the top down. */
+  readonly parents: readonly Ownership[];
+  /** The free space of the file system that contains its parent. */
+  readonly freeBytes: number;
+  /** It is the empty mount point that a volume leaves in place of the directory. */
+  readonly isPrepared: boolean;
+}

@@ -1,0 +1,62 @@
+/** The resources and constraints of a service's replicated volume. */
+import { type Configuration, soleCopyId, soleCopyRecord, type Volume, volumeParameters } from '@systole/cib';
+import { Draft } from '@systole/language/draft/draft';
+import { refused } from '@systole/procedures/run';
+import { fitted } from '../../recipes/fitted.ts';
+import { assign, edited } from './draft-edits.ts';
+
+const operations = [
+  'op start timeout=60s interval=0 op stop timeout=90s interval=0',
+  'op promote timeout=90s interval=0 op demote timeout=90s interval=0',
+  'op monitor role=Promoted interval=4s timeout=60s op monitor role=Unpromoted interval=5s timeout=60s',
+].join(' ');
+
+const nodesId = ({ clone }: Volume): string => `${clone}-nodes`;
+
+/** The other nodes need neither DRBD nor a probe. */
+const nodesStatement = (volume: Volume): string =>
+  `location ${nodesId(volume)} ${volume.clone} resource-discovery=never rule -inf: ${volume.copies.map(({ node }) => `#uname ne ${node}`).join(' and ')}`;
+
+export const pinId = ({ clone }: Volume): string => `${clone}-in-progress`;
+
+/** Allows promotion only on one node, while a procedure changes the volume. */
+export const withPin = (configuration: Configuration, volume: Volume, node: string): Configuration =>
+  fitted(
+    configuration,
+    volume.name,
+    `location ${pinId(volume)} ${volume.clone} rule $role=Promoted -inf: #uname ne ${node}`,
+  );
+
+export const withParameters = (configuration: Configuration, volume: Volume): Configuration =>
+  edited(configuration, (draft) => {
+    for (const [name, value] of Object.entries(volumeParameters(volume)))
+      assign(draft, volume.primitive, 'parameters', name, value);
+  });
+
+export function withCopies(configuration: Configuration, volume: Volume): Configuration {
+  const rest = edited(configuration, (draft) => draft.remove(draft.find(nodesId(volume)) ? [nodesId(volume)] : []));
+  return withParameters(fitted(rest, volume.name, nodesStatement(volume)), volume);
+}
+
+export function recordSoleCopy(draft: Draft, volume: Volume, node: string, cause: 'created' | 'forced'): void {
+  draft.update({ kind: 'constraint', id: soleCopyId(volume.name), value: soleCopyRecord(volume, node, cause) });
+}
+
+/** Adds the volume to the service of the same name. Only `source` has data. */
+export function withVolume(configuration: Configuration, volume: Volume, source: string): Configuration {
+  const { name, clone, primitive } = volume;
+  const [colocation, order] = [`${name}-with-data`, `${name}-after-data`];
+  const known = new Draft(configuration);
+  const taken = [clone, primitive, colocation, order, nodesId(volume), pinId(volume)].find((id) => known.find(id));
+  if (taken !== undefined) throw refused(`${taken} already exists, and the volume of ${name} needs that ID; rename it`);
+  const statements = [
+    `primitive ${primitive} ocf:systole:volume ${operations}`,
+    `clone ${clone} ${primitive} meta promotable=true clone-max=2 interleave=true`,
+    `colocation ${colocation} inf: ${name} ${clone}:Promoted`,
+    `order ${order} Mandatory: ${clone}:promote ${name}:start`,
+  ];
+  return edited(withCopies(fitted(configuration, name, statements.join('\n')), volume), (draft) => {
+    recordSoleCopy(draft, volume, source, 'created');
+    assign(draft, name, 'meta', 'data-storage', undefined);
+  });
+}

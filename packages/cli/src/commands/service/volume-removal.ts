@@ -1,0 +1,61 @@
+/** What `service remove` does with a replicated volume, and where the data is afterwards. */
+import type { StatusReport } from '@systole/api';
+import type { Configuration, ServiceParts } from '@systole/cib';
+import { sh } from '@systole/kernel';
+import { refused } from '@systole/procedures/run';
+import type { VolumeRelease } from '@systole/procedures/service/volume-tasks';
+import type { Context } from '../../shell/context.ts';
+import { readSettings } from './settings.ts';
+import { copyStates, newestCopy } from './volume-copies.ts';
+import { newSuffix, surveyStorage, unitsOf } from './volume-survey.ts';
+
+/** @throws SystoleError `refused` if the newest data may be on a node that is offline, unless the command is forced. */
+export function planRelease(
+  context: Context,
+  configuration: Configuration,
+  service: ServiceParts,
+  status: StatusReport,
+): VolumeRelease | undefined {
+  const { name, volume } = service;
+  if (volume === undefined) return undefined;
+  const copies = copyStates(configuration, volume, status);
+  const found = newestCopy(copies);
+  const newest = found?.isOnline === true ? volume.copies.find(({ node }) => node === found.node) : undefined;
+  const offline = copies.filter(({ isOnline }) => !isOnline).map(({ node }) => node);
+  if (newest === undefined && !context.options.isForced)
+    throw refused(
+      `the newest data of ${name} cannot be read${offline.length === 0 ? '' : ` while ${offline.join(' and ')} is offline`}; see: systole status. To remove the service and leave the data on its disks, use --force`,
+    );
+  for (const node of offline)
+    context.remark(
+      `warning: ${node} is offline, and keeps its empty mount points. To remove them, run chattr -i and rmdir there, and delete systole-volume.conf in /etc/systemd/system/*.d`,
+    );
+  return {
+    volume,
+    suffix: newSuffix(),
+    units: unitsOf(readSettings(configuration, service)),
+    nodes: copies.filter(({ isOnline }) => isOnline).map(({ node }) => node),
+    ...(newest !== undefined && { newest }),
+  };
+}
+
+/** Looks at the directories, because data that does not fit stays on the disk. */
+export async function describeRelease(context: Context, { volume, newest }: VolumeRelease): Promise<string> {
+  const { name, directories, copies } = volume;
+  const found = newest && (await surveyStorage(context, name, { directories, disks: [] }, []));
+  const facts = found?.find(({ node }) => node === newest?.node)?.storage.directories ?? [];
+  const copied = facts.filter(({ exists }) => exists).map(({ path }) => path);
+  const left = directories.filter((path) => !copied.includes(path));
+  const disks = (newest === undefined ? copies : [newest]).map(
+    ({ node, disk }) => `on ${node}: ${sh`mount -t ext4 ${disk} /mnt`}`,
+  );
+  return [
+    ...(copied.length === 0 ? [] : [`Its data is in ${copied.join(', ')} on ${newest?.node}.`]),
+    ...(left.length === 0
+      ? []
+      : [
+          `The data of ${left.join(', ')} was not copied back. To read it in ${left.map((path) => `/mnt${path}`).join(', ')}, run ${disks.join(', or ')}`,
+        ]),
+    `The disks still have the volume: ${copies.map(({ node, disk }) => `${disk} on ${node}`).join(', ')}. To reuse one, erase it with wipefs --all.`,
+  ].join('\n');
+}

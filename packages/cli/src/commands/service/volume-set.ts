@@ -1,0 +1,140 @@
+/** `systole service set --data` and `--grow`: gives an existing service a replicated volume, and enlarges it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Cib, resourceIdOf, type ServiceParts, type Volume } from '@systole/cib';
+import { sh, SystoleError } from '@systole/kernel';
+import { byText } from '@systole/procedures/by-text';
+import { refused } from '@systole/procedures/run';
+import { serviceNamed } from '@systole/procedures/service-parts';
+import { stateOf } from '@systole/procedures/services';
+import { present } from '../../host/time-zone.ts';
+import { changeConfiguration, liveCib } from '../../shell/change.ts';
+import type { Context } from '../../shell/context.ts';
+import { startupOf } from './change-plan.ts';
+import { checkService } from './checks.ts';
+import { assign } from './draft-edits.ts';
+import { describeService, serviceRow } from './list.ts';
+import { surveyNodes } from './nodes.ts';
+import { announcing, commandLine, runService, type Turn } from './procedure.ts';
+import { announce, indented, needSuccess } from './report.ts';
+import { readSettings } from './settings.ts';
+import { formatSize, mib, sizeOf } from './volume-checks.ts';
+import { withVolume } from './volume-definition.ts';
+import type { StorageRequest } from './volume-request.ts';
+import { describeVolume, needSameVolume, onDataNodes, planVolume, setupOf, shownSteps } from './volume-setup.ts';
+import { surveyStorage } from './volume-survey.ts';
+
+const growTimeoutMs = 120_000;
+
+export interface Outcome {
+  readonly facts: { readonly changed: boolean };
+  readonly text: string;
+}
+
+export function needVolume({ name, volume }: ServiceParts): Volume {
+  if (volume !== undefined) return volume;
+  throw refused(
+    `${name} has no replicated volume. To create one, run: ${sh`systole service set ${name}`} --data DIRECTORY --disk DEVICE`,
+  );
+}
+
+export async function replicate(
+  context: Context,
+  turn: Turn,
+  name: string,
+  storage: StorageRequest,
+  args: readonly string[],
+): Promise<Outcome> {
+  const cib = await liveCib(context);
+  const { configuration } = cib;
+  const service = serviceNamed(configuration, name);
+  if (service.volume !== undefined) {
+    await needSameVolume(context, service.volume, storage);
+    return { facts: { changed: false }, text: `${name} already has this volume; nothing to change` };
+  }
+  if (service.isCloned)
+    throw refused(`${name} runs on several nodes at the same time, but only one node can mount a volume`);
+  const settings = readSettings(configuration, service);
+  const { request, surveys } = await surveyNodes(
+    context,
+    { name, settings, named: new Set() },
+    configuration,
+    settings,
+  );
+  const rows = (await context.client.status()).resources.filter(({ id }) => service.ids.includes(resourceIdOf(id)));
+  if (rows.some(({ managed }) => !managed))
+    throw refused(`${name} is unmanaged, blocked or in maintenance; see systole status`);
+  const activeNodes = [...new Set(rows.flatMap(({ nodes }) => nodes))];
+  const plan = await planVolume(context, configuration, [request, storage], surveys, activeNodes);
+  const after = { ...cib, configuration: withVolume(configuration, plan.volume, plan.source.node) };
+  await checkService(context, { ...request, storage }, onDataNodes(surveys, plan.volume), [cib, after], {
+    activeNodes,
+  });
+  const facts = { changed: true, source: plan.source.node, nodes: plan.volume.copies.map(({ node }) => node) };
+  if (context.options.isDryRun) return { facts, text: `The command would:${indented(plan.steps)}` };
+  announce(context, `The command will:${indented(plan.steps)}`);
+  const isStarted = !rows.every(({ flags }) => flags.includes('disabled'));
+  const input = setupOf(cib, configuration, plan, [], { startup: startupOf(configuration, name), isStarted });
+  const claim = {
+    kind: 'service-replicate',
+    node: plan.source.node,
+    command: commandLine('set', args, configuration),
+    input,
+  };
+  const progress = await runService(context, turn, claim, { progress: announcing(context, shownSteps) });
+  await needSuccess(context, name, progress, {
+    verb: 'changed',
+    restored: `; its data is in its directories on ${plan.source.node}`,
+  });
+  const row = serviceRow(serviceNamed((await context.client.cib()).configuration, name), await context.client.status());
+  return { facts, text: `${isStarted ? describeService(row) : `${name} stays stopped.`}\n${describeVolume(plan)}` };
+}
+
+/** The agent reports the size of the mounted file system. */
+const hasGrown = (cib: Cib, { primitive }: Volume, sizeMib: number): boolean =>
+  stateOf(cib, present()).nodes.some(({ attributes }) => Number(attributes.get(`volume-size-${primitive}`)) >= sizeMib);
+
+export async function grow(context: Context, name: string): Promise<Outcome> {
+  const volume = needVolume(serviceNamed((await context.client.cib()).configuration, name));
+  const { copies, primitive } = volume;
+  const question = { directories: [], disks: copies.map(({ disk }) => disk) };
+  const found = await surveyStorage(
+    context,
+    name,
+    question,
+    copies.map(({ node }) => node),
+  );
+  const disks = copies.map(({ node }, index) => ({
+    node,
+    disk: found.find((one) => one.node === node)?.storage.disks[index],
+  }));
+  const sizeMib = sizeOf(disks.map(({ disk }) => disk));
+  const [from, to] = [volume.sizeMib, sizeMib].map((size) => formatSize(size * mib));
+  if (sizeMib <= volume.sizeMib) {
+    const sizes = byText(disks, ({ disk }) => [`${disk?.path} has ${formatSize(disk?.bytes ?? 0)}`]);
+    return {
+      facts: { changed: false },
+      text: `The volume of ${name} already fills the smaller disk. To grow it, enlarge the disks on both nodes first:${indented(sizes)}`,
+    };
+  }
+  const facts = { changed: true, sizeMib };
+  if (context.options.isDryRun)
+    return { facts, text: `The command would grow the volume of ${name} from ${from} to ${to}.` };
+  await changeConfiguration(
+    context,
+    sh`service set ${name} --grow`,
+    (draft) => assign(draft, primitive, 'parameters', 'size', String(sizeMib)),
+    [volume.clone, primitive],
+  );
+  announce(context, `Growing the volume from ${from} to ${to} …`);
+  for (
+    const end = performance.now() + growTimeoutMs;
+    !hasGrown(await context.client.cib(), volume, sizeMib);
+    await sleep(500)
+  )
+    if (performance.now() > end)
+      throw new SystoleError(
+        'timedOut',
+        `the volume of ${name} has not grown yet. It does so as soon as it is mounted and both copies are in sync; see: systole status`,
+      );
+  return { facts, text: `The volume of ${name} has grown to ${to}.` };
+}

@@ -1,0 +1,267 @@
+/** Plans the replicated volume of `service add --data` and `service set --data`, and reports the result. */
+import { randomBytes } from 'node:crypto';
+import type { Ownership } from '@systole/api';
+import {
+  type Cib,
+  clusterOption,
+  type Configuration,
+  diff,
+  type Volume,
+  type VolumeCopy,
+  volumesOf,
+} from '@systole/cib';
+import { sh } from '@systole/kernel';
+import { byText } from '@systole/procedures/by-text';
+import { refused } from '@systole/procedures/run';
+import { serviceNamed } from '@systole/procedures/service-parts';
+import { endpointsOf } from '@systole/procedures/service/clients';
+import type { OutsideCopies } from '@systole/procedures/service/copies-outside';
+import type { VolumeSetup } from '@systole/procedures/service/volume-setup';
+import type { Context } from '../../shell/context.ts';
+import { needDrivenProcedures } from '../../shell/driven.ts';
+import { clusterSettings } from '../../shell/procedure.ts';
+import { startupOf } from './change-plan.ts';
+import { fencingProblem } from './checks.ts';
+import type { Surveys } from './preflight.ts';
+import { indented } from './report.ts';
+import type { ServiceRequest } from './request.ts';
+import {
+  type Candidate,
+  chooseNodes,
+  describeData,
+  describeSpares,
+  diskOf,
+  formatSize,
+  freeNumbers,
+  hasData,
+  mib,
+  ownerProblems,
+  sizeOf,
+  spaceWarnings,
+  storageProblems,
+} from './volume-checks.ts';
+import { pinId, withPin, withVolume } from './volume-definition.ts';
+import { directoriesOf, diskOn, type StorageRequest } from './volume-request.ts';
+import { firewallProblems, newCopy, newSuffix, surveyStorage, unitsOf } from './volume-survey.ts';
+
+export interface VolumePlan {
+  readonly volume: Volume;
+  readonly source: VolumeCopy;
+  readonly peer: VolumeCopy;
+  readonly suffix: string;
+  readonly units: readonly string[];
+  readonly parents: readonly Ownership[];
+  /** What the command does, for the operator. */
+  readonly steps: readonly string[];
+  /** The nodes on which an original directory is kept. */
+  readonly kept: readonly string[];
+}
+
+/** The steps of the procedure that take time. */
+export const shownSteps = /^(?:preparing|stopping|copying|starting|waiting) /;
+
+const foundDirectories = ({ programs }: Surveys): readonly string[] =>
+  programs.flatMap(({ nodes }) => nodes.flatMap(({ installation }) => installation.stateDirectories ?? []));
+
+const projectOf = ({ settings }: ServiceRequest): string | undefined =>
+  settings.programs.find(({ kind }) => kind === 'compose')?.value;
+
+/** With two votes, neither node could continue safely without the other. */
+async function clusterProblems(
+  context: Context,
+  configuration: Configuration,
+  nodes: readonly string[],
+): Promise<readonly string[]> {
+  const { members, quorum } = await clusterSettings(context);
+  const voters = members.filter(({ votes }) => votes > 0).length + (quorum.device === undefined ? 0 : 1);
+  const fencing = clusterOption(configuration, 'fencing-enabled')
+    ? await fencingProblem(context, nodes)
+    : { text: 'it is disabled', fix: 'Set it up; a watchdog is enough (docs/how-to/fencing.md).' };
+  return [
+    ...(voters >= 3
+      ? []
+      : [
+          'replicated data needs a third vote. Add a node (systole cluster token), or an arbiter or a witness (systole quorum device add)',
+        ]),
+    ...(fencing === undefined ? [] : [`replicated data needs fencing, but ${fencing.text}.\n    → ${fencing.fix}`]),
+  ];
+}
+
+/** @throws SystoleError `refused`. With `--force`, the `risks` are only warnings. */
+export function needNoProblems(
+  context: Context,
+  what: string,
+  problems: readonly string[],
+  risks: readonly string[],
+): void {
+  const all = [...problems, ...risks];
+  if (problems.length > 0 || (risks.length > 0 && !context.options.isForced))
+    throw refused(`cannot ${what}; nothing was changed:${indented(all)}`, { problems: all });
+  for (const text of risks) context.remark(`warning: ${text}`);
+}
+
+/**
+ * @param active The nodes on which the cluster runs the service. Undefined for a new service.
+ * @throws SystoleError `refused` with all problems.
+ */
+export async function planVolume(
+  context: Context,
+  configuration: Configuration,
+  [request, storage]: readonly [ServiceRequest, StorageRequest],
+  surveys: Surveys,
+  active?: readonly string[],
+): Promise<VolumePlan> {
+  await needDrivenProcedures(context);
+  const { name, settings } = request;
+  const [project, declared, volumes] = [projectOf(request), foundDirectories(surveys), volumesOf(configuration)];
+  const directories = directoriesOf(storage, project === undefined ? [] : declared);
+  const members = (await context.client.status()).nodes.filter(({ kind }) => kind === 'member');
+  const question = {
+    directories,
+    disks: storage.disks.map(({ path }) => path),
+    findsSpares: storage.disks.length === 0,
+  };
+  // A node that does not answer may be the one with the data.
+  const needed = members
+    .map((one) => one.name)
+    .filter((node) => storage.source === undefined || node === storage.source);
+  const found = await surveyStorage(context, name, question, needed);
+  if (storage.disks.length === 0)
+    throw refused(
+      `--data requires --disk with a spare disk, partition or logical volume on two nodes${indented(describeSpares(found))}`,
+    );
+  const candidates = found.map((one): Candidate => {
+    const installations = surveys.programs
+      .flatMap(({ nodes }) => nodes.filter(({ node }) => node === one.node))
+      .map(({ installation }) => installation);
+    const isStandby = members.some((row) => row.name === one.node && row.standby === true);
+    return {
+      ...one,
+      isRunning: active?.includes(one.node) ?? installations.some(({ isRunning }) => isRunning),
+      isUsable: !isStandby && installations.every(({ problems }) => problems.length === 0),
+    };
+  });
+  const pair = chooseNodes(storage, candidates);
+  const [from, to] = pair;
+  const nodes = pair.map(({ node }) => node);
+  const numbers = freeNumbers(found, volumes);
+  const elsewhere = active?.find((node) => node !== from.node);
+  const problems = [
+    ...(await clusterProblems(context, configuration, nodes)),
+    ...byText(
+      members.filter((one) => nodes.includes(one.name)).map((one) => ({ ...one, node: one.name })),
+      ({ standby }) => (standby === true ? ['the node is in standby; see: systole node online'] : []),
+    ),
+    ...(elsewhere === undefined
+      ? []
+      : [
+          `${name} is running on ${elsewhere}, but the data is on ${from.node}. Move it there first: ${sh`systole resource move ${name} ${from.node}`}`,
+        ]),
+    ...storageProblems(storage, pair, { volumes, declared, project }),
+  ];
+  const risks = [
+    // The user IDs in a container do not depend on its host's accounts.
+    ...(project === undefined ? ownerProblems(from, to) : []),
+    ...(await firewallProblems(context, name, numbers.port, pair, nodes)),
+  ];
+  needNoProblems(context, `replicate the data of ${name}`, problems, risks);
+  for (const text of spaceWarnings(from)) context.remark(`warning: ${text}`);
+
+  const [source, peer] = [newCopy(from, diskOf(storage, from)), newCopy(to, diskOf(storage, to))];
+  const sizeMib = sizeOf(pair.map((one) => diskOf(storage, one)));
+  const secret = randomBytes(24).toString('hex');
+  const volume = {
+    name,
+    clone: `${name}-data`,
+    primitive: `${name}-volume`,
+    directories,
+    sizeMib,
+    ...numbers,
+    secret,
+    copies: [source, peer],
+  };
+  const suffix = newSuffix();
+  const kept = pair.filter((one) => one.storage.directories.some(({ exists }) => exists)).map(({ node }) => node);
+  const steps = [
+    `create a volume of ${formatSize(sizeMib * mib)} on ${nodes.map((node) => `${diskOn(storage, node)} of ${node}`).join(' and ')}, replicated over TCP port ${numbers.port}`,
+    `copy ${directories.join(', ')} from ${from.node} (${describeData(from)}) to the volume, while ${name} is stopped`,
+    ...candidates
+      .filter((one) => one !== from && hasData(one))
+      .map((one) => `not use the data on ${one.node} (${describeData(one)})`),
+    ...(kept.length === 0 ? [] : [`keep the original directories on ${kept.join(' and ')}, with the suffix ${suffix}`]),
+  ];
+  const parents = from.storage.directories.flatMap((one) => one.parents);
+  return { volume, source, peer, suffix, units: unitsOf(settings), parents, steps, kept };
+}
+
+/** The service runs only on the nodes that have a copy, so the others need not have it installed. */
+export function onDataNodes(surveys: Surveys, { copies }: Volume): Surveys {
+  const only = <Each extends Surveys['addresses' | 'programs'][number]>(one: Each): Each => ({
+    ...one,
+    nodes: one.nodes.filter(({ node }) => copies.some((copy) => copy.node === node)),
+  });
+  return { ...surveys, programs: surveys.programs.map(only), addresses: surveys.addresses.map(only) };
+}
+
+/** @param configuration Has the service, but not yet its volume. */
+export function setupOf(
+  cib: Cib,
+  configuration: Configuration,
+  { volume, source, peer, suffix, units, parents }: VolumePlan,
+  outside: readonly OutsideCopies[],
+  existing?: VolumeSetup['existing'],
+): VolumeSetup {
+  const { name, clone, primitive } = volume;
+  const after = withPin(withVolume(configuration, volume, source.node), volume, source.node);
+  const startup = startupOf(after, name);
+  const isDataNode = (node: string): boolean => node === source.node || node === peer.node;
+  return {
+    volume,
+    source,
+    peer,
+    suffix,
+    units,
+    parents,
+    change: diff(cib, { ...cib, configuration: after }),
+    pin: pinId(volume),
+    created: existing === undefined ? serviceNamed(after, name).ids : [clone, primitive],
+    startup: { ...startup, primitives: [primitive, ...startup.primitives] },
+    endpoints: endpointsOf(after, name),
+    outside: outside.map((one) => ({ ...one, unused: one.unused.filter(isDataNode) })),
+    ...(existing !== undefined && { existing }),
+  };
+}
+
+export function describeVolume({ volume, source, peer, suffix, kept }: VolumePlan): string {
+  const originals = volume.directories.map((path) => path + suffix).join(', ');
+  return [
+    `Its data is replicated from ${source.node} to ${peer.node}. It can fail over when the first synchronization has finished; see: systole status`,
+    ...(kept.length === 0
+      ? []
+      : [`The original data is kept in ${originals} on ${kept.join(' and ')}. Delete it when you no longer need it.`]),
+  ].join('\n');
+}
+
+/** For a repeated command. @throws SystoleError `refused` unless the service has the volume that the options describe. */
+export async function needSameVolume(context: Context, volume: Volume, storage: StorageRequest): Promise<void> {
+  const { name, copies } = volume;
+  const directories = directoriesOf(storage, volume.directories);
+  if (directories.join('\n') !== volume.directories.toSorted().join('\n'))
+    throw refused(
+      `${name} already replicates ${volume.directories.join(', ')}. To change the directories, run ${sh`systole service remove ${name}`}, which copies the data back, and add it again`,
+    );
+  const disks = [...storage.disks.map(({ path }) => path), ...copies.map(({ disk }) => disk)];
+  const found = await surveyStorage(context, name, { directories: [], disks }, []);
+  const differs = ({ node, disk }: VolumeCopy): boolean => {
+    const facts = found.find((one) => one.node === node)?.storage.disks;
+    const stable = (path: string): string | undefined => facts?.find((one) => one.path === path)?.stablePath;
+    return stable(diskOn(storage, node) ?? disk) !== stable(disk);
+  };
+  if (
+    copies.some(differs) ||
+    storage.disks.some(({ node }) => node !== undefined && !copies.some((one) => one.node === node))
+  )
+    throw refused(
+      `${name} already has a volume on ${copies.map(({ node, disk }) => `${disk} of ${node}`).join(' and ')}. To change that, see: systole service replace-disk --help, or replace-node`,
+    );
+}

@@ -1,0 +1,67 @@
+/** Asks the members about their disks and directories, and tests the replication port between two of them. */
+import { randomBytes } from 'node:crypto';
+import type { DiskFacts, StorageSurveyRequest } from '@systole/api';
+import type { VolumeCopy } from '@systole/cib';
+import { refused } from '@systole/procedures/run';
+import type { Context } from '../../shell/context.ts';
+import { firewallAdvice } from '../cluster/firewall.ts';
+import { survey } from './nodes.ts';
+import { indented } from './report.ts';
+import type { Settings } from './settings.ts';
+import type { StorageNode } from './volume-checks.ts';
+
+/** @throws SystoleError `refused` if one of the `needed` nodes does not answer. */
+export async function surveyStorage(
+  context: Context,
+  name: string,
+  storage: StorageSurveyRequest,
+  needed: readonly string[],
+): Promise<readonly StorageNode[]> {
+  const { nodes, missing } = await survey(context, { name, storage, listen: 0 });
+  const silent = needed.filter((one) => !nodes.some(({ node }) => node === one));
+  const reasonOf = (one: string): string => missing.find(({ node }) => node === one)?.reason ?? 'it is offline';
+  if (silent.length > 0)
+    throw refused(
+      `cannot inspect the disks; nothing was changed:${indented(silent.map((one) => `on ${one}: ${reasonOf(one)}`))}`,
+    );
+  return nodes.flatMap(({ node, storage: found, listeners }) => {
+    const address = nodes.map(({ peers }) => peers?.[node]).find(Boolean);
+    return found === undefined
+      ? []
+      : { node, storage: found, address, listeningPorts: listeners.map(({ port }) => port) };
+  });
+}
+
+/** Tests the connections to `targets` from the other node of the pair. */
+export async function firewallProblems(
+  context: Context,
+  name: string,
+  port: number,
+  pair: readonly Pick<StorageNode, 'node' | 'address'>[],
+  targets: readonly string[],
+): Promise<readonly string[]> {
+  const connect = pair.flatMap(({ node, address: host }) => (host && targets.includes(node) ? { host, port } : []));
+  await survey(context, { name, listen: port });
+  const { nodes } = await survey(context, { name, connect }).finally(() => survey(context, { name, listen: 0 }));
+  return pair.flatMap(({ node, address }) => {
+    const other = nodes.find((one) => one.node !== node && pair.some((each) => each.node === one.node));
+    if (other?.connections?.find(({ host }) => host === address)?.isOpen !== false) return [];
+    const advice = firewallAdvice(node, port).replace('UDP and TCP', 'TCP').replaceAll('\n', '\n    ');
+    return `${other.node} cannot connect to port ${port} of ${node} (${address}), which replication needs.\n    ${advice}`;
+  });
+}
+
+export const newCopy = ({ node, address = '' }: StorageNode, disk: DiskFacts | undefined): VolumeCopy => ({
+  node,
+  address,
+  // Other tools print the ID without leading zeros.
+  id: `D${randomBytes(8).toString('hex').slice(1).toUpperCase()}`,
+  disk: disk?.stablePath ?? '',
+});
+
+export const unitsOf = ({ programs }: Settings): readonly string[] =>
+  programs.flatMap(({ kind, value }) => (kind === 'unit' ? value : []));
+
+/** Names the original directories after the time at which they were replaced. */
+export const newSuffix = (): string =>
+  `.original-${new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;

@@ -1,0 +1,88 @@
+/** Replaces a service's directories with empty mount points, and back. Nothing here deletes a directory that has any entry. */
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname } from 'node:path';
+import type { Ownership } from '@systole/api';
+import type { DataDirectories } from '@systole/procedures/task';
+import { attempt, run } from './programs.ts';
+import { isEmpty, isPrepared, parentsOf } from './survey.ts';
+
+export function syncDirectory(path: string): void {
+  const descriptor = openSync(path, 'r');
+  fsyncSync(descriptor);
+  closeSync(descriptor);
+}
+
+/** Not every file system has the immutable attribute. Without it, the mode and the unit's assertion remain. */
+const setImmutable = (path: string, isOn: boolean): void => void attempt('chattr', isOn ? '+i' : '-i', path);
+
+export function removeEmpty(path: string): void {
+  setImmutable(path, false);
+  rmdirSync(path);
+}
+
+/** Renames each directory, and leaves an empty one in its place, in which not even root can create a file. */
+export function setAside(data: DataDirectories, parents: readonly Ownership[]): void {
+  for (const path of data.directories) {
+    const original = path + data.suffix;
+    for (const missing of parentsOf(path).filter((one) => !existsSync(one))) {
+      const { mode = 0o755, uid = 0, gid = 0 } = parents.find((one) => one.path === missing) ?? {};
+      mkdirSync(missing, { mode });
+      chownSync(missing, uid, gid);
+      chmodSync(missing, mode);
+    }
+    if (existsSync(path) && !isPrepared(path)) {
+      // After a power cut at this point, the boot may have created the directory again.
+      if (existsSync(original)) removeEmpty(path);
+      else renameSync(path, original);
+    }
+    if (!existsSync(path)) mkdirSync(path, { mode: 0 });
+    setImmutable(path, true);
+    run('sync', '--file-system', path);
+  }
+  guardUnits(data);
+}
+
+/** Removes the mount points, and renames the originals back. A directory that has been exported from the volume stays. */
+export function putBack(data: DataDirectories): void {
+  for (const path of data.directories) {
+    const original = path + data.suffix;
+    if (isPrepared(path)) removeEmpty(path);
+    if (!existsSync(path) && existsSync(original)) renameSync(original, path);
+    if (existsSync(dirname(path))) syncDirectory(dirname(path));
+  }
+  releaseUnits(data);
+}
+
+const dropInOf = (unit: string): string => `/etc/systemd/system/${unit}.d/systole-volume.conf`;
+
+function guardUnits({ name, units, directories }: DataDirectories): void {
+  const assertions = directories.map((path) => `AssertPathIsMountPoint=${path.replaceAll('%', '%%')}\n`);
+  const text = `# Written by Systole. The data of ${name} is on a replicated volume.\n[Unit]\n${assertions.join('')}`;
+  for (const file of units.map(dropInOf)) {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text, { mode: 0o644 });
+    run('sync', '--file-system', file);
+  }
+  if (units.length > 0) run('systemctl', 'daemon-reload');
+}
+
+function releaseUnits({ units }: DataDirectories): void {
+  for (const file of units.map(dropInOf)) {
+    rmSync(file, { force: true });
+    if (isEmpty(dirname(file))) rmdirSync(dirname(file));
+    run('sync', '--file-system', '/etc');
+  }
+  if (units.length > 0) run('systemctl', 'daemon-reload');
+}

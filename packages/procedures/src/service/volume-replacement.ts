@@ -1,0 +1,55 @@
+/** The steps that replace one copy of a volume with an empty disk, on the same node or on another. */
+import type { Ownership } from '@systole/api';
+import { type Change, soleCopyOf, type Volume, type VolumeCopy } from '@systole/cib';
+import { applying, done, isSettled } from '../driven-steps.ts';
+import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
+import type { ServiceAction, ServiceStep } from './memory.ts';
+import { checkingChange } from './steps.ts';
+import { awaitingReplication, unpinning } from './volume-setup.ts';
+import { initializing, primaryOf, settingAside, type VolumeFiles } from './volume-tasks.ts';
+
+export interface CopyReplacement extends VolumeFiles {
+  /** With the new copy. */
+  readonly volume: Volume;
+  readonly copy: VolumeCopy;
+  /** The node whose copy remains. */
+  readonly keeper: string;
+  readonly parents: readonly Ownership[];
+  /** The service's programs on a new node. */
+  readonly outside: readonly OutsideCopies[];
+  /** The node has them from its previous copy, so a rollback must leave them. */
+  readonly hasMountPoints: boolean;
+  /** Allows promotion only on the keeper. */
+  readonly pin: { readonly id: string; readonly change: Change };
+  readonly change: Change;
+  readonly timeoutMs: number;
+}
+
+/** The old copy is given up only while the keeper is the primary. */
+export function replacementSteps(replacement: CopyReplacement): readonly ServiceStep[] {
+  const { volume, copy, keeper, parents, outside, pin, change, timeoutMs } = replacement;
+  const text = `checking that ${volume.name} runs on ${keeper}`;
+  const unpin = unpinning(pin.id);
+  const replace: ServiceAction['decide'] = (round) => {
+    const { cib, state } = round;
+    const sole = soleCopyOf(cib.configuration, volume) ?? keeper;
+    if (sole !== keeper)
+      return { cause: `the copy on ${keeper} has become outdated, and only ${sole} has the current data` };
+    if (state.nodeByName.get(keeper)?.isOnline !== true) return { cause: `${keeper} has gone offline` };
+    if (primaryOf(state, volume.primitive) !== keeper || !isSettled(round, [volume.primitive])) return undefined;
+    return { ...done, cib: unpin(applying(change)(cib)) };
+  };
+  return [
+    initializing(volume, copy),
+    checkingChange(change, restoring(outside, true)),
+    ...outside.flatMap((copies) => disabling(copies, true)),
+    ...outside.toReversed().flatMap((copies) => stopping(copies, timeoutMs)),
+    ...(replacement.hasMountPoints ? [] : [settingAside(replacement, copy.node, parents)]),
+    { text, edit: applying(pin.change), undo: [{ text, edit: unpin }] },
+    { text, decide: replace, timeoutMs },
+    {
+      ...awaitingReplication(volume, copy.node),
+      remains: 'The copy has been replaced. To follow its synchronization, run: systole status',
+    },
+  ];
+}

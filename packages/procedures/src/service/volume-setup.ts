@@ -1,0 +1,144 @@
+/**
+ * The steps that move a service's directories to a new replicated volume, for a new service or an existing one. Until the last
+ * step, the volume can be promoted only on the source node, so a rollback knows where the accepted writes are.
+ */
+import type { Ownership } from '@systole/api';
+import type { Change, Volume, VolumeCopy } from '@systole/cib';
+import type { Draft } from '@systole/language/draft/draft';
+import { moveResource } from '@systole/language/edits/placement';
+import { setRole } from '@systole/language/edits/resource-meta';
+import { observedRows } from '@systole/pe';
+import { applying, areStopped, done, editing, stopAndRemove } from '../driven-steps.ts';
+import { type Endpoints, recordingListeners, verifyingNewService } from './clients.ts';
+import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
+import { nodesOf } from './copies.ts';
+import {
+  atBest,
+  clearingFailures,
+  readingLog,
+  recordingProblems,
+  recovering,
+  type Startup,
+  starting,
+} from './health.ts';
+import type { ServiceAction, ServiceStep } from './memory.ts';
+import { checkingChange, removeService } from './steps.ts';
+import {
+  confirmingNewest,
+  exporting,
+  importing,
+  initializing,
+  settingAside,
+  type VolumeFiles,
+} from './volume-tasks.ts';
+
+export interface VolumeSetup extends VolumeFiles {
+  readonly volume: Volume;
+  /** The copy on the node that has the data. */
+  readonly source: VolumeCopy;
+  readonly peer: VolumeCopy;
+  readonly parents: readonly Ownership[];
+  /** Creates the resources, and the constraint `pin`. */
+  readonly change: Change;
+  readonly pin: string;
+  /** The resources that `change` creates. */
+  readonly created: readonly string[];
+  /** Includes the volume. */
+  readonly startup: Startup;
+  readonly endpoints: Endpoints;
+  readonly outside: readonly OutsideCopies[];
+  /** Present if the cluster already manages the service. */
+  readonly existing?: { readonly startup: Startup; readonly isStarted: boolean };
+}
+
+const connectTimeoutMs = 60_000;
+
+export const unpinning = (pin: string) => editing((draft) => draft.remove(draft.find(pin) ? [pin] : []));
+
+/** The synchronization itself can take hours, so it is left to the agent. */
+export const awaitingReplication = ({ primitive, port }: Volume, node: string): ServiceAction => ({
+  text: `waiting for ${node} to begin synchronizing`,
+  timeoutMs: connectTimeoutMs,
+  decide: ({ state, isOverdue }) => {
+    const report = observedRows(state).find(({ id, nodes }) => id === primitive && nodes.includes(node))?.replication;
+    if (report?.state === 'catching-up' || report?.state === 'in-sync') return done;
+    const cause = report?.cause ?? `check that it is online, and that TCP port ${port} is open`;
+    return isOverdue ? { ...done, warnings: [`${node} is not synchronizing: ${cause}`] } : undefined;
+  },
+});
+
+/** Stops a service that the cluster manages. A rollback starts it where its data is. */
+function stoppingExisting({ source, existing }: VolumeSetup): readonly ServiceStep[] {
+  if (existing === undefined) return [];
+  const { name, primitives, timeoutMs } = existing.startup;
+  const text = `stopping ${name}`;
+  const stop: ServiceAction['decide'] = ({ cib, state }) => {
+    const elsewhere = primitives.flatMap((id) => nodesOf(state, id)).find((node) => node !== source.node);
+    if (elsewhere !== undefined) return { cause: `${name} has moved to ${elsewhere}, so its data may have changed` };
+    return { ...done, cib: editing((draft) => setRole(draft, [name], 'Stopped'))(cib) };
+  };
+  const start = (draft: Draft): void => {
+    moveResource(draft, name, { node: source.node, at: [], isTemporary: true });
+    setRole(draft, [name], 'Started');
+  };
+  const undo = [
+    atBest(clearingFailures(name, primitives)),
+    { text: `starting ${name}`, edit: editing(start) },
+    atBest(recovering(existing.startup)),
+  ];
+  const wait: ServiceStep = { text, timeoutMs, decide: (round) => (areStopped(round, primitives) ? done : undefined) };
+  return existing.isStarted
+    ? [
+        { text, decide: stop },
+        { ...wait, undo },
+      ]
+    : [wait];
+}
+
+/** The peer is prepared first, so that the outage depends only on the source node, also during a rollback. */
+export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
+  const { volume, source, peer, parents, change, pin, created, startup, endpoints, outside, existing } = setup;
+  const { name, primitives, timeoutMs } = startup;
+  const only = (holds: (node: string) => boolean): readonly OutsideCopies[] =>
+    outside.map((one) => ({
+      ...one,
+      running: one.running.filter(holds),
+      enabled: one.enabled.filter(holds),
+      unused: one.unused.filter(holds),
+    }));
+  const [here, elsewhere] = [only((node) => node === source.node), only((node) => node !== source.node)];
+  const stop = (all: readonly OutsideCopies[]) => all.toReversed().flatMap((copies) => stopping(copies, timeoutMs));
+  const disable = (all: readonly OutsideCopies[]) => all.flatMap((copies) => disabling(copies, true));
+  const remove = (draft: Draft): void => removeService(draft, created);
+  const resources = [name, volume.clone];
+  const removal = stopAndRemove({ resources, primitives, remove, stopTimeoutMs: timeoutMs });
+  const explain = readingLog(name);
+  const isStarted = existing?.isStarted ?? true;
+  const start = { text: `starting ${name}`, edit: editing((draft) => setRole(draft, [name], 'Started')) };
+  return [
+    initializing(volume, peer),
+    initializing(volume, source),
+    checkingChange(change, restoring(elsewhere, true)),
+    ...disable(elsewhere),
+    ...stop(elsewhere),
+    settingAside(setup, peer.node, parents),
+    checkingChange(change, restoring(here, true)),
+    ...disable(here),
+    ...stop(here),
+    ...stoppingExisting(setup),
+    settingAside(setup, source.node, parents),
+    importing(setup, source),
+    recordingProblems(name, primitives),
+    recordingListeners(endpoints),
+    {
+      text: `starting ${name}`,
+      edit: applying(change),
+      undo: [...removal.toSpliced(2, 0, confirmingNewest({ volume, newest: source })), exporting(setup, source, false)],
+    },
+    ...(existing?.isStarted === true ? [start] : []),
+    { ...starting(isStarted ? startup : { ...startup, primitives: [volume.primitive] }), explain },
+    ...(existing === undefined ? [{ ...verifyingNewService(endpoints), explain }] : []),
+    awaitingReplication(volume, peer.node),
+    { text: `starting ${name}`, edit: unpinning(pin) },
+  ];
+}
