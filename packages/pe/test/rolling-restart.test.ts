@@ -342,9 +342,39 @@ describe('a group', () => {
       expect(stopsOf('a', run(replaced()))).toBe(inTurn);
     });
 
+    function withoutRevisions(script: string): Scenario {
+      const cluster = established(script);
+      for (const node of ['n1', 'n2', 'n3'])
+        for (const id of ['a', 'b']) cluster.editRecords(node, id, () => ({ other: {} }));
+      return cluster.replace(basics + group('a'));
+    }
+
+    test('rolls when a member is removed', () => {
+      const cluster = withoutRevisions(group('a', 'b'));
+      expect(stopsOf('b', run(cluster))).toBe(inTurn);
+      expect(cluster.decide().clusterState.instanceById.has('b')).toBe(false);
+    });
+
+    test('keeps a removed member on the other nodes if the first instance fails without it', () => {
+      expect(stopsOf('b', run(withoutRevisions(group('a', 'b')), { 'start a n2': 1 }))).toBe('n2');
+    });
+
     test('keeps the last instance if the replacement fails', () => {
       expect(stopsOf('a', run(replaced(), { 'start b n3': 1 }))).toBe('n2 | n3');
     });
+  });
+
+  test.for([
+    ['b a', 1],
+    ['b a', 6],
+    ['a b', 1],
+  ] as const)('keeps serving as [%s] if the probe of the added member exits with %i', ([ids, code]) => {
+    const cluster = changed(['a'], ids.split(' '));
+    const broken = { 'monitor b n1': code, 'monitor b n2': code, 'monitor b n3': code, 'start b n2': code };
+    expect(run(cluster, broken)).not.toMatch(/n1|n3/);
+    expect(rollOf(cluster)).toMatchObject({ state: 'stalled', failed: ['n2'] });
+    expect(run(cluster.replace(basics + group('a')))).not.toMatch(/stop a n[13]/);
+    expect(cluster.decide().clusterState.instanceById.get('web')?.activeNodes).toHaveLength(3);
   });
 
   test('keeps serving if an added member is not installed', () => {

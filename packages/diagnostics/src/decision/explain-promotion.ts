@@ -10,6 +10,8 @@ import {
   type Instance,
   type Node,
   type PrimitiveInstance,
+  primitivesOf,
+  publishedScore,
   topOf,
   whyNotRunning,
 } from '@systole/pe';
@@ -75,9 +77,7 @@ function outOfSync({ configId }: PrimitiveInstance, { attributes }: Node): reado
 /** Reports a missing or negative promotion score. In a group, one member with a score is sufficient. */
 function unscored(instance: PrimitiveInstance, node: Node): readonly string[] {
   const members = instance.parent?.kind === 'group' ? instance.parent.children : [instance];
-  const given = members.flatMap(
-    ({ id, configId }) => node.attributes.get(`master-${id}`) ?? node.attributes.get(`master-${configId}`) ?? [],
-  );
+  const given = members.flatMap(primitivesOf).flatMap((one) => publishedScore(one, node) ?? []);
   if (given.length === 0) return [`its agent has not set a promotion score on ${node.name}`];
   const negative = given.filter((score) => score.startsWith('-'));
   return negative.map((score) => `its agent set the promotion score to ${score} on ${node.name}`);

@@ -7,7 +7,7 @@ import {
   type Change,
   contributionText,
   type Decision,
-  describePins,
+  pinDescriber,
   explain,
   isToBeStopped,
   lacksFencing,
@@ -25,10 +25,13 @@ import { explainPromotion } from './explain-promotion.ts';
 export function explainResource(decision: Decision, id: string): readonly InstanceAnswer[] {
   const { clusterState } = decision;
   const found = clusterState.instances.filter((instance) => instance.id === id || instance.configId === id);
-  return found.flatMap(primitivesOf).map((instance) => explainInstance(decision, instance));
+  const describePins = pinDescriber(decision.plan);
+  return found
+    .flatMap(primitivesOf)
+    .map((one) => explainInstance(decision, one, one.isManaged ? describePins(one) : []));
 }
 
-function explainInstance(decision: Decision, instance: PrimitiveInstance): InstanceAnswer {
+function explainInstance(decision: Decision, instance: PrimitiveInstance, pins: readonly string[]): InstanceAnswer {
   const { clusterState, placement } = decision;
   const place = placement.places[instance.index];
   const explained = explain(decision, instance.id)?.instances.find((one) => one.instance === instance.id);
@@ -40,11 +43,7 @@ function explainInstance(decision: Decision, instance: PrimitiveInstance): Insta
     ...(place?.node === undefined ? {} : { wanted: place.node.name }),
     sentence: [explained?.sentence ?? [], explainPromotion(decision, instance) ?? []].flat().join('; '),
     actions: explained?.actions ?? [],
-    obstacles: [
-      ...blockedChange(explained?.change),
-      ...obstacles(decision, instance),
-      ...(instance.isManaged ? describePins(decision.plan, instance) : []),
-    ],
+    obstacles: [...blockedChange(explained?.change), ...obstacles(decision, instance), ...pins],
     where: where.toSorted((a, b) => (b.score ?? -Infinity) - (a.score ?? -Infinity)),
   };
 }

@@ -1,13 +1,12 @@
 /** Describes the rolling restarts for the status and for predictions. */
-import { readRelations } from '../constraints/read-relations.ts';
 import type { Roll } from '../constraints/roll.ts';
-import { readConstraints } from '../rolling/read-constraints.ts';
+import { relationsOf } from './cached-relations.ts';
 import type { Change } from './summarize.ts';
 import type { ClusterState, Node } from '../observe/cluster-state.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
 import { describeCause } from '../plan/decide/cause.ts';
 import type { Decision } from '../schedule.ts';
-import { rollingClones } from '../rolling/rolls.ts';
+import { findRolls, rollingClones } from '../rolling/rolls.ts';
 
 interface RollReport {
   readonly resource: string;
@@ -22,12 +21,12 @@ const names = (nodes: readonly Node[]): readonly string[] => nodes.map(({ name }
 
 /** The clones that restart one node at a time: the hot standbys, and their interleaved prerequisites. */
 export const hotStandbysIn = (state: ClusterState): readonly string[] =>
-  state.roots.some(isHotStandby) ? rollingClones(state, readRelations(state)).map(({ id }) => id) : [];
+  state.roots.some(isHotStandby) ? rollingClones(state, relationsOf(state)).map(({ id }) => id) : [];
 
 /** A procedure reports its own progress. */
 export function reportRolls(clusterState: ClusterState): readonly RollReport[] {
   if (!clusterState.roots.some(isHotStandby)) return [];
-  return [...new Set(readConstraints(clusterState).rolls.values())].flatMap(
+  return [...new Set(findRolls(clusterState, relationsOf(clusterState), false).values())].flatMap(
     ({ state, standbys, updated, outdated }) => {
       const { type } = state;
       if (type === 'procedure') return [];

@@ -1,11 +1,11 @@
 /** Describes the instances that a hot standby is missing, and what keeps instances from starting. */
 import { INFINITY, unreachableNodes } from '@systole/cib';
-import { readRelations } from '../constraints/read-relations.ts';
 import type { Relations } from '../constraints/relations.ts';
 import { type CloneInstance, type ClusterState, type Node, topOf } from '../observe/cluster-state.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
 import { neededServicesDown } from '../rolling/needed-services.ts';
 import { isAvailable, nodesFor } from '../rolling/rolls.ts';
+import { relationsOf } from './cached-relations.ts';
 
 interface ImpairedStandby {
   readonly resource: string;
@@ -18,7 +18,7 @@ interface ImpairedStandby {
 export const startBlockers = (state: ClusterState, id: string): readonly string[] =>
   neededServicesDown(
     state,
-    readRelations(state),
+    relationsOf(state),
     (state.instancesByConfigId.get(id) ?? []).map((one) => topOf(one, true)),
   );
 
@@ -44,7 +44,7 @@ function vacantNodes(state: ClusterState, relations: Relations, clone: CloneInst
 export function impairedStandbysIn(state: ClusterState): readonly ImpairedStandby[] {
   const standbys = state.roots.filter(isHotStandby);
   if (standbys.length === 0) return [];
-  const relations = readRelations(state);
+  const relations = relationsOf(state);
   return standbys
     .map((clone) => ({
       resource: clone.id,

@@ -2,6 +2,7 @@
 import { invariant } from '@systole/kernel';
 import type { BundleDefinition, CloneDefinition, Definition, GroupDefinition } from '../configuration/definition.ts';
 import { whyNoBundles } from '../configuration/unsupported-connections.ts';
+import { deferProbeFailures, ignoreBansOfAdded } from './added-members.ts';
 import {
   type BundleInstance,
   type CloneInstance,
@@ -89,7 +90,7 @@ export class InstanceBuilder {
       ? Array.from({ length: Math.max(1, clone.max) }, (_, number) =>
           members.map((one) => this.#primitive(one, number)),
         )
-      : this.#anonymous(members, clone.max, replicas);
+      : this.#anonymous(members, clone, replicas);
     if (clone.isHotStandby) rows.forEach(ignoreBansOfAdded);
     const children = member.kind === 'group' ? rows.map((row, number) => group(member, row, number)) : rows.flat();
     const instance: Draft<CloneInstance> = { kind: 'clone', children, ...collective(definition, children), ...clone };
@@ -105,11 +106,12 @@ export class InstanceBuilder {
   /** For each instance number, one instance of each member. */
   #anonymous(
     members: readonly Definition[],
-    max: number,
+    { max, isHotStandby }: CloneDefinition['clone'],
     replicas: ReadonlyMap<string, number> | undefined,
   ): readonly (readonly PrimitiveInstance[])[] {
     const observer = this.#observer;
-    const known = members.map(({ id }) => this.#knowledge(observer.observedResources.named(id)));
+    const recorded = members.map(({ id }) => this.#knowledge(observer.observedResources.named(id)));
+    const known = isHotStandby ? deferProbeFailures(recorded) : recorded;
     const needsFencing = members.some(({ settings }) => settings.requires.endsWith('fencing'));
     const numbers = numberHistories(
       known.map(({ histories }) => histories),
@@ -149,14 +151,6 @@ export class InstanceBuilder {
       child,
     };
   }
-}
-
-/** A new member that is not installed must not stop the instances that still run without it. */
-function ignoreBansOfAdded(members: readonly Draft<PrimitiveInstance>[]): void {
-  const occupied = new Set(members.flatMap(({ activeNodes }) => activeNodes));
-  for (const one of members)
-    if (one.copies.length === 0)
-      one.bans = one.bans.filter(({ node }) => node === undefined || !occupied.has(node) || one.lastFailures.has(node));
 }
 
 function group(

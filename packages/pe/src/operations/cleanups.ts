@@ -7,6 +7,7 @@ import { isFailureRecord, isSameOperation } from '../observe/records.ts';
 import type { History, Node, PrimitiveInstance } from '../observe/cluster-state.ts';
 import { findOperation } from '../configuration/operations.ts';
 
+import { inferredFormerMembers } from '../observe/former-members.ts';
 import { failCount } from '../observe/fail-counts.ts';
 import { type ChangeContext, changeOf, definitionChange, hasOtherAgent } from './changes.ts';
 
@@ -29,6 +30,7 @@ interface CleanupContext extends ChangeContext {
 export function cleanups(context: CleanupContext): readonly Cleanup[] {
   const { state } = context;
   const found: Cleanup[] = [];
+  const inferred = inferredFormerMembers(state);
 
   for (const instance of state.primitives) {
     const add = (task: Cleanup['task'], node: Node, reason: string | undefined): void => {
@@ -45,7 +47,9 @@ export function cleanups(context: CleanupContext): readonly Cleanup[] {
       const { node, observation } = history;
       if (observation !== stopped && mayClear && !(isGone && hasOwnFailures(instance, node)))
         add('clear_failcount', node, whyClear(context, instance, history));
-      add('delete', node, whyDelete(instance, history));
+      // The stops on these nodes are the only evidence that the last copy belongs to a hot standby.
+      if (inferred.get(instance.definition)?.some((other) => other !== node) !== true)
+        add('delete', node, whyDelete(instance, history));
     }
   }
   return found;

@@ -12,6 +12,19 @@ import {
 import type { Board } from './board.ts';
 import type { Context } from './context.ts';
 
+/** The value of the node attribute in which the instance's agent has published its score. */
+export const publishedScore = (
+  { historyId, configId, isUnique }: PrimitiveInstance,
+  { attributes }: Node,
+): string | undefined =>
+  attributes.get(`master-${historyId}`) ?? (isUnique ? undefined : attributes.get(`master-${configId}`));
+
+/** The promotable agents of these providers all publish a score. An agent from elsewhere may rely on a colocation instead. */
+const scoringProviders: ReadonlySet<unknown> = new Set(['systole', 'heartbeat', 'pacemaker', 'linbit', 'suse']);
+
+export const isKnownToScore = (instance: Instance): boolean =>
+  primitivesOf(instance).some(({ agent }) => scoringProviders.has(agent.provider));
+
 /** The sum over the members of a group; undefined if none has a score that can be trusted. */
 export function agentScore(
   { state, board }: Pick<Context, 'state' | 'board'>,
@@ -22,10 +35,7 @@ export function agentScore(
   for (const primitive of primitivesOf(instance)) {
     const holder = attributeHolder(board, primitive, node);
     if (isWrittenOff(state, holder)) continue;
-    const { attributes } = holder;
-    const text =
-      attributes.get(`master-${primitive.historyId}`) ??
-      (primitive.isUnique ? undefined : attributes.get(`master-${primitive.configId}`));
+    const text = publishedScore(primitive, holder);
     if (text !== undefined && describes(node, instance, primitive))
       total = addScores(total ?? 0, parseScore(text) ?? 0);
   }

@@ -13,7 +13,7 @@ import { asRanking, considerDependents } from './dependents.ts';
 import { tenure } from './instances.ts';
 import { affectsPromotion, isMandatory, leadOf, type Link, pairsInstances } from './links.ts';
 import { nearness, onNodesOf, primaryCopies, targetsOf, wholeOf } from './primaries.ts';
-import { agentScore, hostOf } from './promotion-score.ts';
+import { agentScore, isKnownToScore, hostOf } from './promotion-score.ts';
 import { descending } from './ranking.ts';
 import { restrictionsOn } from './adjustments.ts';
 import { inherited, locationScore } from './scope.ts';
@@ -193,11 +193,13 @@ function fitnessOf(context: Context, candidate: Candidate, primaries: readonly L
   const colocated = effects.map(({ effect }) => effect).reduce(addScores, 0);
   const [worst] = effects.toSorted((a, b) => a.effect - b.effect);
   const isDecisive = worst !== undefined && score >= 0 && addScores(score, colocated) < 0;
-  // Some agents never set a score, and rely on a mandatory colocation. Any other has a reason to withhold it, such as outdated data.
+  // Some agents never set a score, and rely on a colocation. Any other has a reason to withhold it, such as outdated data.
   const isWithheld =
     score < 0 &&
     !isIncumbent(candidate) &&
-    (isScored || !primaries.some(isMandatory) || replicationOf(candidate).some(({ state }) => state !== 'in-sync'));
+    (isScored ||
+      (isKnownToScore(instance) && !primaries.some(isMandatory)) ||
+      replicationOf(candidate).some(({ state }) => state !== 'in-sync'));
   score = addScores(score, isWithheld ? Math.min(0, colocated) : colocated);
   // Release 0.4.0 demotes a group whose anti-colocations outweigh its priority, so promoting it would cause flapping.
   const isRepelled =

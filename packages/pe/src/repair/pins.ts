@@ -52,15 +52,19 @@ export function pinsIn(plan: Outcomes): readonly Pin[] {
     });
 }
 
-/** A sentence for each pin that keeps something in place which the instance must run with. */
-export function describePins(plan: Outcomes, instance: PrimitiveInstance): readonly string[] {
-  const support = new Set(supportOf(plan, [{ instance, isPromoted: false }]).map(keyOf));
-  return pinsIn(plan)
-    .filter((pin) => pin.restriction.isPin === true && support.has(keyOf(pin.goal)) && isKeptIn(plan, pin))
-    .map(({ goal, restriction }) => {
-      const nodes = homesOf(goal).map(({ name }) => name);
-      return `${goal.instance.configId} stays ${goal.isPromoted ? 'promoted ' : ''}on ${nodes.join(', ')}, because ${restriction.reason}`;
-    });
+/** Returns a function that gives a sentence for each pin that keeps something in place which an instance must run with. */
+export function pinDescriber(plan: Outcomes): (instance: PrimitiveInstance) => readonly string[] {
+  const pins = pinsIn(plan).filter((pin) => pin.restriction.isPin === true && isKeptIn(plan, pin));
+  return (instance) => {
+    if (pins.length === 0) return [];
+    const support = new Set(supportOf(plan, [{ instance, isPromoted: false }]).map(keyOf));
+    return pins
+      .filter(({ goal }) => support.has(keyOf(goal)))
+      .map(({ goal, restriction }) => {
+        const nodes = homesOf(goal).map(({ name }) => name);
+        return `${goal.instance.configId} stays ${goal.isPromoted ? 'promoted ' : ''}on ${nodes.join(', ')}, because ${restriction.reason}`;
+      });
+  };
 }
 
 /** Whether the plan leaves the pinned goal running on all its current nodes. */

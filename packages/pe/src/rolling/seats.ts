@@ -59,7 +59,8 @@ function seatOn(context: ChangeContext, node: Node, all: readonly Part[]): Seat 
   const restartReasons = new Map<PrimitiveInstance, RestartReason>();
   const due = new Map<PrimitiveInstance, Update>();
   for (const part of managed) {
-    const reason = restartReasonOf(part);
+    const losesMember = managed.some((one) => one.clone === part.clone && isFormerMember(one));
+    const reason = losesMember ? 'members' : restartReasonOf(part);
     const update = reason === undefined ? updateOf(context, part) : 'restart';
     if (reason !== undefined) restartReasons.set(part.instance, reason);
     if (update !== undefined) due.set(part.instance, update);
@@ -117,9 +118,7 @@ function addedMembers(parts: readonly Part[]): ReadonlySet<string> {
   return added;
 }
 
-function restartReasonOf(part: Part): RestartReason | undefined {
-  if (isFormerMember(part)) return 'members';
-  const { clone, instance, history } = part;
+function restartReasonOf({ clone, instance, history }: Part): RestartReason | undefined {
   const current = currentRevision(clone.definition);
   const origin = originOf(history);
   if (origin === undefined) return undefined;

@@ -85,11 +85,11 @@ describe('with infinite stickiness, the promoted role', () => {
 });
 
 describe('a promoted role that must run with an address', () => {
-  const following = (score = 'inf'): Scenario =>
+  const following = (score = 'inf', provider = 'test'): Scenario =>
     idle(
       primitive('ip'),
       'location home ip 10: n1',
-      clone('db', 'promotable=true'),
+      clone('db', 'promotable=true').replace('ocf:test', `ocf:${provider}`),
       `colocation with ${score}: dbs:Promoted ip`,
     );
   const withoutN1 = (cluster: Scenario): Scenario =>
@@ -98,12 +98,14 @@ describe('a promoted role that must run with an address', () => {
       .inject({ nodesFailed: ['n1'] })
       .settle();
 
-  test('follows it if its agent sets no scores', () => {
-    expect(primaryOf(withoutN1(following()))).toEqual(['n2']);
+  test.for(['inf', '500'])('follows it if its agent sets no scores, with a colocation of %s', (score) => {
+    expect(primaryOf(withoutN1(following(score)))).toEqual(['n2']);
   });
 
-  test('needs a score if the colocation is only advisory', () => {
-    expect(primaryOf(withoutN1(following('500').setAttribute('n1', 'master-db', '5').settle()))).toEqual([]);
+  test('needs a score if the colocation is only advisory and its agent is known to set one', () => {
+    expect(primaryOf(withoutN1(following('500', 'heartbeat').setAttribute('n1', 'master-db', '5').settle()))).toEqual(
+      [],
+    );
   });
 
   test('takes it to the replica that has a score', () => {
