@@ -35,6 +35,10 @@ test('a change that makes the service unreachable is undone at the first standby
   expect(textOf('set', { isUnreachable: true })).toMatch(/service set standby: rolled back[^]*listens only on/);
 });
 
+test('a new service that cannot be reached at its address is removed again', () => {
+  expect(textOf('add', { isUnreachable: true })).toMatch(/service add standby: rolled back[^]*listens only on/);
+});
+
 test('the command runs the same steps in a mixed cluster', () => {
   expect(textOf('remove', { isDrivenByCommand: true })).toMatch(/service remove standby: deleting standby/);
 });

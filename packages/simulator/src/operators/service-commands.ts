@@ -111,7 +111,7 @@ export class ServiceCommands {
     const tops = [name, ADDRESS];
     const primitives = [`${name}-p`, ADDRESS];
     const ids = [name, ...primitives];
-    const endpoints = { name, addresses: verb === 'add' ? [] : [ADDRESS], ports: [PORT] };
+    const endpoints = { name, addresses: [ADDRESS], ports: [PORT] };
     const startup = { name, primitives, stableMs: UPTIME_MS, timeoutMs: TIMEOUT_MS, endpoints };
     if (verb === 'remove') {
       const stop = after(...tops.map((resource) => ({ type: 'stop', resource }) as const));
@@ -123,6 +123,7 @@ export class ServiceCommands {
         this.#units.set(one.id, unit);
         this.#report(one, unit);
       }
+      this.#install(command, cib);
       const all = machines.all.map((one) => one.name);
       const outside = [{ target: { name, unit: name }, running: all, enabled: all, unused: [], problems: [] }];
       const change = after(...tops.map((resource) => ({ type: 'create', resource }) as const));
@@ -141,14 +142,14 @@ export class ServiceCommands {
 
   /** The instances that start from now on are unreachable, if the command says so. */
   #install({ resource, isUnreachable }: ServiceCommand, before: Cib): void {
-    const startOn = (cib: Cib, node: string): string | undefined =>
-      copiesOf(stateOf(cib, { now: 0, timeZone: 'UTC' }), serviceNamed(cib.configuration, resource)).find(
-        (one) => one.node === node,
-      )?.start;
+    const startOn = (cib: Cib | undefined, node: string): string | undefined => {
+      if (cib?.configuration.resources.some(({ id }) => id === resource) !== true) return undefined;
+      const copies = copiesOf(stateOf(cib, { now: 0, timeZone: 'UTC' }), serviceNamed(cib.configuration, resource));
+      return copies.find((one) => one.node === node)?.start;
+    };
     this.#isUnreachable = (node) => {
       const cib = this.#parts.daemons.all.find(([id]) => this.#parts.machines.get(id).name === node)?.[1].cib;
-      const exists = cib?.configuration.resources.some(({ id }) => id === resource) === true;
-      return isUnreachable === true && exists && startOn(cib, node) !== startOn(before, node);
+      return isUnreachable === true && startOn(cib, node) !== startOn(before, node);
     };
   }
 

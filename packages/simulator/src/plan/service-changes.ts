@@ -24,7 +24,7 @@ export function serviceChangePlan(seed: number): FaultPlan {
         ? hotStandbyResources(0)
         : [
             { ...common, id: 'standby', kind: 'clone' },
-            { ...common, id: 'address', kind: 'primitive' },
+            { ...common, id: 'address', kind: 'primitive', ...(verb === 'add' && { with: 'standby' }) },
           ],
   };
   const has = (what: string, chance: number): boolean => share(seed, what) < chance;
@@ -36,7 +36,7 @@ export function serviceChangePlan(seed: number): FaultPlan {
     node,
     ...(has('serviceKilled', 0.4) && { killedAfter: 1 }),
     ...(has('serviceCancelled', 0.2) && { cancelledAfterMs: between(200, CHANGE_MS, seed, 'serviceCancelledAt') }),
-    ...(verb === 'set' && has('serviceUnreachable', 0.3) && { isUnreachable: true }),
+    ...(verb !== 'remove' && has('serviceUnreachable', 0.3) && { isUnreachable: true }),
   });
   const failure: Fault = {
     kind: 'agent',

@@ -29,6 +29,8 @@ export function serviceChangesAreAtomic(): Law {
       event.type === 'service' &&
       isUnreachable &&
       isUndisturbed &&
+      // A new service, which has units, loses its address in the rollback.
+      units.size === 0 &&
       event.resource === 'address' &&
       event.after === 'stopping'
     )
