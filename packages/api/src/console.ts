@@ -291,7 +291,8 @@ export interface Availabilities {
 
 export interface Changes {
   /** Oldest first. */
-  readonly changes: readonly ConfigurationRow[];
+  /** `undoEpoch` is the configuration before the first commit of the row's command. Release 0.6.0 omits it. */
+  readonly changes: readonly (ConfigurationRow & { readonly undoEpoch?: number })[];
 }
 
 export interface Difference {

@@ -150,6 +150,8 @@ export {
   claimTurn,
   describeProcedure,
   isServiceProcedure,
+  commandOfStep,
+  stepCommit,
   type TurnClaim,
   withoutInput,
   withProcedure,

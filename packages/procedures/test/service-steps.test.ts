@@ -1,10 +1,12 @@
 /** The decisions of the service procedures. `test/simulation/service-changes.test.ts` runs them through faults. */
 import type { ServiceListener } from '@systole/api';
-import { type Cib, diff, withProcedure } from '@systole/cib';
+import { type Cib, diff, pendingOperations, unreachableNodes, withoutOperations, withProcedure } from '@systole/cib';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { inject } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { cluster, edited, fence, names, present } from '../../status/test/resilience-support.ts';
-import { newProcedure, progressOf } from '../src/driven-record.ts';
+import { failedDeploys } from '../../status/src/failed-deploys.ts';
+import { inputOf, newProcedure, progressOf } from '../src/driven-record.ts';
 import type { NodeSurvey, Reply, Request } from '../src/driven-requests.ts';
 import { Driver } from '../src/driven/driver.ts';
 import { turnIsTaken } from '../src/run.ts';
@@ -14,7 +16,7 @@ import { loopbackOnly } from '../src/service/clients.ts';
 import { activeNodeOf } from '../src/service/copies.ts';
 import { fingerprints, linesSince } from '../src/service/health.ts';
 import { closedPorts, socketsBefore, withdrawn } from '../src/service/listeners.ts';
-import type { ServiceAddition, ServiceChange } from '../src/service/steps.ts';
+import { additionSteps, type ServiceAddition, type ServiceChange } from '../src/service/steps.ts';
 import { stateOf } from '../src/services.ts';
 import { needsSupervision } from '../src/supervise.ts';
 
@@ -39,14 +41,22 @@ const surveyOf = (node: string, ...sockets: readonly string[]): NodeSurvey => ({
   listeners: sockets.map(socket),
 });
 
+const listening = (): Reply => ({ surveys: names.map((node) => surveyOf(node, '*:80')), logs: [] });
+
 const without = (cib: Cib, node: string): Cib => {
   const down = inject(cib, { nodesDown: [node] }, present.now);
   if (!down.ok) throw new Error(down.error.join());
   return down.value;
 };
 
-/** Drives a procedure on a cluster that does nothing, for up to 100 s. Returns the orders and the steps. */
-function drive(start: Cib, self: string, reply: (request: Request, cib: Cib) => Reply, until?: string) {
+/** Drives a procedure for up to 100 s. The cluster does nothing but `react` to a commit. Returns the orders and the steps. */
+function drive(
+  start: Cib,
+  self: string,
+  reply: (request: Request, cib: Cib) => Reply,
+  until?: string,
+  react = (cib: Cib): Cib => cib,
+) {
   const driver = new Driver(self);
   const orders: string[] = [];
   let cib = start;
@@ -62,7 +72,7 @@ function drive(start: Cib, self: string, reply: (request: Request, cib: Cib) => 
       remaining: [],
       addressOf: (node) => node,
     });
-    if (next !== undefined && 'cib' in next) cib = next.cib;
+    if (next !== undefined && 'cib' in next) cib = react(next.cib);
     if (next === undefined || !('request' in next)) continue;
     if (next.request.type === 'survey')
       orders.push(...(next.request.survey.orders ?? []).map(({ node, action }) => `${action} ${node}`));
@@ -101,6 +111,11 @@ describe('service add', () => {
     const { orders, step, cib } = drive(adding(web, ['n2']), 'n1', answers(names));
     expect(orders).toEqual(['disable n2', 'stop n2', 'restore n2', 'enable n2']);
     expect([step, cib.configuration]).toEqual(['rolled back', web.configuration]);
+  });
+
+  test('verifies the service last, after its units have been disabled', () => {
+    const input = inputOf(adding(web, ['n2']).status.procedure ?? expect.unreachable()) as ServiceAddition;
+    expect(additionSteps(input).at(-1)?.text).toBe('testing new from other nodes');
   });
 
   test('touches no unit if another command has created the service', () => {
@@ -220,12 +235,80 @@ test('a deploy that cannot move the address waits until a lost node has been fen
   expect(nextIn(fenced)).toMatchObject({ cib: { status: { procedure: { step: 'preparing to restart web' } } } });
 });
 
+describe('a deploy on a cluster that acts', () => {
+  const holder = activeNodeOf(stateOf(web, present), serviceNamed(web.configuration, 'web')) ?? '';
+  const [first = '', second] = names.filter((node) => node !== holder);
+
+  /** `release` says what is wrong with the instances that have been restarted. */
+  function deploy(release: 'good' | 'crashes' | 'private') {
+    const restarted: string[] = [];
+    const reply = (request: Request): Reply => {
+      if (request.type === 'settle') return { settled: settled(request.cib, present) };
+      const isPrivate = (node: string): boolean => release === 'private' && restarted.includes(node);
+      return { surveys: names.map((node) => surveyOf(node, isPrivate(node) ? '127.0.0.1:80' : '*:80')) };
+    };
+    const restart = (cib: Cib): Cib => {
+      const operations = pendingOperations(cib.configuration);
+      if (operations.length === 0) return cib;
+      const node = cib.status.procedure?.step.split(' ').at(-1) ?? '';
+      restarted.push(node);
+      const configuration = withoutOperations(cib.configuration, operations);
+      const started = settled({ ...settled(cib, present), configuration }, present);
+      const results = release === 'crashes' ? [`web-server_monitor_2000@${node}=7`] : [];
+      const after = inject(started, { results }, present.now);
+      return withProcedure(after.ok ? after.value : expect.unreachable(), cib.status.procedure);
+    };
+    const start = beginDeploy(web, present, { name: 'web', minUptimeMs: 0 }, author);
+    const { cib, step } = drive(start, 'n1', reply, undefined, restart);
+    return { step, restarted, banned: unreachableNodes(cib.configuration, 'web') };
+  }
+
+  test('restarts the node with the address last', () => {
+    expect(deploy('good')).toEqual({ step: 'finished', restarted: [first, second, holder], banned: [] });
+  });
+
+  test('stops at the first instance that fails', () => {
+    expect(deploy('crashes')).toEqual({ step: 'failed', restarted: [first], banned: [] });
+  });
+
+  test('bans the first instance that other nodes cannot reach', () => {
+    expect(deploy('private')).toEqual({ step: 'failed', restarted: [first], banned: [first] });
+  });
+});
+
 test('a deploy is refused while a needed service is down', () => {
   const needy = edited(web, [
     'configure primitive db ocf:heartbeat:Dummy meta target-role=Stopped',
     'configure order web-after-db Mandatory: db web symmetrical=false',
   ]);
   expect(() => beginDeploy(needy, present, { name: 'web' }, author)).toThrow('while db is down');
+});
+
+test('a deploy waits for a needed service while the cluster is busy, and stops no instance', () => {
+  const deploying = edited(beginDeploy(web, present, { name: 'web' }, author), [
+    'configure primitive db ocf:heartbeat:Dummy',
+    'configure order web-after-db Mandatory: db web symmetrical=false',
+  ]);
+  const { cib } = drive(deploying, 'n1', listening, 'preparing to restart web');
+  const driver = new Driver('n1');
+  const remaining = [{ operation: 'start', resource: 'db', node: 'n1' }];
+  for (const now of [present.now, present.now + 20_000])
+    expect(driver.next({ cib, present: { ...present, now }, remaining, addressOf: (node) => node })).toBeUndefined();
+  const idle = drive(cib, 'n1', listening);
+  expect(idle.rollback?.cause).toContain('while db is down');
+  expect(idle.cib.configuration).toEqual(deploying.configuration);
+});
+
+test('the status reports a failed deploy that no command has seen, until the next deploy', () => {
+  const deploying = edited(beginDeploy(web, present, { name: 'web' }, author), ['resource unmanage web']);
+  const { cib } = drive(deploying, 'n1', listening);
+  const later = { ...present, now: present.now + 200_000 };
+  const next = new Driver('n1').next({ cib, present: later, remaining: [], addressOf: (node) => node });
+  const released = next !== undefined && 'cib' in next ? next.cib : expect.unreachable();
+  const warningsIn = (one: Cib): string => failedDeploys(stateOf(one, present))[0]?.text ?? '';
+  expect(warningsIn(released)).toMatch(/^the last deploy of web failed: web is unmanaged/);
+  const again = beginDeploy({ ...released, configuration: web.configuration }, present, { name: 'web' }, author);
+  expect(warningsIn(drive(again, 'n1', listening, 'preparing to restart web').cib)).toBe('');
 });
 
 describe('a restarted instance', () => {

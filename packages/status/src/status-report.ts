@@ -29,6 +29,7 @@ import { version } from '@systole/kernel/version';
 import { machineWarningsOf } from './machine-warnings.ts';
 import { nameProblemOf } from './name-problems.ts';
 import { pendingRestartOf } from './pending-restart.ts';
+import { failedDeploys } from './failed-deploys.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
 import { lockspaceRows } from './lockspace-rows.ts';
 import { asObserved, ticketMessages } from './observed.ts';
@@ -113,6 +114,7 @@ export function readCib(
       ...linkProblems(clusterState),
       ...yieldedAddresses(clusterState),
       ...failedChecks(clusterState),
+      ...failedDeploys(clusterState),
       ...ticketMessages({ clusterState, cib, at }),
       ...policyMessages(cib, dc),
     ],

@@ -188,6 +188,13 @@ test.for([
   },
 );
 
+test('a preference for a replica that is catching up is accepted if the primary stays meanwhile', () => {
+  const values = { 'master-db': '-INFINITY' };
+  const cib = withAttributeUpdate(replicated({ n2: 'catching-up' }), { node: 'n2', values });
+  const after = edited(cib, ['configure location move dbs role=Promoted inf: n2']);
+  expect([refusalOfBrokenPromotion(cib, after, present), primaryAfter(after)]).toEqual([undefined, 'n1']);
+});
+
 test('the fix for a standby that is not set up yet is its setup', async () => {
   const bans = ['location dbs-not-set-up-on-n2 dbs -inf: n2', 'location dbs-not-on-n3 dbs -inf: n3'];
   const cib = edited(

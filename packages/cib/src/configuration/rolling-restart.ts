@@ -45,3 +45,6 @@ export const unreachableNodes = ({ constraints }: Configuration, clone: string):
       ? (one.node ?? [])
       : [],
   );
+
+/** Followed by a service's name. This transient attribute holds the cause of a failed deploy that no command has reported. */
+export const deployFailurePrefix = 'deploy-failed-';

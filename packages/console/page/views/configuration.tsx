@@ -1,5 +1,4 @@
 /** The configuration as `configure show` prints it, and the history of changes. The daemon masks secrets. */
-import type { ConfigurationRow } from '@systole/api';
 import { type Changes, type ConfigurationText, consoleRoutes, type Difference } from '@systole/api/console';
 import { Plus, Undo2 } from 'lucide';
 import type { JSX } from 'preact';
@@ -119,12 +118,13 @@ function History({ linkedEpoch }: { readonly linkedEpoch: string | undefined }):
 }
 
 interface ChangeProps {
-  readonly change: ConfigurationRow;
+  readonly change: Changes['changes'][number];
   readonly isLinked: boolean;
   readonly isLatest: boolean;
 }
 
-function Change({ change: { version, at, user, command }, isLinked, isLatest }: ChangeProps): JSX.Element {
+function Change({ change, isLinked, isLatest }: ChangeProps): JSX.Element {
+  const { at, user, command } = change;
   const [isOpen, setIsOpen] = useState(isLinked);
   const { now } = useCluster();
   return (
@@ -134,13 +134,16 @@ function Change({ change: { version, at, user, command }, isLinked, isLatest }: 
           <time dateTime={new Date(at * 1000).toISOString()}>{timeOf(at * 1000, now)}</time> <strong>{user}</strong>{' '}
           {command ?? 'changed the configuration'}
         </summary>
-        {isOpen && <ChangeDetails epoch={version.epoch} isLatest={isLatest} />}
+        {isOpen && <ChangeDetails change={change} isLatest={isLatest} />}
       </details>
     </li>
   );
 }
 
-function ChangeDetails({ epoch, isLatest }: { readonly epoch: number; readonly isLatest: boolean }): JSX.Element {
+function ChangeDetails({ change, isLatest }: Omit<ChangeProps, 'isLinked'>): JSX.Element {
+  const { epoch } = change.version;
+  const { undoEpoch = epoch - 1 } = change;
+  const what = undoEpoch < epoch - 1 ? 'this whole command' : undefined;
   const query = useQuery<Difference>(urlOf(consoleRoutes.difference, { epoch }));
   const { difference } = query.data ?? {};
   return (
@@ -149,9 +152,9 @@ function ChangeDetails({ epoch, isLatest }: { readonly epoch: number; readonly i
       {difference !== undefined && (difference === '' ? <p>No statement changed.</p> : <Diff text={difference} />)}
       <div class="actions">
         <Action
-          label={isLatest ? 'Undo this change' : 'Undo this and all later changes'}
+          label={isLatest ? `Undo ${what ?? 'this change'}` : `Undo ${what ?? 'this'} and all later changes`}
           icon={Undo2}
-          does={{ undo: epoch - 1 }}
+          does={{ undo: undoEpoch }}
         />
       </div>
     </div>

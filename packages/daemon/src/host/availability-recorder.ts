@@ -7,6 +7,7 @@ import type { AvailabilityRecord, EventRow } from '@systole/api';
 import { type Cib, policyInput } from '@systole/cib';
 import { epoch } from '@systole/kernel';
 import { readClusterState, servicesIn } from '@systole/pe';
+import { progressOf } from '@systole/procedures/driven-record';
 import type { EventSource } from '@systole/status/change-times';
 import { withoutEmptyProbes } from '@systole/status/empty-probes';
 import type { StatusSources } from '@systole/status/status-sources';
@@ -119,7 +120,7 @@ export class AvailabilityRecorder {
     try {
       const input = policyInput(withoutEmptyProbes(cib), true);
       const services = servicesIn(readClusterState(input, { now: epoch(at), timeZone: this.#sources.timeZone }));
-      this.#file.ledger.observe(at, services, events);
+      this.#file.ledger.observe(at, services, events, rolledBackSince(cib));
       this.#hasCrashLoop = services.values().some(({ state }) => state === 'crash-loop');
     } catch (error) {
       // Every member evaluates the same CIB, so an exception here must not stop the daemon.
@@ -129,6 +130,10 @@ export class AvailabilityRecorder {
     this.#costMs += performance.now() - began;
   }
 }
+
+/** When the procedure began, if it is being rolled back. */
+const rolledBackSince = ({ status: { procedure } }: Cib): number | undefined =>
+  procedure !== undefined && progressOf(procedure)?.rollback !== undefined ? procedure.startedAt * 1000 : undefined;
 
 /** Node attributes change often, and affect a service only through a later operation. */
 const mayDiffer = (a: Cib, b: Cib): boolean =>

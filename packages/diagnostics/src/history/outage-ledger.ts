@@ -10,8 +10,6 @@ const dayMs = 86_400_000;
 const retentionMs = 430 * dayMs;
 /** A deleted service keeps its history for this long, in case the deletion is undone. */
 const deletedRetentionMs = 7 * dayMs;
-/** A resource that is deleted this soon after its first start, as by a rollback, was never in service and keeps no history. */
-const trialMs = 600_000;
 /** Above this many outages of one service, all but the newest are summed up by day. */
 const outagesMax = 600;
 const detailedOutages = 100;
@@ -72,8 +70,16 @@ export class OutageLedger {
     this.#revision += 1;
   }
 
-  /** `events` are those since the previous observation. They supply causes, and never decide the state. */
-  observe(at: number, services: ReadonlyMap<string, Observed>, events: readonly EventRow[]): void {
+  /**
+   * `events` are those since the previous observation. They supply causes, and never decide the state. `rolledBackSince` is
+   * the start of a procedure that is being rolled back. What it has created and now deletes was never in service.
+   */
+  observe(
+    at: number,
+    services: ReadonlyMap<string, Observed>,
+    events: readonly EventRow[],
+    rolledBackSince?: number,
+  ): void {
     const last = this.#observed.at(-1);
     if (last === undefined || last.to !== undefined) {
       this.#observed = [...this.#observed, { from: at }];
@@ -87,9 +93,11 @@ export class OutageLedger {
     for (const service of services.values()) this.#update(service, at, byService.get(service.name) ?? []);
     for (const entry of this.#entries.values()) {
       if (services.has(entry.name)) continue;
+      const isRolledBack =
+        rolledBackSince !== undefined && entry.deletedAt === undefined && (entry.firstUp ?? at) >= rolledBackSince;
       entry.deletedAt ??= at;
       this.#interruptions.delete(entry.name);
-      if (entry.deletedAt - (entry.firstUp ?? Infinity) < trialMs) this.#forget(entry);
+      if (isRolledBack) this.#forget(entry);
       else this.#begin(entry, at, `${entry.name} was deleted`);
     }
     this.#before = services;

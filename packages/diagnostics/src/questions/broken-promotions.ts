@@ -2,7 +2,7 @@
 import { type Cib, parseScore, policyInput, soleCopyId, volumesOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
-import { observedRows, readClusterState } from '@systole/pe';
+import { observedRows, publishedScore, readClusterState } from '@systole/pe';
 import { serviceNameOf } from '@systole/pe/services';
 import { describeReplicas, isOutOfSync, type Replica, replicasIn } from '../findings/replicas.ts';
 import type { Present } from '../decision/plan.ts';
@@ -52,8 +52,11 @@ function withoutSoleCopyRecords(cib: Cib): Cib {
 /** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica is not in sync. */
 export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Present): string | undefined {
   const state = readClusterState(policyInput(before, 'recorded'), present);
-  const hasScore = ({ resource, node }: Replica): boolean =>
-    (parseScore(state.nodeByName.get(node)?.attributes.get(`master-${resource}`) ?? '') ?? -1) >= 0;
+  const hasScore = ({ resource, node }: Replica): boolean => {
+    const host = state.nodeByName.get(node);
+    const instance = host?.running.find(({ configId }) => configId === resource);
+    return (parseScore((host && instance && publishedScore(instance, host)) ?? '') ?? -1) >= 0;
+  };
   // A replica that is catching up is a valid destination if its agent allows that, which a volume never does.
   const unfit = replicasOutOfSync(observedRows(state)).filter(
     (one) => isBroken(one) || !hasScore(one) || one.replication.volume !== undefined,
@@ -66,8 +69,18 @@ export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Prese
     );
   };
   const promoted = promotedIn(after);
-  const anyway = promoted.length === 0 ? [] : promotedIn(before);
-  const replica = promoted.find((one) => !anyway.includes(one));
+  if (promoted.length === 0) return undefined;
+  const anyway = promotedIn(before);
+  // If the primary may stay until the replica is in sync, the cluster only defers the move.
+  const rows = rowsIn(settled(after, present), present);
+  const isDeferred = ({ resource }: Replica): boolean =>
+    rows.some(
+      (row) =>
+        isPrimaryOf(resource, row) && !unfit.some((one) => one.resource === resource && row.nodes.includes(one.node)),
+    );
+  const replica = promoted.find(
+    (one) => !anyway.includes(one) && (isBroken(one) || one.replication.volume !== undefined || !isDeferred(one)),
+  );
   return replica && brokenPromotionRefusal(replica);
 }
 

@@ -6,7 +6,12 @@ import { measure } from '../../src/history/availability.ts';
 import { OutageLedger } from '../../src/history/outage-ledger.ts';
 import { eventFilter } from '../../src/history/topics.ts';
 
-type Step = readonly [seconds: number, state: ServiceState | 'no quorum' | 'deleted', event?: string, fields?: object];
+type Step = readonly [
+  seconds: number,
+  state: ServiceState | 'no quorum' | 'deleted' | 'rolled back',
+  event?: string,
+  fields?: object,
+];
 
 const row = (at: number, event: string, fields = {}): EventRow => ({
   number: 1,
@@ -24,6 +29,7 @@ function ledger(...steps: readonly Step[]): OutageLedger {
     const at = seconds * 1000;
     if (state === 'no quorum') result.suspend(at);
     else if (state === 'deleted') result.observe(at, new Map(), []);
+    else if (state === 'rolled back') result.observe(at, new Map(), [], 10_000);
     else
       result.observe(
         at,
@@ -53,14 +59,17 @@ test("an outage lasts from a lost node's last heartbeat until there is a primary
 });
 
 test('a service that is added again after a rollback has had no outage', () => {
-  const one = ledger([0, 'down'], [1, 'up'], [20, 'unwanted'], [21, 'deleted'], [90, 'down'], [91, 'up']);
+  const one = ledger([10, 'down'], [11, 'up'], [20, 'unwanted'], [21, 'rolled back'], [90, 'down'], [91, 'up']);
   expect(measured(100, one)).toMatchObject({ percent: 100, since: 91_000, outages: [] });
 });
 
-test('an established service is down until its deletion is undone', () => {
-  const one = ledger([0, 'up'], [900, 'deleted'], [950, 'up']);
-  expect(measured(1000, one)).toMatchObject({ percent: 95, outages: [{ cause: 'web was deleted' }] });
-});
+test.for(['deleted', 'rolled back'] as const)(
+  'a service that no procedure has created is down while it is %s',
+  (state) => {
+    const one = ledger([0, 'up'], [90, state], [95, 'up']);
+    expect(measured(100, one)).toMatchObject({ percent: 95, outages: [{ cause: 'web was deleted' }] });
+  },
+);
 
 test('a crash loop is one outage, from its first crash to the start that lasted', () => {
   const start = { resource: 'web', operation: 'start' };

@@ -14,6 +14,7 @@ import {
   type Step,
 } from '../driven-steps.ts';
 import { failProcedure, withData } from '../record.ts';
+import { withDeployFailure } from '../service/deploy-failures.ts';
 import { stateOf } from '../services.ts';
 import type { Task } from '../task.ts';
 import { stepsOf } from './kinds.ts';
@@ -55,7 +56,9 @@ export function advance(situation: Situation, { self, report, lasted }: Local): 
   const key = [runId, position, rollback?.undone, round, deadline].join(' ');
   if (hasEnded === true) {
     const isInCharge = node === self || successorOf(node, stateOf(cib, present)) === self;
-    return isInCharge && present.now > deadline * 1000 ? { key, cib: withProcedure(cib, undefined) } : undefined;
+    if (!isInCharge || present.now <= deadline * 1000) return undefined;
+    // A command that had read the result would have released the turn.
+    return { key, cib: withProcedure(withDeployFailure(cib, progress, self), undefined) };
   }
   const steps = stepsOf(procedure.kind, inputOf(procedure));
   const action = steps && actionAt(steps, progress);

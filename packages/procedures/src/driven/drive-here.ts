@@ -2,7 +2,16 @@
  * Executes the steps of a driven procedure in its command, for clusters whose daemons cannot. The progress is not stored, so
  * nothing continues if the command dies.
  */
-import { applyChange, type Change, diff, invertChange, type Procedure, withProcedure, withQuorum } from '@systole/cib';
+import {
+  applyChange,
+  type Change,
+  diff,
+  invertChange,
+  type Procedure,
+  stepCommit,
+  withProcedure,
+  withQuorum,
+} from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { isInterruption } from '../driven-command.ts';
 import { type DrivenClaim, newProcedure, type Progress, progressOf, withProgress } from '../driven-record.ts';
@@ -48,7 +57,7 @@ export function* driveHere(run: Run, claim: DrivenClaim): Steps<Progress> {
     else if (next !== undefined && 'cib' in next) {
       const after: Procedure = next.cib.status.procedure ?? procedure;
       const change = diff(seen.cib, { ...seen.cib, configuration: next.cib.configuration });
-      const result = yield* commit(run, change, `${claim.command}: ${step}`);
+      const result = yield* commit(run, change, stepCommit(claim.command, step));
       if (typeof result === 'string') driver.report({ key: next.key, problem: result });
       if (result === true) {
         procedure = after;

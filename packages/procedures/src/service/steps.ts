@@ -14,6 +14,7 @@ import {
   verifyingNewService,
 } from './clients.ts';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
+import { clearingDeployFailure } from './deploy-failures.ts';
 import {
   atBest,
   clearingFailures,
@@ -199,6 +200,7 @@ export function deploySteps(deploy: ServiceDeploy): readonly ServiceStep[] {
   const { endpoints } = deploy;
   const explain = readingLog(endpoints.name);
   return [
+    clearingDeployFailure(endpoints.name),
     markingLogs(endpoints.name),
     recordingReachability(endpoints),
     { ...rolling(deploy), explain },

@@ -16,7 +16,7 @@ import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
 import { rolledBack } from '@systole/language/draft/agent-state';
 import { isDriven, progressOf } from '@systole/procedures/driven-record';
-import { undoCandidates } from './undo-candidates.ts';
+import { undoCandidates } from '@systole/diagnostics/history/undo-candidates';
 
 export async function configurations(context: Context): Promise<void> {
   const { configurations: rows } = await context.client.listConfigurations();

@@ -17,7 +17,7 @@ import { isDeploy, planDeploy } from './deploys.ts';
 import { presentOf } from './present.ts';
 import { withoutNames } from './without-names.ts';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
-import { configurationToRestore } from './rollback.ts';
+import { configurationToRestore, interruptsProcedure } from './rollback.ts';
 
 type Refusal = Extract<Answer, { ok: false }>;
 
@@ -166,6 +166,10 @@ export class DraftActions {
     const { cib, present } = presentOf(this.#backend);
     const earlier = 'undo' in draft ? configurationToRestore({ node }, draft.undo) : undefined;
     if (earlier?.ok === false) return { ok: false, code: 'notFound', message: earlier.error };
+    if ('undo' in draft && interruptsProcedure({ node }, draft.undo)) {
+      const message = 'a procedure is still making these changes; to roll it back, run: systole cluster cancel';
+      return { ok: false, code: 'refused', message };
+    }
     const report = await status.current();
     const runId = randomUUID();
     const outcome = isDeploy(draft)

@@ -1,7 +1,9 @@
 /** The configuration that `undo` and `history restore` go back to, for the shell and the console. */
-import type { Configuration } from '@systole/cib';
+import type { ConfigurationRow } from '@systole/api';
+import type { Configuration, ConfigurationRecord, Procedure } from '@systole/cib';
 import { ok, type Result } from '@systole/kernel';
 import { rolledBack } from '@systole/language/draft/agent-state';
+import { isDriven, progressOf } from '@systole/procedures/driven-record';
 import type { Backend } from './backend.ts';
 
 export function configurationToRestore({ node }: Pick<Backend, 'node'>, epoch: number): Result<Configuration, string> {
@@ -10,4 +12,24 @@ export function configurationToRestore({ node }: Pick<Backend, 'node'>, epoch: n
   if (!earlier.ok) return earlier;
   const commands = replica.state.records.filter(({ version }) => version.epoch > epoch).map(({ command }) => command);
   return ok(rolledBack(node.cib.configuration, earlier.value, commands));
+}
+
+export const configurationRows = ({ node }: Pick<Backend, 'node'>): readonly ConfigurationRow[] =>
+  node.controller.replica.state.records.map(rowOf);
+
+/** A procedure commits its progress together with each edit, so the stored change identifies the run. */
+function rowOf({ inverse, ...row }: ConfigurationRecord): ConfigurationRow {
+  const edit = inverse.edits.find(({ path }) => path[0] === 'status' && path[1] === 'procedure');
+  if (edit?.type !== 'set') return row;
+  const { runId, command } = (edit.before ?? edit.after) as unknown as Procedure;
+  return { ...row, procedure: { runId, command } };
+}
+
+/** Whether a return to this configuration would revert steps of a procedure that is still in progress. */
+export function interruptsProcedure({ node }: Pick<Backend, 'node'>, epoch: number): boolean {
+  const { procedure } = node.cib.status;
+  if (procedure === undefined || !isDriven(procedure) || progressOf(procedure)?.hasEnded === true) return false;
+  const isStep = (row: ConfigurationRow): boolean =>
+    row.version.epoch > epoch && row.procedure?.runId === procedure.runId;
+  return configurationRows({ node }).some(isStep);
 }

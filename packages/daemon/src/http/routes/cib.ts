@@ -1,16 +1,16 @@
 /** Routes that read and change the CIB and read earlier configurations. */
-import type { ChangeRequest, ConfigurationRow, Versioned } from '@systole/api';
-import { type Change, type ConfigurationRecord, diff, type Procedure } from '@systole/cib';
+import type { ChangeRequest, Versioned } from '@systole/api';
+import { type Change, diff } from '@systole/cib';
 import { defined, ok } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';
 import type { Call, Outcome, SomeHandlers } from '../request/dispatch.ts';
 import { invalid } from '../request/respond.ts';
-import { configurationToRestore } from '../request/rollback.ts';
+import { configurationRows, configurationToRestore } from '../request/rollback.ts';
 
 export const cibHandlers = ({ node }: Backend) =>
   ({
     getCib: ({ access }) => ok({ cib: access.cib() }),
-    listConfigurations: () => ok({ configurations: node.controller.replica.state.records.map(rowOf) }),
+    listConfigurations: () => ok({ configurations: configurationRows({ node }) }),
     getConfiguration: ({ query, access }) => {
       const earlier = node.controller.replica.configurationAt(Number(query.epoch ?? -1));
       return earlier.ok
@@ -31,14 +31,6 @@ export const cibHandlers = ({ node }: Backend) =>
     setAttributes: { forward: ({ body }) => ({ type: 'setAttributes', ...body }) },
     cleanUp: { forward: ({ body }) => ({ type: 'cleanUp', isWhole: false, ...body }) },
   }) satisfies SomeHandlers;
-
-/** A procedure commits its progress together with each edit, so the stored change identifies the run. */
-function rowOf({ inverse, ...row }: ConfigurationRecord): ConfigurationRow {
-  const edit = inverse.edits.find(({ path }) => path[0] === 'status' && path[1] === 'procedure');
-  if (edit?.type !== 'set') return row;
-  const { runId, command } = (edit.before ?? edit.after) as unknown as Procedure;
-  return { ...row, procedure: { runId, command } };
-}
 
 /** The node passes the change through admission control. */
 async function submit(

@@ -1,9 +1,11 @@
 /** The console's history routes: timeline, failovers, availability and configuration changes. */
 import { type Changes, consoleRoutes, type Difference } from '@systole/api';
+import { undoEpoch } from '@systole/diagnostics/history/undo-candidates';
 import { defined, SystoleError } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';
 import { askNow } from '../request/present.ts';
 import { type App, readerRoute, refuse } from '../request/respond.ts';
+import { configurationRows } from '../request/rollback.ts';
 import { SharedTimeline } from '../request/shared-timeline.ts';
 
 const rowsUsual = 200;
@@ -54,9 +56,11 @@ export function timelineRoutes(app: App, backend: Backend): void {
     return context.json(await timeline.answer(question, 'systole availability'));
   });
 
-  readerRoute(app, consoleRoutes.changes, 'read the history of changes', (context) =>
-    context.json({ changes: replica.state.records.map(({ inverse: _inverse, ...row }) => row) } satisfies Changes),
-  );
+  readerRoute(app, consoleRoutes.changes, 'read the history of changes', (context) => {
+    const rows = configurationRows(backend);
+    const changes = rows.map((row, index) => ({ ...row, undoEpoch: undoEpoch(rows, index) }));
+    return context.json({ changes } satisfies Changes);
+  });
 
   readerRoute(app, consoleRoutes.difference, 'read the history of changes', async (context) => {
     const epoch = numberIn(context.req.query(), 'epoch');

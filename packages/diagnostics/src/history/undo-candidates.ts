@@ -1,5 +1,6 @@
-/** Groups the configuration history into commands, the unit that `configure undo` reverts. */
+/** Groups the configuration history into commands, the unit that `configure undo` and the console revert. */
 import type { ConfigurationRow } from '@systole/api';
+import { commandOfStep } from '@systole/cib';
 import { mayWriteAgentState } from '@systole/language/draft/agent-state';
 
 interface UndoCandidate {
@@ -37,11 +38,22 @@ export function* undoCandidates(rows: readonly ConfigurationRow[]): Generator<Un
 const isAutomatic = ({ user, command }: ConfigurationRow): boolean =>
   user === 'systole' || user === 'sites' || mayWriteAgentState(command);
 
-/** A service command that executes its own steps stores no procedure. Its commits are named `COMMAND: STEP`. */
+/**
+ * A command that executes its own steps stores no procedure, because the daemons of release 0.6.0 cannot. Its commits
+ * can be recognized only by their names.
+ */
 function runOf(row: ConfigurationRow | undefined): ConfigurationRow['procedure'] {
   if (row?.procedure !== undefined) return row.procedure;
-  const command = /^(service (?:add|remove|deploy) .*?): /.exec(row?.command ?? '')?.[1];
+  const command = commandOfStep(row?.command ?? '');
   return command === undefined ? undefined : { runId: command, command };
+}
+
+/** The configuration that an undo of the commit at `index` restores. A procedure is never reverted in part. */
+export function undoEpoch(rows: readonly ConfigurationRow[], index: number): number {
+  const runId = rows[index]?.procedure?.runId;
+  const first =
+    runId === undefined ? firstCommit(rows, index) : rows.findIndex((row) => row.procedure?.runId === runId);
+  return (rows[first]?.version.epoch ?? 0) - 1;
 }
 
 /** The index of the first consecutive commit of the run that made commit `last`. Automatic changes do not end a run. */
