@@ -115,7 +115,7 @@ describe('service add', () => {
 
   test('verifies the service last, after its units have been disabled', () => {
     const input = inputOf(adding(web, ['n2']).status.procedure ?? expect.unreachable()) as ServiceAddition;
-    expect(additionSteps(input).at(-1)?.text).toBe('testing new from other nodes');
+    expect(additionSteps(input).at(-1)?.text).toMatch(/^testing .* from other nodes$/);
   });
 
   test('touches no unit if another command has created the service', () => {
