@@ -1,0 +1,70 @@
+# shellcheck shell=sh disable=SC2034,SC2154 # the variables are shared with the other files of the agent
+# The cluster's record of which node has the only current copy: a constraint that forbids promotion on every other node.
+#
+# Each change is a compare-and-set that a quorum has on disk. Each claim gives the rule a new ID, so a release that is still
+# in flight no longer matches.
+
+record_id=drbd-fence-by-systole-$name.record
+
+# Without a resource instance, the daemon answers from the current configuration, as it does for the handlers.
+cib() {
+	OCF_RESOURCE_INSTANCE='' cibadmin "$@" 9>&-
+}
+
+# Sets `holder`, `forced` and `rule_id`. Fails if the daemon does not respond.
+read_record() {
+	holder=none forced='' rule_id=''
+	record=$(cib --query --xpath "//rsc_location[@id='$record_id']/rule" 2>/dev/null) || { [ $? = 105 ] && return; } || return 1
+	rule_id=${record#* id=\"} rule_id=${rule_id%%\"*} holder=peer
+	case $record in *" value=\"$self\""*) holder=self ;; esac
+	case $rule_id in "$record_id"-forced*) forced=yes ;; esac
+}
+
+own_rule() {
+	rule_path="//rsc_location[@id='$record_id']/rule[@id='$rule_id'][expression[@value='$self']]"
+}
+
+# with_record_lock COMMAND...: keeps the monitor's release and the handlers' claims apart. The command runs in a subshell.
+with_record_lock() (
+	exec 9>>"$runtime/record.lock"
+	flock -w 20 9 && "$@"
+)
+
+# Records this node, on condition that the record is still what read_record has found.
+write_claim() {
+	read -r nonce </proc/sys/kernel/random/uuid
+	# An operator's decision must survive until the outdated copy has been promoted.
+	[ -z "$forced" ] || [ "$disk" = UpToDate ] || nonce=forced$nonce
+	rule="<rule id=\"$record_id-${nonce%%-*}\" role=\"Promoted\" score=\"-INFINITY\">"
+	rule="$rule<expression id=\"$record_id-node\" attribute=\"#uname\" operation=\"ne\" value=\"$self\"/></rule>"
+	case $holder in
+	self) own_rule && cib --replace --xpath "$rule_path" --xml-text "$rule" ;;
+	none) create_record "$name-data" 2>/dev/null || { find_clone && create_record "$clone"; } ;;
+	*) return 1 ;;
+	esac
+}
+
+create_record() {
+	cib --create --scope constraints --xml-text "<rsc_location id=\"$record_id\" rsc=\"$1\">$rule</rsc_location>"
+}
+
+# An operator may have renamed the clone.
+find_clone() {
+	clone=$(cib --query --no-children --xpath "//primitive[@id='$primitive']/..") || return
+	clone=${clone#* id=\"} clone=${clone%%\"*}
+}
+
+delete_record() {
+	own_rule && cib --delete --xpath "$rule_path/.."
+}
+
+# Records this node if its copy is current. Call it with the lock.
+claim() {
+	read_record && read_state && has_current_data && write_claim
+}
+
+# Call it with the lock. It reads the facts again, because the link may have failed before the lock was taken.
+release() {
+	read_record && read_state || return
+	! may_release || delete_record
+}

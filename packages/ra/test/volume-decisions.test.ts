@@ -1,0 +1,166 @@
+/** The decisions of `ocf:systole:volume`. Each safety rule has a state that it decides, and a planted defect that this state exposes. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+
+const source = readFileSync(join(import.meta.dirname, '../agents/volume/decisions.sh'), 'utf8');
+
+const inSync = `role=Secondary disk=UpToDate connection=Connected replication=Established peer_disk=UpToDate suspended=no
+holder=none forced= replaced= peer=n2 peer_endpoint=there size_kib=1000 unsynced_kib=0`;
+const alone = 'connection=Connecting replication=Off peer_disk=DUnknown';
+const splitBrain = `${alone} connection=StandAlone`;
+
+const questions = {
+  promotable: 'may_be_primary && echo yes || echo no',
+  claimsFirst: 'must_claim_for_promotion && echo yes || echo no',
+  usable: 'has_usable_data && echo yes || echo no',
+  step: 'choose_step; echo "${step:-none}"',
+  report: 'describe_copy; echo "$state${lag:+ $lag}${cause:+: $cause}"',
+};
+
+/** The facts that differ from a secondary that is in sync, a question, and its answer. */
+type Row = readonly [facts: string, question: keyof typeof questions, answer: string];
+
+function answers(decisions: string, rows: readonly Row[]): readonly string[] {
+  const script = rows.map(([facts, question]) => `${inSync} ${facts}\n${questions[question]}`).join('\n');
+  return execFileSync('sh', ['-c', `${decisions}\n${script}`], { encoding: 'utf8' })
+    .split('\n')
+    .slice(0, -1);
+}
+
+const rules: readonly { rule: string; row: Row; defect: readonly [string, string] }[] = [
+  {
+    rule: 'a copy is not promoted while the record names the peer',
+    row: [`${alone} holder=peer`, 'promotable', 'no'],
+    defect: ['peer:*) return 1 ;;', ''],
+  },
+  {
+    rule: 'a copy that has not seen its peer since it was attached waits for it',
+    row: [`${alone} disk=Consistent`, 'promotable', 'no'],
+    defect: ['self:Consistent:*)', '*:Consistent:*)'],
+  },
+  {
+    rule: 'only an operator can have an outdated copy promoted',
+    row: [`${alone} disk=Outdated holder=self`, 'promotable', 'no'],
+    defect: ['self:Outdated:yes)', 'self:Outdated:*)'],
+  },
+  {
+    rule: 'not even an operator can have an incomplete copy promoted',
+    row: [`${alone} disk=Inconsistent holder=self forced=yes`, 'promotable', 'no'],
+    defect: ['self:Outdated:yes)', 'self:*:yes)'],
+  },
+  {
+    rule: 'a promotion is recorded first if DRBD would not call its handler',
+    row: [`${alone} peer_disk=Outdated`, 'claimsFirst', 'yes'],
+    defect: ['[ "$peer_disk" != DUnknown ]', 'is_connected'],
+  },
+  {
+    rule: 'a primary is recorded when the disk of its peer fails',
+    row: ['role=Primary peer_disk=Diskless', 'step', 'claim'],
+    defect: ['[ "$holder" = none ] && ! peer_is_current', '[ "$holder" = none ] && ! is_connected'],
+  },
+  {
+    rule: 'writes stay suspended if the record names the peer',
+    row: [`role=Primary ${alone} suspended=fencing holder=peer`, 'step', 'none'],
+    defect: ['has_current_data || return 0', ''],
+  },
+  {
+    rule: 'the record stays until the resynchronization has finished',
+    row: ['role=Primary holder=self replication=SyncSource peer_disk=Inconsistent', 'step', 'none'],
+    defect: [`[ "$replication $peer_disk" = 'Established UpToDate' ]`, 'is_connected'],
+  },
+  {
+    rule: 'only the node that the record names releases it',
+    row: ['holder=peer', 'step', 'none'],
+    defect: ['[ "$holder" = self ] || return 1', '[ "$holder" != none ] || return 1'],
+  },
+  {
+    rule: 'a secondary without a disk cannot vouch for its peer',
+    row: ['disk=Diskless holder=self', 'step', 'reattach'],
+    defect: ['peer_is_current && { [ "$disk" = UpToDate ] || [ "$role" = Primary ]; }', 'peer_is_current'],
+  },
+  {
+    rule: "an operator's choice of an outdated copy is not released",
+    row: [`${alone} disk=Outdated holder=self forced=yes`, 'step', 'none'],
+    defect: [`"$role $disk $forced" = 'Secondary Outdated '`, `"$role $disk" = 'Secondary Outdated'`],
+  },
+  {
+    rule: 'a disconnected secondary marks itself as outdated when the record names the peer',
+    row: [`${alone} holder=peer`, 'step', 'outdate'],
+    defect: ['step=outdate', ':'],
+  },
+  {
+    rule: 'nothing is discarded in a split brain without a record',
+    row: [splitBrain, 'step', 'connect'],
+    defect: ['[ "$holder" != peer ] || step=connect_discarding', '[ "$holder" = self ] || step=connect_discarding'],
+  },
+  {
+    rule: 'the node that the record names discards nothing in a split brain',
+    row: [`${splitBrain} holder=self`, 'step', 'connect'],
+    defect: ['[ "$holder" != peer ] || step=connect_discarding', '[ "$holder" = none ] || step=connect_discarding'],
+  },
+  {
+    rule: 'the only current copy is not exchanged for a new disk',
+    row: ['replaced=yes peer_disk=Diskless', 'step', 'none'],
+    defect: [' && { [ "$peer_disk" = UpToDate ] || ! has_current_data; }', ''],
+  },
+  {
+    rule: 'a copy is not reported as in sync while the record forbids its promotion',
+    row: ['holder=peer', 'report', 'catching-up: waiting for n2 to confirm the resynchronization'],
+    defect: ['elif [ "$holder" = peer ]; then', 'elif false; then'],
+  },
+];
+
+test.each(rules)('$rule', ({ row, defect: [correct, wrong] }) => {
+  expect(answers(source, [row])).toEqual([row[2]]);
+  expect(source).toContain(correct);
+  const planted = source.replace(correct, () => wrong);
+  expect(answers(planted, [row])).not.toEqual([row[2]]);
+});
+
+test('every state that needs no operator has a way forward', () => {
+  const rows: readonly Row[] = [
+    ['', 'promotable', 'yes'],
+    ['', 'claimsFirst', 'no'],
+    ['', 'step', 'none'],
+    ['role=Primary', 'step', 'grow'],
+    [alone, 'promotable', 'yes'],
+    [`${alone} disk=Consistent holder=self`, 'promotable', 'yes'],
+    [`${alone} disk=Outdated holder=self forced=yes`, 'promotable', 'yes'],
+    [`${alone} disk=Outdated holder=self`, 'step', 'release'],
+    [`role=Primary ${alone} suspended=fencing`, 'step', 'claim_and_resume'],
+    [`role=Primary ${splitBrain} holder=self`, 'step', 'connect'],
+    [`${splitBrain} disk=Outdated holder=peer`, 'step', 'connect_discarding'],
+    ['role=Primary holder=self', 'step', 'release'],
+    // A primary whose disk has failed releases the record, and then hands over.
+    ['role=Primary disk=Diskless holder=self', 'promotable', 'yes'],
+    ['role=Primary disk=Diskless holder=self', 'step', 'release'],
+    ['role=Primary disk=Diskless', 'promotable', 'no'],
+    ['role=Primary disk=Diskless', 'usable', 'yes'],
+    [`role=Primary disk=Diskless ${alone}`, 'usable', 'no'],
+    ['role=Primary replaced=yes', 'promotable', 'no'],
+    [`role=Primary replaced=yes ${alone} holder=self`, 'promotable', 'yes'],
+    ['replaced=yes', 'step', 'reattach'],
+    [`replaced=yes ${alone} holder=peer`, 'step', 'reattach'],
+  ];
+  expect(answers(source, rows).map((answer, index) => rows[index]?.with(2, answer))).toEqual(rows);
+});
+
+test('each copy describes its own state', () => {
+  const rows: readonly Row[] = [
+    ['', 'report', 'in-sync'],
+    [`role=Primary ${alone}`, 'report', ''],
+    ['role=Primary disk=Diskless', 'report', 'broken: the disk has failed'],
+    [alone, 'report', 'broken: not connected to n2 (there)'],
+    [`${alone} holder=peer`, 'report', 'broken: outdated, and not connected to n2 (there)'],
+    [`${alone} disk=Inconsistent holder=peer`, 'report', 'broken: incomplete, and not connected to n2 (there)'],
+    [`${alone} disk=Consistent`, 'report', 'broken: waiting for n2 (there), which may have newer data'],
+    [
+      'disk=Inconsistent replication=SyncTarget unsynced_kib=250',
+      'report',
+      'catching-up 256000B: resynchronizing, 75% done',
+    ],
+  ];
+  expect(answers(source, rows)).toEqual(rows.map(([, , answer]) => answer));
+});
