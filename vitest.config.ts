@@ -126,6 +126,7 @@ const alone = [
   'first-cluster',
   'ipvs',
   'pacemaker-parity',
+  'replicated-data',
   'scsi-fencing',
   'self-fencing',
   'shared-volume-group',
