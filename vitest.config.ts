@@ -73,7 +73,7 @@ const beyondCi = [
   'packages/compat/test/differential/**',
   'packages/ra/contract/shells.test.ts',
   'test/netns/{backup,commits,console,examples-web,guests,long-operations,members,operating}.test.ts',
-  'test/netns/{patching,stuck-agents,takeover,takeover-keepalived}.test.ts',
+  'test/netns/{director-pair,patching,sites,stuck-agents,takeover,takeover-keepalived}.test.ts',
   'test/terminal/**',
   'test/transcripts/{agent-state,parity}.test.ts',
   'test/transcripts/options/effects.test.ts',
@@ -82,13 +82,20 @@ const omittedByTier = process.env['TEST_TIER'] === 'ci' ? beyondCi : [];
 
 const maySkip = (file: string): boolean => /\b(?:skip|skipIf|runIf)\b/u.test(readFileSync(file, 'utf8'));
 
+/** Tests that only compute. They use no real clock, so CI runs them in the background, where they may take long. */
+const simulations = ['test/{model,oracle,simulation}/**/*.test.ts'];
+const properties = ['packages/*/test/**/*.property.ts'];
+
+const mode = process.argv.find((word) => word.startsWith('--mode='))?.slice('--mode='.length);
+
 /**
- * The files that this run omits. `--mode=quick` omits the slow ones. `--mode=remaining` omits those that a quick run has
- * completed on any machine, so that CI does not repeat them.
+ * The files that this run omits. `--mode=quick` omits the slow ones. CI divides those that a quick run may not have
+ * completed between `--mode=background`, for the tests that only compute, and `--mode=remaining`.
  */
 function omitted(include: readonly string[]): readonly string[] {
-  if (process.argv.includes('--mode=quick')) return slow;
-  if (!process.argv.includes('--mode=remaining')) return [];
+  if (mode === 'quick') return slow;
+  if (mode !== 'remaining' && mode !== 'background') return [];
+  if ([simulations, properties].some((one) => one === include) !== (mode === 'background')) return include;
   return globSync(include).filter((file) => !slow.some((pattern) => matchesGlob(file, pattern)) && !maySkip(file));
 }
 
@@ -108,8 +115,8 @@ const project = (name: string, include: readonly string[], testTimeout = 30 * se
     include: [...include],
     exclude: [...omitted(include), ...omittedByTier, ...(include === mocking ? [] : mocking)],
     setupFiles: [...compileCache, 'test/support/fixed-seed.ts'],
-    testTimeout,
-    hookTimeout: testTimeout,
+    testTimeout: mode === 'background' ? 1800 * seconds : testTimeout,
+    hookTimeout: mode === 'background' ? 1800 * seconds : testTimeout,
   },
 });
 
@@ -155,10 +162,10 @@ export default defineConfig({
     projects: [
       project('unit', ['packages/*/test/**/*.test.ts', 'test/fuzz/*.test.ts']),
       project('unit-mocks', mocking),
-      project('property', ['packages/*/test/**/*.property.ts'], 120 * seconds),
+      project('property', properties, 120 * seconds),
       project('contract', ['packages/*/contract/**/*.test.ts'], 60 * seconds),
       project('transcripts', ['test/transcripts/**/*.test.ts'], 60 * seconds),
-      project('simulation', ['test/{model,oracle,simulation}/**/*.test.ts'], 120 * seconds),
+      project('simulation', simulations, 120 * seconds),
       project('conformance', ['test/conformance/**/*.test.ts'], 300 * seconds),
       project('terminal', ['test/terminal/**/*.test.ts'], 120 * seconds),
       project('tidy', ['test/tidy/**/*.test.ts'], 60 * seconds),
@@ -169,6 +176,7 @@ export default defineConfig({
         sequence: { groupOrder: 1 },
       }),
       rootProject('netns-alone', alone, {
+        exclude: omittedByTier,
         maxWorkers: 1,
         maxConcurrency: availableParallelism(),
         sequence: { groupOrder: 2 },

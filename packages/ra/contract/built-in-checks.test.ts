@@ -44,6 +44,7 @@ function check(
       PATH: `${work}:/usr/bin:/bin`,
       HA_RSCTMP: work,
       SYSTOLE_NODE: process.execPath,
+      NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
       SYSTOLE_SOCKET: join(work, 'socket'),
       SYSTOLE_HUNG_FILE: join(work, 'hung'),
     },

@@ -21,7 +21,9 @@ const message: AlertMessage = {
 
 /** Returns the program's output if it failed, otherwise an empty string. */
 function send(settings: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv = {}): Promise<string> {
-  const child = spawn(process.execPath, [program], { env });
+  const child = spawn(process.execPath, [program], {
+    env: { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...env },
+  });
   const lines = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
   child.stdin.end(`${lines.join('\n')}\n\n${JSON.stringify(message)}`);
   let said = '';
