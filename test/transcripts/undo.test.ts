@@ -61,7 +61,9 @@ test('a run is not reverted while it is in progress, after its rollback, or acro
   expect(await cluster.shell('configure undo')).toMatch(/still in progress.*cluster cancel/);
   commit(cluster, 'original', `${command}: rolling back: changing web`, 'first');
   release(cluster);
-  expect(await cluster.shell('configure undo')).toMatch(/nothing to undo/);
+  expect(await cluster.shell('configure undo')).toMatch(
+    /nothing to undo; to revert "node attribute", run: systole history restore \d+$/,
+  );
   commit(cluster, 'interim', `${command}: changing web`, 'second');
   commit(cluster, 'other', 'node attribute');
   commit(cluster, 'final', `${command}: changing web`, 'second');

@@ -461,6 +461,7 @@ export const routes = {
     method: 'POST',
     path: '/v1/services/survey',
     summary: 'Inspect and prepare the members for a new service',
+    action: 'check the nodes for a service command, which requires "write cib"',
     permission: 'write',
     request: body<ServiceSurveyRequest>('serviceSurvey'),
     response: json<Gathered>(),

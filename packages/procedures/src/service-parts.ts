@@ -40,3 +40,18 @@ export function operationTimeouts(
   const sum = (action: string): number => primitives.reduce((total, one) => total + timeoutOf(one, action), 0);
   return { startMs: sum('start'), stopMs: sum('stop') };
 }
+
+/** For a monitor to run and be reported. */
+const monitorMarginMs = 3000;
+/** A monitor that is less frequent than this is not waited for. */
+const awaitedIntervalMaxMs = 30_000;
+
+/** How long the monitors of a service's servers may take to notice a crash. */
+export function crashDetectionMs(configuration: Configuration, name: string): number {
+  const { servers } = serviceNamed(configuration, name);
+  const intervals = allPrimitives(configuration.resources)
+    .filter(({ id }) => servers.includes(id))
+    .flatMap(({ operations }) => operations.list.filter((one) => one.name === 'monitor'))
+    .map(({ interval }) => optionValue(operationAttributes.interval, interval));
+  return Math.max(0, ...intervals.filter((ms) => ms <= awaitedIntervalMaxMs)) + monitorMarginMs;
+}

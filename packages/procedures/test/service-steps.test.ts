@@ -2,16 +2,19 @@
 import type { ServiceListener } from '@systole/api';
 import { type Cib, diff, pendingOperations, unreachableNodes, withoutOperations, withProcedure } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { rolledBack } from '@systole/language/draft/agent-state';
+import { banUnreachable } from '@systole/language/edits/placement';
 import { inject } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { cluster, edited, fence, names, present } from '../../status/test/resilience-support.ts';
 import { failedDeploys } from '../../status/src/failed-deploys.ts';
 import { inputOf, newProcedure, progressOf } from '../src/driven-record.ts';
 import type { NodeSurvey, Reply, Request } from '../src/driven-requests.ts';
+import { editing } from '../src/driven-steps.ts';
 import { Driver } from '../src/driven/driver.ts';
 import { turnIsTaken } from '../src/run.ts';
 import { serviceNamed } from '../src/service-parts.ts';
-import { beginDeploy } from '../src/service/begin-deploy.ts';
+import { beginDeploy, planRoll } from '../src/service/begin-deploy.ts';
 import { loopbackOnly } from '../src/service/clients.ts';
 import { activeNodeOf } from '../src/service/copies.ts';
 import { fingerprints, linesSince } from '../src/service/health.ts';
@@ -239,8 +242,10 @@ describe('a deploy on a cluster that acts', () => {
   const holder = activeNodeOf(stateOf(web, present), serviceNamed(web.configuration, 'web')) ?? '';
   const [first = '', second] = names.filter((node) => node !== holder);
 
+  const deploying = beginDeploy(web, present, { name: 'web', minUptimeMs: 0 }, author);
+
   /** `release` says what is wrong with the instances that have been restarted. */
-  function deploy(release: 'good' | 'crashes' | 'private') {
+  function deploy(release: 'good' | 'crashes' | 'private', start = deploying) {
     const restarted: string[] = [];
     const reply = (request: Request): Reply => {
       if (request.type === 'settle') return { settled: settled(request.cib, present) };
@@ -258,7 +263,6 @@ describe('a deploy on a cluster that acts', () => {
       const after = inject(started, { results }, present.now);
       return withProcedure(after.ok ? after.value : expect.unreachable(), cib.status.procedure);
     };
-    const start = beginDeploy(web, present, { name: 'web', minUptimeMs: 0 }, author);
     const { cib, step } = drive(start, 'n1', reply, undefined, restart);
     return { step, restarted, banned: unreachableNodes(cib.configuration, 'web') };
   }
@@ -273,6 +277,32 @@ describe('a deploy on a cluster that acts', () => {
 
   test('bans the first instance that other nodes cannot reach', () => {
     expect(deploy('private')).toEqual({ step: 'failed', restarted: [first], banned: [first] });
+  });
+
+  test('also bans an instance that is still unreachable after the rollback of a change', () => {
+    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
+    const input: ServiceChange = {
+      name: 'web',
+      change: diff(web, web),
+      outside: [],
+      running: { before: startup, after: startup, roll },
+    };
+    expect(deploy('private', begun(web, 'service-set', input))).toEqual({
+      step: 'rolled back',
+      restarted: [first, first],
+      banned: [first],
+    });
+  });
+
+  test('has its ban kept, and not brought back, by a return to an earlier configuration', () => {
+    const { configuration } = editing((draft) => banUnreachable(draft, 'web', first))(web);
+    expect(rolledBack(configuration, web.configuration, [])).toEqual(configuration);
+    expect(rolledBack(web.configuration, configuration, [])).toEqual(web.configuration);
+  });
+
+  test('watches an instance for longer than its monitor interval', () => {
+    const slow = cluster([fence, 'primitive wiki ocf:heartbeat:Dummy op monitor interval=10s']);
+    expect(planRoll(slow, present, { name: 'wiki' }).minUptimeMs).toBe(13_000);
   });
 });
 

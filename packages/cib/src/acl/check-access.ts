@@ -127,7 +127,8 @@ function refusedTo(
       // The procedure has no element that a permission could select.
       const takesTurn =
         accessRequest.type === 'change' && accessRequest.after.status.procedure !== cib.status.procedure;
-      if (takesTurn && ![...rights.values()].every(({ write }) => write)) refused.push('run or cancel a procedure');
+      if (takesTurn && ![...rights.values()].every(({ write }) => write))
+        refused.push('run or cancel a procedure, which requires "write cib"');
       return refused;
     }
     case 'cleanUp':

@@ -36,14 +36,26 @@ export const callOf = (node: string, { callId, exitCode, other }: OperationRecor
 /** The comment on the ban with which a deploy stops an instance that other nodes cannot reach. */
 export const unreachableMarker = 'unreachable-after-deploy';
 
+const isUnreachableBan = ({ comments = [] }: Configuration['constraints'][number]): boolean =>
+  comments.some((text) => text.trim() === unreachableMarker);
+
+/** Such a ban describes the release that is installed now, so a return to an earlier configuration must not change it. */
+export function withCurrentUnreachableBans(earlier: Configuration, live: Configuration): Configuration {
+  const others = earlier.constraints.filter((one) => !isUnreachableBan(one));
+  const bans = live.constraints.filter(
+    (ban) =>
+      ban.kind === 'location' &&
+      isUnreachableBan(ban) &&
+      earlier.resources.some(({ id }) => id === ban.resource) &&
+      !others.some(({ id }) => id === ban.id),
+  );
+  return { ...earlier, constraints: [...others, ...bans] };
+}
+
 /** The nodes from which a failed deploy has banned the clone. */
 export const unreachableNodes = ({ constraints }: Configuration, clone: string): readonly string[] =>
   constraints.flatMap((one) =>
-    one.kind === 'location' &&
-    one.resource === clone &&
-    one.comments?.some((text) => text.trim() === unreachableMarker) === true
-      ? (one.node ?? [])
-      : [],
+    one.kind === 'location' && one.resource === clone && isUnreachableBan(one) ? (one.node ?? []) : [],
   );
 
 /** Followed by a service's name. This transient attribute holds the cause of a failed deploy that no command has reported. */

@@ -49,6 +49,6 @@ export const deployOptions = [
   ['--node NODE', 'restart only the instance on this node'],
   [
     '--min-uptime DURATION',
-    'how long a restarted instance must stay healthy before the next one is restarted (default: 5s)',
+    'how long a restarted instance must stay healthy before the next one is restarted (default: 5s, or the monitor interval plus 3s)',
   ],
 ] as const;

@@ -51,7 +51,7 @@ function remaining(situation: Situation): readonly Incident[] {
       signature,
     ).values(),
   ].map((alike) => {
-    const [{ code, level, text, cause, advice, output, cures }] = alike as [StatusFinding];
+    const [{ code, level, text, cause, advice, output, cures, since }] = alike as [StatusFinding];
     const summary = summaryOf(alike);
     const [, ...others] = summary.nodes;
     const steps = [
@@ -60,6 +60,8 @@ function remaining(situation: Situation): readonly Incident[] {
     ];
     return {
       ...summary,
+      // The title names the first node, so the time must be that node's.
+      ...(since === undefined ? {} : { since }),
       key: `${code} ${text}`,
       level,
       title: text,

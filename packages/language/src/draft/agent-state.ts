@@ -12,6 +12,7 @@ import {
   findOption,
   isTemporary,
   namedResources,
+  withCurrentUnreachableBans,
   withoutTemporaryElements,
 } from '@systole/cib';
 import { drbdResourceOf, isDrbdFence } from '../model/drbd-fence.ts';
@@ -257,8 +258,9 @@ export function rolledBack(
   commands: readonly (string | undefined)[],
 ): Configuration {
   const writes = commands.filter(mayWriteAgentState);
-  if (writes.length === 0) return withoutTemporaryElements(earlier, live);
+  if (writes.length === 0) return withCurrentUnreachableBans(withoutTemporaryElements(earlier, live), live);
   const isWritten = (name: string): boolean =>
     writes.some((command = '') => command.startsWith('cibadmin ') || command.split(/[ =]/)[1] === name);
-  return replacementOf(live, earlier, (_owner, name) => !isWritten(name)).configuration;
+  const { configuration } = replacementOf(live, earlier, (_owner, name) => !isWritten(name));
+  return withCurrentUnreachableBans(configuration, live);
 }

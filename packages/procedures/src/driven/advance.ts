@@ -1,6 +1,6 @@
 /** Decides the next move of a driven procedure. Each daemon that has quorum asks for it, one move at a time (`driver.ts`). */
 import { type Cib, type Procedure, withProcedure } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { defined, type ErrorCode, SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { type Failure, inputOf, type Progress, progressOf, withProgress } from '../driven-record.ts';
 import type { Reply, Request } from '../driven-requests.ts';
@@ -23,6 +23,7 @@ import { stepsOf } from './kinds.ts';
 export interface Report {
   readonly key: string;
   readonly problem?: string;
+  readonly code?: ErrorCode;
   readonly reply?: Reply;
 }
 
@@ -93,7 +94,7 @@ export function advance(situation: Situation, { self, report, lasted }: Local): 
   if (isCancelled === true && mayRollBack) return fail({ cause: 'the procedure was cancelled', code: 'refused' });
   if (procedure.step === 'starting') return moveTo(progress);
   const result = report?.key === key ? report : undefined;
-  if (result?.problem !== undefined) return fail({ cause: result.problem });
+  if (result?.problem !== undefined) return fail({ cause: result.problem, ...defined({ code: result.code }) });
   if ('task' in action) return result === undefined ? { key, task: action.task } : commit(done);
 
   const isOverdue = present.now > deadline * 1000 - marginMs;

@@ -19,6 +19,7 @@ import type { Situation } from '../driven-steps.ts';
 import { call, type Observation, type Steps } from '../host.ts';
 import type { Run } from '../run.ts';
 import { waitForTurn } from '../take-out.ts';
+import type { Report } from './advance.ts';
 import { Driver, isRefusal } from './driver.ts';
 
 const pollMs = 200;
@@ -58,7 +59,7 @@ export function* driveHere(run: Run, claim: DrivenClaim): Steps<Progress> {
       const after: Procedure = next.cib.status.procedure ?? procedure;
       const change = diff(seen.cib, { ...seen.cib, configuration: next.cib.configuration });
       const result = yield* commit(run, change, stepCommit(claim.command, step));
-      if (typeof result === 'string') driver.report({ key: next.key, problem: result });
+      if (typeof result === 'object') driver.report({ key: next.key, ...result });
       if (result === true) {
         procedure = after;
         if (after.step !== step && progressOf(after)?.hasEnded !== true) yield* run.step(after.step);
@@ -75,18 +76,19 @@ export function* driveHere(run: Run, claim: DrivenClaim): Steps<Progress> {
 }
 
 /** Returns whether the change was committed, or why it never will be. */
-function* commit(run: Run, change: Change, command: string): Steps<boolean | string> {
+function* commit(run: Run, change: Change, command: string): Steps<boolean | Omit<Report, 'key'>> {
   if (change.edits.length === 0) return true;
   try {
     yield* call('change', change, command);
     return true;
   } catch (error) {
-    if (!(error instanceof SystoleError) || ['unavailable', 'permission'].includes(error.code)) throw error;
+    if (!(error instanceof SystoleError) || error.code === 'unavailable') throw error;
+    if (error.code === 'permission') return { problem: error.message, code: error.code };
     if (error.code === 'timedOut') {
       const { cib } = yield* run.observe();
       return applyChange(cib, invertChange(change, cib.version)).ok;
     }
-    return isRefusal(error.code, error.details) && error.message;
+    return isRefusal(error.code, error.details) && { problem: error.message };
   }
 }
 

@@ -4,7 +4,7 @@ import type { Present } from '@systole/diagnostics/decision/plan';
 import { sh } from '@systole/kernel';
 import { type DrivenClaim, newProcedure } from '../driven-record.ts';
 import { turnIsTaken } from '../run.ts';
-import { operationTimeouts } from '../service-parts.ts';
+import { crashDetectionMs, operationTimeouts } from '../service-parts.ts';
 import { stateOf } from '../services.ts';
 import { endpointsOf } from './clients.ts';
 import { planDeploy } from './restart-order.ts';
@@ -35,7 +35,7 @@ export function planRoll(cib: Cib, present: Present, { name, node, minUptimeMs }
   return {
     endpoints: endpointsOf(cib.configuration, name),
     nodes,
-    minUptimeMs: minUptimeMs ?? defaultUptimeMs,
+    minUptimeMs: minUptimeMs ?? Math.max(defaultUptimeMs, crashDetectionMs(cib.configuration, name)),
     timeoutMs: startMs + stopMs + marginMs,
   };
 }

@@ -145,6 +145,12 @@ export function verifyingAddresses(endpoints: Endpoints, isFirst = false): Servi
   return { text: `testing ${name} from other nodes`, decide };
 }
 
+/** The previous settings may not restore a service whose files have changed. One that is not running has been reported already. */
+export function verifyingRestored(endpoints: Endpoints): ServiceAction {
+  const action = verifyingAddresses(endpoints);
+  return { ...action, decide: (round) => (activeNode(round, endpoints) === undefined ? done : action.decide(round)) };
+}
+
 /** Records the sockets of other programs, before a new service opens its own. */
 export const recordingListeners = ({ name, addresses }: Endpoints): ServiceAction => ({
   text: 'listing the open ports',

@@ -2,7 +2,7 @@
  * Restarts a service, and verifies each instance before it touches the next. A restart is an operation that the cluster finishes
  * by itself, and the policy engine moves the address before an instance stops.
  */
-import { type Cib, pendingOperations, type ServiceParts, unreachableNodes } from '@systole/cib';
+import { type Cib, pendingOperations, resourceIdOf, type ServiceParts, unreachableNodes } from '@systole/cib';
 import { defined, sh } from '@systole/kernel';
 import { banId, banUnreachable } from '@systole/language/edits/placement';
 import { restartInstance, restartResources } from '@systole/language/edits/restart';
@@ -149,6 +149,14 @@ class Rollout {
     return remaining?.length !== 0 || lasted('blocked') <= idleMs;
   }
 
+  /** Whether the cluster still has work for the servers on a node, such as their first monitor after a start. */
+  #hasActionsOn(node: string): boolean {
+    const { remaining = [] } = this.#round;
+    return remaining.some(
+      (one) => one.node === node && this.#service.servers.includes(resourceIdOf(one.resource ?? '')),
+    );
+  }
+
   get #lostNodes(): readonly string[] {
     return this.#round.state.nodes.filter(({ isUnclean }) => isUnclean).map(({ name }) => name);
   }
@@ -191,10 +199,11 @@ class Rollout {
       return { cause: `the cluster did not restart ${name}${where}; see: ${sh`systole explain ${name}`}` };
     }
     if (!started.isServing) return this.#failureOn(started.node, known);
+    if (this.#hasActionsOn(started.node)) return undefined;
     const isStable = round.lasted('serving') >= minUptimeMs;
     // Only a check shows that the service has opened its port.
     if (!isStable && endpoints.ports.length === 0) return undefined;
-    const verified = node === undefined || this.#slot === 'rollBack' || verifyInstance(round, endpoints, node);
+    const verified = node === undefined || verifyInstance(round, endpoints, node);
     if (verified !== true) return verified && 'cause' in verified ? this.#unreachable(current, verified) : verified;
     if (!isStable) return undefined;
     const { begun, restarted } = this.#roll;
@@ -203,23 +212,28 @@ class Rollout {
   }
 
   /**
-   * An unreachable instance passes its health check, so the address could fail over to it. A deploy cannot restore the previous
-   * release, so it bans the instance, unless that is the last one.
+   * An unreachable instance passes its health check, so the address could fail over to it. Neither a deploy nor a rollback can
+   * restore the previous files, so they ban the instance, unless that is the last one.
    */
   #unreachable(current: Restart, found: Failure): ServiceDecision {
     const { node } = current;
     const { name } = this.#service;
     const hasPeer = this.#copies.some((one) => one.isServing && one.node !== node);
-    if (node === undefined || !this.#isDeploy || !hasPeer) return found;
+    const isRollback = this.#slot === 'rollBack';
+    if (node === undefined || !(this.#isDeploy || isRollback) || !hasPeer) return found;
     const failure = {
       ...found,
       cause: `${found.cause}\n${name} is being stopped on ${node}, so that its address cannot move there.`,
     };
+    const { begun, restarted } = this.#roll;
     return {
       isDone: false,
       cib: editing((draft) => banUnreachable(draft, name, node))(this.#round.cib),
       text: `stopping ${name} on ${node}`,
-      memory: { [this.#slot]: { ...this.#roll, failure } },
+      // A rollback continues with the other instances.
+      ...(isRollback
+        ? { memory: { rollBack: { begun, restarted } }, warnings: [failure.cause] }
+        : { memory: { roll: { ...this.#roll, failure } } }),
     };
   }
 

@@ -12,6 +12,7 @@ import {
   recordingReachability,
   verifyingAddresses,
   verifyingNewService,
+  verifyingRestored,
 } from './clients.ts';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
 import { clearingDeployFailure } from './deploy-failures.ts';
@@ -139,7 +140,11 @@ export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
 
   const { before, after, roll } = running;
   const explain = readingLog(name);
-  const recovery = [atBest(clearingFailures(name, before.primitives)), atBest(recovering(before))];
+  const recovery = [
+    atBest(clearingFailures(name, before.primitives)),
+    atBest(recovering(before)),
+    atBest(verifyingRestored(before.endpoints)),
+  ];
   const act: readonly ServiceStep[] =
     roll === undefined
       ? [
@@ -150,7 +155,7 @@ export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
         ]
       : [
           // A unit that is already running may be serving clients, so it is stopped only with its instance.
-          reversible(text, change, [rollingBack(roll, outside), ...recovery]),
+          reversible(text, change, [rollingBack({ ...roll, endpoints: before.endpoints }, outside), ...recovery]),
           { ...starting(after), text, explain },
           { ...rolling(roll), explain },
         ];

@@ -7,7 +7,7 @@ import { type Cib, type Configuration, diff, withQuorum } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { cancel } from '@systole/procedures/cancel';
 import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-command';
-import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
+import { type DrivenClaim, type Progress, progressOf } from '@systole/procedures/driven-record';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
 import { driveHere, driveHereWithTurn } from '@systole/procedures/driven/drive-here';
 import type { Steps } from '@systole/procedures/host';
@@ -149,6 +149,9 @@ export class ServiceCommands {
     };
     this.#isUnreachable = (node) => {
       const cib = this.#parts.daemons.all.find(([id]) => this.#parts.machines.get(id).name === node)?.[1].cib;
+      // The rollback of a change removes the cause.
+      const procedure = cib?.status.procedure;
+      if (procedure?.kind === 'service-set' && progressOf(procedure)?.rollback !== undefined) return false;
       return isUnreachable === true && startOn(cib, node) !== startOn(before, node);
     };
   }

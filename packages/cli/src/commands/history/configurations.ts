@@ -81,29 +81,41 @@ export async function restore(context: Context, args: readonly string[]): Promis
 
 const restoreAdvice = 'find the version with systole history configurations, and use systole history restore';
 
+const nothingToUndo = (command: string, advice: string): SystoleError =>
+  new SystoleError('refused', `the last change, "${command}", has left nothing to undo; ${advice}`);
+
 /** Reverts an operator's last command as a whole, and never an older one. Repeating it reverts the command before that. */
 export async function undo(context: Context): Promise<void> {
   const { configurations: rows } = await context.client.listConfigurations();
   const live = await context.client.cib();
   const { procedure } = live.status;
   const runningId = procedure && isDriven(procedure) && !progressOf(procedure)?.hasEnded ? procedure.runId : undefined;
+  /** The last command, if it has left nothing to undo. */
+  let ineffective: string | undefined;
   for (const { row, command, epochBefore, commandsSince, isAutomatic, isInterleaved } of undoCandidates(rows)) {
     const refusal = (reason: string): SystoleError =>
       new SystoleError('refused', `the last change, "${command ?? 'unnamed'}", ${reason}`);
+    if (ineffective !== undefined && isInterleaved) break;
     if (runningId !== undefined && row.procedure?.runId === runningId)
       throw refusal('is still in progress; to roll it back, run: systole cluster cancel');
     if (isInterleaved) throw refusal(`overlapped with another change; to revert both, ${restoreAdvice}`);
     const { configuration: earlier } = await context.client.getConfiguration({ epoch: epochBefore });
     const configuration = rolledBack(live.configuration, earlier, commandsSince);
     if (diff(live, { ...live, configuration }).edits.length === 0) {
-      if (isAutomatic) continue;
-      throw refusal(`has left nothing to undo; to revert an earlier one, ${restoreAdvice}`);
+      if (!isAutomatic) ineffective ??= command ?? 'unnamed';
+      continue;
     }
+    if (ineffective !== undefined)
+      throw nothingToUndo(
+        ineffective,
+        `to revert "${command ?? 'the change before it'}", run: systole history restore ${epochBefore}`,
+      );
     const what = `${command ?? 'a change'} (${formatTime(row.at * 1000)}, ${row.user})`;
     if (context.terminal.isInteractive && !(await context.confirm(`Undo ${what}?`))) return;
     const { text } = await goBack(context, epochBefore);
     await waitIfAsked(context, undefined, live);
     return context.answer({ version: text, undone: row }, `undone: ${what}`);
   }
+  if (ineffective !== undefined) throw nothingToUndo(ineffective, `to revert an earlier one, ${restoreAdvice}`);
   throw new SystoleError('notFound', 'there is no earlier configuration');
 }

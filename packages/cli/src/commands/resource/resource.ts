@@ -1,7 +1,7 @@
 /** `systole resource`, except for moves (`move.ts`) and parameter values (`values.ts`). */
 import type { ResourceRow, StatusReport } from '@systole/api';
 import { failCountName, namedResources, type OperationRecord, resourceIdOf } from '@systole/cib';
-import { executionStatusWord, exitCodeWord, SystoleError } from '@systole/kernel';
+import { executionStatusWord, exitCodeWord, sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
@@ -181,6 +181,10 @@ export async function restart(context: Context, ids: readonly string[]): Promise
   context.committed = begun.version;
   const draft = new Draft(begun.cib.configuration);
   const resources = untagged(draft, ids);
+  for (const id of resources.filter((one) => before.hotStandbys?.includes(one)))
+    context.remark(
+      `note: a restart does not test whether clients can reach ${id}; for a new release, use: ${sh`systole service deploy ${id}`}`,
+    );
   await untilFinished(context, started(subjectsOf(draft, resources), before, true));
   const left = notRestarted(begun.cib.status, (await context.client.cib()).status, namesWithin(draft, resources));
   if (left.length > 0)

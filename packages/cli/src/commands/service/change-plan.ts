@@ -14,7 +14,7 @@ import type { Present } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { observedRows } from '@systole/pe';
-import { operationTimeouts, serviceNamed } from '@systole/procedures/service-parts';
+import { crashDetectionMs, operationTimeouts, serviceNamed } from '@systole/procedures/service-parts';
 import { isHotStandby, planRoll } from '@systole/procedures/service/begin-deploy';
 import { endpointsOf } from '@systole/procedures/service/clients';
 import type { Startup } from '@systole/procedures/service/health';
@@ -35,8 +35,8 @@ import { nodesWithData, outsideCopies } from './unit-installation.ts';
 const clusterMarginMs = 120_000;
 /** A change and its rollback each wait for a stop and for a start. */
 const pinFactor = 2;
-/** A program that cannot run usually exits within this time. A check that has passed says more. */
-const stableMs = { checked: 1000, unchecked: 3000 };
+/** A service that has passed its check needs no long observation. */
+const checkedStableMs = 1000;
 
 export function startupOf(configuration: Configuration, name: string): Startup {
   const service = serviceNamed(configuration, name);
@@ -45,7 +45,8 @@ export function startupOf(configuration: Configuration, name: string): Startup {
     name,
     primitives: [...service.servers, ...service.addresses.map(({ id }) => id)],
     ...(service.volume !== undefined && { nodes: service.volume.copies.map(({ node }) => node) }),
-    stableMs: stableMs[layoutOf(configuration, service).check === undefined ? 'unchecked' : 'checked'],
+    stableMs:
+      layoutOf(configuration, service).check === undefined ? crashDetectionMs(configuration, name) : checkedStableMs,
     timeoutMs: startMs + stopMs + clusterMarginMs,
   };
 }

@@ -38,6 +38,8 @@ interface Watcher {
   readonly progress?: (step: string) => void;
   /** Called between two observations. */
   readonly poll?: () => Promise<void>;
+  /** Called before the command executes the steps for a user who may not run procedures. It can refuse by throwing. */
+  readonly checkPermissions?: () => void;
 }
 
 /** The history accepts 4096 characters, including the step. */
@@ -80,7 +82,7 @@ export async function runService(
   context: Context,
   { isUpgraded, holder }: Turn,
   claim: DrivenClaim,
-  { progress, poll }: Watcher = {},
+  { progress, poll, checkPermissions }: Watcher = {},
 ): Promise<Progress<ServiceMemory>> {
   let [interrupts, handled] = [0, 0];
   const stopListening = onInterrupt(() => (interrupts += 1));
@@ -117,9 +119,10 @@ export async function runService(
       await executeOn(host, store(run, claim));
     } catch (error) {
       // An ACL may allow the removal of a service, but no procedures.
-      if (error instanceof SystoleError && error.code === 'permission' && claim.kind === 'service-remove')
-        return await here(driveHere);
-      throw error;
+      if (!(error instanceof SystoleError) || error.code !== 'permission' || claim.kind !== 'service-remove')
+        throw error;
+      checkPermissions?.();
+      return await here(driveHere);
     }
     return await executeOn(host, watchOrCancel(run, run.options.runId));
   };

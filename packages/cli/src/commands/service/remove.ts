@@ -1,5 +1,14 @@
 /** `systole service remove`: stops a service with its own timeouts, and only then deletes it. */
-import { type Configuration, diff, resourceIdOf, servicesOfConfiguration } from '@systole/cib';
+import { userInfo } from 'node:os';
+import {
+  checkAccess,
+  type Cib,
+  type Configuration,
+  diff,
+  refusalText,
+  resourceIdOf,
+  servicesOfConfiguration,
+} from '@systole/cib';
 import { defined, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { setRole } from '@systole/language/edits/resource-meta';
@@ -21,6 +30,18 @@ const dependentsOf = (configuration: Configuration, name: string) =>
   servicesOfConfiguration(configuration).flatMap(({ name: dependent, needs }) =>
     needs.filter(({ service }) => service === name).map(({ order }) => ({ dependent, order })),
   );
+
+/**
+ * Refuses before the service is stopped if the ACLs deny its deletion. If they are hidden or use groups, only the daemon can
+ * tell, and a denial is rolled back.
+ */
+export function needPermission(before: Cib, after: Cib, user: string): void {
+  const { targets, groups } = before.configuration.acls;
+  if (groups.length > 0 || !targets.some(({ id, name = id }) => name === user)) return;
+  const caller = { user, groups: [] };
+  const refusal = checkAccess(before, caller, { type: 'change', after });
+  if (refusal !== undefined) throw new SystoleError('permission', refusalText(caller, refusal));
+}
 
 export async function remove(context: Context, name: string): Promise<void> {
   const { configuration: current } = await context.client.cib();
@@ -75,7 +96,10 @@ export async function remove(context: Context, name: string): Promise<void> {
       context,
       turn,
       { kind, node: volume?.newest?.node ?? status.node, command, input },
-      volume && { progress: announcing(context, /^(?:stopping|copying) /) },
+      {
+        ...(volume && { progress: announcing(context, /^(?:stopping|copying) /) }),
+        checkPermissions: () => needPermission(cib, { ...cib, configuration }, userInfo().username),
+      },
     );
     await needSuccess(context, name, progress, { verb: 'removed' });
     for (const remark of rest.remarks) context.remark(remark);

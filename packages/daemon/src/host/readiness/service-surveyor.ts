@@ -135,8 +135,14 @@ async function removeParkedDropIns(unit: string): Promise<void> {
 }
 
 function reasonOf(error: unknown): string {
-  const { stderr = '', killed, message } = error as Error & { readonly stderr?: string; readonly killed?: boolean };
-  if (killed === true) return 'a command has timed out';
+  const {
+    stderr = '',
+    killed,
+    cmd = 'a command',
+    message,
+  } = error as Error & { readonly stderr?: string; readonly cmd?: string; readonly killed?: boolean };
+  if (killed === true)
+    return `${printable(cmd)} has timed out; check the node's load and that the command responds, and try again`;
   const reason = [...stderr.matchAll(/ocf-exit-reason:(.+)/g)].at(-1)?.[1];
   return printable(reason ?? (stderr.trim().replaceAll('\n', '; ') || message));
 }

@@ -288,7 +288,7 @@ function attributed(request: NodeRequest, user: string): NodeRequest {
 }
 
 const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
-  service: 'prepare the nodes for a new service',
+  service: 'check the nodes for a service command',
   replicationLogin: 'read the replication password',
   restartCheck: 'check whether a database would start again',
   reload: 'reload a service',
