@@ -181,6 +181,13 @@ describe('the rollback of service set', () => {
     expect([orders, step]).toEqual([['stop n2'], 'rolling back: stopping web-server']);
   });
 
+  test('restores the configuration of a hot standby whose roll has failed', () => {
+    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
+    const input: ServiceChange = { name: 'web', change, outside: [], running: { ...running, roll } };
+    const { step, cib } = drive(begun(web, 'service-set', input), 'n1', reply);
+    expect([step, cib.configuration]).toEqual(['rolled back', web.configuration]);
+  });
+
   test('ends even if the service can no longer be restarted', () => {
     const unmanaged = edited(web, ['resource unmanage web']);
     const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
