@@ -38,7 +38,12 @@ const rules: readonly { rule: string; row: Row; defect: readonly [string, string
   {
     rule: 'a copy that has not seen its peer since it was attached waits for it',
     row: [`${alone} disk=Consistent`, 'promotable', 'no'],
-    defect: ['self:Consistent:*)', '*:Consistent:*)'],
+    defect: ['self:Consistent:yes', 'none:Consistent:*'],
+  },
+  {
+    rule: 'it also waits if the record names it, because its disk may have failed unnoticed',
+    row: [`${alone} disk=Consistent holder=self`, 'promotable', 'no'],
+    defect: ['self:Consistent:yes', 'self:Consistent:*'],
   },
   {
     rule: 'only an operator can have an outdated copy promoted',
@@ -126,7 +131,7 @@ test('every state that needs no operator has a way forward', () => {
     ['', 'step', 'none'],
     ['role=Primary', 'step', 'grow'],
     [alone, 'promotable', 'yes'],
-    [`${alone} disk=Consistent holder=self`, 'promotable', 'yes'],
+    [`${alone} disk=Consistent holder=self forced=yes`, 'promotable', 'yes'],
     [`${alone} disk=Outdated holder=self forced=yes`, 'promotable', 'yes'],
     [`${alone} disk=Outdated holder=self`, 'step', 'release'],
     [`role=Primary ${alone} suspended=fencing`, 'step', 'claim_and_resume'],

@@ -4,7 +4,7 @@
 # Facts:
 #   role, disk, connection, replication, peer_disk, suspended   DRBD's state, in its own words
 #   holder     who has the only current copy according to the cluster's record: self, peer or none
-#   forced     set if an operator has written that record
+#   forced     set if a command has written that record, for a new volume or to promote an outdated copy
 #   replaced   set if the parameters name another disk than the attached one
 
 is_connected() {
@@ -15,13 +15,13 @@ peer_is_current() {
 	[ "$replication $peer_disk" = 'Established UpToDate' ]
 }
 
-# Whether this copy has every acknowledged write. A copy is only Consistent until it has seen its peer after attaching.
+# Whether this copy has every acknowledged write. After attaching, a copy that was last in sync is only Consistent until it has
+# seen its peer. The record does not vouch for it: its disk may have failed unnoticed, just before the record's release.
 has_current_data() {
 	case $holder:$disk:$forced in
 	peer:*) return 1 ;;
 	*:UpToDate:*) return 0 ;;
-	self:Consistent:*) return 0 ;;
-	self:Outdated:yes) return 0 ;;
+	self:Consistent:yes | self:Outdated:yes) return 0 ;;
 	*) return 1 ;;
 	esac
 }
@@ -105,7 +105,7 @@ describe_copy() {
 		case $disk:$holder in
 		Inconsistent:*) cause="incomplete, and $cause" ;;
 		Outdated:* | *:peer) cause="outdated, and $cause" ;;
-		Consistent:none) cause="waiting for $peer ($peer_endpoint), which may have newer data" ;;
+		Consistent:*) cause="waiting for $peer ($peer_endpoint), which may have newer data" ;;
 		esac
 	elif [ "$disk $replication" = 'Inconsistent Established' ]; then
 		cause="incomplete, and $peer has no complete copy either"

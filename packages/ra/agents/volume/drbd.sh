@@ -86,8 +86,8 @@ resource $resource {
     after-sb-0pri disconnect; after-sb-1pri disconnect; after-sb-2pri disconnect;
   }
   handlers {
-    fence-peer \"$agent_directory/handler fence-peer $runtime\";
-    before-resync-source \"$agent_directory/handler before-resync-source $runtime\";
+    fence-peer \". $runtime/environment; $agent_directory/volume fence-peer\";
+    before-resync-source \". $runtime/environment; $agent_directory/volume resync-source\";
   }
   $own_section
   $section
@@ -112,6 +112,7 @@ write_configuration() {
 # The kernel starts the handlers with an almost empty environment.
 write_handler_environment() {
 	printf "export %s='%s'\n" OCF_RESKEY_name "$name" OCF_RESKEY_CRM_meta_on_node "$self" OCF_RESOURCE_INSTANCE "$instance" \
+		OCF_RESKEY_copies "$OCF_RESKEY_copies" PATH "$PATH" \
 		HA_RSCTMP "$state_dir" SYSTOLE_SOCKET "$SYSTOLE_SOCKET" SYSTOLE_NODE "$SYSTOLE_NODE" >"$runtime/environment"
 }
 

@@ -69,7 +69,8 @@ evict_users() {
 	signal=KILL
 	[ "$1" -gt $gentle_rounds ] || signal=TERM
 	for user in $(list_users); do
-		[ "$user" != 1 ] && read -r program 2>/dev/null <"/proc/$user/comm" || continue
+		[ "$user" != 1 ] || continue
+		read -r program 2>/dev/null <"/proc/$user/comm" || continue
 		log "sending SIG$signal to $program ($user), which is using $device"
 		kill -s $signal "$user"
 	done

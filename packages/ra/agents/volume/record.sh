@@ -17,7 +17,7 @@ read_record() {
 	record=$(cib --query --xpath "//rsc_location[@id='$record_id']/rule" 2>/dev/null) || { [ $? = 105 ] && return; } || return 1
 	rule_id=${record#* id=\"} rule_id=${rule_id%%\"*} holder=peer
 	case $record in *" value=\"$self\""*) holder=self ;; esac
-	case $rule_id in "$record_id"-forced*) forced=yes ;; esac
+	case $rule_id in "$record_id"-forced* | "$record_id-created") forced=yes ;; esac
 }
 
 own_rule() {
@@ -30,10 +30,29 @@ with_record_lock() (
 	flock -w 20 9 && "$@"
 )
 
+# Notes whether only one side of a partition can have quorum. The monitors do this, so that a failover does not have to ask.
+note_quorum_mode() {
+	case $(corosync-quorumtool -s) in
+	*2Node* | '') policy=ignore ;;
+	*) policy=$(crm_attribute -t crm_config -n no-quorum-policy -G -q -d stop) || policy=ignore ;;
+	esac
+	if [ "$policy" = ignore ]; then rm -f "$runtime/exclusive-quorum"; else : >"$runtime/exclusive-quorum"; fi
+}
+
+# Whether the peer must obey the record. If both sides can have quorum, it must be a member, fenced or shut down.
+is_peer_bound() {
+	[ -e "$runtime/exclusive-quorum" ] ||
+		crm_mon --output-as=xml 9>&- | tr '\n' ' ' | grep -o "<node name=\"$peer\"[^>]*>" | grep 'pending="false"' | grep -q 'unclean="false"'
+}
+
 # Records this node, on condition that the record is still what read_record has found.
 write_claim() {
+	is_peer_bound && write_rule && is_peer_bound
+}
+
+write_rule() {
 	read -r nonce </proc/sys/kernel/random/uuid
-	# An operator's decision must survive until the outdated copy has been promoted.
+	# An operator's decision must survive until DRBD considers the copy UpToDate.
 	[ -z "$forced" ] || [ "$disk" = UpToDate ] || nonce=forced$nonce
 	rule="<rule id=\"$record_id-${nonce%%-*}\" role=\"Promoted\" score=\"-INFINITY\">"
 	rule="$rule<expression id=\"$record_id-node\" attribute=\"#uname\" operation=\"ne\" value=\"$self\"/></rule>"

@@ -70,7 +70,7 @@ check_parameters() {
 		check_word port "$port" 0-9 && check_word secret "$OCF_RESKEY_secret" 'A-Za-z0-9+/=_-' &&
 		check_word copies "$OCF_RESKEY_copies" 'A-Za-z0-9 ,#+.:=@_/-' && each_directory check_directory || return
 	[ ${#OCF_RESKEY_secret} -le 63 ] || refuse $OCF_ERR_CONFIGURED "the secret must not be longer than 63 characters" || return
-	[ "$copy_count" = 2 ] && [ -n "$peer" ] ||
+	{ [ "$copy_count" = 2 ] && [ -n "$peer" ]; } ||
 		refuse $OCF_ERR_CONFIGURED "copies must list two different nodes, each as NODE,ADDRESS,ID,DISK"
 }
 

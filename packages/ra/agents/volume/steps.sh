@@ -4,6 +4,7 @@
 promotable_score=100
 # A disk that keeps failing interrupts the primary's writes each time that it reconnects.
 reattach_interval_ms=20000
+quorum_mode_interval_ms=30000
 
 # Sets `attached_id`, `backing` and `replaced` from what the last attach has noted.
 recall_disk() {
@@ -97,7 +98,7 @@ step_grow() {
 
 # Applies changed parameters, and repairs the file that the handlers depend on.
 update_configuration() {
-	[ -n "$backing" ] && has_disk || return 0
+	{ [ -n "$backing" ] && has_disk; } || return 0
 	# DRBD moves its metadata when the volume grows.
 	read -r known_kib 2>/dev/null <"$runtime/device-size" || known_kib=$size_kib
 	[ "$known_kib" = "$size_kib" ] || remember_disk_size
@@ -125,9 +126,17 @@ publish() {
 	report_replication "$state" "$lag" "$cause"
 }
 
+refresh_quorum_mode() {
+	read_clock
+	read -r noted_at 2>/dev/null <"$runtime/quorum-noted-at" && [ $((now_ms - noted_at)) -lt $quorum_mode_interval_ms ] && return
+	note_quorum_mode
+	echo "$now_ms" >"$runtime/quorum-noted-at"
+}
+
 # Takes the next step towards two current copies. A step that fails is repeated by the next monitor.
 converge() {
 	update_configuration
+	refresh_quorum_mode
 	read_record || { log "cannot read the record of the current copy" && return; }
 	choose_step
 	if [ -n "$step" ]; then

@@ -1,19 +1,5 @@
-#!/bin/sh
-#
-# handler EVENT RUNTIME_DIRECTORY: the DRBD handlers of ocf:systole:volume. The kernel runs them through drbdadm.
-#
-#   fence-peer            before a primary writes without its peer. Writes stay suspended unless it succeeds.
-#   before-resync-source  before this copy overwrites the peer's. If the link failed just as the peer became UpToDate, DRBD
-#                         would not call fence-peer, so the record must exist beforehand.
-
-# shellcheck source=/dev/null
-. "$2/environment"
-PATH=${0%/*}/../../helpers:/usr/sbin:/usr/bin:/sbin:/bin
-. "${0%/*}/../ocf.sh"
-. "${0%/*}/settings.sh"
-. "${0%/*}/decisions.sh"
-. "${0%/*}/drbd.sh"
-. "${0%/*}/record.sh"
+# shellcheck shell=sh disable=SC2034,SC2154 # the variables are shared with the other files of the agent
+# The actions that the kernel runs through drbdadm, concurrently with those of the cluster.
 
 # DRBD's exit code for "the peer has been outdated".
 peer_outdated=4
@@ -34,11 +20,12 @@ claim_for_writes() {
 }
 
 claim_for_resync() {
+	disk=UpToDate
 	read_record && write_claim
 }
 
-case $1 in
-fence-peer)
+# Runs before a primary writes without its peer. Writes stay suspended unless it succeeds.
+agent_fence_peer() {
 	read_clock
 	deadline_ms=$((now_ms + claim_wait_ms))
 	until with_record_lock claim_for_writes; do
@@ -47,10 +34,11 @@ fence-peer)
 		[ "$now_ms" -lt "$deadline_ms" ] || decline "writes stay suspended: the cluster cannot record the only current copy; check its quorum"
 		sleep 0.3
 	done
-	exit $peer_outdated
-	;;
-before-resync-source)
+	return $peer_outdated
+}
+
+# Runs before this copy overwrites the peer's. If the link failed just as the peer became UpToDate, DRBD would not call
+# fence-peer, so the record must exist beforehand.
+agent_resync_source() {
 	with_record_lock claim_for_resync || decline "resynchronization postponed: the cluster has not recorded this copy as the current one"
-	;;
-*) decline "unknown handler $1" ;;
-esac
+}
