@@ -392,7 +392,7 @@ export const queries = {
       address: '10.0.0.100',
       url: 'http://localhost/',
       connect: [{ host: '10.0.0.100', port: 80 }],
-      storage: { directories: ['/var/lib/shop'], disks: ['/dev/vdb'], findsSpares: true },
+      storage: { id: 'a', directories: ['/var/lib/shop'], disks: ['/dev/vdb'], findsSpares: true },
       listen: 7800,
       isFull: true,
       orders: [{ node: 'n1', action: 'stop' }],

@@ -76,6 +76,7 @@ export interface ServiceSurvey {
   /** The results of `connect`. */
   readonly connections?: readonly { readonly host: string; readonly port: number; readonly isOpen: boolean }[];
   readonly installation?: Installation;
+  /** Absent while the inspection is in progress. */
   readonly storage?: StorageSurvey;
   /** With `storage`: the other members' addresses on the first link, by name. */
   readonly peers?: Readonly<Record<string, string>>;

@@ -3,6 +3,8 @@ import { Type } from 'typebox';
 import { strictObject } from './strict-object.ts';
 
 export interface StorageSurveyRequest {
+  /** A request with the same ID returns the result of the same inspection. */
+  readonly id: string;
   readonly directories: readonly string[];
   readonly disks: readonly string[];
   /** Also looks for unused disks. */
@@ -12,6 +14,7 @@ export interface StorageSurveyRequest {
 const paths = Type.Array(Type.String({ pattern: '^/', maxLength: 4096 }), { maxItems: 64 });
 
 export const storageSurveySchema = strictObject({
+  id: Type.String({ maxLength: 64 }),
   directories: paths,
   disks: paths,
   findsSpares: Type.Optional(Type.Boolean()),

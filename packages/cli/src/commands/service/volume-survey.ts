@@ -1,5 +1,5 @@
 /** Asks the members about their disks and directories, and tests the replication port between two of them. */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import type { DiskFacts, StorageSurveyRequest } from '@systole/api';
 import type { VolumeCopy } from '@systole/cib';
 import { refused } from '@systole/procedures/run';
@@ -14,10 +14,14 @@ import type { StorageNode } from './volume-checks.ts';
 export async function surveyStorage(
   context: Context,
   name: string,
-  storage: StorageSurveyRequest,
+  question: Omit<StorageSurveyRequest, 'id'>,
   needed: readonly string[],
 ): Promise<readonly StorageNode[]> {
-  const { nodes, missing } = await survey(context, { name, storage, listen: 0 });
+  const request = { name, storage: { ...question, id: randomUUID() }, listen: 0 };
+  let replies = await survey(context, request);
+  // The daemons limit the time of an inspection.
+  while (replies.nodes.some(({ storage }) => storage === undefined)) replies = await survey(context, request);
+  const { nodes, missing } = replies;
   const silent = needed.filter((one) => !nodes.some(({ node }) => node === one));
   const reasonOf = (one: string): string => missing.find(({ node }) => node === one)?.reason ?? 'it is offline';
   if (silent.length > 0)

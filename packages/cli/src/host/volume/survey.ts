@@ -8,8 +8,8 @@ import { inspectDisk, spareDisks } from './disks.ts';
 import { attempt, ifPresent, isInstalled } from './programs.ts';
 import { mounts, type OpenFile, openFiles, writersOf } from './usage.ts';
 
-/** A member has a few seconds to answer a survey. */
-const walkMs = 2000;
+/** The daemon ends an inspection after 30 s. */
+const walkMs = 10_000;
 
 const packages = { drbdadm: 'drbd-utils', 'mkfs.ext4': 'e2fsprogs', wipefs: 'util-linux', tar: 'tar' };
 

@@ -12,8 +12,6 @@ import type {
   GatheredPart,
   RemoteReach,
   ServiceReloadRequest,
-  ServiceSurvey,
-  ServiceSurveyRequest,
   TakeoverAct,
   TakeoverOrder,
 } from '@systole/api';
@@ -29,6 +27,7 @@ import { nodeProfile, type NodeProfileParts } from './node-profile.ts';
 import { readReplicationLogin } from './replication-login.ts';
 import { resourceLogs } from './resource-logs.ts';
 import { restartProblem } from './restart-problem.ts';
+import type { ServiceSurveyor } from '../readiness/service-surveyor.ts';
 import { surveyStorage } from './storage-survey.ts';
 import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 
@@ -59,7 +58,7 @@ interface CollectorParts {
   readonly profile: NodeProfileParts;
   readonly takeover: Takeover;
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
-  readonly surveyor: { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
+  readonly surveyor: Pick<ServiceSurveyor, 'reply' | 'storage'>;
   readonly reloader: { readonly reply: (request: ServiceReloadRequest) => Promise<GatheredPart['reload']> };
   readonly tasks: Pick<TaskRunner, 'query'>;
   readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;

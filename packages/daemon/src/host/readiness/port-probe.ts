@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
 /** The port closes by itself if the command that has opened it is interrupted. */
-const lifetimeMs = 20_000;
+const lifetimeMs = 60_000;
 
 export class PortProbe {
   #server: Server | undefined;

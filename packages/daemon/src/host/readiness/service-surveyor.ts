@@ -13,6 +13,7 @@ import { programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.t
 import { installation, unitsOfService } from './installation.ts';
 import { PortProbe } from './port-probe.ts';
 import { guardDropInOf } from './start-guards.ts';
+import { StorageInspector } from './storage-inspector.ts';
 import { disableUnit } from './unit-links.ts';
 
 /** A quick action is finished in the same reply. */
@@ -30,6 +31,7 @@ interface Job {
 }
 
 export class ServiceSurveyor {
+  readonly storage = new StorageInspector();
   readonly #self: string;
   readonly #places: AgentPlaces;
   /** The last order for each service name. Orders for one service run in sequence. */
