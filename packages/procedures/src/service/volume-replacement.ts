@@ -25,6 +25,9 @@ export interface CopyReplacement extends VolumeFiles {
   readonly timeoutMs: number;
 }
 
+/** The agent switches disks at its reload, or at one of its next monitors. */
+const switchMs = 15_000;
+
 /** The old copy is given up only while the keeper is the primary. */
 export function replacementSteps(replacement: CopyReplacement): readonly ServiceStep[] {
   const { volume, copy, keeper, parents, outside, pin, change, timeoutMs } = replacement;
@@ -48,7 +51,7 @@ export function replacementSteps(replacement: CopyReplacement): readonly Service
     { text, edit: applying(pin.change), undo: [{ text, edit: unpin }] },
     { text, decide: replace, timeoutMs },
     {
-      ...awaitingReplication(volume, copy.node),
+      ...awaitingReplication(volume, copy.node, switchMs),
       remains: 'The copy has been replaced. To follow its synchronization, run: systole status',
     },
   ];

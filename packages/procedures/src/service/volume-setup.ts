@@ -55,13 +55,17 @@ const connectTimeoutMs = 60_000;
 
 export const unpinning = (pin: string) => editing((draft) => draft.remove(draft.find(pin) ? [pin] : []));
 
-/** The synchronization itself can take hours, so it is left to the agent. */
-export const awaitingReplication = ({ primitive, port }: Volume, node: string): ServiceAction => ({
+/**
+ * The synchronization itself can take hours, so it is left to the agent.
+ *
+ * @param staleMs For this long, `in-sync` may still describe the node's previous disk.
+ */
+export const awaitingReplication = ({ primitive, port }: Volume, node: string, staleMs = 0): ServiceAction => ({
   text: `waiting for ${node} to begin synchronizing`,
   timeoutMs: connectTimeoutMs,
-  decide: ({ state, isOverdue }) => {
+  decide: ({ state, isOverdue, lasted }) => {
     const report = observedRows(state).find(({ id, nodes }) => id === primitive && nodes.includes(node))?.replication;
-    if (report?.state === 'catching-up' || report?.state === 'in-sync') return done;
+    if (report?.state === 'catching-up' || (report?.state === 'in-sync' && lasted('in-sync') >= staleMs)) return done;
     const cause = report?.cause ?? `check that it is online, and that TCP port ${port} is open`;
     return isOverdue ? { ...done, warnings: [`${node} is not synchronizing: ${cause}`] } : undefined;
   },

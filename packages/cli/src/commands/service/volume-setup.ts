@@ -83,6 +83,9 @@ async function clusterProblems(
       : [
           'replicated data needs a third vote. Add a node (systole cluster token), or an arbiter or a witness (systole quorum device add)',
         ]),
+    ...(clusterOption(configuration, 'no-quorum-policy') === 'ignore'
+      ? ['with no-quorum-policy=ignore, both sides of a split brain could write; remove that property']
+      : []),
     ...(fencing === undefined ? [] : [`replicated data needs fencing, but ${fencing.text}.\n    → ${fencing.fix}`]),
   ];
 }
@@ -141,6 +144,8 @@ export async function planVolume(
       isUsable: !isStandby && installations.every(({ problems }) => problems.length === 0),
     };
   });
+  // Without a node's survey, it is not known whether the service is using the data there.
+  if (storage.source === undefined) needNoProblems(context, `replicate the data of ${name}`, surveys.unchecked, []);
   const pair = chooseNodes(storage, candidates);
   const [from, to] = pair;
   const nodes = pair.map(({ node }) => node);
@@ -183,7 +188,7 @@ export async function planVolume(
   const suffix = newSuffix();
   const kept = pair.filter((one) => one.storage.directories.some(({ exists }) => exists)).map(({ node }) => node);
   const steps = [
-    `create a volume of ${formatSize(sizeMib * mib)} on ${nodes.map((node) => `${diskOn(storage, node)} of ${node}`).join(' and ')}, replicated over TCP port ${numbers.port}`,
+    `create the volume ${volume.clone} of ${formatSize(sizeMib * mib)} on ${nodes.map((node) => `${diskOn(storage, node)} of ${node}`).join(' and ')}, replicated over TCP port ${numbers.port}`,
     `copy ${directories.join(', ')} from ${from.node} (${describeData(from)}) to the volume, while ${name} is stopped`,
     ...candidates
       .filter((one) => one !== from && hasData(one))
