@@ -63,11 +63,8 @@ function drive(
   const driver = new Driver(self);
   const orders: string[] = [];
   let cib = start;
-  for (
-    let ms = 0;
-    ms < 100_000 && cib.status.procedure && progressOf(cib.status.procedure)?.hasEnded !== true;
-    ms += 1000
-  ) {
+  let ms = 0;
+  for (; ms < 100_000 && cib.status.procedure && progressOf(cib.status.procedure)?.hasEnded !== true; ms += 1000) {
     if (cib.status.procedure.step === until) break;
     const next = driver.next({
       cib,
@@ -82,7 +79,7 @@ function drive(
     driver.report({ key: next.key, reply: reply(next.request, cib) });
   }
   const { procedure } = cib.status;
-  return { cib, orders, step: procedure?.step, ...(procedure && progressOf(procedure)) };
+  return { cib, orders, ms, step: procedure?.step, ...(procedure && progressOf(procedure)) };
 }
 
 const begun = (cib: Cib, kind: string, input: unknown): Cib =>
@@ -252,7 +249,7 @@ describe('a deploy on a cluster that acts', () => {
   const deploying = beginDeploy(web, present, { name: 'web', minUptimeMs: 0 }, author);
 
   /** `release` says what is wrong with the instances that have been restarted. */
-  function deploy(release: 'good' | 'crashes' | 'private', start = deploying) {
+  function timedDeploy(release: 'good' | 'crashes' | 'private', start: Cib) {
     const restarted: string[] = [];
     const reply = (request: Request): Reply => {
       if (request.type === 'settle') return { settled: settled(request.cib, present) };
@@ -270,9 +267,17 @@ describe('a deploy on a cluster that acts', () => {
       const after = inject(started, { results }, present.now);
       return withProcedure(after.ok ? after.value : expect.unreachable(), cib.status.procedure);
     };
-    const { cib, step } = drive(start, 'n1', reply, undefined, restart);
-    return { step, restarted, banned: unreachableNodes(cib.configuration, 'web') };
+    const { cib, step, ms } = drive(start, 'n1', reply, undefined, restart);
+    return { ms, result: { step, restarted, banned: unreachableNodes(cib.configuration, 'web') } };
   }
+  const deploy = (release: 'good' | 'crashes' | 'private', start = deploying) => timedDeploy(release, start).result;
+
+  test('watches each of the three instances for the minimum uptime', () => {
+    const timed = (minUptimeMs: number) =>
+      timedDeploy('good', beginDeploy(web, present, { name: 'web', minUptimeMs }, author));
+    const [short, long] = [timed(10_000), timed(20_000)];
+    expect([long.result.step, long.ms - short.ms]).toEqual(['finished', 30_000]);
+  });
 
   test('restarts the node with the address last', () => {
     expect(deploy('good')).toEqual({ step: 'finished', restarted: [first, second, holder], banned: [] });
