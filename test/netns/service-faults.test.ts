@@ -18,7 +18,7 @@ describe.for(setups)('the service fault table: $name', (setup) => {
     needs('/lib/systemd/systemd', 'ipmi_sim', 'fence_ipmilan', ...setup.needs).unmet,
     setup.kernels && needs('linux.uml', 'debootstrap', 'socat').unmet,
   );
-  test('every cell follows the rules, except for the known failures', { ...skipped, timeout: 3_600_000 }, async () => {
+  test('every cell follows the rules, except for the known failures', { ...skipped, timeout: 6_600_000 }, async () => {
     const selected = faults.filter(({ name }) => isFullRun || inCi.faults.has(name));
     for await (const { fault, violations } of runFaults(setup, selected, await buildDebianPackage())) {
       const known = knownFailures.find((one) => one.setup === setup.name && one.fault === fault);

@@ -7,11 +7,16 @@ import { root } from './repository.ts';
 /** The build takes seconds, or minutes on a busy host. */
 const timeoutMs = 300_000;
 
-/** Bundles the programs into dist/, like `npm run build`, and returns the directory of the executables. */
+/**
+ * Bundles the programs into dist/, like `npm run build`, and returns the directory of the executables. If `LAB_PROGRAMS`
+ * names that directory, it is left alone: a build deletes it first, and a concurrent run may be using it.
+ */
 export async function buildPrograms(): Promise<string> {
+  const programs = join(root, 'dist', 'bin');
+  if (process.env['LAB_PROGRAMS'] === programs) return programs;
   const rolldown = join(root, 'node_modules', '.bin', 'rolldown');
   await run([rolldown, '-c', join(root, 'rolldown.config.ts')], { timeoutMs: timeoutMs });
-  return join(root, 'dist', 'bin');
+  return programs;
 }
 
 /** Test files run concurrently, so each package is built elsewhere and then moved into dist/ in one step. */
