@@ -2,6 +2,7 @@
 import type { Resilience, StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { describe, expect, test } from 'vitest';
 import { downLinksOf } from '../src/finding-facts.ts';
 import { withCurrentOutages } from '../src/resilience/current-outages.ts';
@@ -10,6 +11,7 @@ import { analyzeLosses } from '../src/resilience/losses.ts';
 import { risksOf } from '../src/resilience/risks.ts';
 import { summarizeLosses } from '../src/resilience/summary.ts';
 import type { UnreadyBundle } from '../src/resilience/unready-bundles.ts';
+import { formatProblems, standbyProblemsAttribute } from '../src/standby/published-problems.ts';
 import { cluster, factsOf, fence, names, present, web } from './resilience-support.ts';
 
 async function analyze(cib: Cib, more: Partial<LossFacts> = {}): Promise<Resilience> {
@@ -54,6 +56,44 @@ describe('a service that is down', () => {
     ['it is a spare instance of a clone', ['primitive web ocf:heartbeat:Dummy', 'clone webs web meta clone-max=5']],
   ] as const)('does not count if %s', async ([, statements]) => {
     expect((await analyze(cluster([fence, ...statements]))).summary).toBe(survives);
+  });
+});
+
+describe('a replica of a bundle', () => {
+  /** Two replicas run on n2 and n3. */
+  const bundle = (replicas: number, network: string, ...more: readonly string[]): Cib =>
+    cluster([
+      fence,
+      'property systole-guest-nodes=true',
+      'primitive www ocf:heartbeat:Dummy',
+      `bundle web podman image=web replicas=${replicas} network ${network} primitive www`,
+      ...more,
+    ]);
+  const addresses = 'ip-range-start=10.0.0.1';
+
+  function withFailedCheck(cib: Cib): Cib {
+    const primitives = ['web-podman-0', 'web-podman-1', 'web-ip-10.0.0.1', 'web-ip-10.0.0.2'];
+    const problem = { kind: 'command', resource: 'web', node: 'n1', text: 'no image on n1', fix: 'pull it' } as const;
+    const values = { [standbyProblemsAttribute]: formatProblems([{ ...problem, primitives }]) };
+    return withAttributeUpdate(cib, { node: 'n1', values });
+  }
+
+  test('with its own address is not replaced by the others if its spare host cannot start it', async () => {
+    expect((await analyze(bundle(2, addresses))).summary).toBe(survives);
+    expect(await analyze(withFailedCheck(bundle(2, addresses)))).toMatchObject({
+      summary: expect.stringMatching(
+        /^Would not survive .* web-ip-10\.0\.0\.\d could not be recovered \(no image on n1\)/,
+      ),
+      fix: 'pull it',
+    });
+  });
+
+  test.for([
+    ['it has no address', () => withFailedCheck(bundle(2, 'control-port=3121'))],
+    ['every host has a replica', () => bundle(3, addresses)],
+    ['the other host is banned', () => bundle(2, addresses, 'location never web -inf: n1')],
+  ] as const)('is replaced by the others if %s', async ([, build]) => {
+    expect((await analyze(build())).summary).toContain(survives);
   });
 });
 

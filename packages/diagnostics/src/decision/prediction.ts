@@ -48,12 +48,16 @@ export interface Obstacle {
 export const noneStranded: StrandedServices = { resources: [], causes: [] };
 
 const banScore = -1_000_000;
+const banPrefix = 'resilience-';
+
+/** Whether `withBans` has added the constraint. */
+export const isPredictionBan = (id: string): boolean => id.startsWith(banPrefix);
 
 /** A ban without a resource applies to all resources. */
 export function withBans(cib: Cib, bans: readonly (Pick<Location, 'resource'> & { readonly node: string })[]): Cib {
   const added = bans.map(({ node, resource }): Location => ({
     kind: 'location',
-    id: `resilience-${resource ?? 'all'}-on-${node}`,
+    id: `${banPrefix}${resource ?? 'all'}-on-${node}`,
     ...(resource === undefined ? { pattern: '.*' } : { resource }),
     node,
     score: banScore,

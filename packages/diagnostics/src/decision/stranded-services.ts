@@ -16,6 +16,7 @@ import { isOutOfSync, type Replica, replicasIn } from '../findings/replicas.ts';
 import { checkTestedBy, nodeChecks, withPassingChecks } from './node-checks.ts';
 import type { Present } from './plan.ts';
 import {
+  isPredictionBan,
   noneStranded,
   type Obstacle,
   type Predicted,
@@ -93,8 +94,8 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
     return missing;
   };
   const withoutRetries = missingAfter({ ...present, omitsRetries: true });
-  if (withoutRetries.length === 0) return noneStranded;
   const later = whenRetriesAreDue(state, present);
+  if (withoutRetries.length === 0) return strandedReplicas(state, failed.value, lostNode, later);
   const hasBackoffs = state.primitives.some(({ backoffs }) => backoffs.size > 0);
   let resources = hasBackoffs ? missingAfter(later) : withoutRetries;
   const retried = doubtfulRetries(
@@ -102,7 +103,7 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
     withoutRetries.filter((name) => !resources.includes(name)),
     lostNode,
   );
-  if (resources.length === 0) return { ...noneStranded, ...retried };
+  if (resources.length === 0) return { ...strandedReplicas(state, failed.value, lostNode, later), ...retried };
   const decision = schedule(policyInput(failed.value, 'recorded'), later);
   const isUnpromoted = (name: string): boolean =>
     services.get(name)?.state === 'no-primary' || staleSuccessorOf(name) !== undefined;
@@ -121,6 +122,35 @@ function strandedIn(state: ClusterState, lostNode: string, present: Present): St
     ...causeOf(decision, resource, lostNode),
   }));
   return { resources, causes, ...retried };
+}
+
+/**
+ * A replica with its own address has its own clients, whom the other replicas do not serve. It counts as stranded only
+ * if it has a spare host that cannot take it: without a spare, the bundle is designed to run with fewer replicas.
+ */
+function strandedReplicas(state: ClusterState, failed: Cib, lostNode: string, when: Present): StrandedServices {
+  const containers = state.primitives.filter(
+    (one) =>
+      one.replica?.container === one &&
+      one.replica.ip !== undefined &&
+      one.replica.child?.isPromotable !== true &&
+      one.activeNodes.some(({ name }) => name === lostNode),
+  );
+  if (containers.length === 0) return noneStranded;
+  const decision = schedule(policyInput(failed, 'recorded'), when);
+  const isSpare = ({ node, type, constraint = '' }: Obstacle): boolean =>
+    state.nodeByName.get(node)?.kind === 'member' &&
+    type !== 'notAllowed' &&
+    (type !== 'location' || isPredictionBan(constraint));
+  const stranded = containers.flatMap(({ id, replica }) => {
+    const obstacles = causeOf(decision, id, lostNode).obstacles.filter(isSpare);
+    const cause = { resource: id, isUnpromoted: false, held: [], obstacles };
+    return obstacles.length === 0 ? [] : [{ cause, resources: [id, replica?.ip?.id ?? []].flat() }];
+  });
+  return {
+    resources: stranded.flatMap(({ resources }) => resources),
+    causes: stranded.slice(0, causesMax).map(({ cause }) => cause),
+  };
 }
 
 /**
