@@ -94,6 +94,12 @@ const others: Readonly<Record<string, Test>> = {
     (hasBackoffs(one.after) || needingRepair(one.after.plan).length > 0) &&
     !loses(one) &&
     one.details.every((line) => /^[+-](?:start|monitor|pre-start|post-start)\b/u.test(line)),
+  'An unhealthy copy stays after three starts': (one) =>
+    changesActions(one) &&
+    !loses(one) &&
+    one.after.clusterState.primitives.some(
+      ({ backoffs }) => [...backoffs.values()].filter(({ wasUnhealthy }) => wasUnhealthy).length >= 2,
+    ),
   'The next run comes at another time': (one) =>
     one.aspect === 'inputs' &&
     (hasBackoffs(one.after) || one.after.unfinished.length > 0) &&

@@ -115,6 +115,18 @@ describe('a search that exceeds its budget', () => {
   });
 });
 
+test('after three unhealthy starts, a further node is tried only every five minutes', () => {
+  const targetAfter = (failedOn: readonly number[], seconds: number): string | undefined => {
+    const condition = { failedOn, runsOn: failedOn.slice(-1), isUnhealthy: true };
+    const xml = new TroubledCluster(5).add('app', condition, { 'health-check': 'true' }).toXml();
+    const recent = xml.replaceAll(/(last-failure-[^>]*value=")\d+/g, `$1${badStateTime / 1000 - seconds}`);
+    return planner(recent)().transition.actions.find(({ key }) => key === 'app_start_0')?.node;
+  };
+  expect(targetAfter([0, 1], 10)).toBe('n3');
+  expect([299, 301].map((seconds) => targetAfter([0, 1, 2], seconds))).toEqual([undefined, 'n4']);
+  expect([299, 301].map((seconds) => targetAfter([0, 1, 2, 3], seconds))).toEqual([undefined, 'n5']);
+});
+
 describe('a start during a recovery', () => {
   const waitOf = (cluster: TroubledCluster): string | undefined => {
     const xml = cluster.toXml().replaceAll('rc-code="1"', '$& systole-usual-start="1000"');

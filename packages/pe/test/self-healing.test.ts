@@ -271,3 +271,45 @@ test('a service is retried while a blocked neighbor keeps their common prerequis
   cluster.inject({ results: ['stuck_stop_0@n1=1'] }).setAttribute('n3', 'standby', 'on');
   expect(starts(run(cluster, 60))).toHaveLength(1);
 });
+
+describe('a service that keeps failing in a bundle', () => {
+  const bundle = (replicas: number, more = ''): Scenario =>
+    healing(
+      `${app}bundle box podman image=test replicas=${replicas} network ip-range-start=10.0.0.1 primitive app\n${more}`,
+    );
+  const hostOf = (cluster: Scenario, guest: string | undefined): string =>
+    cluster.decide().clusterState.nodeByName.get(guest ?? '')?.connection?.launcher?.activeNodes[0]?.name ?? '';
+
+  /** The hosts on which containers are started while the service crashes on these hosts. */
+  function moves(cluster: Scenario, seconds: number, hosts: string): readonly string[] {
+    const fault: Fault = ({ resource, operation, node, intervalMs = 0 }) =>
+      resource === 'app' && operation === 'monitor' && intervalMs > 0 && hosts.includes(hostOf(cluster, node))
+        ? 7
+        : undefined;
+    for (const guest of where(cluster).split(' ')) if (hosts.includes(hostOf(cluster, guest))) crash(cluster, guest);
+    return run(cluster, seconds, fault).flatMap((line) => /^start box-podman-\d (\w+)/.exec(line)?.[1] ?? []);
+  }
+
+  test('takes its replica to a spare host, and does not fail back', () => {
+    const cluster = bundle(2, 'location home box 500: n1');
+    expect(moves(cluster, 900, 'n1')).toEqual(['n3']);
+    expect(where(cluster)).toBe('box-0 box-1');
+  });
+
+  test('tries each host once', () => {
+    expect(moves(bundle(1), 120, 'n1 n2 n3')).toEqual(['n2', 'n3']);
+  });
+
+  test.each([
+    ['there is no spare host', 3, 'n1', ''],
+    ['all replicas fail', 2, 'n1 n2', ''],
+    [
+      'a move would restart another service',
+      2,
+      'n1',
+      `${primitive('b')}order after Mandatory: box b\ncolocation with inf: b box\nlocation first b 500: n1`,
+    ],
+  ])('is retried in its container if %s', (_, replicas, hosts, more) => {
+    expect(moves(bundle(replicas, more), 30, hosts)).toEqual([]);
+  });
+});

@@ -1,5 +1,6 @@
 /** Clears old failures. A note replaces them for as long as clearing them would cause a failback. */
 import { type FailureBackoff, type Instance, type PrimitiveInstance, primitivesOf } from '../observe/cluster-state.ts';
+import { activeSince, hasUnhealthyCopy, stableSeconds } from '../observe/failure-backoff.ts';
 import type { Cleanup } from '../operations/cleanups.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
 import { activatedBy, disturbedBy } from '../repair/compare-plans.ts';
@@ -18,7 +19,8 @@ export function forgottenFailures(inputs: Inputs, roots: readonly Instance[]): r
   for (const root of roots) {
     for (const instance of primitivesOf(root).filter(({ isManaged }) => isManaged)) {
       for (const backoff of instance.backoffs.values())
-        if (!owners.has(backoff) && mayForget(inputs, root, backoff)) owners.set(backoff, instance);
+        if (!owners.has(backoff) && mayForget(inputs, root, backoff) && isSettled(inputs, instance))
+          owners.set(backoff, instance);
     }
   }
   const attracting = new Set(
@@ -42,6 +44,15 @@ function mayForget({ obstacles, deadlines, isRequested }: Inputs, root: Instance
   // A move overrides the note, so an earlier move would bring the resource back.
   if (excludesNode && isRequested(root, node)) return false;
   return isClearable && deadlines.isDue(forgetAt, `the failures of ${root.id} are forgotten`);
+}
+
+/** A replica that has moved for its service remembers its former hosts, so that it tries each only once. */
+function isSettled({ deadlines }: Inputs, instance: PrimitiveInstance): boolean {
+  const { replica, histories, backoffs, id } = instance;
+  if (replica?.container !== instance || !backoffs.values().some(({ isForgotten }) => isForgotten)) return true;
+  if (replica.child?.histories.some(hasUnhealthyCopy) === true) return false;
+  const since = Math.min(...histories.map(activeSince));
+  return deadlines.isDue(since + stableSeconds, `the former hosts of ${id} are forgotten`);
 }
 
 /** Those of the backoffs without which a running resource would move. */

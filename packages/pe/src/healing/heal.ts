@@ -15,6 +15,7 @@ import { Deadlines, postponementSeconds } from './deadlines.ts';
 import { forgottenFailures } from './forget.ts';
 import { Healer, type Ledger } from './healer.ts';
 import { backoffsIn, requestsIn } from './options.ts';
+import { withMovedReplica } from './replica-moves.ts';
 import { withStartLimits } from './start-limits.ts';
 
 /** The pause before an unfinished search continues. Such runs are the longest, and a failover may have to wait for one. */
@@ -58,8 +59,9 @@ export function planWithHealing(problem: Problem, retriesRecent: boolean): Heale
     finalConditions: () => ({ ...conditions, backoffs: ledger.obeyed }),
   });
   if (unfinished.length > 0) deadlines.recheckIn(continuationSeconds, 'the recovery search is unfinished');
-  let plan = planTransition(decisions);
-  if (roots.length === 0) return { plan, unfinished, recheck: deadlines.recheck };
+  if (roots.length === 0) return { plan: planTransition(decisions), unfinished, recheck: deadlines.recheck };
+  const moved = withMovedReplica(decisions, ledger, (changed) => search(problem, changed).decisions);
+  let plan = planTransition(moved ?? decisions);
 
   // The DC does not plan again after a transition that went as planned.
   if (plan.steps.length > 0) {
@@ -69,7 +71,8 @@ export function planWithHealing(problem: Problem, retriesRecent: boolean): Heale
     deadlines.recheckIn(stableSeconds, 'failures may be due to be forgotten');
   }
   const planObeying = (backoffs: ReadonlySet<FailureBackoff>) => search(problem, obeying(backoffs)).decisions;
-  const forgotten = forgottenFailures({ ...ledger, plan: decisions, isRequested, planObeying }, roots);
+  const forgotten =
+    moved === undefined ? forgottenFailures({ ...ledger, plan: decisions, isRequested, planObeying }, roots) : [];
   if (forgotten.length > 0) plan = planTransition({ ...decisions, forgotten });
   return {
     plan: withStartLimits(plan, (one, node) => healers.get(topOf(one, true))?.mayGiveUp(one, node) === true),

@@ -21,7 +21,10 @@ import { backoffsIn, type Option, optionsOf, untriedOptions } from './options.ts
 import { type Trial, Trials } from './trials.ts';
 
 /** When a shared dependency returns, the instances of a clone pass their checks within this time of each other. */
-const recoverySpreadSeconds = 30;
+export const recoverySpreadSeconds = 30;
+
+/** If this many starts in a row leave a service unhealthy, the nodes are unlikely to be the cause. */
+const quickUnhealthyStartsMax = 3;
 
 /** What the healers of all sets contribute to. */
 export interface Ledger {
@@ -118,7 +121,13 @@ export class Healer {
     const healthySince = Math.min(...replacements.map(healthySinceOf));
     if (deadlines.isDue(healthySince + recoverySpreadSeconds, `${root.id} has a healthy instance`)) return 'unchanged';
     const wanted = siblings.filter(({ isRemoved }) => !isRemoved).length;
-    if (copiesOf(this.#trials.planOf(root), instance) >= wanted) return 'unchanged';
+    const reason = `${root.id} is due for an attempt on another node`;
+    const nextStartAt = nextStartAfter(instance, node);
+    if (copiesOf(this.#trials.planOf(root), instance) >= wanted) {
+      if (deadlines.isDue(nextStartAt, reason)) return 'unchanged';
+      this.#keep(root, node);
+      return 'decided';
+    }
     const addingCopy = (trial: Trial | undefined): Trial | undefined =>
       trial && copiesOf(trial.after.plan, instance) > copiesOf(trial.before, instance) ? trial : undefined;
     const own = ownOptions(root, node);
@@ -126,13 +135,12 @@ export class Healer {
     if (kept === undefined || kept === 'postponed') return kept ?? 'unchanged';
     // A clone with a spare instance can try other nodes without giving up this copy.
     const untried = copiesOf(kept.after.plan, instance) < wanted ? [] : untriedOptions(root);
-    const reason = `${root.id} is due for an attempt on another node`;
     const other = this.#trials.choose(root, untried, (tryOption) =>
       firstDue(
         untried,
         untried,
         (option) => addingCopy(tryOption(option)),
-        (trial, all) => deadlines.isDue(this.#whenRestored(root, trial, all), reason),
+        (trial, all) => deadlines.isDue(Math.max(nextStartAt, this.#whenRestored(root, trial, all)), reason),
       ),
     );
     if (other === 'postponed') return other;
@@ -142,12 +150,16 @@ export class Healer {
 
   /** A copy is never stopped merely because there was no time to find out whether it is the last one. */
   #keepUntried(root: Instance, node: Node): void {
+    this.#keep(root, node);
+    if (untriedOptions(root).length > 0) this.#unfinished.add(root);
+  }
+
+  #keep(root: Instance, node: Node): void {
     for (const option of ownOptions(root, node)) {
       this.#trials.waive(root, option);
       for (const backoff of option.backoffs) this.#ledger.obstacles.add(backoff);
     }
     this.#adoptions += 1;
-    if (untriedOptions(root).length > 0) this.#unfinished.add(root);
   }
 
   /** The primaries that the plan provides. A check may fail in that role only, so each node gets one attempt at it. */
@@ -242,6 +254,14 @@ export class Healer {
   #isOld({ backoffs }: Option): boolean {
     return backoffs.every(({ forgetAt }) => forgetAt <= this.#ledger.deadlines.now);
   }
+}
+
+/** When the unhealthy copy on the node may be given up for an attempt on another node. */
+function nextStartAfter({ backoffs }: PrimitiveInstance, node: Node): number {
+  const all = [...backoffs.values()];
+  const workedUntil = Math.max(...all.map((one) => one.workedUntil));
+  const earlier = all.filter((one) => one.wasUnhealthy && one.excludesNode && one.failedAt >= workedUntil);
+  return earlier.length + 1 < quickUnhealthyStartsMax ? 0 : (backoffs.get(node)?.failedAt ?? 0) + stableSeconds;
 }
 
 /** The option of staying on the node. */

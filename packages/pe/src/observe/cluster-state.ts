@@ -221,6 +221,8 @@ export interface FailureBackoff {
   readonly excludesNode: boolean;
   /** A copy is running on the node, but its health check has not passed since its start. */
   readonly isUnhealthy: boolean;
+  /** The last failure left such a copy, which has been stopped since. */
+  readonly wasUnhealthy: boolean;
   /** When a monitor last failed on the node, or 0. The resource was working until then. */
   readonly workedUntil: number;
   /** When a promotion last failed on the node, or 0. */

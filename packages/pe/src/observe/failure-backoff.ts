@@ -81,6 +81,7 @@ function backoffOn(
     failedAt,
     isExhausted,
     isUnhealthy,
+    wasUnhealthy: wasUnhealthy && !isUnhealthy,
     workedUntil: totalOf(entries.filter(({ intervalMs }) => intervalMs > 0)).lastFailure,
     promotionFailedAt: note('promote'),
     isForgotten,

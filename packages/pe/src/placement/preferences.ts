@@ -155,12 +155,22 @@ function failCounts(given: ScoreSheet, instance: Instance, { state }: Inputs): S
   return scores;
 }
 
+/** A host that one replica has left because of failures is no better for the others, unless they are running there. */
+function hostsLeftByReplicas(instance: PrimitiveInstance): readonly FailureBackoff[] {
+  const { parent, replica, activeNodes } = instance;
+  if (parent?.kind !== 'bundle' || replica?.container !== instance) return [];
+  return parent.replicas
+    .flatMap(({ container }) => (container === instance ? [] : [...container.backoffs.values()]))
+    .filter(({ isForgotten, node }) => isForgotten && !activeNodes.includes(node));
+}
+
 function selfHealing(given: ScoreSheet, instance: Instance, { backoffs, assumedFailure }: Inputs): ScoreSheet {
   if (backoffs.size === 0 && assumedFailure === undefined) return given;
   return sharingFailures(instance)
     .flatMap((subject) => [
       ...subject.backoffs.values().filter((backoff) => backoff.excludesNode && backoffs.has(backoff)),
       ...(subject.configId === assumedFailure?.configId ? [assumedFailure] : []),
+      ...hostsLeftByReplicas(subject).filter((backoff) => backoffs.has(backoff)),
     ])
     .reduce((scores, { node }) => scores.plusOn(node, { type: 'selfHealing' }, -INFINITY), given);
 }
