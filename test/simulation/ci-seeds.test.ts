@@ -56,6 +56,7 @@ describe('the CI seeds', () => {
     'hot-standby',
     'deploys',
     'rolls',
+    'volumes',
     'watchdog-faults',
   ]);
   test.for(variations.filter(({ flag }) => !apart.has(flag)))('draw --$flag', ({ limit }) => {

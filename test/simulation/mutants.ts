@@ -292,3 +292,19 @@ export const mutants = {
 } as const satisfies Readonly<Record<string, Subject>>;
 
 export type MutantName = keyof typeof mutants;
+
+/** Acknowledges the claims of a volume's agent without submitting them. */
+export const lostRecords: Subject = {
+  ...shipped,
+  makeNode: (start) => {
+    const node = createNode(start);
+    const step: SimNode['step'] = (input, now) =>
+      input.type === 'request' &&
+      input.request.type === 'change' &&
+      input.request.command === 'cibadmin' &&
+      input.request.change.edits.some(({ type }) => type === 'insert')
+        ? [{ type: 'answer', requestId: input.requestId, answer: { ok: true, value: {} } }]
+        : node.step(input, now);
+    return { ...others(node), step };
+  },
+};

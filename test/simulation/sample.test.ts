@@ -1,7 +1,11 @@
 /** A quick sample of simulated clusters. `npm run sim` runs more. */
-import { mixedLimits, planFor, quickLimits, run, shipped } from '@systole/simulator';
+import { mixedLimits, planFor, quickLimits, run, shipped, volumePlan } from '@systole/simulator';
 import { expect, test } from 'vitest';
 
 test.for([1, 2, 3])('a cluster with a random combination of features keeps every law with seed %i', (seed) => {
   expect(run(planFor(seed, mixedLimits(seed, quickLimits)), shipped).violation).toBeUndefined();
+});
+
+test.for([2, 3])('a replicated volume loses no write with seed %i', (seed) => {
+  expect(run(volumePlan(seed), shipped).violation).toBeUndefined();
 });

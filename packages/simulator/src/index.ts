@@ -21,3 +21,5 @@ export { hotStandbyPlan, hotStandbyResources, sicknesses } from './plan/hot-stan
 export { failingApplicationsPlan, failingChecksPlan } from './plan/failing-applications.ts';
 export { rebootPlan } from './plan/reboots.ts';
 export { watchdogFaultPlan } from './plan/watchdog-faults.ts';
+export { localDataSettings, volumePlan, volumeSettings } from './plan/volumes.ts';
+export { type VolumeFacts, VolumeRules } from './world/volumes/volume-rules.ts';

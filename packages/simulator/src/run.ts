@@ -19,6 +19,7 @@ import { checkPlan } from './plan-check/check-plan.ts';
 import type { FaultPlan } from './plan/fault-plan.ts';
 import { recordEvent } from './reporting/describe-event.ts';
 import { Transcript } from './reporting/transcript.ts';
+import { VolumeRules } from './world/volumes/volume-rules.ts';
 import { World } from './world/world.ts';
 
 /** The code under test. The laws are themselves tested by substituting broken variants. */
@@ -27,6 +28,8 @@ export interface Subject {
   readonly schedule: (cib: Cib, at: Epoch) => ScheduleOutcome;
   /** Default: the production implementation. */
   readonly makeRemote?: MakeRemote;
+  /** Default: the rules of the production agent. */
+  readonly volumeRules?: VolumeRules;
 }
 
 export interface RunResult {
@@ -85,6 +88,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
     plan,
     makeNode: subject.makeNode,
     makeRemote: subject.makeRemote ?? shippedRemote,
+    volumeRules: subject.volumeRules ?? new VolumeRules(),
     schedule: (cib, at) => {
       const outcome = subject.schedule(cib, at);
       const [unsafe] = outcome.type === 'transition' ? checkPlan(cib, outcome) : [];

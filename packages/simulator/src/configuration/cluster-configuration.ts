@@ -13,6 +13,7 @@ import { firstNameOf } from '../world/services/services.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
 import { respelled } from './option-spellings.ts';
+import { withVolume } from './volume-configuration.ts';
 
 /** One attribute set with these values, or none if there are no values. Pair ids are derived from the set's id. */
 export const attributeSets = (id: string, values: Readonly<Record<string, string>>): Configuration['options'] => {
@@ -269,7 +270,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     ...(resources.every(({ guest }) => guest === undefined) ? {} : { 'systole-guest-nodes': 'true' }),
     ...(fencing && watchdog ? { 'stonith-watchdog-timeout': `${2 * WATCHDOG_MS}ms` } : {}),
   };
-  return {
+  const configuration: Configuration = {
     ...emptyConfiguration,
     ...before,
     options: respelled(attributeSets('cluster-options', options), settings.spellingSeed),
@@ -291,6 +292,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     alerts: settings.alerts === true ? [people] : [],
     constraints: resources.flatMap((one) => [...preferenceOf(one), ...dependencyOf(one), ...tieOf(one)]),
   };
+  return settings.volume === 'replicated' ? withVolume(configuration) : configuration;
 }
 
 /** The value of `health-check` for a service with this warm-up time, which `world/health-checks.ts` reads. */

@@ -53,6 +53,7 @@ import { setupsFinishOrRollBack } from './procedures/s79-database-setups.ts';
 import { serviceChangesAreAtomic } from './procedures/s87-service-changes.ts';
 import { addressFollowsService } from './resources/s73-hot-standby.ts';
 import { restartsRoll } from './resources/s85-rolling-restarts.ts';
+import { volumeLaws } from './resources/s88-volumes.ts';
 import { clientsAreServed } from './resources/s75-clients.ts';
 import { joinKeepsQuorum } from './procedures/s80-joins.ts';
 import { oldMachinesStayOut } from './procedures/s81-restore.ts';
@@ -131,5 +132,6 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   ...(hasOutsideMachines(settings)
     ? [acceptsNewestTerm(), stopsWhenOrdered(), sparesReachable(), staysOnItsNode()]
     : []),
+  ...(settings.volume === undefined ? [] : volumeLaws()),
   ...(settings.locks === true ? [locksAreShared()] : []),
 ];

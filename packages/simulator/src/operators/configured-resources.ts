@@ -2,6 +2,7 @@
 import {
   type AgentName,
   allPrimitives,
+  isVolumePrimitive,
   type AttributeSet,
   type Cib,
   type Configuration,
@@ -30,7 +31,8 @@ export function definitionOf({ configuration }: Cib, instance: string): Definiti
   const primitive = allPrimitives(configuration.resources).find(({ id }) => id === resourceIdOf(instance));
   if (primitive?.agent === undefined) return undefined;
   const pairs = primitive.parameters.flatMap((set) => set.pairs);
-  const parameters: Parameters = Object.fromEntries(pairs.map(({ name, value }) => [name, value] as const));
+  const values = Object.fromEntries(pairs.map(({ name, value }) => [name, value] as const));
+  const parameters: Parameters = isVolumePrimitive(primitive) ? { address: values['minor'] } : values;
   return { instance, agent: `${primitive.agent.provider}:${primitive.agent.type}`, parameters };
 }
 

@@ -113,6 +113,7 @@ export function applyCommand(cib: Cib, command: OperatorCommand, settings: Clust
     case 'deploy':
     case 'service':
     case 'setUpDatabase':
+    case 'volume':
       return undefined;
   }
 }

@@ -29,6 +29,9 @@ import { Roster } from './roster.ts';
 import { clashingEdits, withOperation } from './temporary-operations.ts';
 import { ServiceCommands } from './service-commands.ts';
 import { mayHaveActed, type TerminalParts } from './terminal.ts';
+import { VolumeCommands } from './volume-commands.ts';
+import type { Volumes } from '../world/volumes/volumes.ts';
+import { isVolumeTask } from '@systole/procedures/task';
 
 /** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
@@ -44,6 +47,7 @@ const MARKERS_KEPT = 40;
 
 export interface OperatorParts extends TerminalParts {
   readonly arbiter: Arbiter | undefined;
+  readonly volumes: Volumes | undefined;
 }
 
 export class Operator {
@@ -54,6 +58,7 @@ export class Operator {
   readonly driven: DrivenProcedures;
   readonly #setups: DatabaseSetups;
   readonly #services: ServiceCommands;
+  readonly #volumes: VolumeCommands | undefined;
   readonly careless: CarelessOperator | undefined;
   #isConfigured = false;
   #isStopped = false;
@@ -64,8 +69,10 @@ export class Operator {
     this.reboots = new Reboots(parts);
     this.#setups = new DatabaseSetups(parts);
     this.#services = new ServiceCommands(parts);
+    this.#volumes = parts.volumes && new VolumeCommands(parts, parts.volumes);
     this.driven = new DrivenProcedures(parts, {
-      task: (machine, task) => this.#setups.task(machine, task),
+      task: (machine, task) =>
+        (isVolumeTask(task) ? this.#volumes?.task(machine, task) : undefined) ?? this.#setups.task(machine, task),
       survey: (machine, request) => this.#services.survey(machine, request),
     });
     const rosterParts = { ...parts, someMachine: () => this.#someNode('members', parts.events.now)?.[0] };
@@ -134,6 +141,10 @@ export class Operator {
     if (command.type === 'setUpDatabase') {
       this.driven.start();
       return this.#setups.command(command);
+    }
+    if (command.type === 'volume') {
+      this.driven.start();
+      return this.#volumes?.command(command);
     }
     if (command.type === 'deploy' || command.type === 'service') return this.#services.command(command, this.driven);
     if (isCarelessCommand(command)) return this.careless?.command(command);

@@ -146,6 +146,10 @@ export type Fault =
       readonly keepsScore: boolean;
       readonly forMs: number;
     }
+  /** Only the replication traffic of the volume is blocked. */
+  | { readonly kind: 'volumeLink'; readonly forMs: number }
+  /** The disk of the node's copy fails, and later works again. */
+  | { readonly kind: 'volumeDisk'; readonly node: number; readonly forMs: number }
   | { readonly kind: 'serviceDies'; readonly resource: string }
   | { readonly kind: 'fence'; readonly fault: FenceFault; readonly forMs: number }
   /** All traffic is blocked between a remote node, given by its machine number, and these members. */

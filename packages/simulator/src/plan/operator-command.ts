@@ -17,6 +17,7 @@ export type OperatorCommand =
   | { readonly type: 'clash' }
   | ServiceCommand
   | DatabaseSetupCommand
+  | VolumeCommand
   | ResourceCommand
   | MemberCommand
   | CarelessCommand
@@ -199,4 +200,14 @@ export interface DatabaseSetupCommand {
   readonly killedAfter?: number;
   readonly cancelledAfterMs?: number;
   readonly stopFails?: boolean;
+}
+
+/** `service set --data` on `node` or, with `replaces`, `service replace-disk` for that node's copy. Another node may cancel it. */
+export interface VolumeCommand {
+  readonly type: 'volume';
+  readonly node: number;
+  readonly replaces?: number;
+  readonly killedAfter?: number;
+  readonly cancelledAfterMs?: number;
+  readonly failingTask?: string;
 }

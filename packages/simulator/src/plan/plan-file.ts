@@ -92,6 +92,13 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
     cancelledAfterMs: Type.Optional(ms),
     stopFails: flag,
   }),
+  volume: Type.Object({
+    node,
+    replaces: Type.Optional(node),
+    killedAfter: Type.Optional(whole),
+    cancelledAfterMs: Type.Optional(ms),
+    failingTask: Type.Optional(id),
+  }),
   reboot: Type.Object({
     node,
     updateMs: ms,
@@ -189,6 +196,8 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
     forMs: ms,
   }),
   replication: Type.Object({ resource: id, nodes, keepsScore: Type.Boolean(), forMs: ms }),
+  volumeLink: Type.Object({ forMs: ms }),
+  volumeDisk: Type.Object({ node, forMs: ms }),
   serviceDies: Type.Object({ resource: id }),
   fence: Type.Object({
     fault: Type.Object(
@@ -267,6 +276,7 @@ const settingsShape = Type.Object({
   spellingSeed: Type.Optional(Type.Integer()),
   alerts: flag,
   locks: flag,
+  volume: Type.Optional(oneOf('replicated', 'local')),
   loadMs: ms,
   isSealed: Type.Boolean(),
 } satisfies Readonly<Record<keyof ClusterSettings, TSchema>>);

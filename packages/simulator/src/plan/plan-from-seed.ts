@@ -37,6 +37,7 @@ import type { PlanLimits } from './variations.ts';
 import { withUnconditionalWitness } from './witness-faults.ts';
 import { failoverPlan } from './failovers.ts';
 import { failingApplicationsPlan, failingChecksPlan } from './failing-applications.ts';
+import { volumePlan } from './volumes.ts';
 import { watchdogFaultPlan } from './watchdog-faults.ts';
 import { deployPlan } from './deploys.ts';
 import { rollingRestartPlan } from './rolling-restarts.ts';
@@ -60,6 +61,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   if (limits.hasHealthChecks === true) return failingChecksPlan(seed);
   if (limits.hasDeploys === true) return deployPlan(seed);
   if (limits.hasRolls === true) return rollingRestartPlan(seed);
+  if (limits.hasVolume === true) return volumePlan(seed);
   if (limits.hasHotStandby === true) return hotStandbyPlan(seed);
   if (limits.hasWatchdogFaults === true) return watchdogFaultPlan(seed);
   if (limits.changesQuorum === true) return quorumChangePlan(seed);

@@ -93,6 +93,8 @@ export interface ClusterSettings {
   readonly alerts?: boolean;
   /** All machines mount a cluster file system, and their kernels share its locks. */
   readonly locks?: boolean;
+  /** The resource `wiki` has data: on a replicated volume, or at first only in a directory on the first node. */
+  readonly volume?: VolumeStart;
   /** Average interval between the background client's configuration changes; 0 disables the client. */
   readonly loadMs: number;
   /** Use real datagram encryption instead of a faster stand-in. */
@@ -104,6 +106,8 @@ export type FenceDelay = (typeof fenceDelays)[number];
 
 export const hintKinds = ['prompt', 'unreliable'] as const;
 export type HintKind = (typeof hintKinds)[number];
+
+export type VolumeStart = 'replicated' | 'local';
 
 export type WitnessKind = 'disk' | 'http';
 

@@ -53,6 +53,7 @@ export const variations = [
     text: 'a hot standby service gets good and bad releases, by commands that overlap or are killed',
   },
   { flag: 'rolls', limit: 'hasRolls', text: 'a hot standby is edited and restarted, with good and bad values' },
+  { flag: 'volumes', limit: 'hasVolume', text: 'a service writes to a replicated volume' },
   {
     flag: 'hot-standby',
     limit: 'hasHotStandby',
@@ -75,7 +76,7 @@ export const variations = [
 
 /**
  * Each variation is enabled by its `limit`. `careless` excludes all other variations. The plans of `power-faults`,
- * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `deploys`, `rolls`, `watchdog-faults` and `failovers`
+ * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `deploys`, `rolls`, `volumes`, `watchdog-faults` and `failovers`
  * ignore all other limits. `copies` and `devices` need several
  * nodes, and `situations` a cluster of a fixed size.
  */
@@ -105,6 +106,7 @@ const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], 
   'hot-standby': 0,
   deploys: 0,
   rolls: 0,
+  volumes: 0,
   'watchdog-faults': 0,
   'stop-all': 0.08,
   mistakes: 0.08,

@@ -71,6 +71,9 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
       return event.operation === 'monitor' ? undefined : `  agent ${event.operation} of ${described(event)} begins`;
     case 'termAccepted':
       return `connection: accepts term ${event.term}`;
+    case 'drbd':
+      return `  drbd: ${event.text}`;
+    case 'written':
     case 'takingDown':
     case 'withdrawn':
     case 'remoteCommand':

@@ -50,6 +50,15 @@ export type WorldEvent =
   | { readonly type: 'standAlone'; readonly machine: number; readonly isEnabled: boolean }
   /** The state of a service's unit outside the cluster, after an order. */
   | { readonly type: 'unit'; readonly machine: number; readonly isEnabled: boolean; readonly isRunning: boolean }
+  | { readonly type: 'drbd'; readonly machine: number; readonly text: string }
+  /** The service with data has acknowledged a write. `found` is the last one that it read, and `rivals` could write too. */
+  | {
+      readonly type: 'written';
+      readonly machine: number;
+      readonly number: number;
+      readonly found: number;
+      readonly rivals: readonly number[];
+    }
   /** A recipient accepted an alert about these events. */
   | {
       readonly type: 'alertSent';

@@ -17,6 +17,7 @@ import type { Operator } from '../operators/operator.ts';
 import type { Fault } from '../plan/fault.ts';
 import type { QuorumDevice } from './quorum-device/quorum-device.ts';
 import type { Services } from './services/services.ts';
+import type { Volumes } from './volumes/volumes.ts';
 
 /** Longer than any run. */
 const HUNG_FLUSH_MS = 10_000_000;
@@ -32,6 +33,7 @@ export interface FaultyParts {
   readonly services: Services;
   readonly agents: Agents;
   readonly replicas: Replicas;
+  readonly volumes: Volumes | undefined;
   readonly fence: FenceDevices;
   readonly operator: Operator;
   readonly device: QuorumDevice | undefined;
@@ -233,6 +235,12 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'replication':
       parts.replicas.add(fault);
       later(fault.forMs, () => parts.replicas.remove(fault));
+      break;
+    case 'volumeLink':
+      parts.volumes?.cutLink(fault.forMs);
+      break;
+    case 'volumeDisk':
+      parts.volumes?.failDisk(fault.node, fault.forMs);
       break;
     case 'serviceDies': {
       for (const { machine, service } of services.where(fault.resource))

@@ -8,8 +8,9 @@ import type { LockKernels } from './locks/lock-kernels.ts';
 import { isCopy, isRemoteMachine } from './machines/machine-names.ts';
 import type { Machine, Program, Programs, RunningProcess } from './machines/machine.ts';
 import { isAlertMessage } from './services/alert-messages.ts';
-import { agentDescription, type Agents, definitionIn } from './services/agents.ts';
+import { agentDescription, type Agents, definitionIn, isVolumeAgent } from './services/agents.ts';
 import { type HealthChecks, isHealthCheck } from './health-checks.ts';
+import { volumeDescription, type Volumes } from './volumes/volumes.ts';
 
 export interface ProgramParts {
   readonly seed: number;
@@ -18,10 +19,13 @@ export interface ProgramParts {
   readonly fence: FenceDevices;
   readonly fenceDisks: FenceDisks | undefined;
   readonly locks: LockKernels | undefined;
+  readonly volumes: Volumes | undefined;
 }
 
 export function programsWith(parts: ProgramParts): Programs {
   return (machine, effect) => {
+    if (isVolumeAgent(effect) && parts.volumes !== undefined)
+      return effect.argv[1] === 'meta-data' ? volumeMetadata : parts.volumes.program(machine, effect);
     if (effect.id.startsWith('admission/')) return admissionMetadata(effect);
     if (isHealthCheck(effect)) return parts.checks.program(machine.id, effect);
     if (isAlertMessage(effect)) return messenger(machine, effect, parts);
@@ -65,6 +69,11 @@ const admissionMetadata = ({ argv }: StartProcess): Program => ({
   ...harmless,
   run: ({ later, exit }) => later(0, () => exit(0, argv[1] === 'meta-data' ? agentDescription : fenceDescription, '')),
 });
+
+const volumeMetadata: Program = {
+  ...harmless,
+  run: ({ later, exit }) => later(0, () => exit(0, volumeDescription, '')),
+};
 
 const description = (machine: Machine, { seed }: ProgramParts): Program => ({
   ...harmless,

@@ -44,11 +44,14 @@ import { Hints } from './services/hints.ts';
 import { LockKernels } from './locks/lock-kernels.ts';
 import { type Service, Services } from './services/services.ts';
 import { programsWith } from './programs.ts';
+import type { VolumeRules } from './volumes/volume-rules.ts';
+import { Volumes } from './volumes/volumes.ts';
 
 export interface WorldParts {
   readonly plan: FaultPlan;
   readonly makeNode: MakeNode;
   readonly makeRemote: MakeRemote;
+  readonly volumeRules: VolumeRules;
   /** The policy engine. */
   readonly schedule: (cib: Cib, at: Epoch) => ScheduleOutcome;
   readonly see: (event: WorldEvent) => void;
@@ -71,7 +74,7 @@ export class World {
   /** When setup finished. Times in the fault plan are relative to this. */
   startedAt: number | undefined;
 
-  constructor({ plan, makeNode, makeRemote, schedule, see: report }: WorldParts) {
+  constructor({ plan, makeNode, makeRemote, volumeRules, schedule, see: report }: WorldParts) {
     this.#plan = plan;
     const { events } = this;
     const { seed, settings } = plan;
@@ -200,12 +203,26 @@ export class World {
       guestsOn: (host) => guests.on(host),
       reset: (id, why) => machines.reset(id, why),
     });
+    const volumes: Volumes | undefined =
+      settings.volume &&
+      new Volumes({
+        seed,
+        start: settings.volume,
+        rules: volumeRules,
+        isQuorumExclusive: settings.quorum !== 'twoNode' && settings.noQuorumPolicy !== 'ignore',
+        events,
+        services,
+        daemons,
+        machines: () => machines,
+        isOpen: (from, to) => network.isOpen(from, to, settings.links),
+        see,
+      });
     const machines = new MachineControl({
       seed,
       ids: [...ids, ...outsideMachines(settings)],
       spares: ids.slice(foundersOf(settings)),
       events,
-      programs: programsWith({ seed, agents, checks, fence, fenceDisks, locks }),
+      programs: programsWith({ seed, agents, checks, fence, fenceDisks, locks, volumes }),
       services,
       see,
       network,
@@ -215,6 +232,7 @@ export class World {
       goesDown: (machine, why) => {
         remotes.end(machine, 'power');
         daemons.end(machine, why);
+        volumes?.poweredOff(machine.id);
         // Remote and guest nodes run neither Corosync nor the lock manager.
         if (!isRemoteMachine(machine.id)) daemons.poweredOff(machine);
       },
@@ -228,6 +246,7 @@ export class World {
       daemons,
       machines,
       arbiter: device?.arbiter,
+      volumes,
       see,
     });
     this.services = services;
@@ -243,6 +262,7 @@ export class World {
       services,
       agents,
       replicas,
+      volumes,
       fence,
       operator,
       device,
@@ -266,6 +286,10 @@ export class World {
   get machines(): readonly Machine[] {
     const { machines, operator } = this.#parts;
     return machines.all.filter(({ id }) => operator.roster.members.has(id));
+  }
+
+  get volumes(): Volumes | undefined {
+    return this.#parts.volumes;
   }
 
   get isOperatorBusy(): boolean {
@@ -440,6 +464,7 @@ export class World {
     this.#parts.serviceNetwork?.heal();
     agents.heal();
     this.#parts.replicas.heal();
+    this.volumes?.heal();
     fence.heal();
     fenceDisks?.heal();
     machines.heal();

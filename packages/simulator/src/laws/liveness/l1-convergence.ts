@@ -94,6 +94,8 @@ export class Settlement {
     }
     const { unsharedLocks } = world;
     if (unsharedLocks !== undefined) return unsharedLocks;
+    const unhealed = world.volumes?.missing(cib);
+    if (unhealed !== undefined) return unhealed;
     const unsentAlerts = this.#unsentAlerts.first;
     if (unsentAlerts !== undefined) return `no alert was sent for ${unsentAlerts}`;
     this.#unknownRemotes = world.remotes.filter(({ id, name }) => !isGuestMachine(id) && !isKnown(cib, name));

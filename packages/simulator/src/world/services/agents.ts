@@ -234,17 +234,20 @@ const strictAgent = 'sim:mount' satisfies SimulatedAgent;
 const needsAddress = ({ agent }: Definition, operation: string): boolean =>
   agent === strictAgent || operation === 'start' || operation === 'monitor';
 
+/** `world/volumes` has its own model of this agent. */
+export const isVolumeAgent = ({ argv }: Pick<StartProcess, 'argv'>): boolean => argv[0]?.endsWith('/volume') === true;
+
 /** Reads the service definition from an agent's environment. */
 export function definitionIn(environment: Readonly<Record<string, string>>): Definition {
   const read = (name: keyof Parameters): Parameters => {
     const value = environment[`OCF_RESKEY_${name}`];
     return value === undefined ? {} : { [name]: value };
   };
-  const image = environment['OCF_RESKEY_image'];
+  const image = environment['OCF_RESKEY_image'] ?? environment['OCF_RESKEY_minor'];
   return {
     instance: environment['OCF_RESOURCE_INSTANCE'] ?? '',
     agent: `${environment['OCF_RESOURCE_PROVIDER']}:${environment['OCF_RESOURCE_TYPE']}`,
-    // A container is identified by its image.
+    // A container is identified by its image, and a volume by its device number.
     parameters: image === undefined ? { ...read('address'), ...read('value'), ...read('level') } : { address: image },
   };
 }

@@ -6,7 +6,7 @@ import { replicationAttribute, resourceIdOf } from '@systole/cib';
 import type { NodeRequest } from '@systole/node';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import { exitCode } from '@systole/ra';
-import { definitionIn } from './agents.ts';
+import { definitionIn, isVolumeAgent } from './agents.ts';
 import type { Replicas } from './replicas.ts';
 
 /** The promoted instance gets the higher score, so that it stays promoted. */
@@ -21,6 +21,7 @@ export function promotionScore(
 ): NodeRequest | undefined {
   if (environment['OCF_RESKEY_CRM_meta_promoted_max'] === undefined || ended.outcome.type !== 'exited')
     return undefined;
+  if (isVolumeAgent({ argv })) return undefined;
   const { code } = ended.outcome;
   const operation = argv[1];
   const score = operation === 'stop' && code === exitCode.ok ? null : scoreOf[code];

@@ -1,0 +1,380 @@
+/**
+ * DRBD 8.4 between two machines, with protocol C and `fencing resource-and-stonith`. Each side knows only what its peer has
+ * last told it, and notices a broken link after its own timeout.
+ */
+
+export type DiskState = 'Diskless' | 'Inconsistent' | 'Outdated' | 'Consistent' | 'UpToDate';
+
+/** A backing disk: its data and DRBD's metadata. */
+export interface BackingDisk {
+  /** The number of the last write. Writes are sequential, so it stands for the whole content. */
+  lastWrite: number;
+  state: 'Inconsistent' | 'Outdated' | 'Consistent';
+  /** Identifies a line of changes, as DRBD's current UUID does. 0 for a blank disk. */
+  generation: number;
+  /** The generation that the peer had when this copy began to differ from it. */
+  base: number | undefined;
+  isPeerOutdated: boolean;
+  /** It lost power as the primary, so it may have writes that the peer never received. */
+  hasCrashed: boolean;
+}
+
+export const blankDisk = (): BackingDisk => ({
+  lastWrite: 0,
+  state: 'Inconsistent',
+  generation: 0,
+  base: undefined,
+  isPeerOutdated: false,
+  hasCrashed: false,
+});
+
+export const diskWith = (lastWrite: number): BackingDisk => ({
+  ...blankDisk(),
+  lastWrite,
+  state: 'Consistent',
+  generation: 1,
+});
+
+/** What `drbdsetup events2` shows. */
+export interface DeviceState {
+  role: 'Primary' | 'Secondary';
+  disk: DiskState;
+  connection: 'StandAlone' | 'Connecting' | 'Connected';
+  replication: 'Off' | 'WFBitMapS' | 'WFBitMapT' | 'SyncSource' | 'SyncTarget' | 'Established';
+  peerRole: 'Primary' | 'Secondary' | 'Unknown';
+  peerDisk: DiskState | 'DUnknown';
+  isSuspended: boolean;
+}
+
+export interface Device extends DeviceState {
+  readonly machine: number;
+  backing: BackingDisk | undefined;
+  /** The generation that a primary's users have seen. Without a disk, it connects only to that. */
+  exposed: number;
+  discardsOnSplitBrain: boolean;
+  /** When it will notice that the link is broken. */
+  timeoutAt: number | undefined;
+}
+
+export const downState: Readonly<DeviceState> = {
+  role: 'Secondary',
+  disk: 'Diskless',
+  connection: 'StandAlone',
+  replication: 'Off',
+  peerRole: 'Unknown',
+  peerDisk: 'DUnknown',
+  isSuspended: false,
+};
+
+export interface DrbdParts {
+  readonly now: () => number;
+  /** A random duration in milliseconds. */
+  readonly between: (min: number, max: number) => number;
+  readonly isAwake: (machine: number) => boolean;
+  readonly isLinkUp: (one: number, other: number) => boolean;
+  /** Starts a handler. `done` is not called if the machine loses power. */
+  readonly callHandler: (
+    machine: number,
+    name: 'fence-peer' | 'before-resync-source',
+    done: (isOk: boolean) => void,
+  ) => void;
+  readonly log: (machine: number, text: string) => void;
+}
+
+const TIMEOUT_MS = { min: 200, max: 5000 };
+const CONNECT_MS = { min: 100, max: 3000 };
+const RESYNC_MS = { min: 100, max: 8000 };
+
+export class Drbd {
+  readonly #parts: DrbdParts;
+  readonly #devices = new Map<number, Device>();
+  #lastGeneration = 1;
+  /** Counts the connections, so that a handler's late result is not applied to the next one. */
+  #session = 0;
+  #connectAt = 0;
+  #resyncEndsAt = 0;
+
+  constructor(parts: DrbdParts) {
+    this.#parts = parts;
+  }
+
+  on(machine: number): Device | undefined {
+    return this.#devices.get(machine);
+  }
+
+  /** The machines that could complete a write now. */
+  get writers(): readonly number[] {
+    return [...this.#devices.values()].filter((one) => this.#targetsOf(one).length > 0).map(({ machine }) => machine);
+  }
+
+  // --- commands ---
+
+  up(machine: number, backing: BackingDisk): void {
+    const isAlone = backing.state === 'Consistent' && backing.isPeerOutdated;
+    this.#devices.set(machine, {
+      ...downState,
+      machine,
+      backing,
+      disk: isAlone ? 'UpToDate' : backing.state,
+      peerDisk: backing.isPeerOutdated ? 'Outdated' : 'DUnknown',
+      connection: 'Connecting',
+      exposed: backing.generation,
+      discardsOnSplitBrain: false,
+      timeoutAt: undefined,
+    });
+  }
+
+  /** A secondary that leaves a primary gracefully outdates itself first. */
+  down(machine: number): void {
+    const device = this.on(machine);
+    const peer = device && this.#reachablePeerOf(device);
+    if (device?.backing !== undefined && peer?.role === 'Primary') {
+      this.outdate(device);
+      peer.peerDisk = device.disk;
+      this.#disconnect(peer, 'Connecting');
+      this.#continueAlone(peer);
+    }
+    this.#devices.delete(machine);
+  }
+
+  powerOff(machine: number): void {
+    const device = this.on(machine);
+    if (device?.role === 'Primary' && device.backing !== undefined) device.backing.hasCrashed = true;
+    this.#devices.delete(machine);
+  }
+
+  detach(device: Device): void {
+    device.backing = undefined;
+    device.disk = 'Diskless';
+  }
+
+  outdate(device: Device): void {
+    if (device.role === 'Secondary' && (device.disk === 'UpToDate' || device.disk === 'Consistent'))
+      setDisk(device, 'Outdated');
+  }
+
+  connect(device: Device, discards: boolean): void {
+    if (device.connection !== 'StandAlone') return;
+    device.connection = 'Connecting';
+    device.discardsOnSplitBrain = discards;
+  }
+
+  disconnect(device: Device): void {
+    this.#disconnect(device, 'StandAlone');
+  }
+
+  /** A connected device needs its peer's consent, so this waits for the link or for its timeout. */
+  isWaitingForPeer(device: Device): boolean {
+    return device.connection === 'Connected' && this.#reachablePeerOf(device) === undefined;
+  }
+
+  /** The result of a successful fence-peer handler. */
+  markPeerOutdated(device: Device): void {
+    if (device.connection === 'Connected') return;
+    if (device.peerDisk === 'DUnknown') device.peerDisk = 'Outdated';
+    if (device.disk === 'Consistent') device.disk = 'UpToDate';
+    this.#continueAlone(device);
+  }
+
+  promote(device: Device, isForced: boolean): boolean {
+    if (isForced) setDisk(device, 'UpToDate');
+    const peer = this.#reachablePeerOf(device);
+    if (peer?.role === 'Primary' || (peer === undefined && device.peerDisk === 'DUnknown')) return false;
+    if (device.disk !== 'UpToDate' && device.peerDisk !== 'UpToDate') return false;
+    device.role = 'Primary';
+    device.discardsOnSplitBrain = false;
+    if (peer !== undefined) peer.peerRole = 'Primary';
+    if (device.peerDisk !== 'UpToDate') this.#diverge(device);
+    return true;
+  }
+
+  resume(device: Device): void {
+    device.isSuspended = false;
+    if (device.role === 'Primary' && device.peerDisk !== 'UpToDate') this.#diverge(device);
+  }
+
+  /** The content that a primary reads. Undefined while it cannot. */
+  read(device: Device): number | undefined {
+    return this.#targetsOf(device)[0]?.lastWrite;
+  }
+
+  write(device: Device, number: number): void {
+    for (const disk of this.#targetsOf(device)) disk.lastWrite = number;
+  }
+
+  // --- the connection ---
+
+  /** Lets time pass. */
+  tick(): void {
+    const { now, between, isAwake } = this.#parts;
+    const all = [...this.#devices.values()];
+    const [one, other] = all;
+    const isLinked = one !== undefined && other !== undefined && this.#parts.isLinkUp(one.machine, other.machine);
+    for (const device of all.filter(({ machine, connection }) => connection === 'Connected' && isAwake(machine))) {
+      if (this.#reachablePeerOf(device) === undefined) {
+        device.timeoutAt ??= now() + (isLinked ? 0 : between(TIMEOUT_MS.min, TIMEOUT_MS.max));
+        if (now() >= device.timeoutAt) this.#disconnect(device, 'Connecting');
+      } else device.timeoutAt = undefined;
+    }
+    if (!isLinked) return;
+    if (all.every(({ connection }) => connection === 'Connected')) this.#exchange(one, other);
+    else if (all.some(({ connection }) => connection !== 'Connecting') || this.#connectAt === 0)
+      this.#connectAt = now() + between(CONNECT_MS.min, CONNECT_MS.max);
+    else if (now() >= this.#connectAt) this.#handshake(one, other);
+  }
+
+  #reachablePeerOf(device: Device): Device | undefined {
+    const peer = [...this.#devices.values()].find((one) => one !== device);
+    const isConnected = device.connection === 'Connected' && peer?.connection === 'Connected';
+    return isConnected && this.#parts.isLinkUp(device.machine, peer.machine) ? peer : undefined;
+  }
+
+  /** The up-to-date disks that a write reaches. A resynchronization brings it to the others. */
+  #targetsOf(device: Device): readonly BackingDisk[] {
+    if (device.role !== 'Primary' || device.isSuspended || this.isWaitingForPeer(device)) return [];
+    const peer = this.#reachablePeerOf(device);
+    // A change of a disk's state reaches the peer before the next acknowledgement.
+    if (peer !== undefined && (peer.disk !== device.peerDisk || device.disk !== peer.peerDisk)) return [];
+    return [device, peer].flatMap((one) => (one?.disk === 'UpToDate' ? (one.backing ?? []) : []));
+  }
+
+  #disconnect(device: Device, connection: 'StandAlone' | 'Connecting'): void {
+    const wasConnected = device.connection === 'Connected';
+    Object.assign(device, { connection, replication: 'Off', peerRole: 'Unknown', timeoutAt: undefined });
+    if (!wasConnected) return;
+    this.#session += 1;
+    this.#connectAt = 0;
+    if (device.peerDisk !== 'Inconsistent' && device.peerDisk !== 'Outdated') device.peerDisk = 'DUnknown';
+    this.#parts.log(device.machine, `disconnected (${device.role}, ${device.disk}/${device.peerDisk})`);
+    if (device.role !== 'Primary' || device.peerDisk !== 'DUnknown') return;
+    device.isSuspended = true;
+    if (device.disk !== 'UpToDate') return;
+    this.#parts.callHandler(device.machine, 'fence-peer', (isOk) => {
+      if (isOk && this.on(device.machine) === device && device.peerDisk === 'DUnknown') this.markPeerOutdated(device);
+    });
+  }
+
+  #continueAlone(device: Device): void {
+    if (device.backing !== undefined) device.backing.isPeerOutdated = true;
+    this.resume(device);
+  }
+
+  #diverge({ backing }: Device): void {
+    if (backing === undefined || backing.base !== undefined) return;
+    backing.base = backing.generation;
+    backing.generation = this.#lastGeneration += 1;
+  }
+
+  #handshake(one: Device, other: Device): void {
+    const direction = directionOf(one, other);
+    this.#connectAt = 0;
+    if (typeof direction === 'string' && direction !== 'equal') {
+      for (const device of [one, other]) device.connection = 'StandAlone';
+      return this.#parts.log(one.machine, `connection refused: ${direction}`);
+    }
+    for (const device of [one, other]) {
+      Object.assign(device, { connection: 'Connected', replication: 'Established', isSuspended: false });
+      device.discardsOnSplitBrain = false;
+      const isTarget = direction !== 'equal' && direction.target === device;
+      if (isTarget) this.outdate(device);
+      else if (device.disk === 'Consistent' || device.disk === 'Outdated') setDisk(device, 'UpToDate');
+    }
+    if (direction !== 'equal') this.#prepareResync(direction);
+    this.#parts.log(one.machine, `connected (${one.replication})`);
+    this.#exchange(one, other);
+  }
+
+  #prepareResync({ source, target }: Resync): void {
+    const { callHandler, now, between } = this.#parts;
+    const session = this.#session;
+    source.replication = 'WFBitMapS';
+    target.replication = 'WFBitMapT';
+    callHandler(source.machine, 'before-resync-source', (isOk) => {
+      if (session !== this.#session || this.on(source.machine) !== source) return;
+      const [from, to] = [source.backing, target.backing];
+      if (!isOk || this.#reachablePeerOf(source) !== target || from === undefined || to === undefined)
+        return this.#disconnect(source, isOk ? 'Connecting' : 'StandAlone');
+      source.replication = 'SyncSource';
+      target.replication = 'SyncTarget';
+      setDisk(target, 'Inconsistent');
+      Object.assign(to, { generation: from.base ?? from.generation, base: undefined, hasCrashed: false });
+      this.#resyncEndsAt = now() + between(RESYNC_MS.min, RESYNC_MS.max);
+    });
+  }
+
+  #exchange(one: Device, other: Device): void {
+    const pairs = [
+      [one, other],
+      [other, one],
+    ] as const;
+    for (const [device, peer] of pairs) {
+      if (device.replication === 'SyncSource' && peer.disk === 'UpToDate' && device.backing !== undefined)
+        Object.assign(device.backing, { base: undefined, hasCrashed: false });
+      if (
+        device.disk === 'Diskless' ||
+        peer.disk === 'Diskless' ||
+        (device.disk === 'UpToDate' && peer.disk === 'UpToDate')
+      )
+        device.replication = 'Established';
+      device.peerRole = peer.role;
+      device.peerDisk = peer.disk;
+      if (device.backing !== undefined)
+        device.backing.isPeerOutdated = peer.disk === 'Inconsistent' || peer.disk === 'Outdated';
+      if (
+        peer.disk !== 'UpToDate' &&
+        (device.role === 'Primary' || peer.role === 'Primary') &&
+        device.disk === 'UpToDate'
+      )
+        this.#diverge(device);
+    }
+    for (const [device, peer] of pairs) {
+      device.exposed = (device.disk === 'UpToDate' ? device : peer).backing?.generation ?? device.exposed;
+      // The source learns of the end only at the next exchange.
+      if (device.replication !== 'SyncTarget' || this.#parts.now() < this.#resyncEndsAt) continue;
+      const { lastWrite = 0, generation = 0 } = peer.backing ?? {};
+      Object.assign(device.backing ?? {}, { lastWrite, generation });
+      setDisk(device, 'UpToDate');
+      device.replication = 'Established';
+      this.#parts.log(device.machine, 'resynchronized');
+    }
+  }
+}
+
+function setDisk(device: Device, state: 'Inconsistent' | 'Outdated' | 'UpToDate'): void {
+  device.disk = state;
+  if (device.backing !== undefined) device.backing.state = state === 'UpToDate' ? 'Consistent' : state;
+}
+
+interface Resync {
+  readonly source: Device;
+  readonly target: Device;
+}
+
+/** Compares the metadata of two devices. Any other text than `equal` is the reason why they stay apart. */
+function directionOf(one: Device, other: Device): Resync | 'equal' | 'split brain' | 'unusable data' | 'two primaries' {
+  const pairs: readonly Resync[] = [
+    { source: one, target: other },
+    { source: other, target: one },
+  ];
+  if (one.role === 'Primary' && other.role === 'Primary') return 'two primaries';
+  const [a, b] = [one.backing, other.backing];
+  if (a === undefined || b === undefined) {
+    const isMisled = ({ source, target }: Resync): boolean =>
+      target.role === 'Primary' && target.backing === undefined && source.backing?.generation !== target.exposed;
+    return pairs.some(isMisled) ? 'unusable data' : 'equal';
+  }
+  const where = (test: (source: BackingDisk, target: BackingDisk) => boolean): Resync | undefined =>
+    test(a, b) ? pairs[0] : test(b, a) ? pairs[1] : undefined;
+  const resync =
+    a.generation === b.generation
+      ? (where((from, to) => from.state !== 'Inconsistent' && to.state === 'Inconsistent') ??
+        where((from) => from.base !== undefined) ??
+        where((from) => from.hasCrashed) ??
+        where((from, to) => from.state === 'Consistent' && to.state === 'Outdated') ??
+        'equal')
+      : (where((from, to) => to.generation === 0 || from.base === to.generation) ??
+        pairs.find(({ source, target }) => target.discardsOnSplitBrain && !source.discardsOnSplitBrain) ??
+        'split brain');
+  if (typeof resync === 'string') return resync;
+  return resync.source.disk === 'Inconsistent' || resync.target.role === 'Primary' ? 'unusable data' : resync;
+}

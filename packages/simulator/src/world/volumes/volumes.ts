@@ -1,0 +1,273 @@
+/** A service's replicated volume: its disks, its agents, and a client that writes to the service and waits for each acknowledgement. */
+import { type Cib, policyInput, soleCopyOf, volumesOf } from '@systole/cib';
+import type { StartProcess } from '@systole/kernel';
+import { readClusterState } from '@systole/pe';
+import { exitCode } from '@systole/ra';
+import { firstVolume, volumeIds } from '../../configuration/volume-configuration.ts';
+import type { EventQueue } from '../../determinism/event-queue.ts';
+import { between } from '../../determinism/random-choices.ts';
+import { ask, type Procedure, sleep } from '../../operators/procedure.ts';
+import type { VolumeStart } from '../../plan/settings.ts';
+import type { WorldEvent } from '../../reporting/world-event.ts';
+import type { Daemons } from '../daemons/daemons.ts';
+import type { MachineControl } from '../machines/machine-control.ts';
+import { machineName } from '../machines/machine-names.ts';
+import type { Machine, Program } from '../machines/machine.ts';
+import { definitionIn } from '../services/agents.ts';
+import type { Definition, Services } from '../services/services.ts';
+import { type BackingDisk, blankDisk, diskWith, Drbd } from './drbd.ts';
+import { VolumeAgent } from './volume-agent.ts';
+import type { VolumeRules } from './volume-rules.ts';
+
+export interface VolumeParts {
+  readonly seed: number;
+  readonly start: VolumeStart;
+  readonly rules: VolumeRules;
+  /** Whether only one side of a partition can have quorum. */
+  readonly isQuorumExclusive: boolean;
+  readonly events: EventQueue;
+  readonly services: Services;
+  readonly daemons: Daemons;
+  readonly machines: () => MachineControl;
+  readonly isOpen: (from: number, to: number) => boolean;
+  readonly see: (event: WorldEvent) => void;
+}
+
+/** The node that has the service's data at first. */
+const sourceMachine = 1;
+
+const TICK_MS = 100;
+
+export class Volumes {
+  readonly #parts: VolumeParts;
+  readonly #drbd: Drbd;
+  readonly #agents = new Map<number, VolumeAgent>();
+  /** By the ID of their copy. */
+  readonly disks = new Map<string, BackingDisk>();
+  readonly #failedDisks = new Set<BackingDisk>();
+  /** The last write in the service's own directory on the source node. */
+  directory = 0;
+  /** The machines on which an empty mount point has taken that directory's place. */
+  readonly mountPoints = new Set<number>();
+  #linkDownUntil = 0;
+  #lastWrite = 0;
+  #draws = 0;
+
+  constructor(parts: VolumeParts) {
+    this.#parts = parts;
+    const { events, isOpen, see } = parts;
+    const isAwake = (id: number): boolean => parts.machines().isOn(id) && !parts.machines().get(id).isPaused;
+    this.#drbd = new Drbd({
+      now: () => events.now,
+      between: (min, max) => this.#between(min, max),
+      isAwake,
+      isLinkUp: (a, b) => events.now >= this.#linkDownUntil && isAwake(a) && isAwake(b) && isOpen(a, b) && isOpen(b, a),
+      callHandler: (id, name, done) => this.#callHandler(parts.machines().get(id), name, done),
+      log: (machine, text) => see({ type: 'drbd', machine, text }),
+    });
+    if (parts.start === 'replicated')
+      for (const [index, { id }] of firstVolume.copies.entries()) {
+        this.disks.set(id, index + 1 === sourceMachine ? diskWith(0) : blankDisk());
+        this.mountPoints.add(index + 1);
+      }
+    events.after(TICK_MS, () => this.#tick());
+  }
+
+  // --- faults ---
+
+  cutLink(forMs: number): void {
+    this.#linkDownUntil = Math.max(this.#linkDownUntil, this.#parts.events.now + forMs);
+  }
+
+  /** The attached disk stops working, as after the loss of its path. It keeps its content. */
+  failDisk(machine: number, forMs: number): void {
+    const device = this.#drbd.on(machine);
+    const disk = device?.backing;
+    if (device === undefined || disk === undefined) return;
+    this.#failedDisks.add(disk);
+    this.#drbd.detach(device);
+    this.#parts.events.after(forMs, () => this.#failedDisks.delete(disk));
+  }
+
+  poweredOff(machine: number): void {
+    this.#drbd.powerOff(machine);
+    this.#agents.delete(machine);
+  }
+
+  heal(): void {
+    this.#linkDownUntil = 0;
+    this.#failedDisks.clear();
+  }
+
+  // --- queries ---
+
+  isInUse(disk: BackingDisk | undefined, machine: number): boolean {
+    return disk !== undefined && this.#drbd.on(machine)?.backing === disk;
+  }
+
+  /** Describes what keeps the service from having all its data, on two current copies if it has a volume. */
+  missing({ configuration }: Cib): string | undefined {
+    const [volume] = volumesOf(configuration);
+    if (this.#parts.services.where(volumeIds.name).length === 0) return `${volumeIds.name} is not running`;
+    if (volume === undefined) {
+      if (this.mountPoints.size > 0) return 'there is no volume, but a directory has not been put back';
+      return this.directory === this.#lastWrite ? undefined : `the directory lacks write ${this.#lastWrite}`;
+    }
+    for (const [index, { node, id }] of volume.copies.entries()) {
+      const { disk, replication, backing } = this.#drbd.on(index + 1) ?? {};
+      if (disk !== 'UpToDate' || replication !== 'Established')
+        return `the copy on ${node} is ${disk ?? 'down'} (${replication})`;
+      if (backing !== this.disks.get(id)) return `${node} uses another disk than the configured one`;
+      if (backing?.lastWrite !== this.#lastWrite) return `the copy on ${node} lacks write ${this.#lastWrite}`;
+    }
+    const holder = soleCopyOf(configuration, volume);
+    return holder && `${holder} is still recorded as having the only current copy`;
+  }
+
+  // --- the client ---
+
+  #tick(): void {
+    const { events, services, machines } = this.#parts;
+    events.after(TICK_MS, () => this.#tick());
+    this.#drbd.tick();
+    for (const { machine, service } of services.where(volumeIds.name))
+      if (service.state === 'started' && !machines().get(machine).isPaused) this.#write(machine);
+  }
+
+  /** Until the service has a volume, the client uses it only where its data is. */
+  #write(machine: number): void {
+    const device = this.#drbd.on(machine);
+    const isLocal = machine === sourceMachine && !this.mountPoints.has(machine);
+    const found = isLocal ? this.directory : device && this.#drbd.read(device);
+    if (found === undefined) return;
+    const number = (this.#lastWrite += 1);
+    if (isLocal) this.directory = number;
+    else if (device !== undefined) this.#drbd.write(device, number);
+    const rivals = this.#drbd.writers.filter((other) => other !== machine);
+    this.#parts.see({ type: 'written', machine, number, found, rivals });
+  }
+
+  // --- agents ---
+
+  program(machine: Machine, { argv, environment }: StartProcess): Program {
+    const agent = this.#agentOn(machine.id);
+    const copies = environment['OCF_RESKEY_copies']?.split(' ').map((copy) => copy.split(','));
+    agent.copyId = copies?.find(([node]) => node === machine.name)?.[2] ?? '';
+    const steps = this.#operation(machine.id, definitionIn(environment), argv[1] ?? '');
+    return {
+      ignoresTerm: false,
+      interrupt: () => void steps.return(exitCode.generic),
+      run: ({ isOver, exit }) => runOn(machine, steps, isOver, (code) => exit(code, '', '')),
+    };
+  }
+
+  *#operation(machine: number, definition: Definition, operation: string): Procedure<number> {
+    const { services, events } = this.#parts;
+    const agent = this.#agentOn(machine);
+    const set = (state: Parameters<Services['set']>[2], why: string): void =>
+      services.set(machine, definition, state, why);
+    yield* sleep(events, this.#between(5, 100));
+    if (services.on(machine, definition) === undefined && operation !== 'start')
+      return operation === 'stop' || operation === 'validate-all' ? exitCode.ok : exitCode.notRunning;
+    switch (operation) {
+      case 'start':
+        if (services.on(machine, definition) !== undefined) return exitCode.ok;
+        set('starting', 'start begins');
+        yield* agent.start();
+        set('started', 'started');
+        break;
+      case 'promote': {
+        set('promoting', 'promote begins');
+        const isPromoted = yield* agent.promote();
+        set(isPromoted ? 'promoted' : 'started', isPromoted ? 'promoted' : 'promote refused');
+        return isPromoted ? exitCode.ok : exitCode.generic;
+      }
+      case 'demote':
+        if (this.#drbd.on(machine)?.role === 'Primary') set('demoting', 'demote begins');
+        yield* agent.demote();
+        set('started', 'demoted');
+        break;
+      case 'stop':
+        set('stopping', 'stop begins');
+        yield* agent.stop();
+        set('stopped', 'stopped');
+        break;
+      case 'monitor':
+        return yield* agent.monitor();
+      case 'reload-agent':
+        yield* agent.converge();
+        break;
+    }
+    return exitCode.ok;
+  }
+
+  #callHandler(machine: Machine, name: 'fence-peer' | 'before-resync-source', done: (isOk: boolean) => void): void {
+    const agent = this.#agentOn(machine.id);
+    const steps = name === 'fence-peer' ? agent.fencePeer() : agent.beforeResyncSource();
+    runOn(
+      machine,
+      steps,
+      () => this.#agents.get(machine.id) !== agent,
+      (isOk) => {
+        this.#parts.see({ type: 'drbd', machine: machine.id, text: `${name} ${isOk ? 'succeeded' : 'failed'}` });
+        done(isOk);
+      },
+    );
+  }
+
+  #agentOn(machine: number): VolumeAgent {
+    const { events, daemons, rules } = this.#parts;
+    const agent =
+      this.#agents.get(machine) ??
+      new VolumeAgent({
+        machine,
+        node: machineName(machine),
+        drbd: this.#drbd,
+        rules,
+        now: () => events.now,
+        sleep: (minMs, maxMs = minMs) => sleep(events, this.#between(minMs, maxMs)),
+        cib: () => daemons.of(machine)?.cib,
+        ask: (request) => ask(events, daemons, machine, request),
+        isPeerBound: () => this.#parts.isQuorumExclusive || !this.#isPeerUnclean(machine),
+        findDisk: (id) => [this.disks.get(id)].find((disk) => disk !== undefined && !this.#failedDisks.has(disk)),
+      });
+    this.#agents.set(machine, agent);
+    return agent;
+  }
+
+  #isPeerUnclean(machine: number): boolean {
+    const cib = this.#parts.daemons.of(machine)?.cib;
+    const present = { now: this.#parts.machines().get(machine).wall(), timeZone: 'UTC' };
+    const peer = cib && readClusterState(policyInput(cib, true), present).nodeByName.get(machineName(3 - machine));
+    return peer?.isUnclean !== false;
+  }
+
+  #between(min: number, max: number): number {
+    return between(min, max, this.#parts.seed, 'volume', (this.#draws += 1));
+  }
+}
+
+/** Runs a process that pauses with its machine. */
+function runOn<Result>(
+  machine: Machine,
+  steps: Procedure<Result>,
+  isOver: () => boolean,
+  done: (result: Result) => void,
+): void {
+  if (isOver()) return;
+  const step = steps.next();
+  if (step.done === true) done(step.value);
+  else step.value(() => machine.whenAwake(() => runOn(machine, steps, isOver, done)));
+}
+
+/** The metadata of the agent. */
+export const volumeDescription = `<resource-agent name="volume"><version>1.1</version>
+<parameters>${['name', 'directories', 'size', 'minor', 'port', 'secret', 'copies']
+  .map(
+    (name) =>
+      `<parameter name="${name}" reloadable="${Number(name === 'copies')}"><content type="string"/></parameter>`,
+  )
+  .join('')}</parameters>
+<actions>${['start', 'stop', 'monitor', 'promote', 'demote', 'reload-agent', 'meta-data', 'validate-all']
+  .map((name) => `<action name="${name}" timeout="20s"/>`)
+  .join('')}</actions></resource-agent>`;

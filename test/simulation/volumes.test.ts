@@ -1,0 +1,140 @@
+/** A replicated volume under faults, and deliberately broken variants that its laws must catch. `VOLUME_SEEDS=N` runs more seeds. */
+import process from 'node:process';
+import {
+  type ClusterSettings,
+  type Fault,
+  localDataSettings,
+  run,
+  shipped,
+  type Subject,
+  type VolumeFacts,
+  volumePlan,
+  VolumeRules,
+  volumeSettings,
+} from '@systole/simulator';
+import { describe, expect, test } from 'vitest';
+import { lostRecords } from './mutants.ts';
+
+const seeds = Array.from({ length: Number(process.env['VOLUME_SEEDS'] ?? 6) }, (_, index) => index + 4);
+
+test.for(seeds)('the volume of seed %i loses no write, and heals itself', (seed) => {
+  expect(run(volumePlan(seed), shipped).violation).toBeUndefined();
+});
+
+type Faults = readonly (readonly [seconds: number, fault: Fault])[];
+
+const trio = volumeSettings(3);
+
+function runWith(faults: Faults, subject = shipped, settings: ClusterSettings = trio) {
+  const entries = faults.map(([seconds, fault]) => ({ at: seconds * 1000, fault }));
+  const ends = entries.map(({ at, fault }) => at + ('forMs' in fault ? fault.forMs : 25_000));
+  return run({ seed: 1, settings, faultsMs: Math.max(...ends), entries }, subject);
+}
+
+const power = (node: number, forMs: number): Fault => ({ kind: 'power', node, forMs });
+
+class PromotesWithoutPeer extends VolumeRules {
+  override hasCurrentData(facts: VolumeFacts): boolean {
+    return super.hasCurrentData(facts) || (facts.holder === 'none' && facts.disk === 'Consistent');
+  }
+}
+
+class TrustsItsRecord extends VolumeRules {
+  override hasCurrentData(facts: VolumeFacts): boolean {
+    return super.hasCurrentData(facts) || (facts.holder === 'self' && facts.disk === 'Consistent');
+  }
+
+  /** This widens the few seconds in which the record outlasts a resynchronization. */
+  override mayRelease(): boolean {
+    return false;
+  }
+}
+
+/** The next monitor would claim the record again, and the secondary would outdate itself. Either hides the defect. */
+class ReleasesWhileAlone extends VolumeRules {
+  override chooseStep(facts: VolumeFacts): ReturnType<VolumeRules['chooseStep']> {
+    const step = super.chooseStep(facts);
+    return step === 'claim' || step === 'outdate' ? undefined : step;
+  }
+
+  override mayRelease({ holder }: VolumeFacts): boolean {
+    return holder === 'self';
+  }
+}
+
+class NeverReleases extends VolumeRules {
+  override mayRelease(): boolean {
+    return false;
+  }
+}
+
+const withRules = (volumeRules: VolumeRules): Subject => ({ ...shipped, volumeRules });
+
+const aloneThenLost: Faults = [
+  [15, { kind: 'volumeLink', forMs: 50_000 }],
+  [30, power(1, 35_000)],
+];
+
+const staleDiskReturnsFirst: Faults = [
+  [15, { kind: 'volumeDisk', node: 1, forMs: 500 }],
+  [15.5, power(1, 1000)],
+  [15.5, power(2, 50_000)],
+];
+
+const secondaryReboots: Faults = [[15, power(2, 1000)]];
+
+test.for<readonly [string, string, Subject, Faults]>([
+  ['a claim that is acknowledged but never committed', 'S88', lostRecords, aloneThenLost],
+  ['a release while the link is down', 'S88', withRules(new ReleasesWhileAlone()), aloneThenLost],
+  ['a promotion without a record or the peer', 'S88', withRules(new PromotesWithoutPeer()), staleDiskReturnsFirst],
+  ['a promotion on the record alone', 'S88', withRules(new TrustsItsRecord()), staleDiskReturnsFirst],
+  ['a record that is never released', 'L1', withRules(new NeverReleases()), secondaryReboots],
+])('%s violates %s', ([, law, subject, faults]) => {
+  expect(runWith(faults, subject).violation?.law).toBe(law);
+});
+
+test.for(Object.entries({ aloneThenLost, staleDiskReturnsFirst, secondaryReboots }))(
+  'the real rules survive %s',
+  ([, faults]) => {
+    expect(runWith(faults).violation).toBeUndefined();
+  },
+);
+
+test('without fencing, only the record keeps a partitioned primary from being a second writer', () => {
+  const faults: Faults = [[15, { kind: 'partition', side: [1], forMs: 30_000 }]];
+  const unfenced = { ...trio, fencing: false, watchdog: false, noQuorumPolicy: 'freeze' } as const;
+  expect(runWith(faults, lostRecords, unfenced).violation?.law).toBe('S89');
+  expect(['S88', 'S89']).not.toContain(runWith(faults, shipped, unfenced).violation?.law);
+});
+
+test('with two_node, a primary that loses the fencing race has acknowledged nothing alone', () => {
+  const pair = { ...volumeSettings(2), quorum: 'twoNode', watchdog: false, fenceDelay: 'first' } as const;
+  const faults: Faults = [
+    [15, { kind: 'operator', command: { type: 'move', resource: 'wiki', node: 2 } }],
+    [25, { kind: 'fence', fault: { kind: 'slow', device: 'fence1' }, forMs: 30_000 }],
+    [25, { kind: 'partition', side: [1], forMs: 30_000 }],
+  ];
+  expect(runWith(faults, shipped, pair).violation).toBeUndefined();
+});
+
+describe('service set --data', () => {
+  function textOf(more: object, ...others: Faults): string {
+    const command: Fault = { kind: 'operator', command: { type: 'volume', node: 1, ...more } };
+    const { violation, transcript, virtualMs } = runWith([[10, command], ...others], shipped, localDataSettings(trio));
+    expect(violation).toBeUndefined();
+    return transcript.lines(0, virtualMs).join('\n');
+  }
+
+  test('is finished by the daemons if the command is killed', () => {
+    expect(textOf({ killedAfter: 1 })).toMatch(/killed[^]*service set wiki: finished/);
+  });
+
+  test('keeps the writes that the volume has accepted if it is rolled back', () => {
+    expect(textOf({ cancelledAfterMs: 10_500 })).toMatch(/wiki-volume: promoting → promoted[^]*rolled back/);
+  });
+
+  // While the service stops, while the data is copied, and during the first synchronization.
+  test.for([14, 16, 21])('ends if the source node loses power at %i s', (seconds) => {
+    expect(textOf({}, [seconds, power(1, 20_000)])).toMatch(/service set wiki: (?:finished|rolled back)/);
+  });
+});
