@@ -10,6 +10,7 @@ import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/s
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { expect, test } from 'vitest';
 import { analyzeLosses } from '../src/resilience/losses.ts';
+import { risksOf } from '../src/resilience/risks.ts';
 import { summarizeLosses } from '../src/resilience/summary.ts';
 import { cluster, edited, factsOf, fence, present, volume } from './resilience-support.ts';
 
@@ -105,6 +106,13 @@ test.for([
   expect(incident).toMatchObject({ level: 'down', next: expect.stringMatching(next) as string });
 });
 
+test('a volume in a cluster that has two votes and no fencing is a weak point', () => {
+  const texts = risksOf(
+    factsOf(edited(base, ['configure property fencing-enabled=false']), {}, { isTwoNode: true }),
+  ).map(({ text }) => text);
+  expect(texts).toContainEqual(expect.stringContaining('both copies of wiki-data accept writes'));
+});
+
 const clone = (meta: string): string => `configure clone wiki-data wiki-volume meta promotable=true ${meta}`;
 
 test.for([
@@ -119,7 +127,7 @@ test.for([
   [[clone('clone-max=1')], 'not replicated'],
   [[clone('requires=quorum')], 'does not require fencing'],
   [[clone('allow-duplicates=true')], 'stores data'],
-  [['configure property no-quorum-policy=ignore'], 'both copies of wiki-data could accept writes'],
+  [['configure property no-quorum-policy=ignore fencing-enabled=false'], 'both copies of wiki-data accept writes'],
   [['resource param wiki-volume set copies "n1,a,1,/dev/b n9,a,2,/dev/b"'], 'n9, which is not a node'],
 ] as const)('the configuration check after %j finds: %s', ([lines, text]) => {
   const about = lint(edited(base, lines).configuration, present.now).filter((one) => /wiki/.test(one.text));

@@ -89,7 +89,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...primitives.flatMap((primitive) => scriptChecks(primitive, facts.readFile)),
     ...migrations(items, primitives),
     ...sharedLocks(items, primitives),
-    ...volumeHazards(configuration),
+    ...volumeHazards(configuration, facts),
     ...promotable(configuration.resources, checks),
     ...unsafeRetries(configuration),
     ...manualRejoins(configuration),

@@ -4,7 +4,6 @@ import {
   clusterOption,
   INFINITY,
   metaAttribute,
-  resourcesWithin,
   type ServiceParts,
   servicesOfConfiguration,
   soleCopyId,
@@ -15,9 +14,10 @@ import {
 } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import type { Finding } from './finding.ts';
+import type { QuorumFacts } from './split.ts';
 import { warning } from './violation.ts';
 
-export function volumeHazards(configuration: Configuration): readonly Finding[] {
+export function volumeHazards(configuration: Configuration, facts: QuorumFacts): readonly Finding[] {
   const volumes = volumesOf(configuration);
   const services = volumes.length === 0 ? [] : servicesOfConfiguration(configuration);
   return volumes.flatMap((volume) => [
@@ -25,7 +25,7 @@ export function volumeHazards(configuration: Configuration): readonly Finding[] 
     ...copies(configuration, volume),
     ...conflicts(volume, volumes),
     ...services.filter(({ tops }) => tops.includes(volume.clone)).flatMap((one) => ties(configuration, one, volume)),
-    ...protection(configuration, volume),
+    ...splitBrainHazards(configuration, volume, facts),
   ]);
 }
 
@@ -42,6 +42,9 @@ function cloneSettings({ resources }: Configuration, { clone }: Volume): readonl
       : []),
     ...((metaAttribute(meta, 'clone-max') ?? 2) < 2
       ? [wrong('clone-max', '2', 'with fewer than two instances, the data is not replicated')]
+      : []),
+    ...(['nothing', 'quorum'].includes(meta.get('requires') ?? '')
+      ? [wrong('requires', 'fencing', 'the volume does not require fencing, so its service may run twice')]
       : []),
     ...(metaAttribute(meta, 'globally-unique') === true
       ? [wrong('globally-unique', 'false', 'the instances of a volume are interchangeable')]
@@ -144,20 +147,21 @@ function ties({ constraints }: Configuration, { name, ids }: ServiceParts, { clo
   ];
 }
 
-/** The record of the current copy protects the data only while one partition at a time can change it. */
-function protection(configuration: Configuration, { clone }: Volume): readonly Finding[] {
-  const own = configuration.resources.filter(({ id }) => id === clone).flatMap(resourcesWithin);
-  const relaxed = own.find(({ meta }) =>
-    ['nothing', 'quorum'].includes(unconditionalValues(meta).get('requires') ?? ''),
-  );
-  const harm = `in a split brain, both copies of ${clone} could accept writes, and those of one would be lost`;
-  const risk = (cause: string, advice: string): Finding => warning(clone, `${cause}: ${harm}`, advice);
+/** If both sides of a split have quorum, each can record its own copy as the current one, unless it has to fence the other first. */
+export function splitBrainHazards(
+  configuration: Configuration,
+  { clone }: Volume,
+  facts: QuorumFacts,
+): readonly Finding[] {
+  const ignoresQuorum = clusterOption(configuration, 'no-quorum-policy') === 'ignore';
+  if (clusterOption(configuration, 'fencing-enabled') || !(ignoresQuorum || facts.isTwoNode === true)) return [];
   return [
-    ...(clusterOption(configuration, 'no-quorum-policy') === 'ignore'
-      ? [risk('no-quorum-policy is ignore', 'systole configure property no-quorum-policy=stop')]
-      : []),
-    ...(relaxed === undefined
-      ? []
-      : [risk(`${relaxed.id} does not require fencing`, sh`systole resource meta ${relaxed.id} delete requires`)]),
+    warning(
+      clone,
+      `without fencing or a majority, both copies of ${clone} accept writes in a split brain, and those of one are lost`,
+      ignoresQuorum
+        ? 'enable fencing, or run: systole configure property no-quorum-policy=stop'
+        : 'enable fencing, or add a third node, an arbiter or a witness',
+    ),
   ];
 }

@@ -1,6 +1,13 @@
 /** Weak points that do not make the loss of a node fatal, but cause an outage or a second copy in another way. */
 import type { WeakPoint } from '@systole/api';
-import { type Cib, clusterOption, clusterRecoveryClass, hasSelfHealingDefault, watchdogTimeoutMs } from '@systole/cib';
+import {
+  type Cib,
+  clusterOption,
+  clusterRecoveryClass,
+  hasSelfHealingDefault,
+  volumesOf,
+  watchdogTimeoutMs,
+} from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { describeHazards, isInformational } from '@systole/diagnostics/findings/unit-hazards';
@@ -8,6 +15,7 @@ import { outletViolations } from '@systole/diagnostics/lint/fence-outlets';
 import { unconfirmedCycles } from '@systole/diagnostics/lint/fence-parameters';
 import { quorumFacts } from '@systole/diagnostics/lint/split';
 import { unfencedWait } from '@systole/diagnostics/lint/unfenced-wait';
+import { splitBrainHazards } from '@systole/diagnostics/lint/volumes';
 import { sh } from '@systole/kernel';
 import { standbyProblems } from '../standby/published-problems.ts';
 import { FencingCoverage } from './fencing-coverage.ts';
@@ -17,6 +25,7 @@ import { deviceWeakPoints, enableFencing, linkWeakPoints, splitBrainWeakPoints }
 /** The most serious first. */
 export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
   ...fencingDisabled(facts),
+  ...unprotectedVolumes(facts),
   ...splitBrainWeakPoints(facts),
   ...riskyFenceDevices(facts),
   ...standbyProblems(facts.cib, facts.report.nodes).map(({ text, fix }) => ({ text, fix })),
@@ -52,6 +61,11 @@ function fencingDisabled(facts: LossFacts): readonly WeakPoint[] {
   const waits = unfencedWait(facts.cib.configuration, quorumFacts(facts.report));
   return [{ text, fix: enableFencing(facts) }, ...waits.map((wait) => ({ text: wait.text, fix: wait.advice }))];
 }
+
+const unprotectedVolumes = ({ cib: { configuration }, report }: LossFacts): readonly WeakPoint[] =>
+  volumesOf(configuration)
+    .flatMap((volume) => splitBrainHazards(configuration, volume, quorumFacts(report)))
+    .map(({ text, advice }) => ({ text, fix: advice }));
 
 function riskyFenceDevices({ cib: { configuration } }: LossFacts): readonly WeakPoint[] {
   if (!clusterOption(configuration, 'fencing-enabled')) return [];
