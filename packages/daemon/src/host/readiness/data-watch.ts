@@ -35,7 +35,7 @@ type Clues = Omit<StateClues, 'pids'> & { readonly units?: readonly string[] };
 interface Run {
   readonly callId: number;
   readonly startedAt: number;
-  clues?: Clues | undefined;
+  clues?: Clues;
   /** A file that is open only briefly is missed by most scans, so their results add up. */
   directories: readonly DataDirectory[];
   intervalMs: number;
@@ -101,9 +101,12 @@ export class DataWatch {
       if (agent.type === 'Filesystem') managed.push(await resolved(parameters.get('directory') ?? ''));
     const processesOf = await this.#processFinder();
     for (const { service, run } of runs) {
-      const clues = (run.clues ??= await this.#cluesOf(service).catch(
-        (error: unknown) => void this.#parts.failed(error),
-      ));
+      try {
+        run.clues ??= await this.#cluesOf(service);
+      } catch (error) {
+        this.#parts.failed(error);
+      }
+      const { clues } = run;
       if (clues === undefined) continue;
       const pids = await processesOf(service, clues);
       const search = { counts: mayBeState, mounts: await readMounts(), managed, since: run.startedAt };

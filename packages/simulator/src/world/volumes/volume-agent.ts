@@ -205,7 +205,9 @@ export class VolumeAgent {
 
   *#locked<Result>(steps: Procedure<Result>): Procedure<Result | false> {
     const { now, sleep } = this.#parts;
-    for (const end = now() + LOCK_WAIT_MS; this.#isLocked; yield* sleep(50)) if (now() >= end) return false;
+    const end = now() + LOCK_WAIT_MS;
+    while (this.#isLocked && now() < end) yield* sleep(50);
+    if (this.#isLocked) return false;
     this.#isLocked = true;
     try {
       return yield* steps;
