@@ -41,7 +41,7 @@ WantedBy=multi-user.target
 END
 systemctl daemon-reload; sync`;
 
-const addFiles = `cd /var/lib/wiki; echo text >a; ln a b; truncate -s 1G sparse
+const addFiles = `cd /var/lib/wiki; echo text >a; ln a b; truncate -s 500M sparse
 setfattr -n user.note -v kept a; setfacl -m u:nobody:r a`;
 const describeFiles = `cd /var/lib/wiki; stat -c '%n %U %a %h %s' . a b; du sparse; getfattr -d -m - a`;
 

@@ -1,6 +1,5 @@
 /** The copy of a service's directory, and its verification. */
 import {
-  appendFileSync,
   chmodSync,
   linkSync,
   mkdirSync,
@@ -8,12 +7,14 @@ import {
   rmSync,
   statSync,
   truncateSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { copyTree, differenceOf } from '../../src/host/volume/transfer.ts';
+import { differenceOf } from '../../src/host/volume/compare.ts';
+import { copyTree } from '../../src/host/volume/transfer.ts';
 
 test('a copy keeps hard links and holes, and any later difference is found', () => {
   const root = mkdtempSync(join(tmpdir(), 'volume-copy-'));
@@ -27,10 +28,12 @@ test('a copy keeps hard links and holes, and any later difference is found', () 
   expect(differenceOf(from, to)).toBeUndefined();
   expect(statSync(join(to, 'b'))).toMatchObject({ nlink: 2, blocks: statSync(join(from, 'b')).blocks });
 
-  writeFileSync(join(to, 'c'), '');
-  expect(differenceOf(from, to)).toMatch(/different files/);
+  const { mtime } = statSync(join(from, 'a'));
+  writeFileSync(join(to, 'a'), 'next', { flag: 'r+' });
+  utimesSync(join(to, 'a'), mtime, mtime);
+  expect(differenceOf(from, to)).toMatch(/the content of .*my data/);
   chmodSync(join(to, 'a'), 0o400);
-  expect(differenceOf(from, to)).toMatch(/Mode differs/);
-  appendFileSync(join(from, 'a'), 'more');
-  expect(differenceOf(from, to)).toMatch(/Size differs/);
+  expect(differenceOf(from, to)).toMatch(/the mode of/);
+  writeFileSync(join(to, 'c'), '');
+  expect(differenceOf(from, to)).toMatch(/the list of files of/);
 });

@@ -11,7 +11,7 @@ import { mounts, type OpenFile, openFiles, writersOf } from './usage.ts';
 /** The daemon ends an inspection after 30 s. */
 const walkMs = 10_000;
 
-const packages = { drbdadm: 'drbd-utils', 'mkfs.ext4': 'e2fsprogs', wipefs: 'util-linux', tar: 'tar' };
+const packages = { drbdadm: 'drbd-utils', 'mkfs.ext4': 'e2fsprogs', wipefs: 'util-linux' };
 
 export function surveyStorage({ directories, disks, findsSpares }: StorageSurveyRequest): StorageSurvey {
   const files = openFiles();

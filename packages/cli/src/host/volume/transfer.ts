@@ -4,8 +4,9 @@ import { dirname } from 'node:path';
 import { volumeRoot } from '@systole/cib';
 import type { DataDirectories } from '@systole/procedures/task';
 import type { Agent } from './agent.ts';
+import { differenceOf } from './compare.ts';
 import { removeEmpty, syncDirectory } from './directories.ts';
-import { attempt, run } from './programs.ts';
+import { run } from './programs.ts';
 import { contentsOf, freeBytes, isEmpty } from './survey.ts';
 import { mounts, openFiles, writersOf } from './usage.ts';
 
@@ -31,20 +32,9 @@ function whileMounted(disk: string, work: () => void): void {
 export const copyTree = (from: string, to: string): void =>
   void run('cp', '--archive', '--preserve=mode,ownership,timestamps,links,xattr', '--no-target-directory', from, to);
 
-/** Compares names, contents, owners, modes, modification times and links. Undefined if the trees are equal. */
-export function differenceOf(from: string, to: string): string | undefined {
-  const script =
-    'tar -C "$0" --create --format=posix --sparse --numeric-owner --warning=no-file-ignored --file - . | tar -C "$1" --compare --numeric-owner --file -';
-  const { isOk, message } = attempt('sh', '-c', script, from, to);
-  // The shell ignores the exit status of the first program, but that one explains any failure.
-  if (!isOk || message !== '') return message;
-  const names = (path: string): string => run('sh', '-c', 'cd "$0" && find . -print0 | sort -z | cksum', path);
-  return names(from) === names(to) ? undefined : 'they contain different files';
-}
-
 function verify(from: string, to: string): void {
   const difference = differenceOf(from, to);
-  if (difference !== undefined) throw new Error(`the copy of ${from} differs from it: ${difference}`);
+  if (difference !== undefined) throw new Error(`the verification of the copy has failed: ${difference}`);
 }
 
 /** The service has not used the volume yet, so a repeated run starts again. */
