@@ -95,9 +95,13 @@ function procedurePlan(seed: number, settings: ClusterSettings): FaultPlan {
 export function volumePlan(seed: number): FaultPlan {
   const settings = volumeSettings(between(2, 3, seed, 'volumeNodes'));
   if (seed % 3 === 0) return procedurePlan(seed, settings);
+  const lossDrill = share(seed, 'volumeDrill') < 0.3;
   const bursts = between(1, 3, seed, 'volumeBursts');
   // The first burst may meet the initial synchronization.
   const first = pick([2000, 20_000, 20_000], seed, 'volumeFirst');
   const entries = Array.from({ length: bursts }, (_, index) => burst(seed, settings.nodes, first + index * BURST_MS));
-  return withEntries({ seed, settings, faultsMs: first + bursts * BURST_MS, entries: [] }, entries.flat());
+  return withEntries(
+    { seed, settings: { ...settings, lossDrill }, faultsMs: first + bursts * BURST_MS, entries: [] },
+    entries.flat(),
+  );
 }
