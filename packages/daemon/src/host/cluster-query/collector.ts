@@ -8,10 +8,12 @@ import { zstdCompress } from 'node:zlib';
 import type {
   AvailabilityRecord,
   ConsoleNotice,
-  HistoryTopic,
   GatheredPart,
+  HistoryTopic,
   RemoteReach,
   ServiceReloadRequest,
+  ServiceSurvey,
+  ServiceSurveyRequest,
   TakeoverAct,
   TakeoverOrder,
 } from '@systole/api';
@@ -27,8 +29,7 @@ import { nodeProfile, type NodeProfileParts } from './node-profile.ts';
 import { readReplicationLogin } from './replication-login.ts';
 import { resourceLogs } from './resource-logs.ts';
 import { restartProblem } from './restart-problem.ts';
-import type { ServiceSurveyor } from '../readiness/service-surveyor.ts';
-import { surveyStorage } from './storage-survey.ts';
+import { type StorageSource, surveyStorage } from './storage-survey.ts';
 import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 
 const compress = promisify(zstdCompress);
@@ -58,7 +59,7 @@ interface CollectorParts {
   readonly profile: NodeProfileParts;
   readonly takeover: Takeover;
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
-  readonly surveyor: Pick<ServiceSurveyor, 'reply' | 'storage'>;
+  readonly surveyor: StorageSource & { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
   readonly reloader: { readonly reply: (request: ServiceReloadRequest) => Promise<GatheredPart['reload']> };
   readonly tasks: Pick<TaskRunner, 'query'>;
   readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;

@@ -1,12 +1,20 @@
 /** Adds this node's disks, and the addresses of the other members, to a survey that asks about storage. */
-import type { ServiceSurvey, ServiceSurveyRequest } from '@systole/api';
+import type { ServiceSurvey, ServiceSurveyRequest, StorageSurveyRequest } from '@systole/api';
 import { type MembershipSources, membershipOf } from '@systole/status/membership';
-import type { ServiceSurveyor } from '../readiness/service-surveyor.ts';
 import type { TaskRunner } from '../tasks/task-runner.ts';
+
+export interface StorageSource {
+  readonly storage: {
+    readonly reply: (
+      tasks: Pick<TaskRunner, 'query'>,
+      input: StorageSurveyRequest,
+    ) => Promise<Pick<ServiceSurvey, 'storage'>>;
+  };
+}
 
 interface Parts extends Pick<MembershipSources, 'node' | 'now'> {
   readonly tasks: Pick<TaskRunner, 'query'>;
-  readonly surveyor: Pick<ServiceSurveyor, 'storage'>;
+  readonly surveyor: StorageSource;
 }
 
 export async function surveyStorage(
