@@ -25,6 +25,7 @@ const checkTimeoutMs = 2000;
 const unguardMs = 20_000;
 
 interface Job {
+  readonly order: string;
   readonly done: Promise<void>;
   isBusy: boolean;
   problem?: string;
@@ -62,8 +63,13 @@ export class ServiceSurveyor {
   }
 
   #begin(action: ServiceAction, request: ServiceSurveyRequest): void {
-    const previous = this.#jobs.get(request.name)?.done ?? Promise.resolve();
+    const order = [action, request.unit, request.compose].join(' ');
+    const last = this.#jobs.get(request.name);
+    // An order is repeated whenever a reply is late. On a slow machine, the repetitions would queue up faster than they finish.
+    if (last?.isBusy === true && last.order === order) return;
+    const previous = last?.done ?? Promise.resolve();
     const job: Job = {
+      order,
       isBusy: true,
       done: previous
         .then(() => this.#act(action, request))
