@@ -301,7 +301,7 @@ export const lostRecords: Subject = {
     const step: SimNode['step'] = (input, now) =>
       input.type === 'request' &&
       input.request.type === 'change' &&
-      input.request.command === 'cibadmin' &&
+      input.request.command?.startsWith('cibadmin ') === true &&
       input.request.change.edits.some(({ type }) => type === 'insert')
         ? [{ type: 'answer', requestId: input.requestId, answer: { ok: true, value: {} } }]
         : node.step(input, now);

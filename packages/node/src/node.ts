@@ -305,6 +305,7 @@ export class ClusterNode {
         network: this.#network,
         cib: () => this.#crm.cib,
         configurationAt: (at) => this.#crm.replica.configurationAt(at),
+        history: () => this.#crm.replica.state.records,
         departureProblem: (node, cib) => {
           const [settings, status] = [this.quorumSettings, this.messagingStatus(this.#context.now())];
           const votes = { cib, members: members().map(shared.nameOf), fencing: this.fencingHistory, settings, status };

@@ -88,6 +88,14 @@ export const volumesOf = ({ resources }: Configuration): readonly Volume[] =>
 /** The prefix makes undo, load and restore treat the constraint as an agent's state. */
 export const soleCopyId = (name: string): string => `drbd-fence-by-systole-${name}.record`;
 
+export const isSoleCopyId = (id: string): boolean => /^drbd-fence-by-systole-.+\.record$/.test(id);
+
+/** Whether the record allows the promotion of its node even if that copy is outdated. */
+export function isSoleCopyForced({ constraints }: Configuration, { name }: Pick<Volume, 'name'>): boolean {
+  const record = constraints.find(({ id }) => id === soleCopyId(name));
+  return record?.kind === 'location' && record.rules.some(({ id = '' }) => /\.record-(?:created$|forced)/.test(id));
+}
+
 /** The node that has the only current copy. Without such a record, no node has written without its peer. */
 export function soleCopyOf({ constraints }: Configuration, { name }: Pick<Volume, 'name'>): string | undefined {
   const record = constraints.find(({ id }) => id === soleCopyId(name));

@@ -47,7 +47,7 @@ function textOf({ before, after, preserved }: Comparison): string {
 async function preview(context: Context, comparison: Comparison): Promise<void> {
   const { before, after } = comparison;
   if (after !== before) {
-    printWarnings(context, await admitLocally(before, after, overrideOf(context)));
+    printWarnings(context, await admitLocally(before, after, overrideOf(context), 'apply'));
     await printNewFindings(context, before.configuration, after.configuration);
     await warnOfRiskyChange(context, before, after);
   }

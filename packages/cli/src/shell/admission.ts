@@ -16,6 +16,7 @@ export async function admitLocally(
   before: Cib,
   after: Cib,
   override: Override | undefined,
+  command?: string,
 ): Promise<readonly Finding[]> {
   const [{ admitChange }, { limited, refusalOf }, { agentMetadata, localValidator }] = await Promise.all([
     import('@systole/diagnostics/admission/admit-change'),
@@ -26,7 +27,7 @@ export async function admitLocally(
     now: Date.now(),
     agents: agentMetadata,
     validate: localValidator(),
-    ...defined({ override }),
+    ...defined({ override, origin: command === undefined ? undefined : { command } }),
   };
   const admission = admitChange(before, after, facts);
   const refusal = refusalOf(admission);

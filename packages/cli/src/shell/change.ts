@@ -96,14 +96,14 @@ export async function commit(
   }
   await warnOfRiskyChange(context, before, after);
   if (context.options.isDryRun && context.isJson) {
-    printWarnings(context, await admitLocally(before, after, override));
+    printWarnings(context, await admitLocally(before, after, override, command));
     await answerDryRun(context, before, after);
     return undefined;
   }
   if (context.options.isDryRun) {
     const { renderPlan } = await import('@systole/diagnostics/decision/plan');
     context.out(renderPlan(before, after, present()));
-    printWarnings(context, await admitLocally(before, after, override));
+    printWarnings(context, await admitLocally(before, after, override, command));
     return undefined;
   }
   // A copy may be incomplete for a while; the daemon decides when it is committed.

@@ -17,6 +17,7 @@ import { abandonedNodes } from './abandoned-nodes.ts';
 import { removedMembers } from './removed-members.ts';
 import { bytesOf, growthOf, growthViolations, messageViolations } from './size.ts';
 import { ticketViolations } from './tickets.ts';
+import { type ChangeOrigin, volumeViolations } from './volumes.ts';
 import { unsatisfiable } from '../lint/constraints.ts';
 import { addedFindings } from '../lint/finding.ts';
 import { unknownMembers } from '../lint/references.ts';
@@ -37,6 +38,8 @@ export interface AdmissionFacts {
   /** The verdicts of our own agents on what `parametersToValidate` names. Absent: they are not asked. */
   readonly validate?: Validate;
   readonly override?: Override;
+  /** Absent: changes of replicated volumes are not checked. */
+  readonly origin?: ChangeOrigin;
   /** Present if the configuration has changed since the author read it: returns the result that they expected. */
   readonly intended?: () => Configuration | undefined;
 }
@@ -181,10 +184,18 @@ function sizeViolations(before: Cib, after: Cib, { messageBytesMax }: AdmissionF
   ];
 }
 
-/** Changes that would start a second copy of a running service. No override applies. */
-function guards(before: Cib, after: Cib, { isBesidePacemaker = false, now }: AdmissionFacts): readonly Violation[] {
+/** Changes that would start a second copy of a running service, or endanger the data of a volume. No override applies. */
+function guards(
+  before: Cib,
+  after: Cib,
+  { isBesidePacemaker = false, now, origin }: AdmissionFacts,
+): readonly Violation[] {
   if (before.configuration === after.configuration) return [];
-  return [...(isBesidePacemaker ? secondManager(after) : []), ...secondNames(before, after, now)];
+  return [
+    ...(isBesidePacemaker ? secondManager(after) : []),
+    ...secondNames(before, after, now),
+    ...(origin === undefined ? [] : volumeViolations(before, after, origin)),
+  ];
 }
 
 /** While Pacemaker manages the services of a machine, this cluster may have resources only in maintenance mode. */

@@ -99,24 +99,22 @@ const conflicts = (volume: Volume, all: readonly Volume[]): readonly Finding[] =
       ),
     );
 
-function ties({ constraints }: Configuration, { name, ids }: ServiceParts, { clone }: Volume): readonly Finding[] {
-  if (name === clone)
-    return [
-      warning(
-        clone,
-        `no service is colocated with the volume ${clone}, so its service may start on a node without the data`,
-        `add: colocation ID inf: SERVICE ${clone}:Promoted`,
-      ),
-    ];
-  const isColocated = constraints.some(
+export const isColocatedWithVolume = ({ constraints }: Configuration, resource: string, { clone }: Volume): boolean =>
+  constraints.some(
     (one) =>
       one.kind === 'colocation' &&
-      one.dependent === name &&
+      one.dependent === resource &&
       one.primary === clone &&
       one.primaryRole === 'Promoted' &&
       (one.score ?? 0) >= INFINITY,
   );
-  const isOrdered = constraints.some(
+
+export const isOrderedAfterVolume = (
+  { constraints }: Configuration,
+  ids: readonly string[],
+  { clone }: Volume,
+): boolean =>
+  constraints.some(
     (one) =>
       one.kind === 'order' &&
       one.first === clone &&
@@ -125,8 +123,19 @@ function ties({ constraints }: Configuration, { name, ids }: ServiceParts, { clo
       (one.orderKind ?? (one.score === 0 ? 'Optional' : 'Mandatory')) === 'Mandatory' &&
       one.symmetrical !== false,
   );
+
+function ties(configuration: Configuration, { name, ids }: ServiceParts, volume: Volume): readonly Finding[] {
+  const { clone } = volume;
+  if (name === clone)
+    return [
+      warning(
+        clone,
+        `no service is colocated with the volume ${clone}, so its service may start on a node without the data`,
+        `add: colocation ID inf: SERVICE ${clone}:Promoted`,
+      ),
+    ];
   return [
-    ...(isColocated
+    ...(isColocatedWithVolume(configuration, name, volume)
       ? []
       : [
           warning(
@@ -135,7 +144,7 @@ function ties({ constraints }: Configuration, { name, ids }: ServiceParts, { clo
             `add: colocation ${name}-with-data inf: ${name} ${clone}:Promoted`,
           ),
         ]),
-    ...(isOrdered
+    ...(isOrderedAfterVolume(configuration, ids, volume)
       ? []
       : [
           warning(

@@ -10,8 +10,10 @@ import {
   clusterOptions,
   type Configuration,
   findOption,
+  isSoleCopyId,
   isTemporary,
   namedResources,
+  volumesOf,
   withCurrentUnreachableBans,
   withoutTemporaryElements,
 } from '@systole/cib';
@@ -71,6 +73,8 @@ const agentNamesOf = (item: Item): readonly string[] => [
 
 const isAgentConstraint = (item: Item): item is ItemOf<'constraint'> =>
   item.kind === 'constraint' && (isDrbdFence(item) || marksOf(item).length > 0);
+
+const isVolumeRecord = ({ kind, id }: Item): boolean => kind === 'constraint' && isSoleCopyId(id);
 
 const relevant = (whole: Configuration): Item[] => fromConfiguration({ ...whole, resources: [] });
 
@@ -167,14 +171,17 @@ function withClonesRenamed(live: readonly Item[], wanted: readonly Item[]): read
   }, live);
 }
 
-/** Gives `wanted` the state of the agents in `stored`. A cluster without resources has none, and takes `wanted` whole. */
+/**
+ * Gives `wanted` the state of the agents in `stored`. A cluster without resources has none, and takes that of `wanted`. The record
+ * of a volume is the exception: an old one could discard the newer copy, and without one DRBD compares the copies itself.
+ */
 export function withAgentState(
   stored: readonly Item[],
   wanted: readonly Item[],
   overrides = overridesIn(wanted, false),
 ): Merged {
   const [kept, ignored]: [string[], string[]] = [[], []];
-  if (!stored.some(isResource)) return { items: wanted, kept, ignored };
+  if (!stored.some(isResource)) return { items: wanted.filter((item) => !isVolumeRecord(item)), kept, ignored };
   const live = withClonesRenamed(stored, wanted);
   const [present, given] = [byKey(live), byKey(wanted)];
   const protectedNames = (item: Item): readonly string[] => agentNamesOf(item).filter((name) => !overrides(item, name));
@@ -192,6 +199,7 @@ export function withAgentState(
     const now = present.get(keyOf(item.kind, item.id));
     if (item.kind === 'options' || item.kind === 'node') return [merge(item, now)];
     if (now !== undefined) return [isAgentConstraint(now) ? now : item];
+    if (isVolumeRecord(item)) return [];
     if (!isAgentConstraint(item) || !namedResources(item.value).every((id) => present.has(id))) return [item];
     ignored.push(`constraint ${item.id}`);
     return [];
@@ -258,7 +266,10 @@ export function rolledBack(
   commands: readonly (string | undefined)[],
 ): Configuration {
   const writes = commands.filter(mayWriteAgentState);
-  if (writes.length === 0) return withCurrentUnreachableBans(withoutTemporaryElements(earlier, live), live);
+  // The service commands write the record of a volume too.
+  const hasVolumes = [live, earlier].some((one) => volumesOf(one).length > 0);
+  if (writes.length === 0 && !hasVolumes)
+    return withCurrentUnreachableBans(withoutTemporaryElements(earlier, live), live);
   const isWritten = (name: string): boolean =>
     writes.some((command = '') => command.startsWith('cibadmin ') || command.split(/[ =]/)[1] === name);
   const { configuration } = replacementOf(live, earlier, (_owner, name) => !isWritten(name));

@@ -20,6 +20,7 @@ import {
   applyChange,
   type Cib,
   type Configuration,
+  type ConfigurationRecord,
   type Conflict,
   touchesConfiguration,
 } from '@systole/cib';
@@ -52,6 +53,7 @@ const attemptsTimeoutMs = 25_000;
 interface GateParts {
   readonly cib: () => Cib;
   readonly configurationAt: (epoch: number) => Result<Configuration, string>;
+  readonly history: () => readonly ConfigurationRecord[];
   readonly messageBytesMax: number;
   readonly places: AgentPlaces;
   readonly network: { readonly listedNodes: readonly string[] };
@@ -243,6 +245,7 @@ export class ChangeGate {
         messageBytesMax,
         isBesidePacemaker: ports.isBesidePacemaker?.() ?? false,
         listedNodes: this.#parts.network.listedNodes,
+        origin: { command: request.command ?? '', history: this.#parts.history() },
         agents: (agent) => this.#metadataOf(agent),
         validate: (validation) => this.#verdicts.of(validation),
         ...(request.change.base.epoch < before.version.epoch ? { intended: () => this.#intended(request) } : {}),

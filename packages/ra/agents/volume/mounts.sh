@@ -40,6 +40,7 @@ mount_directory() {
 	! is_mounted "$1" || return 0
 	[ -d "$root$1" ] || refuse $OCF_ERR_GENERIC "the volume $name does not contain $1" || return
 	[ -d "$1" ] || (umask 022 && mkdir -p "$1")
+	[ -z "$(ls -A "$1")" ] || refuse $OCF_ERR_GENERIC "$1 is not empty, and the volume $name would hide its files; move them away" || return
 	attempt "mount $1" mount --bind "$root$1" "$1"
 }
 

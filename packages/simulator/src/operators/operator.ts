@@ -4,7 +4,7 @@
  */
 import type { Finding } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import { clusterStopAttribute, diff, fencingFailures, whyNotFenced } from '@systole/cib';
+import { clusterStopAttribute, diff, fencingFailures, volumesOf, whyNotFenced } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
 import { firstMachines } from '../plan/machine-numbers.ts';
@@ -93,7 +93,9 @@ export class Operator {
     // Nodes add themselves to the CIB; wait until all of them have.
     if (cib === undefined || cib.configuration.nodes.length < foundersOf(plan.settings)) return;
     const wanted = { ...cib, configuration: configurationFor(plan.settings, cib.configuration) };
-    const request = { type: 'change', change: diff(cib, wanted), user: 'root', command: 'set up' } as const;
+    // Only a service command may create a volume with its record.
+    const command = volumesOf(wanted.configuration).length === 0 ? 'set up' : 'service add';
+    const request = { type: 'change', change: diff(cib, wanted), user: 'root', command } as const;
     daemons.ask(machine, request, (answer) => {
       if (!answer.ok || this.#isConfigured) return;
       this.#isConfigured = true;

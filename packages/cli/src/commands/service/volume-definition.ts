@@ -1,5 +1,5 @@
 /** The resources and constraints of a service's replicated volume. */
-import { type Configuration, soleCopyId, soleCopyRecord, type Volume, volumeParameters } from '@systole/cib';
+import { type Configuration, pinMarker, soleCopyId, soleCopyRecord, type Volume, volumeParameters } from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
 import { fitted } from '../../recipes/fitted.ts';
@@ -19,13 +19,17 @@ const nodesStatement = (volume: Volume): string =>
 
 export const pinId = ({ clone }: Volume): string => `${clone}-in-progress`;
 
-/** Allows promotion only on one node, while a procedure changes the volume. */
-export const withPin = (configuration: Configuration, volume: Volume, node: string): Configuration =>
-  fitted(
+/** Allows promotion only on one node, while a procedure changes the volume. The marker keeps a restore from bringing it back. */
+export function withPin(configuration: Configuration, volume: Volume, node: string): Configuration {
+  const id = pinId(volume);
+  const pinned = fitted(
     configuration,
     volume.name,
-    `location ${pinId(volume)} ${volume.clone} rule $role=Promoted -inf: #uname ne ${node}`,
+    `location ${id} ${volume.clone} rule $role=Promoted -inf: #uname ne ${node}`,
   );
+  const constraints = pinned.constraints.map((one) => (one.id === id ? { ...one, comments: [pinMarker] } : one));
+  return { ...pinned, constraints };
+}
 
 export const withParameters = (configuration: Configuration, volume: Volume): Configuration =>
   edited(configuration, (draft) => {

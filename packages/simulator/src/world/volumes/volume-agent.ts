@@ -255,7 +255,8 @@ export class VolumeAgent {
     const kept = current === undefined ? [...all, wanted] : all.map((one) => (one === current ? wanted : one));
     const constraints = kept.filter((one) => one !== undefined);
     const change = diff(cib, { ...cib, configuration: { ...cib.configuration, constraints } });
-    return (yield* this.#parts.ask({ type: 'change', change, user: 'root', command: 'cibadmin' })).ok;
+    const command = `cibadmin --${current === undefined ? 'create' : wanted === undefined ? 'delete' : 'replace'}`;
+    return (yield* this.#parts.ask({ type: 'change', change, user: 'root', command })).ok;
   }
 }
 
