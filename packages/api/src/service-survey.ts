@@ -76,6 +76,8 @@ export interface ServiceSurvey {
   /** The results of `connect`. */
   readonly connections?: readonly { readonly host: string; readonly port: number; readonly isOpen: boolean }[];
   readonly installation?: Installation;
+  /** A full survey is still in progress, and this reply says nothing else. Repeat the request. */
+  readonly isInspecting?: true;
   /** Absent while the inspection is in progress. */
   readonly storage?: StorageSurvey;
   /** With `storage`: the other members' addresses on the first link, by name. */

@@ -1,5 +1,5 @@
 /** Asks all members about the programs and the addresses of a service. */
-import type { ServiceSurveyRequest } from '@systole/api';
+import type { GatheredPart, ServiceSurveyRequest } from '@systole/api';
 import { type Configuration, servicesOfConfiguration } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
@@ -16,8 +16,19 @@ interface Replies {
   readonly missing: readonly { readonly node: string; readonly reason: string }[];
 }
 
-export async function survey({ client }: Context, request: ServiceSurveyRequest): Promise<Replies> {
-  const { parts, missing } = await client.surveyService(request);
+/** Repeats the request until every member has finished its inspection. The daemons limit the time of each command in it. */
+async function gather({ client }: Context, request: ServiceSurveyRequest) {
+  const finished = new Map<string, GatheredPart>();
+  for (;;) {
+    const { parts, missing } = await client.surveyService(request);
+    for (const part of parts) if (part.service?.isInspecting !== true) finished.set(part.node, part);
+    if (parts.every(({ node }) => finished.has(node)))
+      return { parts: [...finished.values()], missing: missing.filter((node) => !finished.has(node)) };
+  }
+}
+
+export async function survey(context: Context, request: ServiceSurveyRequest): Promise<Replies> {
+  const { parts, missing } = await gather(context, request);
   const sorted = parts.toSorted((a, b) => (a.node < b.node ? -1 : 1));
   const silent = 'it did not respond, or runs an earlier release';
   return {

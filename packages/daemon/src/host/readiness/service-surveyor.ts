@@ -12,12 +12,17 @@ import { runFile } from '../runtime/run-file.ts';
 import { programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
 import { installation, unitsOfService } from './installation.ts';
 import { PortProbe } from './port-probe.ts';
+import { SlowReplies } from './slow-replies.ts';
 import { guardDropInOf } from './start-guards.ts';
 import { StorageInspector } from './storage-inspector.ts';
 import { disableUnit } from './unit-links.ts';
 
 /** A quick action is finished in the same reply. */
 const replyWithinMs = 1500;
+/** The member that asks waits 8 s for a reply. */
+const inspectionReplyMs = 6000;
+/** Timeout for Compose's part of an inspection. */
+const composeSurveyMs = 60_000;
 /** Longer than any stop timeout that the command waits for. */
 const actionTimeoutMs = 3_600_000;
 const checkTimeoutMs = 2000;
@@ -38,6 +43,7 @@ export class ServiceSurveyor {
   /** The last order for each service name. Orders for one service run in sequence. */
   readonly #jobs = new Map<string, Job>();
   readonly #probe = new PortProbe();
+  readonly #inspections = new SlowReplies<ServiceSurvey>(inspectionReplyMs);
 
   constructor(self: string, places: AgentPlaces) {
     this.#self = self;
@@ -45,6 +51,12 @@ export class ServiceSurveyor {
   }
 
   async reply(request: ServiceSurveyRequest): Promise<ServiceSurvey> {
+    if (request.isFull !== true) return await this.#survey(request);
+    const found = await this.#inspections.reply(JSON.stringify(request), () => this.#survey(request));
+    return found ?? { isBusy: false, listeners: [], isInspecting: true };
+  }
+
+  async #survey(request: ServiceSurveyRequest): Promise<ServiceSurvey> {
     const { name, orders = [], url, connect, listen, isFull } = request;
     if (listen !== undefined) await this.#probe.listen(listen);
     for (const { node, action } of orders) if (node === this.#self) this.#begin(action, request);
@@ -56,7 +68,7 @@ export class ServiceSurveyor {
       url && this.#checkProblem(url),
       connect && tryConnections(connect),
       isFull === true
-        ? installation(request, (action) => this.#compose(action, request, programMs), this.#places.agentState)
+        ? installation(request, (action) => this.#compose(action, request, composeSurveyMs), this.#places.agentState)
         : undefined,
     ]);
     return { isBusy, listeners, ...defined({ actionProblem, checkProblem, connections, installation: found }) };
