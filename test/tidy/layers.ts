@@ -120,6 +120,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'laws/shared',
     'world',
     'operators',
+    'world/volumes',
     'world/daemons',
     'world/fencing world/locks world/quorum-device',
     'configuration',

@@ -2,8 +2,7 @@
 import { type Configuration, emptyCib, soleCopyRecord, type Volume, volumeParameters } from '@systole/cib';
 import { editByLines } from '@systole/language/edits/line';
 import { machineName } from '../world/machines/machine-names.ts';
-
-export const volumeIds = { name: 'wiki', clone: 'wiki-data', primitive: 'wiki-volume' } as const;
+import { volumeIds } from '../plan/volumes.ts';
 
 export const firstVolume: Volume = {
   ...volumeIds,

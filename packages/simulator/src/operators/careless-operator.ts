@@ -21,7 +21,7 @@ import type { Disk } from '../world/machines/disk.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { otherHostOf } from '../world/network/network.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';
-import { type Procedure, runProcedure, sleep } from './procedure.ts';
+import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import type { Roster, RosterParts } from './roster.ts';
 import type { CommandOptions, Terminal } from './terminal.ts';
 

@@ -11,7 +11,7 @@ import { editByLines } from '@systole/language/edits/line';
 import type { DatabaseSetupCommand } from '../plan/operator-command.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { withCommand } from './configured-resources.ts';
-import { type Procedure, runProcedure, sleep } from './procedure.ts';
+import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
 
 const TASK_MS = 1000;

@@ -8,7 +8,7 @@ import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requ
 import { Driver } from '@systole/procedures/driven/driver';
 import type { Task } from '@systole/procedures/task';
 import type { Machine } from '../world/machines/machine.ts';
-import { type Procedure, runProcedure, sleep } from './procedure.ts';
+import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
 
 /** The model of the machines on which a procedure acts outside the cluster's control. */

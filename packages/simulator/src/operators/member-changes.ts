@@ -12,7 +12,7 @@ import type { LinkCommand, MemberCommand, MemberExit } from '../plan/operator-co
 import { fileOf, sharedOf } from '../world/machines/configuration-file.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { linkChangeOf } from './operator-commands.ts';
-import { type Procedure, runProcedure, sleep } from './procedure.ts';
+import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import type { Roster, RosterParts } from './roster.ts';
 import type { Terminal } from './terminal.ts';
 

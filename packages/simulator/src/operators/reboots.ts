@@ -13,7 +13,7 @@ import { advanceReboot, factsNeeded } from '@systole/procedures/reboot/reboot';
 import { factsOf } from '@systole/procedures/take-out';
 import type { RebootCommand } from '../plan/operator-command.ts';
 import type { Machine } from '../world/machines/machine.ts';
-import { type Procedure, runProcedure, sleep } from './procedure.ts';
+import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import { type CommandOptions, Terminal, type TerminalParts, unavailable } from './terminal.ts';
 
 const DAEMON_TICK_MS = 1000;

@@ -6,7 +6,7 @@ import { foundersOf } from '../plan/settings.ts';
 import { joinedFile, sharedOf } from '../world/machines/configuration-file.ts';
 import { machineName } from '../world/machines/machine-names.ts';
 import { hostOf } from '../world/network/network.ts';
-import { type Procedure, runProcedure, sleep } from './procedure.ts';
+import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import { type CommandOptions, Terminal, type TerminalParts } from './terminal.ts';
 
 export interface RosterParts extends TerminalParts {

@@ -21,7 +21,7 @@ import type { ResourceCommand, ServiceCommand } from '../plan/operator-command.t
 import type { Machine } from '../world/machines/machine.ts';
 import { withCommand } from './configured-resources.ts';
 import type { DrivenProcedures } from './driven-procedures.ts';
-import { runProcedure } from './procedure.ts';
+import { runProcedure } from '../world/daemons/procedure.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
 
 interface Unit {

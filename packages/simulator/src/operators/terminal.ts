@@ -25,7 +25,7 @@ import { addressOn } from '../world/machines/configuration-file.ts';
 import type { MachineControl } from '../world/machines/machine-control.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { withNodeAttribute } from './operator-commands.ts';
-import { ask, type Procedure, sleep } from './procedure.ts';
+import { ask, type Procedure, sleep } from '../world/daemons/procedure.ts';
 
 export interface TerminalParts {
   readonly plan: FaultPlan;

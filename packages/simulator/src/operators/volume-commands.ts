@@ -10,7 +10,7 @@ import type { VolumeCommand } from '../plan/operator-command.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { blankDisk, diskWith } from '../world/volumes/drbd.ts';
 import type { Volumes } from '../world/volumes/volumes.ts';
-import { type Procedure, runProcedure, sleep } from './procedure.ts';
+import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
 
 const TASK_MS = 1000;

@@ -2,11 +2,12 @@
  * Plans for a service with a replicated volume on two nodes, beside a third node or an arbiter. Faults come in bursts, so that the
  * second one meets a suspended primary, a commit in flight or a resynchronization.
  */
-import { volumeIds } from '../configuration/volume-configuration.ts';
 import { between, pick, share } from '../determinism/random-choices.ts';
 import { type Fault, nodeFault, operatorFault } from './fault.ts';
 import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
 import { type ClusterSettings, plainSettings } from './settings.ts';
+
+export const volumeIds = { name: 'wiki', clone: 'wiki-data', primitive: 'wiki-volume' } as const;
 
 const BURST_MS = 30_000;
 /** About as long as the undisturbed commands. */

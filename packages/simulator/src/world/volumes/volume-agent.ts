@@ -14,8 +14,8 @@ import {
 import type { Answer } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
 import { exitCode } from '@systole/ra';
-import { volumeIds } from '../../configuration/volume-configuration.ts';
-import type { Procedure } from '../../operators/procedure.ts';
+import { volumeIds } from '../../plan/volumes.ts';
+import type { Procedure } from '../daemons/procedure.ts';
 import { type BackingDisk, downState, type Drbd } from './drbd.ts';
 import { isPeerCurrent, type VolumeFacts, type VolumeRules, type VolumeStep } from './volume-rules.ts';
 

@@ -1,8 +1,8 @@
 /** Procedures: sequences of steps that wait for virtual time or for a daemon's answer, written as generators. */
 import type { Answer } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
-import type { EventQueue } from '../determinism/event-queue.ts';
-import type { Daemons } from '../world/daemons/daemons.ts';
+import type { EventQueue } from '../../determinism/event-queue.ts';
+import type { Daemons } from './daemons.ts';
 
 /** Each yielded function starts a wait, and calls `resume` once when it is over. */
 export type Procedure<Result = void> = Generator<(resume: () => void) => void, Result, void>;
