@@ -120,6 +120,37 @@ property fencing-enabled=true systole-bundles=true`;
     expect(await page(lab, '10.77.0.101')).toBe(second);
   });
 
+  test(
+    'moves a replica whose service fails on its host, and reports a spare host that could not start it',
+    { ...skipIf(tooSlow), timeout: 400_000 },
+    async () => {
+      await using podman = await Podman.with({ web });
+      const text = await example('bundle/web.crm', {
+        '/srv/www': '/usr/share/nginx/html',
+        'health-check=http://localhost/': 'health-check="test ! -e /var/log/nginx/broken"',
+        'resource-stickiness=100': 'resource-stickiness=100 self-healing=true',
+      });
+      await using cluster = await openCluster(text, { prepare: podman.prepare });
+      const { lab } = cluster;
+      const [first, second] = [await page(lab, address), await page(lab, '10.77.0.101')];
+      const hosts = [await cluster.runsOn('web-0'), await cluster.runsOn('web-1')];
+      const [host = ''] = hosts;
+      const spare = lab.nodes.find((node) => !hosts.includes(node)) ?? '';
+      const resilience = async (): Promise<string> => (await lab.trySystole('n1', ['resilience'])).stdout;
+      const poll = { timeout: 120_000, interval: 2000 };
+
+      await lab.machine(host).run('touch', '/var/log/web/web-0/broken');
+      await expect.poll(() => containers(lab, spare), poll).not.toBe('');
+      expect(await page(lab, address, first)).toMatch(/^web-0 /);
+      await expect.poll(resilience, poll).toMatch(/^Survives/mu);
+      expect([await containers(lab, host), await page(lab, '10.77.0.101')]).toEqual(['', second]);
+
+      await lab.machine(host).run('podman', 'tag', 'localhost/web', 'localhost/other');
+      await lab.machine(host).run('podman', 'untag', 'localhost/other', 'localhost/web');
+      await expect.poll(resilience, poll).toMatch(/Would not survive.*web-ip-10\.77\.0\.10\d could not be recovered/u);
+    },
+  );
+
   test('keeps its service when the executor and the daemon crash, and stops gracefully', skipIf(tooSlow), async () => {
     await using podman = await Podman.with({ web, bare: { without: ['sh'] } });
     const text = await example('bundle/web.crm', {
