@@ -33,7 +33,7 @@ function startsIn(faults: FaultPlan): { readonly nodes: string; readonly times: 
   const since = faults.entries[0]?.at ?? 0;
   const starts = transcript
     .lines(since, Number.MAX_SAFE_INTEGER)
-    .map((line) => /^\s*([\d.]+)s\s+(n\d)\s.*stopped → starting/u.exec(line))
+    .map((line) => /^\s*([\d.]+)s\s+([nr]\d)\s.*stopped → starting/u.exec(line))
     .filter((match) => match !== null);
   return {
     nodes: starts.map(([, , node]) => node).join(' '),
@@ -56,6 +56,15 @@ test('a service with a long warm-up is not restarted for a short failure, but is
 
 test('when the check fails everywhere, each node is tried once and the last copy keeps running', () => {
   expect(startsIn(scenario(1, 620, [[10, fails(600)]])).nodes).toBe('n2 n1 n3');
+});
+
+test('with a remote node as the fourth machine, the fourth start waits five minutes', () => {
+  const three = scenario(1, 360, [[20, fails(340)]]);
+  const resources = three.settings.resources.map((one) => ({ ...one, prefers: 31 }));
+  const { nodes, times } = startsIn({ ...three, settings: { ...three.settings, remotes: 1, resources } });
+  expect(nodes).toMatch(/^r1(?: n\d){3}$/u);
+  expect(times[2]).toBeLessThan(40);
+  expect(times[3]).toBeGreaterThan(300);
 });
 
 test('the instances of a clone are not restarted endlessly either', () => {
