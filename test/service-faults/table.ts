@@ -66,24 +66,4 @@ interface KnownFailure {
 }
 
 /** The test fails if such a cell breaks another rule, or if it passes. */
-export const knownFailures: readonly KnownFailure[] = [
-  {
-    setup: 'bundle',
-    fault: 'errors on one node',
-    rules: ['no operator'],
-    reason: 'a service that keeps failing is only restarted in its container, which never moves to another host for it',
-  },
-  {
-    setup: 'bundle',
-    fault: 'broken configuration on the target, then a move',
-    rules: ['the truth'],
-    reason:
-      'the failed standby check is reported, but the other replica counts as survival although one address would be lost',
-  },
-  {
-    setup: 'remote-node',
-    fault: 'errors on all nodes for 2 min',
-    rules: ['no harm'],
-    reason: 'on four machines, the web server is restarted four times, and the rule allows three',
-  },
-];
+export const knownFailures: readonly KnownFailure[] = [];
