@@ -24,6 +24,7 @@ read_state() {
 	is_up='' role=Secondary disk=Diskless connection=StandAlone replication=Off peer_role=Unknown peer_disk=DUnknown
 	suspended=no size_kib=0 unsynced_kib=0
 	[ -e /proc/drbd ] || return 0
+	[ -d "$runtime" ] || command -v drbdsetup >/dev/null || return 0
 	events=$(drbdsetup events2 --now --statistics "$resource" </dev/null)
 	case $events in *'exists -') ;; *) refuse $OCF_ERR_GENERIC "cannot read the state of $resource from drbdsetup" || return ;; esac
 	for word in $events; do
