@@ -15,6 +15,10 @@ peer_is_current() {
 	[ "$replication $peer_disk" = 'Established UpToDate' ]
 }
 
+peer_is_behind() {
+	[ "$disk" = UpToDate ] && { [ "$peer_disk" = Outdated ] || [ "$peer_disk" = Inconsistent ]; }
+}
+
 # Whether this copy has every acknowledged write. After attaching, a copy that was last in sync is only Consistent until it has
 # seen its peer. The record does not vouch for it: its disk may have failed unnoticed, just before the record's release.
 has_current_data() {

@@ -50,7 +50,7 @@ step_reattach() {
 	take_down || return
 	read_clock
 	read -r attached_at 2>/dev/null <"$runtime/attached-at" || attached_at=-$reattach_interval_ms
-	[ -z "$replaced" ] && [ $((now_ms - attached_at)) -lt $reattach_interval_ms ] || attach
+	if [ -n "$replaced" ] || [ $((now_ms - attached_at)) -ge $reattach_interval_ms ]; then attach; fi
 }
 
 step_claim() {
