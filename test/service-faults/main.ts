@@ -1,9 +1,11 @@
-/** `npm run faults`: runs the service fault table, part of it or the database soak, and prints each cell. It needs root. */
+/** `npm run faults`: runs the service fault table, part of it or a soak, and prints each cell. It needs root. */
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { buildDebianPackage, buildPrograms } from '../support/build.ts';
-import { faults } from './faults.ts';
-import { postgresql } from './setups/postgresql.ts';
+import { type Fault, faults } from './faults.ts';
+import type { Setup } from './setup.ts';
+import { postgresqlSoak } from './soak-postgresql.ts';
+import { volumeSoak } from './soak-volume.ts';
 import { soakFaults } from './soak.ts';
 import { setups } from './table.ts';
 import { runFaults } from './trial.ts';
@@ -12,7 +14,7 @@ const usage = `Usage: npm run faults -- [OPTION...]
 
   --setup REGEX    run only the set-ups whose name matches
   --fault REGEX    cause only the faults whose name matches
-  --soak COUNT     cause this many random faults on the postgresql set-up instead
+  --soak COUNT     cause this many random faults instead, on the set-up postgresql (the default) or volume
   --seed NUMBER    the seed of those faults (default: 1)
   --package FILE   test this Debian package, such as that of a release, instead of the checkout
 
@@ -40,13 +42,21 @@ if (!/^[1-9]\d*$/u.test(values.soak ?? '1') || !/^\d+$/u.test(values.seed)) {
   process.exit(2);
 }
 
-const [rows, columns] =
-  values.soak === undefined ? [faults, setups] : [soakFaults(Number(values.seed), Number(values.soak)), [postgresql]];
+const isSelected = ({ name }: Setup): boolean => new RegExp(values.setup ?? '', 'u').test(name);
+
+function soakOf(seed: number, count: number): readonly [readonly Fault[], readonly Setup[]] {
+  const soak = [postgresqlSoak, volumeSoak].find(({ setup }) => isSelected(setup(seed)));
+  if (soak !== undefined) return [soakFaults(soak, seed, count), [soak.setup(seed)]];
+  process.stderr.write(`No soak matches --setup ${values.setup}.\n\n${usage}\n`);
+  process.exit(2);
+}
+
+const [rows, columns] = values.soak === undefined ? [faults, setups] : soakOf(Number(values.seed), Number(values.soak));
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(0)} s`;
 const debianPackage: string = values.package ?? (await buildPrograms().then(() => buildDebianPackage()));
 const selected = rows.filter(({ name }) => new RegExp(values.fault ?? '', 'u').test(name));
 
-for (const setup of columns.filter(({ name }) => new RegExp(values.setup ?? '', 'u').test(name))) {
+for (const setup of columns.filter(isSelected)) {
   for await (const { fault, outageMs, degradedMs, notes, violations } of runFaults(setup, selected, debianPackage)) {
     const broken = Object.entries(violations).map(([rule, text]) => `${rule}: ${text}`);
     const verdict = broken.length === 0 ? 'ok' : `FAILED (${broken.join('; ')})`;

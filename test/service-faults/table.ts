@@ -19,6 +19,7 @@ import { redis } from './setups/redis.ts';
 import { remoteNode } from './setups/remote-node.ts';
 import { twoSites } from './setups/two-sites.ts';
 import { guestNode, virtualMachine } from './setups/virtual-machine.ts';
+import { volume } from './setups/volume.ts';
 import { webContent } from './setups/web-content.ts';
 import { webServer } from './setups/web-server.ts';
 import { web } from './setups/web.ts';
@@ -34,6 +35,7 @@ export const setups: readonly Setup[] = [
   nfs,
   redis,
   drbd,
+  volume,
   kernelNfs,
   lvsPair,
   lvs,

@@ -2,7 +2,7 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buildNamesPackage } from '../../support/build.ts';
-import { serviceAddress, type Setup } from '../setup.ts';
+import { type Condition, serviceAddress, type Setup } from '../setup.ts';
 import { followExample } from './example.ts';
 import { kernelState, publishKernelState } from './kernel-state.ts';
 
@@ -40,9 +40,13 @@ const service = `primitive orders ocf:systole:command params command="/usr/bin/p
 modgroup service add orders after data`;
 
 const config = '/etc/drbd.d/db.res';
+
 /** A firewall that drops packets is the hardest case, because the peer gets no error. */
-const rules = (action: 'add' | 'delete'): string =>
-  `for port in sport dport; do ip rule ${action} ipproto tcp $port 7789 blackhole; done`;
+export function droppedPort(port: number): Condition {
+  const rules = (action: 'add' | 'delete'): string =>
+    `for port in sport dport; do ip rule ${action} ipproto tcp $port ${port} blackhole; done`;
+  return { begin: rules('add'), end: `${rules('delete')} || :` };
+}
 
 export const drbd: Setup = {
   name: 'drbd',
@@ -72,7 +76,7 @@ cat >/opt/orders.py <<'END'${server}END`);
     // With protocol C, a connected secondary that is up to date has every acknowledged write.
     isReady: `${kernelState} | grep 'cs:Connected ro:Secondary/Primary ds:UpToDate/UpToDate'`,
     replication: {
-      broken: { begin: rules('add'), end: `${rules('delete')} || :` },
+      broken: droppedPort(7789),
       // DRBD keeps a bitmap instead of a log, so no absence is too long for it.
       bulkWrite: 'curl -fsm 120 -X POST http://$host:8080/',
     },

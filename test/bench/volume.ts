@@ -1,0 +1,43 @@
+/**
+ * Compares a service from `service add --data --disk` with the hand-made DRBD example: how long a client's writes fail during a planned
+ * move, and after the primary has lost power. Each runs on two guest kernels with IPMI fencing and an arbiter.
+ *
+ *   npm run bench -- volume [--trials N] [--package FILE]
+ *
+ * Requires root, User-Mode Linux and what the service fault table needs.
+ */
+import { parseArgs } from 'node:util';
+import { spread } from '../lab/figures.ts';
+import { drbd } from '../service-faults/setups/drbd.ts';
+import { addAsCommand, formWithArbiter, volume } from '../service-faults/setups/volume.ts';
+import { fromTable } from '../service-faults/soak.ts';
+import { runFaults } from '../service-faults/trial.ts';
+import { buildDebianPackage } from '../support/build.ts';
+
+/** The example runs a plain command too. */
+const replicated = { ...volume, configure: addAsCommand };
+
+const measured = [
+  { name: 'planned move', inject: fromTable('move') },
+  { name: 'failover', inject: fromTable('power cut, and the node returns') },
+];
+
+export async function run(args: readonly string[]): Promise<void> {
+  const { values } = parseArgs({
+    args: [...args],
+    options: { trials: { type: 'string', default: '3' }, package: { type: 'string' } },
+  });
+  const debianPackage = values.package ?? (await buildDebianPackage());
+  const faults = measured.flatMap((fault) => Array.from({ length: Number(values.trials) }, () => fault));
+  for (const setup of [replicated, { ...drbd, form: formWithArbiter }]) {
+    const cells = await Array.fromAsync(runFaults(setup, faults, debianPackage));
+    for (const [fault, trials] of Map.groupBy(cells, (cell) => cell.fault)) {
+      const broken = trials.flatMap(({ violations }) => Object.values(violations));
+      const outages = spread(
+        trials.map(({ outageMs }) => outageMs / 1000),
+        1,
+      );
+      console.log([setup.name, fault, `${outages} s`, ...broken].join(' | '));
+    }
+  }
+}
