@@ -113,13 +113,15 @@ agent_format() {
 	attempt "mount $backing" mount -t ext4 "$backing" "$root"
 }
 
-# DRBD's signature is erased last, so that an interrupted run can be repeated.
+# DRBD's signature is erased last, so that an interrupted run can be repeated. The cluster may be running the volume on
+# the disk that this one was meant to replace.
 agent_erase() {
 	agent_validate || return
 	find_disk || { backing=$own_disk && [ -b "$backing" ] && read_signatures "$backing" && is_half_initialized; } || return $OCF_SUCCESS
-	[ ! -d "$runtime" ] || refuse $OCF_ERR_GENERIC "the cluster is still running the volume $name" || return
-	attempt "erase $backing" wipefs --all --types ext4 "$backing" && attempt "erase $backing" wipefs --all "$backing" &&
-		rm -f "$last_size_file"
+	! grep -qs "^$own_id " "$runtime/disk" || refuse $OCF_ERR_GENERIC "the cluster is still running the volume $name" || return
+	[ -d "$runtime" ] || unmount_setup || return
+	attempt "erase $backing" wipefs --all --types ext4 "$backing" && attempt "erase $backing" wipefs --all "$backing" || return
+	[ -d "$runtime" ] || rm -f "$last_size_file"
 }
 
 agent_locate() {

@@ -15,7 +15,6 @@ export function runVolumeTask(task: VolumeTask, agents: string): StorageSurvey |
       needUnused(task.input.disk);
       return void agentOf(agents, task.input)('initialize');
     case 'volume-erase':
-      agentOf(agents, task.input)('stop');
       return void agentOf(agents, task.input)('erase');
     case 'volume-set-aside':
       return setAside(task.input, task.input.parents);
