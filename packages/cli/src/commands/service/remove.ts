@@ -65,7 +65,7 @@ export async function remove(context: Context, name: string): Promise<void> {
     const [cib, status] = [await liveCib(context), await context.client.status()];
     const service = serviceNamed(cib.configuration, name);
     const { ids, tops } = service;
-    const volume = planRelease(context, cib.configuration, service, status);
+    const volume = await planRelease(context, cib.configuration, service, status);
     const held = status.resources.find(
       ({ id, managed, nodes }) => ids.includes(resourceIdOf(id)) && !managed && nodes.length > 0,
     );

@@ -75,13 +75,12 @@ export function promotionObstacle(name: string, own: CopyState, other: CopyState
   return undefined;
 }
 
-/** The copy that certainly has every acknowledged write. Without a record, a copy may have failed unnoticed while it was offline. */
+/** The copy that certainly has every acknowledged write. Without a record, a copy may have missed writes while it was stopped. */
 export function newestCopy(copies: readonly CopyState[]): CopyState | undefined {
   const usable = copies.filter((one) => !isUnusable(one));
   return (
     copies.find(({ isSole }) => isSole) ??
     usable.find(({ isPrimary }) => isPrimary) ??
-    usable.find(({ replication }) => replication?.state === 'in-sync') ??
-    (copies.every(({ isOnline }) => isOnline) ? usable[0] : undefined)
+    usable.find(({ replication }) => replication?.state === 'in-sync')
   );
 }

@@ -1,30 +1,37 @@
 /** What `service remove` does with a replicated volume, and where the data is afterwards. */
 import type { StatusReport } from '@systole/api';
-import type { Configuration, ServiceParts } from '@systole/cib';
+import type { Configuration, ServiceParts, Volume } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import type { VolumeRelease } from '@systole/procedures/service/volume-tasks';
 import type { Context } from '../../shell/context.ts';
 import { readSettings } from './settings.ts';
 import { copyStates, newestCopy } from './volume-copies.ts';
-import { newSuffix, surveyStorage, unitsOf } from './volume-survey.ts';
+import { attachedDisks, newSuffix, surveyStorage, unitsOf } from './volume-survey.ts';
+
+/** The command tells the operator to mount or erase these disks, and their names may have changed at a reboot. */
+async function withCurrentNames(context: Context, volume: Volume): Promise<Volume> {
+  const disks = await attachedDisks(context, volume, []);
+  const copies = volume.copies.map((copy, index) => ({ ...copy, disk: disks[index]?.disk?.stablePath ?? copy.disk }));
+  return { ...volume, copies };
+}
 
 /** @throws SystoleError `refused` if the newest data may be on a node that is offline, unless the command is forced. */
-export function planRelease(
+export async function planRelease(
   context: Context,
   configuration: Configuration,
   service: ServiceParts,
   status: StatusReport,
-): VolumeRelease | undefined {
-  const { name, volume } = service;
-  if (volume === undefined) return undefined;
+): Promise<VolumeRelease | undefined> {
+  if (service.volume === undefined) return undefined;
+  const [{ name }, volume] = [service, await withCurrentNames(context, service.volume)];
   const copies = copyStates(configuration, volume, status);
   const found = newestCopy(copies);
   const newest = found?.isOnline === true ? volume.copies.find(({ node }) => node === found.node) : undefined;
   const offline = copies.filter(({ isOnline }) => !isOnline).map(({ node }) => node);
   if (newest === undefined && !context.options.isForced)
     throw refused(
-      `the newest data of ${name} cannot be read${offline.length === 0 ? '' : ` while ${offline.join(' and ')} is offline`}; see: systole status. To remove the service and leave the data on its disks, use --force`,
+      `the newest data of ${name} cannot be read${offline.length === 0 ? `, because no copy is known to be current. Start ${volume.clone} on both nodes` : ` while ${offline.join(' and ')} is offline`}; see: systole status. To remove the service and leave the data on its disks, use --force`,
     );
   for (const node of offline)
     context.remark(

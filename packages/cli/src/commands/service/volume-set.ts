@@ -20,8 +20,16 @@ import { readSettings } from './settings.ts';
 import { formatSize, mib, sizeOf } from './volume-checks.ts';
 import { withVolume } from './volume-definition.ts';
 import type { StorageRequest } from './volume-request.ts';
-import { describeVolume, needSameVolume, onDataNodes, planVolume, setupOf, shownSteps } from './volume-setup.ts';
-import { surveyStorage } from './volume-survey.ts';
+import {
+  describeVolume,
+  needNoProblems,
+  needSameVolume,
+  onDataNodes,
+  planVolume,
+  setupOf,
+  shownSteps,
+} from './volume-setup.ts';
+import { attachedDisks } from './volume-survey.ts';
 
 const growTimeoutMs = 120_000;
 
@@ -96,17 +104,10 @@ const hasGrown = (cib: Cib, { primitive }: Volume, sizeMib: number): boolean =>
 export async function grow(context: Context, name: string): Promise<Outcome> {
   const volume = needVolume(serviceNamed((await context.client.cib()).configuration, name));
   const { copies, primitive } = volume;
-  const question = { directories: [], disks: copies.map(({ disk }) => disk) };
-  const found = await surveyStorage(
-    context,
-    name,
-    question,
-    copies.map(({ node }) => node),
-  );
-  const disks = copies.map(({ node }, index) => ({
-    node,
-    disk: found.find((one) => one.node === node)?.storage.disks[index],
-  }));
+  const nodes = copies.map(({ node }) => node);
+  const disks = await attachedDisks(context, volume, nodes);
+  const problems = byText(disks, ({ disk }) => (disk ? [] : ['its disk is not attached; see: systole status']));
+  needNoProblems(context, `grow the volume of ${name}`, problems, []);
   const sizeMib = sizeOf(disks.map(({ disk }) => disk));
   const [from, to] = [volume.sizeMib, sizeMib].map((size) => formatSize(size * mib));
   if (sizeMib <= volume.sizeMib) {

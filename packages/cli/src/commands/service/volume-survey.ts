@@ -1,7 +1,7 @@
 /** Asks the members about their disks and directories, and tests the replication port between two of them. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { DiskFacts, StorageSurveyRequest } from '@systole/api';
-import type { VolumeCopy } from '@systole/cib';
+import type { Volume, VolumeCopy } from '@systole/cib';
 import { refused } from '@systole/procedures/run';
 import type { Context } from '../../shell/context.ts';
 import { firewallAdvice } from '../cluster/firewall.ts';
@@ -34,6 +34,12 @@ export async function surveyStorage(
       ? []
       : { node, storage: found, address, listeningPorts: listeners.map(({ port }) => port) };
   });
+}
+
+/** The disk that has each copy now. Undefined if DRBD has not attached it, because the configured name may then mean another disk. */
+export async function attachedDisks(context: Context, { name, minor, copies }: Volume, needed: readonly string[]) {
+  const found = await surveyStorage(context, name, { directories: [], disks: [] }, needed);
+  return copies.map(({ node }) => ({ node, disk: found.find((one) => one.node === node)?.storage.attached?.[minor] }));
 }
 
 /** Tests the connections to `targets` from the other node of the pair. */

@@ -77,15 +77,26 @@ export function inspectDisk(path: string, files: readonly OpenFile[], signatures
   };
 }
 
+const pathOf = (name: string): string =>
+  name.startsWith('dm-') ? `/dev/mapper/${sysfs(name, 'dm/name')}` : `/dev/${name}`;
+
 export const spareDisks = (files: readonly OpenFile[]): readonly DiskFacts[] =>
   list('/sys/class/block')
     .filter((name) => !/^(?:loop|z?ram|drbd|sr|fd|nbd)\d/.test(name) && partitionsOf(name).length === 0)
     .filter((name) => Number(sysfs(name, 'size')) > 0 && !mounts().some(({ device }) => device === sysfs(name, 'dev')))
     .slice(0, sparesMax)
-    .map((name) =>
-      inspectDisk(name.startsWith('dm-') ? `/dev/mapper/${sysfs(name, 'dm/name')}` : `/dev/${name}`, files),
-    )
+    .map((name) => inspectDisk(pathOf(name), files))
     .filter(({ problem }) => problem === undefined);
+
+/** By DRBD's device number. */
+export const attachedDisks = (): Readonly<Record<string, DiskFacts>> =>
+  Object.fromEntries(
+    list('/sys/class/block')
+      .filter((name) => /^drbd\d+$/.test(name))
+      .flatMap((name) =>
+        list(`/sys/class/block/${name}/slaves`).map((disk) => [name.slice(4), inspectDisk(pathOf(disk), [])]),
+      ),
+  );
 
 /** The disk may have been put to use since the command checked it. The agent checks the signatures, because it knows its own. */
 export function needUnused(path: string): void {

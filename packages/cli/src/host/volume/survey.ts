@@ -4,7 +4,7 @@ import { release } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import type { DirectoryFacts, StorageSurvey, StorageSurveyRequest } from '@systole/api';
 import { defined } from '@systole/kernel';
-import { inspectDisk, spareDisks } from './disks.ts';
+import { attachedDisks, inspectDisk, spareDisks } from './disks.ts';
 import { attempt, ifPresent, isInstalled } from './programs.ts';
 import { mounts, type OpenFile, openFiles, writersOf } from './usage.ts';
 
@@ -34,6 +34,7 @@ export function surveyStorage({ directories, disks, findsSpares }: StorageSurvey
     ],
     disks: disks.map((path) => inspectDisk(path, files)),
     spares: findsSpares === true ? spareDisks(files) : [],
+    attached: attachedDisks(),
     directories: directories.map((path) => inspectDirectory(path, files, walkMs / directories.length)),
     minors: numbers(`${readdirSync('/sys/class/block').join(' ')} ${resources}`, /\b(?:drbd|minor\s+)(\d+)/g),
     ports: numbers(resources, /\baddress\s[^;]*:(\d+)\s*;/g),

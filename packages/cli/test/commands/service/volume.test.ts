@@ -200,6 +200,7 @@ describe('the copies', () => {
   test('are read from the node that certainly has the newest data', () => {
     expect(newestCopy([outdated, lost])?.node).toBe('n1');
     expect(newestCopy([copy('n1'), copy('n2', { isPrimary: true })])?.node).toBe('n2');
+    expect(newestCopy([copy('n1'), copy('n2')])).toBeUndefined();
     expect(newestCopy([copy('n1'), copy('n2', { isOnline: false })])).toBeUndefined();
   });
 });
