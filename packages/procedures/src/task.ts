@@ -54,6 +54,8 @@ export interface DataDirectories {
   readonly units: readonly string[];
 }
 
+export type GuardedUnits = Omit<DataDirectories, 'suffix'>;
+
 interface TaskInputs {
   readonly 'volume-survey': StorageSurveyRequest;
   readonly 'volume-initialize': LocalCopy;
@@ -61,6 +63,7 @@ interface TaskInputs {
   /** Missing parent directories are created as `parents` describes them. */
   readonly 'volume-set-aside': DataDirectories & { readonly parents: readonly Ownership[] };
   readonly 'volume-put-back': DataDirectories;
+  readonly 'volume-guard-units': GuardedUnits;
   readonly 'volume-import': DataDirectories & LocalCopy;
   /** With `isOptional`, data that does not fit is left on the disk. */
   readonly 'volume-export': DataDirectories & LocalCopy & { readonly isOptional: boolean };

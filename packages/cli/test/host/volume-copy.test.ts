@@ -1,9 +1,10 @@
-/** The copy of a service's directory, and its verification. */
+/** The copy of a service's directory, its verification, and its mount point. */
 import {
   chmodSync,
   linkSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   rmSync,
   statSync,
   truncateSync,
@@ -14,11 +15,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { differenceOf } from '../../src/host/volume/compare.ts';
+import { putBack, updateDropIns } from '../../src/host/volume/directories.ts';
 import { copyTree } from '../../src/host/volume/transfer.ts';
 
-test('a copy keeps hard links and holes, and any later difference is found', () => {
+function temporaryDirectory(): string {
   const root = mkdtempSync(join(tmpdir(), 'volume-copy-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
+  return root;
+}
+
+test('a copy keeps hard links and holes, and any later difference is found', () => {
+  const root = temporaryDirectory();
   const [from, to] = [join(root, 'my data'), join(root, 'copy')];
   mkdirSync(from);
   writeFileSync(join(from, 'a'), 'text');
@@ -36,4 +43,23 @@ test('a copy keeps hard links and holes, and any later difference is found', () 
   expect(differenceOf(from, to)).toMatch(/the mode of/);
   writeFileSync(join(to, 'c'), '');
   expect(differenceOf(from, to)).toMatch(/the list of files of/);
+});
+
+test('the original replaces an empty directory that a boot has created', () => {
+  const path = join(temporaryDirectory(), 'data');
+  mkdirSync(path);
+  mkdirSync(`${path}.original/pages`, { recursive: true });
+  putBack({ name: 'volume-copy-test', directories: [path], suffix: '.original', units: [] });
+  expect(readdirSync(path)).toEqual(['pages']);
+});
+
+test("the mount assertions follow a service's units, and leave those of other volumes", () => {
+  const root = temporaryDirectory();
+  const update = (name: string, ...units: string[]) => updateDropIns({ name, units, directories: ['/data'] }, root);
+  update('db', 'db.service');
+  update('wiki', 'old.service');
+  update('wiki', 'new.service');
+  expect(readdirSync(root).toSorted()).toEqual(['db.service.d', 'new.service.d']);
+  expect([update('wiki'), update('wiki')]).toEqual([true, false]);
+  expect(readdirSync(root)).toEqual(['db.service.d']);
 });

@@ -6,6 +6,7 @@ import { type Change, invertChange, namedResources, resourceIdOf } from '@systol
 import type { Draft } from '@systole/language/draft/draft';
 import { observedRows } from '@systole/pe';
 import { type Action, applying, areStopped, done, editing, isSettled, stopAndRemove } from '../driven-steps.ts';
+import type { GuardedUnits } from '../task.ts';
 import {
   type Endpoints,
   recordingListeners,
@@ -29,7 +30,7 @@ import {
 import type { ServiceAction, ServiceMemory, ServiceStep } from './memory.ts';
 import { type Pin, pinned } from './pin.ts';
 import { rolling, type RollPlan } from './roll.ts';
-import { confirmingNewest, releasing, type VolumeRelease } from './volume-tasks.ts';
+import { confirmingNewest, guardingUnits, releasing, type VolumeRelease } from './volume-tasks.ts';
 
 export interface ServiceAddition extends Startup {
   /** Creates the resources. */
@@ -53,6 +54,8 @@ export interface ServiceChange {
   readonly finish?: Change;
   /** The units that become part of the service. */
   readonly outside: readonly OutsideCopies[];
+  /** Present if the units of a service with a volume change. `nodes` have a copy, and are online. */
+  readonly guard?: GuardedUnits & { readonly nodes: readonly string[] };
   /** Absent if the service is stopped, so that nothing can be verified. */
   readonly running?: {
     readonly before: Startup & { readonly endpoints: Endpoints };
@@ -131,12 +134,13 @@ export function additionSteps(addition: ServiceAddition): readonly ServiceStep[]
 }
 
 export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
-  const { name, pin, change, finish, outside, running } = plan;
+  const { name, pin, change, finish, outside, guard, running } = plan;
   const text = `changing ${name}`;
   const check = checkingChange(change, restoring(outside, true));
   const disable = outside.flatMap((copies) => disabling(copies, true));
   const finishing = finish === undefined ? [] : [reversible(text, finish)];
-  if (running === undefined) return [check, ...disable, reversible(text, change), ...finishing];
+  const guarding = guard?.nodes.map((node) => guardingUnits(guard, node)) ?? [];
+  if (running === undefined) return [check, ...disable, reversible(text, change), ...finishing, ...guarding];
 
   const { before, after, roll } = running;
   const explain = readingLog(name);
@@ -172,6 +176,7 @@ export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
     recordingReachability(before.endpoints),
     ...disable,
     ...(pin === undefined ? steps : pinned(pin, text, steps)),
+    ...guarding,
   ];
 }
 

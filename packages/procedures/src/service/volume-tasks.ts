@@ -3,7 +3,7 @@ import type { Ownership } from '@systole/api';
 import { soleCopyOf, type VolumeCopy, volumeParameters, type VolumeSettings } from '@systole/cib';
 import { type ClusterState, observedRows } from '@systole/pe';
 import { type Action, done } from '../driven-steps.ts';
-import type { DataDirectories, LocalCopy } from '../task.ts';
+import type { DataDirectories, GuardedUnits, LocalCopy } from '../task.ts';
 import type { ServiceAction, ServiceStep } from './memory.ts';
 
 export interface VolumeFiles extends Pick<DataDirectories, 'suffix' | 'units'> {
@@ -63,6 +63,14 @@ export const settingAside = (files: VolumeFiles, node: string, parents: readonly
   task: { name: 'volume-set-aside', input: { ...directoriesOf(files), parents } },
   timeoutMs: taskTimeoutMs,
   undo: [puttingBack(files, node)],
+});
+
+export const guardingUnits = (input: GuardedUnits, node: string): ServiceStep => ({
+  text: `updating the units' mount assertions on ${node}`,
+  node,
+  task: { name: 'volume-guard-units', input },
+  timeoutMs: taskTimeoutMs,
+  remains: `${input.name} has been changed. To end this procedure, run: systole --force cluster cancel`,
 });
 
 export const importing = (files: VolumeFiles, copy: VolumeCopy): ServiceStep => ({

@@ -113,7 +113,7 @@ export class VolumeCommands {
 
   #perform({ id: machine }: Machine, task: VolumeTask): string | undefined {
     const volumes = this.#volumes;
-    if (task.name === 'volume-survey') return undefined;
+    if (task.name === 'volume-survey' || task.name === 'volume-guard-units') return undefined;
     if (task.name === 'volume-set-aside') return void volumes.mountPoints.add(machine);
     if (task.name === 'volume-put-back') return void volumes.mountPoints.delete(machine);
     const id = idOf(task.input);

@@ -30,6 +30,7 @@ import type { SurveyedProgram } from './preflight.ts';
 import { isSameIp, type ServiceRequest } from './request.ts';
 import { isSameProgram, layoutOf, programOf, readSettings } from './settings.ts';
 import { nodesWithData, outsideCopies } from './unit-installation.ts';
+import { unitsOf } from './volume-survey.ts';
 
 /** For probes and the address, in addition to the service's own timeouts. */
 const clusterMarginMs = 120_000;
@@ -112,7 +113,15 @@ export function planChange(
   const outside = programs
     .filter(({ program }) => !current.some((one) => isSameProgram(one, program)))
     .flatMap(({ program, nodes }) => outsideCopies(targetOf(name, settings, program), nodes));
-  const common = { name, outside, change: between(before, interim) };
+  const units = unitsOf(settings);
+  const guard = service.volume && {
+    name: service.volume.name,
+    directories: service.volume.directories,
+    units,
+    nodes: service.volume.copies.map(({ node }) => node).filter((node) => state.nodeByName.get(node)?.isOnline),
+  };
+  const hasSameUnits = isEqual(units, unitsOf(readSettings(before, service)));
+  const common = { name, outside, change: between(before, interim), ...(guard && !hasSameUnits && { guard }) };
   const finish = interim === final ? {} : { finish: between(interim, final) };
   const nodes = restartOrder(state, service);
   const isActive = rows.some((row) => row.nodes.length > 0) || (service.servers.length > 0 && nodes.length > 0);

@@ -23,9 +23,7 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
   await needDrivenProcedures(context);
   const { configuration } = await context.client.cib();
   const existing = serviceNamed(configuration, name);
-  const { storage, grows, named, settings } = apply(readSettings(configuration, existing));
-  if (existing.volume !== undefined && named.has('hasNoData') && settings.hasNoData === true)
-    throw new SystoleError('refused', `${name} has replicated data, which contradicts --no-data`);
+  const { storage, grows, named } = apply(readSettings(configuration, existing));
   const outcomes: Outcome[] = [];
   if (storage !== undefined)
     outcomes.push(await inTurn(context, 'service-replicate', (turn) => replicate(context, turn, name, storage, args)));

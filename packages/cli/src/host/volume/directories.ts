@@ -7,6 +7,8 @@ import {
   fsyncSync,
   mkdirSync,
   openSync,
+  readdirSync,
+  readFileSync,
   renameSync,
   rmdirSync,
   rmSync,
@@ -14,8 +16,8 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Ownership } from '@systole/api';
-import type { DataDirectories } from '@systole/procedures/task';
-import { attempt, run } from './programs.ts';
+import type { DataDirectories, GuardedUnits } from '@systole/procedures/task';
+import { attempt, ifPresent, run } from './programs.ts';
 import { isEmpty, isPrepared, parentsOf } from './survey.ts';
 
 export function syncDirectory(path: string): void {
@@ -58,31 +60,38 @@ export function setAside(data: DataDirectories, parents: readonly Ownership[]): 
 export function putBack(data: DataDirectories): void {
   for (const path of data.directories) {
     const original = path + data.suffix;
-    if (isPrepared(path)) removeEmpty(path);
+    // After a power cut during `setAside`, the boot may have created an ordinary empty directory.
+    if (isPrepared(path) || (isEmpty(path) && existsSync(original))) removeEmpty(path);
     if (!existsSync(path) && existsSync(original)) renameSync(original, path);
     if (existsSync(dirname(path))) syncDirectory(dirname(path));
   }
-  releaseUnits(data);
+  guardUnits({ ...data, units: [] });
 }
 
-const dropInOf = (unit: string): string => `/etc/systemd/system/${unit}.d/systole-volume.conf`;
+const unitDirectory = '/etc/systemd/system';
+const dropInName = 'systole-volume.conf';
 
-function guardUnits({ name, units, directories }: DataDirectories): void {
+/** Makes exactly these units refuse to start without the volume. Returns whether any drop-in has changed. */
+export function updateDropIns({ name, units, directories }: GuardedUnits, root = unitDirectory): boolean {
+  const header = `# Written by Systole. The data of ${name} is on a replicated volume.\n`;
   const assertions = directories.map((path) => `AssertPathIsMountPoint=${path.replaceAll('%', '%%')}\n`);
-  const text = `# Written by Systole. The data of ${name} is on a replicated volume.\n[Unit]\n${assertions.join('')}`;
-  for (const file of units.map(dropInOf)) {
+  const wanted = units.map((unit) => `${root}/${unit}.d/${dropInName}`);
+  const obsolete = (ifPresent(() => readdirSync(root)) ?? [])
+    .map((entry) => `${root}/${entry}/${dropInName}`)
+    .filter((file) => !wanted.includes(file) && ifPresent(() => readFileSync(file, 'utf8').startsWith(header)));
+  for (const file of wanted) {
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, text, { mode: 0o644 });
-    run('sync', '--file-system', file);
+    writeFileSync(file, `${header}[Unit]\n${assertions.join('')}`, { mode: 0o644 });
   }
-  if (units.length > 0) run('systemctl', 'daemon-reload');
+  for (const file of obsolete) {
+    rmSync(file);
+    if (isEmpty(dirname(file))) rmdirSync(dirname(file));
+  }
+  return wanted.length + obsolete.length > 0;
 }
 
-function releaseUnits({ units }: DataDirectories): void {
-  for (const file of units.map(dropInOf)) {
-    rmSync(file, { force: true });
-    if (isEmpty(dirname(file))) rmdirSync(dirname(file));
-    run('sync', '--file-system', '/etc');
-  }
-  if (units.length > 0) run('systemctl', 'daemon-reload');
+export function guardUnits(guarded: GuardedUnits): void {
+  if (!updateDropIns(guarded)) return;
+  run('sync', '--file-system', unitDirectory);
+  run('systemctl', 'daemon-reload');
 }

@@ -2,7 +2,7 @@
 import type { StorageSurvey } from '@systole/api';
 import type { VolumeTask } from '@systole/procedures/task';
 import { agentOf } from './agent.ts';
-import { putBack, setAside } from './directories.ts';
+import { guardUnits, putBack, setAside } from './directories.ts';
 import { needUnused } from './disks.ts';
 import { surveyStorage } from './survey.ts';
 import { exportData, importData } from './transfer.ts';
@@ -20,6 +20,8 @@ export function runVolumeTask(task: VolumeTask, agents: string): StorageSurvey |
       return setAside(task.input, task.input.parents);
     case 'volume-put-back':
       return putBack(task.input);
+    case 'volume-guard-units':
+      return guardUnits(task.input);
     case 'volume-import':
       return importData(task.input, agentOf(agents, task.input));
     case 'volume-export':
