@@ -16,14 +16,19 @@ interface Replies {
   readonly missing: readonly { readonly node: string; readonly reason: string }[];
 }
 
+/** A busy node can miss the deadline of a single query. */
+const missedQueriesMax = 3;
+
 /** Repeats the request until every member has finished its inspection. The daemons limit the time of each command in it. */
 async function gather({ client }: Context, request: ServiceSurveyRequest) {
   const finished = new Map<string, GatheredPart>();
-  for (;;) {
+  for (let missed = 0; ;) {
     const { parts, missing } = await client.surveyService(request);
     for (const part of parts) if (part.service?.isInspecting !== true) finished.set(part.node, part);
-    if (parts.every(({ node }) => finished.has(node)))
-      return { parts: [...finished.values()], missing: missing.filter((node) => !finished.has(node)) };
+    const silent = missing.filter((node) => !finished.has(node));
+    missed = silent.length === 0 ? 0 : missed + 1;
+    if (parts.every(({ node }) => finished.has(node)) && (missed === 0 || missed >= missedQueriesMax))
+      return { parts: [...finished.values()], missing: silent };
   }
 }
 

@@ -13,7 +13,7 @@ import { defined, ignoreCodes } from '@systole/kernel';
 import { separateStorageOf } from '@systole/linux/system/separate-storage';
 import { runFile } from '../runtime/run-file.ts';
 import { type Interface, listOf } from '../takeover/network-state.ts';
-import { programMs, systemctlOutput } from '../takeover/systemctl.ts';
+import { inspectionMs, systemctlOutput } from '../takeover/systemctl.ts';
 import { FileScan } from './file-facts.ts';
 import {
   localStateDirectories,
@@ -205,7 +205,7 @@ async function installedProject(compose: ComposeAgent): Promise<Software> {
 
 /** Whether a program exits with 0. @throws if it cannot run. */
 const succeeds = (program: string, ...args: readonly string[]): Promise<boolean> =>
-  runFile(program, args, { timeout: programMs }).then(
+  runFile(program, args, { timeout: inspectionMs }).then(
     () => true,
     (error: { readonly code?: unknown }) => (typeof error.code === 'number' ? false : Promise.reject(error)),
   );

@@ -9,7 +9,7 @@ import { type AgentPlaces, driverPath } from '@systole/ra';
 import { tryConnections } from '@systole/ra/connections';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { runFile } from '../runtime/run-file.ts';
-import { programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
+import { inspectionMs, programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
 import { installation, unitsOfService } from './installation.ts';
 import { PortProbe } from './port-probe.ts';
 import { SlowReplies } from './slow-replies.ts';
@@ -17,10 +17,8 @@ import { guardDropInOf } from './start-guards.ts';
 import { StorageInspector } from './storage-inspector.ts';
 import { disableUnit } from './unit-links.ts';
 
-/** A quick action is finished in the same reply. */
+/** Quick work is finished in the same reply. The member that asks waits 8 s, much of which a busy node needs to start processes. */
 const replyWithinMs = 1500;
-/** The member that asks waits 8 s for a reply. */
-const inspectionReplyMs = 6000;
 /** Timeout for Compose's part of an inspection. */
 const composeSurveyMs = 60_000;
 /** Longer than any stop timeout that the command waits for. */
@@ -43,7 +41,7 @@ export class ServiceSurveyor {
   /** The last order for each service name. Orders for one service run in sequence. */
   readonly #jobs = new Map<string, Job>();
   readonly #probe = new PortProbe();
-  readonly #inspections = new SlowReplies<ServiceSurvey>(inspectionReplyMs);
+  readonly #inspections = new SlowReplies<ServiceSurvey>(replyWithinMs);
 
   constructor(self: string, places: AgentPlaces) {
     this.#self = self;
@@ -169,7 +167,7 @@ function reasonOf(error: unknown): string {
 
 /** Empty without `ss`. Before iproute2 5.9, it cannot show a socket's cgroup. */
 async function listenersOf(unit: string | undefined): Promise<readonly ServiceListener[]> {
-  const list = (...more: readonly string[]) => runFile('ss', ['-Hltnp', ...more], { timeout: programMs });
+  const list = (...more: readonly string[]) => runFile('ss', ['-Hltnp', ...more], { timeout: inspectionMs });
   const [output, own] = await Promise.all([
     list('--cgroup').catch(() => list().catch(ignoreCodes('ENOENT'))),
     unit === undefined ? [] : unitsOfService(unit),

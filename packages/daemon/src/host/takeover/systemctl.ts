@@ -5,6 +5,8 @@ import { runFile } from '../runtime/run-file.ts';
 
 /** Timeout for each command. The caller waits 8 s for the whole reply. */
 export const programMs = 6000;
+/** Timeout for each command of an inspection, which may outlast the query that asked for it. */
+export const inspectionMs = 30_000;
 
 /** A reload continues after a timeout, so a retry would only add another. */
 const reloadMs = 120_000;
@@ -27,7 +29,7 @@ export async function systemctl(...args: readonly string[]): Promise<void> {
 /** The output of a systemctl query, ignoring its exit status, which only repeats the answer. Empty without systemd. */
 export async function systemctlOutput(...args: readonly string[]): Promise<string> {
   try {
-    return (await runFile('systemctl', args, { timeout: programMs })).stdout.trim();
+    return (await runFile('systemctl', args, { timeout: inspectionMs })).stdout.trim();
   } catch (error) {
     const { stdout, code } = error as { readonly stdout?: string; readonly code?: unknown };
     if (code === 'ENOENT') return ''; // no systemd, so no units
