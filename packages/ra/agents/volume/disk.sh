@@ -5,6 +5,7 @@
 blank_generation=0000000000000004
 # DRBD remembers the size of each disk here, to find its metadata after the disk has been enlarged.
 last_size_file=/var/lib/drbd/drbd-minor-$minor.lkbd
+metadata_minor=$minor
 
 # metadata DISK COMMAND [ARGUMENT...]
 metadata() {
@@ -17,7 +18,7 @@ metadata() {
 		get-gi | set-gi) set -- --node-id $((1 - own_index)) "$@" ;;
 		esac
 	fi
-	drbdmeta --force "$minor" $metadata_format "$metadata_disk" internal "$metadata_command" "$@" </dev/null
+	drbdmeta --force "$metadata_minor" $metadata_format "$metadata_disk" internal "$metadata_command" "$@" </dev/null
 }
 
 # blkid prints the ID in lowercase and without leading zeros. Unlike drbdmeta, it can read a disk that is in use.
@@ -78,8 +79,11 @@ agent_initialize() {
 	check_unused "$backing" && check_capacity "$backing" && read_signatures "$backing" || return
 	[ -z "$signatures" ] || is_half_initialized ||
 		refuse $OCF_ERR_GENERIC "$backing is not empty: it has a signature of type ${signatures%%"$newline"*}" || return
+	# drbdmeta refuses a device number that is in use, as it is while a working disk is being replaced.
+	metadata_minor=-
 	attempt "create DRBD's metadata on $backing" metadata "$backing" create-md &&
-		attempt "label $backing" metadata "$backing" write-dev-uuid "$own_id" && sync "$backing"
+		attempt "label $backing" metadata "$backing" write-dev-uuid "$own_id" && sync "$backing" &&
+		rm -f "${last_size_file%/*}/drbd-minor--1.lkbd"
 }
 
 # Gives the copy its first generation, and a size that also fits on the peer's disk. DRBD would otherwise use this whole disk.
