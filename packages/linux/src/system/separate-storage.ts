@@ -15,18 +15,20 @@ const symlinksMax = 40;
 export interface Mount {
   /** `MAJOR:MINOR`. */
   readonly device: string;
+  /** The directory of the file system that is mounted. It differs from `/` for a bind mount. */
+  readonly root: string;
   readonly point: string;
   readonly type: string;
 }
 
+const unescaped = (path: string): string =>
+  path.replaceAll(/\\(\d{3})/gu, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
+
 /** Parses `/proc/self/mountinfo`. A later mount hides an earlier one on the same directory. */
 export const parseMounts = (mountinfo: string): readonly Mount[] =>
   mountinfo.split('\n').flatMap((line) => {
-    const [, device = '', escaped, type = ''] = /^\S+ \S+ (\S+) \S+ (\S+) .*? - (\S+)/u.exec(line) ?? [];
-    const point = escaped?.replaceAll(/\\(\d{3})/gu, (_, octal: string) =>
-      String.fromCharCode(Number.parseInt(octal, 8)),
-    );
-    return point === undefined ? [] : [{ device, point, type }];
+    const [, device = '', root = '', point, type = ''] = /^\S+ \S+ (\S+) (\S+) (\S+) .*? - (\S+)/u.exec(line) ?? [];
+    return point === undefined ? [] : [{ device, root: unescaped(root), point: unescaped(point), type }];
   });
 
 /** The mount points of all other storage, given the contents of `/proc/self/mountinfo`. */

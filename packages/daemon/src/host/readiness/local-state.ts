@@ -1,7 +1,8 @@
 /** Finds the directories in which a service keeps state, and the storage that they are on. A failover leaves local ones behind. */
 import { constants } from 'node:fs';
 import { lstat, opendir, readdir, readFile, readlink, realpath, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type DataDirectory, isWithin } from '@systole/diagnostics/services/service-data';
 import { ignoreCodes } from '@systole/kernel';
 import { statOf } from '@systole/linux/processes/process-stat';
@@ -50,16 +51,34 @@ const ifPresent = <T>(result: Promise<T>): Promise<T | undefined> =>
 export const readMounts = async (): Promise<readonly Mount[]> =>
   parseMounts(await readFile('/proc/self/mountinfo', 'utf8'));
 
-const mountOf = (path: string, { mounts }: Search): Mount | undefined =>
+const mountOf = (path: string, mounts: readonly Mount[]): Mount | undefined =>
   mounts
     .filter(({ point }) => isWithin(path, point))
     .toSorted((a, b) => a.point.length - b.point.length)
     .at(-1);
 
 function storageOf(path: string, search: Search): DataDirectory['storage'] {
-  const { device = '', point = '', type = '' } = mountOf(path, search) ?? {};
+  const { device = '', point = '', type = '' } = mountOf(path, search.mounts) ?? {};
   if (device.startsWith(`${drbdMajor}:`)) return 'replicated';
   return sharedTypes.test(type) || search.managed.includes(point) ? 'shared' : 'local';
+}
+
+/**
+ * Translates a path of a process that has its own mounts, such as a container. Undefined if the file is on a file system that
+ * only the process has mounted. A mount of the cluster is preferred, and then the one that contains the most.
+ */
+export function pathOnHost(path: string, own: readonly Mount[], { mounts, managed }: Search): string | undefined {
+  const inner = mountOf(path, own);
+  // The mount table of a process in a chroot omits the mount that contains its root. Its paths are already the host's.
+  if (inner === undefined) return path;
+  const location = join(inner.root, relative(inner.point, path));
+  const candidates = mounts.filter(({ device, root }) => device === inner.device && isWithin(location, root));
+  const paths = candidates
+    .toSorted(
+      (a, b) => Number(managed.includes(b.point)) - Number(managed.includes(a.point)) || a.root.length - b.root.length,
+    )
+    .map(({ point, root }) => join(point, relative(root, location)));
+  return paths.includes(path) ? path : paths[0];
 }
 
 export const resolved = async (path: string): Promise<string> => (await ifPresent(realpath(path))) ?? path;
@@ -80,8 +99,7 @@ export async function stateDirectories(clues: StateClues, search: Search): Promi
   for (const clue of (clues.searched ?? []).filter(counts))
     for (const file of await filesIn(await resolved(clue), search, (path) => counts(path) && isDatabase(path)))
       add(dirname(file.path), file.modifiedAt >= since);
-  for (const pid of clues.pids)
-    for (const file of (await filesOpenForWriting(pid)).filter(counts)) add(dirname(file), true);
+  for (const pid of clues.pids) for (const file of await filesOpenForWriting(pid, search)) add(dirname(file), true);
   return outermost(found);
 }
 
@@ -120,18 +138,21 @@ async function filesIn(root: string, search: Search, counts: Search['counts']) {
   return files;
 }
 
-async function filesOpenForWriting(pid: number): Promise<readonly string[]> {
+async function filesOpenForWriting(pid: number, search: Search): Promise<readonly string[]> {
   const files: string[] = [];
+  const own = parseMounts((await ifPresent(readFile(`/proc/${pid}/mountinfo`, 'utf8'))) ?? '');
   const descriptors = (await ifPresent(readdir(`/proc/${pid}/fd`))) ?? [];
   // Standard output and standard error are logs.
   for (const descriptor of descriptors.filter((one) => Number(one) > 2).slice(0, entriesMax)) {
     const link = `/proc/${pid}/fd/${descriptor}`;
-    const path = await ifPresent(readlink(link));
-    if (path?.startsWith('/') !== true) continue;
+    const seen = await ifPresent(readlink(link));
+    const path = seen?.startsWith('/') === true && search.counts(seen) ? pathOnHost(seen, own, search) : undefined;
+    if (path === undefined) continue;
     const info = (await ifPresent(readFile(`/proc/${pid}/fdinfo/${descriptor}`, 'latin1'))) ?? '';
     const flags = Number.parseInt(/^flags:\s*(\d+)/mu.exec(info)?.[1] ?? '0', 8);
-    const isWritable = (flags & (constants.O_WRONLY | constants.O_RDWR)) !== 0;
-    if (isWritable && (await ifPresent(stat(link)))?.isFile() === true) files.push(path);
+    if ((flags & (constants.O_WRONLY | constants.O_RDWR)) === 0) continue;
+    // On other storage, the call could hang, and make an unmount fail.
+    if (storageOf(path, search) !== 'local' || (await ifPresent(stat(link)))?.isFile() === true) files.push(path);
   }
   return files;
 }
@@ -141,11 +162,13 @@ const allProcesses = async (): Promise<readonly number[]> =>
 
 /** The processes in each systemd unit or slice, by its name. */
 export async function processesByGroup(): Promise<ReadonlyMap<string, readonly number[]>> {
-  const groups = new Map<string, readonly number[]>();
+  const groups = new Map<string, number[]>();
   for (const pid of await allProcesses()) {
     const cgroups = (await ifPresent(readFile(`/proc/${pid}/cgroup`, 'utf8'))) ?? '';
-    for (const name of new Set(cgroups.split(/[/\n]/u).filter((one) => one.includes('.'))))
-      groups.set(name, [...(groups.get(name) ?? []), pid]);
+    for (const name of new Set(cgroups.split(/[/\n]/u).filter((one) => one.includes('.')))) {
+      if (!groups.has(name)) groups.set(name, []);
+      groups.get(name)?.push(pid);
+    }
   }
   return groups;
 }
@@ -164,5 +187,12 @@ export async function resourceOfProcess(pid: number): Promise<string | undefined
 /** The session of the process whose ID begins this file. */
 export async function processesOfSession(pidFile: string): Promise<readonly number[]> {
   const leader = Number.parseInt((await ifPresent(readFile(pidFile, 'latin1'))) ?? '', 10);
-  return Number.isNaN(leader) ? [] : (await allProcesses()).filter((pid) => statOf(pid)?.session === leader);
+  if (Number.isNaN(leader)) return [];
+  const members: number[] = [];
+  for (const pid of await allProcesses()) {
+    if (statOf(pid)?.session === leader) members.push(pid);
+    // The read is synchronous, and a machine may have thousands of processes.
+    await nextTurn();
+  }
+  return members;
 }

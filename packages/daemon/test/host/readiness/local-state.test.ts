@@ -1,7 +1,13 @@
 import { closeSync, mkdirSync, mkdtempSync, openSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { localStateDirectories, mayBeState, stateDirectories } from '../../../src/host/readiness/local-state.ts';
+import {
+  localStateDirectories,
+  mayBeState,
+  pathOnHost,
+  stateDirectories,
+} from '../../../src/host/readiness/local-state.ts';
+import { parseMounts } from '@systole/linux/system/separate-storage';
 import { tmpdir } from 'node:os';
 
 /** Everything in a temporary directory would be excluded, so the real rule has a test of its own. */
@@ -62,7 +68,7 @@ test('a file that is open for writing counts, but not one that is only read, nor
 
 test('a directory is classified by its mount, and is in use if a file has changed since the start', async () => {
   const root = tree('old/db', 'nfs/db', 'drbd/db', 'san/db', 'app/main.py', 'app/instance/wiki.sqlite');
-  const mount = (name: string, device: string, type: string) => ({ point: `${root}/${name}`, device, type });
+  const mount = (name: string, device: string, type: string) => ({ root: '/', point: `${root}/${name}`, device, type });
   const mounts = [mount('nfs', '0:50', 'nfs4'), mount('drbd', '147:0', 'ext4'), mount('san', '8:16', 'xfs')];
   const likely = ['old', 'nfs', 'drbd', 'san'].map((name) => `${root}/${name}`);
   const find = async (since: number): Promise<readonly string[]> => {
@@ -73,4 +79,20 @@ test('a directory is classified by its mount, and is in use if a file has change
   const remote = ['/drbd replicated', '/nfs shared'];
   expect(await find(Infinity)).toEqual(['/app/instance local', ...remote, '/old local', '/san shared']);
   expect(await find(0)).toEqual(['/app/instance local used', ...remote, '/old local used', '/san shared']);
+});
+
+test.for([
+  ['/data/appendonlydir/log', '/srv/store/appendonlydir/log'],
+  ['/uploads/a b/photo', '/opt/my shop/uploads/a b/photo'],
+  ['/scratch/file', undefined],
+] as const)("a container's %s is the host's %s", ([path, expected]) => {
+  const mounts = parseMounts('1 0 8:1 / / rw - ext4\n2 1 8:16 / /srv/store rw - xfs');
+  const own = parseMounts(
+    [
+      '7 6 8:16 / /data rw - xfs',
+      String.raw`8 6 8:1 /opt/my\040shop/uploads /uploads rw - ext4`,
+      '9 6 0:70 / /scratch rw - tmpfs',
+    ].join('\n'),
+  );
+  expect(pathOnHost(path, own, { counts: isData, mounts, managed: ['/srv/store'], since: 0 })).toBe(expected);
 });
