@@ -108,10 +108,15 @@ const uncapitalized = (sentence: string): string => sentence.charAt(0).toLowerCa
 async function failingDevices(context: Context, configuration: Configuration): Promise<readonly Finding[]> {
   const answers = await Promise.all(
     fenceDevicesIn(configuration.resources).map(({ id }) =>
-      context.client.queryDevice({ device: id, action: 'monitor' }),
+      context.client.queryDevice({ device: id, action: 'monitor' }).catch((error: unknown) => {
+        if (!(error instanceof SystoleError)) throw error;
+        context.remark(`note: could not check the fence device ${id}: ${error.message}`);
+        return [];
+      }),
     ),
   );
   return answers
+    .flat()
     .filter(({ isOk }) => !isOk)
     .map(({ device, reason }) =>
       warning(

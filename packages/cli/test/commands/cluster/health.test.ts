@@ -60,6 +60,6 @@ test('a check that cannot run is named, and the others still run', async () => {
   expect(await check()).toEqual(['warning: the nodes differ in version']);
   expect(remarks).toEqual([
     'note: resilience is unknown: no quorum',
-    'note: could not check the fence devices: write permission is required',
+    'note: could not check the fence device power: write permission is required',
   ]);
 });
