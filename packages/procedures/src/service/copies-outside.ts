@@ -4,6 +4,9 @@ import { byText } from '../by-text.ts';
 import { done } from '../driven-steps.ts';
 import type { ServiceAction, ServiceDecision, ServiceRound, ServiceStep } from './memory.ts';
 
+/** How long a slow node may take to inspect a unit. */
+const inspectionMs = 20_000;
+
 /** A unit or a Compose project, as it was found before the procedure. */
 export interface OutsideCopies {
   readonly target: ServiceSurveyRequest;
@@ -114,12 +117,18 @@ export function disabling(copies: OutsideCopies, isReversible: boolean): readonl
       return { cause: `cannot disable ${unit} on ${result.offline.join(', ')}: the node is offline` };
     return { ...done, warnings: problemsIn(result).map((problem) => `${unit} is still enabled ${problem}`) };
   };
-  const verify = ({ reply }: ServiceRound): ServiceDecision => {
-    if (reply?.surveys === undefined) return { request: { type: 'survey', survey: { ...target, isFull: true } } };
+  const verify = ({ reply, lasted }: ServiceRound): ServiceDecision => {
+    const survey = { request: { type: 'survey', survey: { ...target, isFull: true } } } as const;
+    if (reply?.surveys === undefined) return survey;
     const problems = byText(reply.surveys, ({ installation }) =>
       (installation?.problems ?? []).filter((problem) => !copies.problems.includes(problem)),
     );
-    if (problems.length === 0) return done;
+    const slow = reply.surveys.filter(({ isInspecting }) => isInspecting).map(({ node }) => node);
+    if (problems.length === 0 && slow.length === 0) return done;
+    if (problems.length === 0)
+      return lasted('inspecting') < inspectionMs
+        ? survey
+        : { ...done, warnings: [`${slow.join(', ')} did not confirm in time that ${unit} can still be started`] };
     const text =
       `${target.name} cannot be restarted or moved since ${unit} was disabled:${problems.map((one) => `\n  ${one}`).join('')}\n` +
       'Install the unit file again without enabling it (systemctl link FILE).';

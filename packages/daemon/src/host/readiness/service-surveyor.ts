@@ -21,6 +21,8 @@ import { disableUnit } from './unit-links.ts';
 const replyWithinMs = 1500;
 /** Timeout for Compose's part of an inspection. */
 const composeSurveyMs = 60_000;
+/** The member that asks waits 8 s for a reply. */
+const inspectionWaitMs = 6000;
 /** Longer than any stop timeout that the command waits for. */
 const actionTimeoutMs = 3_600_000;
 const checkTimeoutMs = 2000;
@@ -41,7 +43,7 @@ export class ServiceSurveyor {
   /** The last order for each service name. Orders for one service run in sequence. */
   readonly #jobs = new Map<string, Job>();
   readonly #probe = new PortProbe();
-  readonly #inspections = new SlowReplies<ServiceSurvey>(replyWithinMs);
+  readonly #inspections = new SlowReplies<ServiceSurvey>({ first: inspectionWaitMs, repeated: replyWithinMs });
 
   constructor(self: string, places: AgentPlaces) {
     this.#self = self;
