@@ -65,7 +65,7 @@ test(
     const write = (name: string): Promise<string> =>
       eventually('client', `curl -fsm 20 -X PUT http://10.0.0.100:8080/${name}`);
     const untilInSync = (node: string): Promise<string> =>
-      eventually('n1', `attrd_updater -Q -n replication-wiki-volume -N ${node} | grep in-sync`);
+      eventually('n1', `systole node status-attr ${node} show replication-wiki-volume | grep in-sync`);
 
     const watchdog = '--watchdog-device /dev/watchdog1';
     const created = await sh(

@@ -26,8 +26,8 @@ export interface StorageSurvey {
   /** In the order of the request. */
   readonly disks: readonly DiskFacts[];
   readonly spares: readonly DiskFacts[];
-  /** The disks that DRBD is using, by device number. Their names may have changed since they were configured. */
-  readonly attached?: Readonly<Record<string, DiskFacts>>;
+  /** The disks that DRBD is using, by device number, each with the size of DRBD's device. A disk's name can change at a reboot. */
+  readonly attached?: Readonly<Record<string, DiskFacts & { readonly deviceBytes: number }>>;
   /** In the order of the request. */
   readonly directories: readonly DirectoryFacts[];
   /** The device numbers and TCP ports of the DRBD resources that are running or configured. */

@@ -3,6 +3,7 @@ import type { Ownership } from '@systole/api';
 import { type Change, soleCopyOf, type Volume, type VolumeCopy } from '@systole/cib';
 import { applying, done, isSettled } from '../driven-steps.ts';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
+import { readingLog, recordingProblems, type Startup, starting } from './health.ts';
 import type { ServiceAction, ServiceStep } from './memory.ts';
 import { checkingChange } from './steps.ts';
 import { awaitingReplication, unpinning } from './volume-setup.ts';
@@ -22,15 +23,17 @@ export interface CopyReplacement extends VolumeFiles {
   /** Allows promotion only on the keeper. */
   readonly pin: { readonly id: string; readonly change: Change };
   readonly change: Change;
+  /** Present if the service is running, and must move to the keeper. */
+  readonly startup?: Startup;
   readonly timeoutMs: number;
 }
 
 /** The agent switches disks at its reload, or at one of its next monitors. */
 const switchMs = 15_000;
 
-/** The old copy is given up only while the keeper is the primary. */
+/** The old copy is given up only while the keeper is the primary, and after the service has started there. */
 export function replacementSteps(replacement: CopyReplacement): readonly ServiceStep[] {
-  const { volume, copy, keeper, parents, outside, pin, change, timeoutMs } = replacement;
+  const { volume, copy, keeper, parents, outside, pin, change, startup, timeoutMs } = replacement;
   const text = `checking that ${volume.name} runs on ${keeper}`;
   const unpin = unpinning(pin.id);
   const replace: ServiceAction['decide'] = (round) => {
@@ -40,6 +43,8 @@ export function replacementSteps(replacement: CopyReplacement): readonly Service
       return { cause: `the copy on ${keeper} has become outdated, and only ${sole} has the current data` };
     if (state.nodeByName.get(keeper)?.isOnline !== true) return { cause: `${keeper} has gone offline` };
     if (primaryOf(state, volume.primitive) !== keeper || !isSettled(round, [volume.primitive])) return undefined;
+    const moved = startup === undefined ? done : starting(startup).decide(round);
+    if (moved === undefined || !('isDone' in moved)) return moved;
     return { ...done, cib: unpin(applying(change)(cib)) };
   };
   return [
@@ -48,8 +53,9 @@ export function replacementSteps(replacement: CopyReplacement): readonly Service
     ...outside.flatMap((copies) => disabling(copies, true)),
     ...outside.toReversed().flatMap((copies) => stopping(copies, timeoutMs)),
     ...(replacement.hasMountPoints ? [] : [settingAside(replacement, copy.node, parents)]),
+    ...(startup === undefined ? [] : [recordingProblems(startup.name, startup.primitives)]),
     { text, edit: applying(pin.change), undo: [{ text, edit: unpin }] },
-    { text, decide: replace, timeoutMs },
+    { text, decide: replace, timeoutMs, ...(startup && { explain: readingLog(startup.name) }) },
     {
       ...awaitingReplication(volume, copy.node, switchMs),
       remains: 'The copy has been replaced. To follow its synchronization, run: systole status',

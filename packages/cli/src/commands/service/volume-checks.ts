@@ -108,6 +108,15 @@ export const copyProblems = ({ storage, address }: StorageNode, disk: DiskFacts 
 export const sizeOf = (disks: readonly (DiskFacts | undefined)[]): number =>
   volumeSizeMib(Math.min(...disks.map((disk) => disk?.bytes ?? 0)));
 
+/** @param deviceBytes The size of DRBD's device. It grows by itself when both disks are larger than the file system. */
+export function capacityProblems(disk: DiskFacts | undefined, sizeMib: number, deviceBytes: number): readonly string[] {
+  if (disk === undefined || disk.problem !== undefined) return [];
+  const metadataBytes = deviceBytes / 32_768 + 36 * 1024;
+  if (sizeOf([disk]) >= sizeMib && disk.bytes >= deviceBytes + metadataBytes) return [];
+  const size = formatSize(Math.max(sizeMib * mib, deviceBytes));
+  return [`${disk.path} has ${formatSize(disk.bytes)}, which is too small for a volume of ${size} and its metadata`];
+}
+
 interface Surroundings {
   readonly volumes: readonly Volume[];
   /** The directories that the service creates by itself. */

@@ -58,7 +58,9 @@ export function replacementObstacle(name: string, old: CopyState, keeper: CopySt
   const isCurrent = keeper.isSole || keeper.isPrimary || keeper.replication?.state === 'in-sync';
   if (isCurrent && !old.isSole && !isUnusable(keeper)) return undefined;
   const state = keeper.replication?.cause ?? keeper.replication?.state ?? 'it is stopped';
-  return `the copy on ${keeper.node} is not known to be current (${state}). Wait until it is in sync. If the data on ${old.node} is lost permanently, run: ${sh`systole service promote ${name} ${keeper.node}`}`;
+  const obstacle = `the copy on ${keeper.node} is not known to be current (${state}). Wait until it is in sync`;
+  if (isUnusable(keeper) || (old.isPrimary && !isUnusable(old))) return obstacle;
+  return `${obstacle}. If the data on ${old.node} is lost permanently, run: ${sh`systole service promote ${name} ${keeper.node}`}`;
 }
 
 /** Why this copy must not be promoted by force. */

@@ -17,7 +17,7 @@ import { announcing, commandLine, inTurn, runService, type Turn } from './proced
 import { announce, indented, needSuccess } from './report.ts';
 import { readSettings } from './settings.ts';
 import { outsideCopies } from './unit-installation.ts';
-import { copyProblems, describeData, formatSize, hasData, mib, ownerProblems, sizeOf } from './volume-checks.ts';
+import { capacityProblems, copyProblems, describeData, hasData, ownerProblems } from './volume-checks.ts';
 import { copyStates, pairOf, promotionObstacle, replacementObstacle } from './volume-copies.ts';
 import { pinId, recordSoleCopy, withCopies, withPin } from './volume-definition.ts';
 import { readDevice } from './volume-request.ts';
@@ -95,7 +95,7 @@ async function planReplacement(context: Context, { name, from, to, device }: Rep
       };
     }),
   );
-  const isTooSmall = disk?.problem === undefined && sizeOf([disk]) < before.sizeMib;
+  const deviceBytes = Math.max(...found.map(({ storage }) => storage.attached?.[before.minor]?.deviceBytes ?? 0));
   const isTaken =
     isNewNode && (target.storage.minors.includes(before.minor) || target.listeningPorts.includes(before.port));
   const inspected = isInService ? { ...target, storage: { ...target.storage, directories: [] } } : target;
@@ -103,11 +103,7 @@ async function planReplacement(context: Context, { name, from, to, device }: Rep
     isNewNode && clusterOption(configuration, 'fencing-enabled') ? await fencingProblem(context, [to]) : undefined;
   const problems = byText([inspected], (one) => [
     ...copyProblems(one, disk),
-    ...(isTooSmall
-      ? [
-          `${device} has ${formatSize(disk?.bytes ?? 0)}, which is too small for a volume of ${formatSize(before.sizeMib * mib)} and its metadata`,
-        ]
-      : []),
+    ...capacityProblems(disk, before.sizeMib, deviceBytes),
     ...(isTaken ? [`/dev/drbd${before.minor} or TCP port ${before.port} is in use`] : []),
     ...(fencing === undefined ? [] : [fencing.text]),
   ]);
@@ -120,7 +116,7 @@ async function planReplacement(context: Context, { name, from, to, device }: Rep
 
   const copy = newCopy(target, disk);
   const volume = { ...before, copies: before.copies.map((one) => (one.node === from ? copy : one)) };
-  const suffix = newSuffix();
+  const [suffix, startup] = [newSuffix(), startupOf(configuration, name)];
   const input: CopyReplacement = {
     volume,
     copy,
@@ -135,7 +131,8 @@ async function planReplacement(context: Context, { name, from, to, device }: Rep
       change: diff(cib, { ...cib, configuration: withPin(configuration, volume, keeper.node) }),
     },
     change: diff(cib, { ...cib, configuration: withCopies(configuration, volume) }),
-    timeoutMs: startupOf(configuration, name).timeoutMs,
+    ...(old.isPrimary && serviceRow(service, status).nodes.length > 0 && { startup }),
+    timeoutMs: startup.timeoutMs,
   };
   const steps = [
     ...(old.isPrimary ? [`move ${name} to ${keeper.node}`] : []),

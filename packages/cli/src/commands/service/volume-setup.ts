@@ -237,13 +237,14 @@ export function setupOf(
   };
 }
 
-export function describeVolume({ volume, source, peer, suffix, kept }: VolumePlan): string {
-  const originals = volume.directories.map((path) => path + suffix).join(', ');
+export function describeVolume({ source, peer, suffix, kept }: VolumePlan): string {
   return [
     `Its data is replicated from ${source.node} to ${peer.node}. It can fail over when the first synchronization has finished; see: systole status`,
     ...(kept.length === 0
       ? []
-      : [`The original data is kept in ${originals} on ${kept.join(' and ')}. Delete it when you no longer need it.`]),
+      : [
+          `The original directories are kept on ${kept.join(' and ')}, with the suffix ${suffix}. Delete them when you no longer need them.`,
+        ]),
   ].join('\n');
 }
 

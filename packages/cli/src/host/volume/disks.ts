@@ -1,7 +1,7 @@
 /** Decides whether a block device may be overwritten. */
 import { closeSync, constants, openSync, readdirSync, readFileSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { DiskFacts } from '@systole/api';
+import type { DiskFacts, StorageSurvey } from '@systole/api';
 import { defined, sh } from '@systole/kernel';
 import { ifPresent, run } from './programs.ts';
 import { mounts, type OpenFile, openFiles, processNames } from './usage.ts';
@@ -89,12 +89,15 @@ export const spareDisks = (files: readonly OpenFile[]): readonly DiskFacts[] =>
     .filter(({ problem }) => problem === undefined);
 
 /** By DRBD's device number. */
-export const attachedDisks = (): Readonly<Record<string, DiskFacts>> =>
+export const attachedDisks = (): NonNullable<StorageSurvey['attached']> =>
   Object.fromEntries(
     list('/sys/class/block')
       .filter((name) => /^drbd\d+$/.test(name))
       .flatMap((name) =>
-        list(`/sys/class/block/${name}/slaves`).map((disk) => [name.slice(4), inspectDisk(pathOf(disk), [])]),
+        list(`/sys/class/block/${name}/slaves`).map((disk) => [
+          name.slice(4),
+          { ...inspectDisk(pathOf(disk), []), deviceBytes: Number(sysfs(name, 'size')) * 512 },
+        ]),
       ),
   );
 

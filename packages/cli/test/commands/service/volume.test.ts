@@ -5,6 +5,7 @@ import { serviceNamed } from '@systole/procedures/service-parts';
 import { describe, expect, test } from 'vitest';
 import {
   type Candidate,
+  capacityProblems,
   chooseNodes,
   freeNumbers,
   mib,
@@ -145,6 +146,12 @@ describe('the checks', () => {
     );
   });
 
+  test("require a replacement disk to hold DRBD's device, which can be larger than the file system", () => {
+    const problemsWith = (sizeMib: number) => capacityProblems({ ...disk, bytes: sizeMib * mib }, 382, 460_748 * 1024);
+    expect(problemsWith(450)).toEqual([]);
+    expect(problemsWith(384).join()).toMatch(/too small for a volume of 450 MiB/);
+  });
+
   test('compare only the accounts that own data', () => {
     expect(ownerProblems(candidate('n1'), candidate('n2', {}, { users: { wiki: 998 } }))).toEqual([]);
     expect(ownerProblems(candidate('n1'), candidate('n2', {}, { users: { wiki: 997 } })).join()).toMatch(
@@ -183,6 +190,7 @@ describe('the copies', () => {
   const [lost, outdated] = [copy('n1', { isOnline: false, isSole: true }), copy('n2', broken('outdated'))];
 
   test('are replaced only while the other one is current', () => {
+    expect(replacementObstacle('wiki', lost, copy('n2', broken('incomplete')))).toMatch(/until it is in sync$/);
     expect(replacementObstacle('wiki', lost, outdated)).toMatch(/service promote wiki n2/);
     expect(
       replacementObstacle('wiki', copy('n1'), copy('n2', { isPrimary: true, ...broken('the disk has failed') })),

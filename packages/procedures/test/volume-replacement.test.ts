@@ -1,0 +1,54 @@
+/** When a replacement gives up the old copy. `test/simulation/volumes.test.ts` runs it through faults. */
+import { type Cib, diff, volumesOf } from '@systole/cib';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { expect, test } from 'vitest';
+import { cluster, edited, fence, present, volume as statements } from '../../status/test/resilience-support.ts';
+import { newProcedure } from '../src/driven-record.ts';
+import { replacementSteps } from '../src/service/volume-replacement.ts';
+import { stateOf } from '../src/services.ts';
+
+const base = cluster([fence, 'primitive wiki systemd:wiki', ...statements]);
+const promoted = settled(withAttributeUpdate(base, { node: 'n2', values: { 'master-wiki-volume': '10' } }), present);
+
+/** The decision to replace the copy on n1, once the cluster has long been idle. */
+function decisionIn(cib: Cib) {
+  const [volume] = volumesOf(cib.configuration);
+  const [copy] = volume?.copies ?? [];
+  if (volume === undefined || copy === undefined) throw new Error('the cluster has no volume');
+  const change = diff(cib, cib);
+  const step = replacementSteps({
+    volume,
+    copy,
+    keeper: 'n2',
+    suffix: '.original',
+    units: [],
+    parents: [],
+    outside: [],
+    hasMountPoints: true,
+    pin: { id: 'pin', change },
+    change,
+    startup: { name: 'wiki', primitives: ['wiki'], stableMs: 0, timeoutMs: 60_000 },
+    timeoutMs: 60_000,
+  }).at(-2);
+  if (step === undefined || !('decide' in step)) throw new Error('the step does not decide');
+  const claim = { kind: 'service-replace-copy', node: 'n2', command: 'service replace-disk', input: {} };
+  return step.decide({
+    cib,
+    present,
+    remaining: [],
+    addressOf: (node) => node,
+    state: stateOf(cib, present),
+    procedure: newProcedure(claim, { runId: 'a', user: 'root', holder: 'n1' }, present.now),
+    memory: {},
+    reply: undefined,
+    lasted: () => 60_000,
+    isOverdue: false,
+  });
+}
+
+test("the primary's copy is replaced only if the service runs on the other node", () => {
+  expect(decisionIn(promoted)).toMatchObject({ isDone: true });
+  const stopped = settled(edited(promoted, ['resource stop wiki']), present);
+  expect(decisionIn(stopped)).toEqual({ cause: 'the cluster does not start wiki on any node' });
+});
