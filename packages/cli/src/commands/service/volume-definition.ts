@@ -31,7 +31,7 @@ export function withPin(configuration: Configuration, volume: Volume, node: stri
   return { ...pinned, constraints };
 }
 
-export const withParameters = (configuration: Configuration, volume: Volume): Configuration =>
+const withParameters = (configuration: Configuration, volume: Volume): Configuration =>
   edited(configuration, (draft) => {
     for (const [name, value] of Object.entries(volumeParameters(volume)))
       assign(draft, volume.primitive, 'parameters', name, value);

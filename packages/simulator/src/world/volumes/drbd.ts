@@ -3,7 +3,7 @@
  * last told it, and notices a broken link after its own timeout.
  */
 
-export type DiskState = 'Diskless' | 'Inconsistent' | 'Outdated' | 'Consistent' | 'UpToDate';
+type DiskState = 'Diskless' | 'Inconsistent' | 'Outdated' | 'Consistent' | 'UpToDate';
 
 /** A backing disk: its data and DRBD's metadata. */
 export interface BackingDisk {
