@@ -9,7 +9,7 @@ import { type AgentPlaces, driverPath } from '@systole/ra';
 import { tryConnections } from '@systole/ra/connections';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { runFile } from '../runtime/run-file.ts';
-import { inspectionMs, programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
+import { inspectionMs, programMs, reloadUnits, systemctlOutputWithin } from '../takeover/systemctl.ts';
 import { installation, unitsOfService } from './installation.ts';
 import { PortProbe } from './port-probe.ts';
 import { SlowReplies } from './slow-replies.ts';
@@ -100,8 +100,8 @@ export class ServiceSurveyor {
       const end = performance.now() + unguardMs;
       while (existsSync(guardDropInOf(unit)) && performance.now() < end) await sleep(200);
       await removeParkedDropIns(unit);
-      // This fails if systemd has already forgotten the unit.
-      await systemctlOutput('reset-failed', '--', unit);
+      // This fails if systemd has already forgotten the unit. It may have to wait for a slow reload.
+      await systemctlOutputWithin(actionTimeoutMs, 'reset-failed', '--', unit);
     }
     if (action === 'restore') await runFile('systemctl', ['start', '--', unit], { timeout: actionTimeoutMs });
     if (action === 'disable') await disableUnit(unit, actionTimeoutMs);

@@ -27,9 +27,9 @@ export async function systemctl(...args: readonly string[]): Promise<void> {
 }
 
 /** The output of a systemctl query, ignoring its exit status, which only repeats the answer. Empty without systemd. */
-export async function systemctlOutput(...args: readonly string[]): Promise<string> {
+export async function systemctlOutputWithin(timeout: number, ...args: readonly string[]): Promise<string> {
   try {
-    return (await runFile('systemctl', args, { timeout: inspectionMs })).stdout.trim();
+    return (await runFile('systemctl', args, { timeout })).stdout.trim();
   } catch (error) {
     const { stdout, code } = error as { readonly stdout?: string; readonly code?: unknown };
     if (code === 'ENOENT') return ''; // no systemd, so no units
@@ -37,6 +37,9 @@ export async function systemctlOutput(...args: readonly string[]): Promise<strin
     return (stdout ?? '').trim();
   }
 }
+
+export const systemctlOutput = (...args: readonly string[]): Promise<string> =>
+  systemctlOutputWithin(inspectionMs, ...args);
 
 export async function enabledOf(units: readonly string[]): Promise<readonly string[]> {
   const answers = await Promise.all(units.map((unit) => systemctlOutput('is-enabled', `${unit}.service`)));
