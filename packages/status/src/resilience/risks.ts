@@ -5,6 +5,7 @@ import {
   clusterOption,
   clusterRecoveryClass,
   hasSelfHealingDefault,
+  unreachableNodes,
   volumesOf,
   watchdogTimeoutMs,
 } from '@systole/cib';
@@ -28,6 +29,7 @@ export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
   ...unprotectedVolumes(facts),
   ...splitBrainWeakPoints(facts),
   ...riskyFenceDevices(facts),
+  ...rejectedReleases(facts),
   ...standbyProblems(facts.cib, facts.report.nodes).map(({ text, fix }) => ({ text, fix })),
   ...unfenceableOfflineNodes(facts),
   ...unitRisks(facts),
@@ -66,6 +68,15 @@ const unprotectedVolumes = ({ cib: { configuration }, report }: LossFacts): read
   volumesOf(configuration)
     .flatMap((volume) => splitBrainHazards(configuration, volume, quorumFacts(report)))
     .map(({ text, advice }) => ({ text, fix: advice }));
+
+/** Only a deploy tests whether an instance is reachable, and its release is still installed on the other nodes. */
+const rejectedReleases = ({ cib: { configuration } }: LossFacts): readonly WeakPoint[] =>
+  configuration.resources
+    .filter(({ id, kind }) => kind === 'clone' && unreachableNodes(configuration, id).length > 0)
+    .map(({ id }) => ({
+      text: `an instance of ${id} that has restarted since its failed deploy may be unreachable, and could still get the address`,
+      fix: `install a fixed release, and run: ${sh`systole service deploy ${id}`}`,
+    }));
 
 function riskyFenceDevices({ cib: { configuration } }: LossFacts): readonly WeakPoint[] {
   if (!clusterOption(configuration, 'fencing-enabled')) return [];
