@@ -116,6 +116,14 @@ function withPrograms(
 }
 
 /** The default standby checks describe the previous program, so they change with it. */
+/** The new program's files take the place of the old unit's file. The others may be the operator's, so they stay. */
+function replaceUnitFile(draft: Draft, old: Primitive, unit: string, fresh: Primitive): void {
+  const [before = [], added = []] = [old, fresh].map((one) => metaOf(one, 'standby-files')?.split(' '));
+  const kept = before.filter((path) => !path.endsWith(`/${unit}`));
+  if (kept.length < before.length)
+    assign(draft, old.id, 'meta', 'standby-files', [...new Set([...added, ...kept])].join(' ') || undefined);
+}
+
 function replaceProgram(draft: Draft, old: Primitive, fresh: Primitive): void {
   const [before, after] = [programOf(old), programOf(fresh)];
   const parameter = after?.kind === 'compose' ? 'directory' : 'command';
@@ -127,6 +135,7 @@ function replaceProgram(draft: Draft, old: Primitive, fresh: Primitive): void {
   const known = before && knownChecks(before);
   if (known !== undefined && metaOf(old, 'standby-files') === known.files)
     assign(draft, old.id, 'meta', 'standby-files', metaOf(fresh, 'standby-files'));
+  else if (before?.kind === 'unit') replaceUnitFile(draft, old, before.value, fresh);
   if (hasDefaultCheck(old)) assign(draft, old.id, 'meta', 'standby-check', metaOf(fresh, 'standby-check'));
 }
 

@@ -58,6 +58,11 @@ describe('service set', () => {
     [single, 'web --env PASSWORD=hunter2 --env A=1 --ip 10.0.0.100 --user u'],
   ])('changes nothing if the settings are the same: %#', (before, line) => expect(set(before, line)).toEqual(before));
 
+  test("stops comparing a replaced unit's file, and keeps the others", () => {
+    const before = set(web, 'web --standby-files', '/etc/systemd/system/shop.service /srv/site.crt');
+    expect(settingsOf(set(before, 'web --unit other'), 'web').standbyFiles).toBe('/srv/site.crt');
+  });
+
   test('keeps manual edits, also those of a replaced address', () => {
     const edited = fitted(
       web,
