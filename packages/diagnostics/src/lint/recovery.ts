@@ -32,10 +32,12 @@ function slowFailovers(configuration: Configuration, resources: readonly Resourc
 }
 
 function orderedStarts(configuration: Configuration, { id }: Resource): readonly Finding[] {
-  return (recoveryOf(configuration, id).startsAfter ?? []).map(({ order, other }) => {
+  return (recoveryOf(configuration, id).startsAfter ?? []).flatMap(({ order, other }) => {
     const isOneWay = configuration.constraints.some(
       (one) => one.id === order && one.kind === 'order' && one.symmetrical === false,
     );
+    // `service set --needs` creates this order, and waiting is its purpose.
+    if (isOneWay && order.startsWith(`${id}-after-`)) return [];
     const stops = isOneWay ? '' : `, and stops on every node whenever ${other} stops or moves`;
     return warning(
       order,

@@ -48,7 +48,11 @@ describe('a change that slows a failover', () => {
     );
   });
 
-  test.for(['order o Optional: db web', 'colocation c -10: ip db'])('is not reported for %s', (change) => {
+  test.for([
+    'order o Optional: db web',
+    'colocation c -10: ip db',
+    'order web-after-db Mandatory: db web symmetrical=false',
+  ])('is not reported for %s', (change) => {
     expect(added(configured(change, base))).toEqual([]);
   });
 });
