@@ -116,7 +116,8 @@ test('an instance that a deploy has banned degrades its service until the ban is
   const cib = settled({ ...shop, configuration: draft.finish() }, present);
   expect(serviceIn(cib, 'shop')).toMatchObject({ state: 'degraded', reason: 'failed on n2' });
   expect(collectFindings(statusOf(cib), present.now).map(({ code }) => code)).toContain('standby.unreachable');
-  expect(serviceIn(settled(edited(cib, ['resource clear shop']), present), 'shop')?.state).toBe('healthy');
+  const stateAfter = (line: string) => serviceIn(settled(edited(cib, [line]), present), 'shop')?.state;
+  expect([stateAfter('resource clear shop'), stateAfter('resource clear shop n2')]).toEqual(['degraded', 'healthy']);
 });
 
 test('a clone that has all the instances it wants is healthy, wherever it has failed before', () => {

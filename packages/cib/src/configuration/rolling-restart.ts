@@ -36,7 +36,7 @@ export const callOf = (node: string, { callId, exitCode, other }: OperationRecor
 /** The comment on the ban with which a deploy stops an instance that other nodes cannot reach. */
 export const unreachableMarker = 'unreachable-after-deploy';
 
-const isUnreachableBan = ({ comments = [] }: Configuration['constraints'][number]): boolean =>
+export const isUnreachableBan = ({ comments = [] }: Configuration['constraints'][number]): boolean =>
   comments.some((text) => text.trim() === unreachableMarker);
 
 /** Such a ban describes the release that is installed now, so a return to an earlier configuration must not change it. */

@@ -16,7 +16,7 @@ function findingsOf({ resource, waitsFor, missing, unreachable }: ImpairedStandb
       code: 'standby.unreachable',
       text: `${resource} is stopped on ${listed(unreachable)} after a failed deploy`,
       cause: 'other nodes could not reach the new release',
-      advice: `install a fixed release, and run: ${sh`systole service deploy ${resource}`}; to start it without a test: ${sh`systole resource clear ${resource}`}`,
+      advice: `install a fixed release, and run: ${sh`systole service deploy ${resource}`}; to start it without a test: ${sh`systole resource clear ${resource} ${unreachable[0] ?? ''}`}`,
     });
   if (missing.length > 0 && waitsFor.length > 0)
     found.push({

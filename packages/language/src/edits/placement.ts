@@ -3,6 +3,7 @@ import {
   type Constraint,
   type DateExpression,
   INFINITY,
+  isUnreachableBan,
   moveMarker,
   optionValue,
   resourceMeta,
@@ -10,7 +11,7 @@ import {
   type Rule,
   unreachableMarker,
 } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { sh, SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft/draft.ts';
 import type { Item } from '../model/items.ts';
 import { readValue } from '../model/values.ts';
@@ -82,7 +83,19 @@ export function clearPlacement(draft: Draft, id: string, node?: string): void {
   // Other tools put constraints on members, and a member may also be held in place by its group's constraint.
   const own = leftFor(namesWithin(draft, [id]));
   const ids = own.length > 0 ? own : leftFor(containersOf(draft, id));
-  if (ids.length > 0) draft.remove(ids);
+  // The end of a move must not start a release that a deploy has rejected.
+  const rejected = node === undefined ? ids.filter((one) => isRejection(draft, one)) : [];
+  for (const ban of rejected) {
+    const command = sh`systole resource clear ${id} ${nodeOf(draft, ban) ?? ''}`;
+    draft.remark(`kept the ban ${ban} of a failed deploy; to remove it without a test, run: ${command}`);
+  }
+  const cleared = ids.filter((one) => !rejected.includes(one));
+  if (cleared.length > 0) draft.remove(cleared);
+}
+
+function isRejection(draft: Draft, id: string): boolean {
+  const item = draft.find(id);
+  return item?.kind === 'constraint' && isUnreachableBan(item.value);
 }
 
 /**

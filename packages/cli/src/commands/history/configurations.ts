@@ -108,7 +108,9 @@ export async function undo(context: Context): Promise<void> {
     if (ineffective !== undefined)
       throw nothingToUndo(
         ineffective,
-        `to revert "${command ?? 'the change before it'}", run: systole history restore ${epochBefore}`,
+        ineffective.startsWith('service deploy ')
+          ? 'to go back, install the previous release and deploy it'
+          : `to revert "${command ?? 'the change before it'}", run: systole history restore ${epochBefore}`,
       );
     const what = `${command ?? 'a change'} (${formatTime(row.at * 1000)}, ${row.user})`;
     if (context.terminal.isInteractive && !(await context.confirm(`Undo ${what}?`))) return;
