@@ -7,7 +7,8 @@ import { promisify } from 'node:util';
 
 /** Runs a module's source under that limit, and returns its output. */
 export async function runWithFullDisk(program: string): Promise<string> {
-  const script = 'ulimit -f 2; exec "$0" --input-type=module -e "$1"'; // blocks of 512 bytes
+  // Node.js writes its compile cache on exit, and the limit would then kill it.
+  const script = 'unset NODE_COMPILE_CACHE; ulimit -f 2; exec "$0" --input-type=module -e "$1"'; // blocks of 512 bytes
   const { stdout } = await promisify(execFile)('sh', ['-c', script, process.execPath, program]);
   return stdout;
 }
