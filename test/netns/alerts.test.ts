@@ -129,8 +129,10 @@ describe('webhook and email alerts', skipIf(notHere), () => {
     expect(lost.map(({ by }) => by).toSorted()).toEqual(['post', 'webhook']);
     expect(lost.find(({ by }) => by === 'post')?.text).toMatch(/^To: ops@example.com$/m);
     // Nothing listens at that address. The cluster keeps working and reports the failed delivery.
-    const status = await lab.ask<StatusReport>(survivor, 'GET', '/v1/status');
-    expect(status.transition.state).toBe('idle');
+    await lab.until('the cluster is idle, also if the fenced node is rejoining', async () => {
+      const status = await lab.ask<StatusReport>(survivor, 'GET', '/v1/status');
+      return status.transition.state === 'idle';
+    });
     const failures = lab.log.filter(({ event, alert }) => event === 'alert.failed' && alert === 'dead');
     expect(failures[0]?.msg).toContain('ECONNREFUSED');
   }, 180_000);

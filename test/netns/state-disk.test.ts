@@ -1,5 +1,7 @@
 /** Real daemons and services on machines whose state disk hangs or fails. */
 import type { StatusReport } from '@systole/api';
+import { type Cib, diff } from '@systole/cib';
+import { editByLines } from '@systole/language/edits/line';
 import { describe, expect, test } from 'vitest';
 import { sleep } from '../lab/command.ts';
 import { skipIf } from '../support/needs.ts';
@@ -81,14 +83,22 @@ describe('a bad state disk', skipIf(notHere), () => {
     await lab.daemon('n3').ended;
     await lab.systole('n1', 'configure', 'property', 'batch-limit=7');
 
-    for (const node of failing) await lab.machine(node).run('sh', '-c', turnReadOnly);
+    // The change must arrive before the periodic disk check, which would have it refused. The shell takes too long to start.
+    const { cib } = await lab.ask<{ cib: Cib }>('n1', 'GET', '/v1/cib');
+    const facts = { now: Date.now(), node: 'n1', nodes: lab.nodes, resources: [] };
+    const configuration = editByLines(cib, ['configure property migration-limit=8'], facts).draft.finish();
+    const change = diff(cib, { ...cib, configuration });
+    await Promise.all(failing.map((node) => lab.machine(node).run('sh', '-c', turnReadOnly)));
     const since = lab.log.length;
-    const unacknowledged = lab.trySystole('n1', ['configure', 'property', 'migration-limit=8']);
+    const isAcknowledged = lab.ask('n1', 'POST', '/v1/cib/change', { change }).then(
+      () => true,
+      () => false,
+    );
     await lab.until('the change is applied', () => lab.log.slice(since).some(({ event }) => event === 'cib.changed'));
     await sleep(2000); // longer than the delay of the membership note
     await Promise.all(failing.map((node) => lab.signalDaemon(node, 'SIGKILL')));
     await Promise.all(failing.map((node) => lab.daemon(node).ended));
-    expect((await unacknowledged).code).not.toBe(0);
+    expect(await isAcknowledged).toBe(false);
 
     for (const node of failing)
       await lab.machine(node).run('sh', '-c', 'umount /run/state && mount -o loop /run/state.img /run/state');
