@@ -1,5 +1,6 @@
 /** Warns, or asks on a terminal, if a service that runs on one node at a time keeps data that a failover would leave behind. */
 import type { ServiceSurvey } from '@systole/api';
+import { isWithin } from '@systole/diagnostics/services/service-data';
 import { printable, sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import type { Context } from '../../shell/context.ts';
@@ -7,7 +8,6 @@ import { daemonsDrive } from '../../shell/driven.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import type { ServiceRequest } from './request.ts';
 import { formatSize } from './volume-checks.ts';
-import { isWithin } from './volume-request.ts';
 import { surveyStorage } from './volume-survey.ts';
 
 function localDirectories({ settings }: ServiceRequest, nodes: readonly ServiceSurvey[]): readonly string[] {

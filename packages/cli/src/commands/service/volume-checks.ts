@@ -1,12 +1,13 @@
 /** Chooses the nodes of a new volume from the members' surveys, and judges whether they can hold it. */
 import type { DirectoryFacts, DiskFacts, StorageSurvey } from '@systole/api';
 import { type Volume, volumeSizeMib } from '@systole/cib';
+import { isWithin } from '@systole/diagnostics/services/service-data';
 import { sh } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import { byText } from '@systole/procedures/by-text';
 import { refused } from '@systole/procedures/run';
 import { indented } from './report.ts';
-import { diskOn, isWithin, type StorageRequest } from './volume-request.ts';
+import { diskOn, type StorageRequest } from './volume-request.ts';
 
 export interface StorageNode {
   readonly node: string;

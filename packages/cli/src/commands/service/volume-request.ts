@@ -1,5 +1,6 @@
 /** Reads the options that describe a replicated volume. */
 import { resolve } from 'node:path';
+import { isWithin } from '@systole/diagnostics/services/service-data';
 import { defined, sh } from '@systole/kernel';
 import { UsageError } from '../../shell/failure.ts';
 
@@ -51,9 +52,6 @@ export function readStorage(options: StorageOptions): StorageRequest | undefined
 
 export const diskOn = ({ disks }: StorageRequest, node: string): string | undefined =>
   (disks.find((one) => one.node === node) ?? disks.find((one) => one.node === undefined))?.path;
-
-export const isWithin = (path: string, directory: string): boolean =>
-  `${path}/`.startsWith(directory.replace(/\/?$/, '/'));
 
 /** A node cannot run, or be repaired, without these. */
 const vital = [
