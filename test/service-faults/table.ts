@@ -68,11 +68,4 @@ interface KnownFailure {
 }
 
 /** The test fails if such a cell breaks another rule, or if it passes. */
-export const knownFailures: readonly KnownFailure[] = [
-  {
-    setup: 'volume',
-    fault: 'replication breaks, then a power cut',
-    rules: ['the truth'],
-    reason: 'just after it has booted, the returning node reports a warning instead of the outage',
-  },
-];
+export const knownFailures: readonly KnownFailure[] = [];

@@ -41,6 +41,8 @@ export class OutageLedger {
   constructor(record?: AvailabilityRecord) {
     this.#observed = record?.observed ?? [];
     this.#entries = new Map(record?.services.map((one) => [one.name, { ...one, outages: [...one.outages] }]));
+    const lastSeen = this.#observed.at(-1)?.to;
+    if (lastSeen !== undefined) this.#presumeInterrupted(lastSeen);
   }
 
   /** Increases whenever the record changes. */
@@ -48,7 +50,10 @@ export class OutageLedger {
     return this.#revision;
   }
 
-  /** Since when each service has been unavailable, unless it was stopped on purpose or has never been up. */
+  /**
+   * Since when each service has not been known to be up, unless it was stopped on purpose or has never been up. An outage
+   * does not begin anew because this node has rebooted or regained quorum.
+   */
   get interruptions(): ReadonlyMap<string, number> {
     return this.#interruptions;
   }
@@ -66,7 +71,7 @@ export class OutageLedger {
     this.#before = new Map();
     this.#losses.clear();
     this.#loops.clear();
-    this.#interruptions.clear();
+    this.#presumeInterrupted(at);
     this.#revision += 1;
   }
 
@@ -126,7 +131,7 @@ export class OutageLedger {
     const before = this.#before.get(name);
     if (!isUnavailable({ state })) this.#interruptions.delete(name);
     else if (before === undefined ? entry.firstUp !== undefined : before.state === 'up')
-      this.#interruptions.set(name, at);
+      this.#interruptions.set(name, this.#interruptions.get(name) ?? at);
     const startedAt = events.findLast(isStart)?.at ?? this.#loops.get(name);
     if (state === 'up') {
       // A crash loop is known to be over only some time after the start that ended it.
@@ -147,6 +152,15 @@ export class OutageLedger {
     if (state !== 'crash-loop') return;
     if (!this.#loops.has(name)) this.#joinCrashes(entry);
     this.#loops.set(name, startedAt);
+  }
+
+  /** The next observation ends the interruption of each service that it finds up. */
+  #presumeInterrupted(since: number): void {
+    for (const { name, firstUp, deletedAt, outages } of this.#entries.values()) {
+      if (firstUp === undefined || deletedAt !== undefined || this.#interruptions.has(name)) continue;
+      const last = outages.at(-1);
+      this.#interruptions.set(name, last !== undefined && last.to === undefined ? last.from : since);
+    }
   }
 
   #forget({ name }: Entry): void {

@@ -191,8 +191,28 @@ test.each<[string, readonly Step[], number | undefined]>([
       [10, 'no quorum'],
       [20, 'changing'],
     ],
-    20,
+    10,
+  ],
+  [
+    'a move after quorum has returned',
+    [
+      [0, 'up'],
+      [10, 'no quorum'],
+      [20, 'up'],
+      [30, 'changing'],
+    ],
+    30,
   ],
 ])('the beginning of an interruption: %s', (_name, steps, seconds) => {
   expect(ledger(...steps).interruptions.get('web')).toBe(seconds === undefined ? undefined : seconds * 1000);
+});
+
+test.each([
+  ['up', 10],
+  ['down', 5],
+] as const)('an interruption continues through a reboot, if the service was last seen %s', (state, seconds) => {
+  const rebooted = new OutageLedger(ledger([0, 'up'], [5, state], [10, 'no quorum']).record);
+  expect(rebooted.interruptions.get('web')).toBe(seconds * 1000);
+  rebooted.observe(90_000, new Map([['web', { name: 'web', state: 'changing', servers: [] }]]), []);
+  expect(rebooted.interruptions.get('web')).toBe(seconds * 1000);
 });
