@@ -7,6 +7,7 @@
  * one command.
  */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../support/repository.ts';
 import { type Background, type Finished, run, start, tryRun, type RunOptions, until } from './command.ts';
@@ -47,6 +48,10 @@ export const ahead: readonly string[] = [
   '[ ! -w /proc/self/autogroup ] || echo -15 >/proc/self/autogroup; exec nice -n -15 "$@"',
   'ahead',
 ];
+
+/** Each system call in a guest switches between two host processes, which is cheapest on one CPU and without preemption. */
+const onOneCpu = (number: number): readonly string[] =>
+  `chrt --batch 0 taskset --cpu-list ${number % availableParallelism()}`.split(' ');
 
 const [shellPort, apiPort] = [2, 3];
 /** The first of the TCP ports that forward Unix sockets, one port per socket. */
@@ -124,7 +129,7 @@ export class KernelMachine extends Machine {
     this.#relays = relays.map((ends) => start(this.#atSwitch('socat', ...ends), () => undefined));
     const lab = join(root, 'test', 'lab', 'guest');
     // A full boot keeps a CPU busy for too long to run it ahead of the host's other processes.
-    const priority = image === undefined ? [...ahead, 'chrt', '-r', '1'] : ['setsid'];
+    const priority = image === undefined ? [...ahead, 'chrt', '-r', '1'] : ['setsid', ...onOneCpu(number)];
     const isolated = [...priority, 'unshare', '--pid', '--fork', '--kill-child=KILL', '--mount-proc'];
     const kernel = [
       `${lab}/kernel`,
