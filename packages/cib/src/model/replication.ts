@@ -35,6 +35,12 @@ export function parseReplication(value: string | undefined): Replication | undef
   };
 }
 
+/** What the disk of a replicated volume's copy holds. This is the only code that interprets the causes of `ocf:systole:volume`. */
+export function copyContents({ cause = '', lagBytes }: Partial<Replication> = {}): 'nothing' | 'part' | 'all' {
+  if (/^(?:the disk|no disk)/u.test(cause)) return 'nothing';
+  return /^(?:incomplete|resynchronizing)/u.test(cause) || lagBytes !== undefined ? 'part' : 'all';
+}
+
 /** Whether any node reports a replica that is not in sync. The report may be left over from an instance that no longer runs. */
 export const hasStaleReplica = ({ nodes }: Status): boolean =>
   nodes.some(({ transientAttributes }) =>

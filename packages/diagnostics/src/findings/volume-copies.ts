@@ -1,5 +1,5 @@
-/** What to do about a copy of a replicated volume that is not in sync. The causes are those of `ocf:systole:volume`. */
-import type { Replication } from '@systole/cib';
+/** What to do about a copy of a replicated volume that is not in sync. */
+import { copyContents, type Replication } from '@systole/cib';
 import { sh } from '@systole/kernel';
 
 export interface VolumeCopy {
@@ -7,21 +7,17 @@ export interface VolumeCopy {
   readonly replication: Replication & Required<Pick<Replication, 'volume'>>;
 }
 
-const hasNoDisk = (cause: string): boolean => /^(?:the disk|no disk)/u.test(cause);
-
-export function volumeCopyAdvice({ node, replication: { state, cause = '', volume } }: VolumeCopy): string {
-  const { service, peer } = volume;
-  if (state === 'catching-up') return `wait until the data of ${service} on ${node} is in sync`;
-  if (hasNoDisk(cause))
+export function volumeCopyAdvice({ node, replication }: VolumeCopy): string {
+  const { service, peer } = replication.volume;
+  if (replication.state === 'catching-up') return `wait until the data of ${service} on ${node} is in sync`;
+  if (copyContents(replication) === 'nothing')
     return `check the disk on ${node} (journalctl -k), or replace it: ${sh`systole service replace-disk ${service} ${node}`} DEVICE`;
   return `check that ${peer} is online, and that the network and the firewalls allow the replication port between ${node} and ${peer}; the copies then reconnect by themselves`;
 }
 
 /** For a volume without a primary. `copies` are those that are running. */
 export function volumePromotionAdvice(copies: readonly VolumeCopy[]): string | undefined {
-  const complete = copies.find(
-    ({ replication: { cause = '' } }) => !hasNoDisk(cause) && !/^(?:incomplete|resynchronizing)/u.test(cause),
-  );
+  const complete = copies.find(({ replication }) => copyContents(replication) === 'all');
   const { node, replication } = complete ?? copies[0] ?? {};
   if (node === undefined || replication === undefined) return undefined;
   const { service, peer } = replication.volume;

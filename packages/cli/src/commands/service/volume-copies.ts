@@ -2,6 +2,7 @@
 import type { StatusReport } from '@systole/api';
 import {
   type Configuration,
+  copyContents,
   type Replication,
   resourceIdOf,
   soleCopyOf,
@@ -48,9 +49,7 @@ export function pairOf(name: string, copies: readonly CopyState[], node: string)
 }
 
 /** It is blank, partly synchronized or unreadable, so it does not contain a usable file system. */
-const isUnusable = ({ replication }: CopyState): boolean =>
-  /^(?:the disk|no disk|incomplete|resynchronizing)/.test(replication?.cause ?? '') ||
-  replication?.lagBytes !== undefined;
+const isUnusable = ({ replication }: CopyState): boolean => copyContents(replication) !== 'all';
 
 /** Why the `old` copy must not be given up. */
 export function replacementObstacle(name: string, old: CopyState, keeper: CopyState): string | undefined {
