@@ -15,6 +15,7 @@ const questions = {
   promotable: 'may_be_primary && echo yes || echo no',
   claimsFirst: 'must_claim_for_promotion && echo yes || echo no',
   usable: 'has_usable_data && echo yes || echo no',
+  readable: 'is_complete $generation && echo yes || echo no',
   step: 'choose_step; echo "${step:-none}"',
   report: 'describe_copy; echo "$state${lag:+ $lag}${cause:+: $cause}"',
 };
@@ -54,6 +55,16 @@ const rules: readonly { rule: string; row: Row; defect: readonly [string, string
     rule: 'not even an operator can have an incomplete copy promoted',
     row: [`${alone} disk=Inconsistent holder=self forced=yes`, 'promotable', 'no'],
     defect: ['self:Outdated:yes)', 'self:*:yes)'],
+  },
+  {
+    rule: 'the data of a removed service is not read from an incomplete copy',
+    row: ['generation=1:1:1:1:0:1:1', 'readable', 'no'],
+    defect: ['in 1:*)', 'in *1:*)'],
+  },
+  {
+    rule: 'it is read from a complete one',
+    row: ['generation=A4:0:0:0:1:0:0', 'readable', 'yes'],
+    defect: ['${1#*:*:*:*:}', '${1#*:*:*:}'],
   },
   {
     rule: 'a promotion is recorded first if DRBD would not call its handler',

@@ -59,6 +59,11 @@ has_usable_data() {
 	[ "$disk" = UpToDate ] || [ "$peer_disk" = UpToDate ]
 }
 
+# is_complete GENERATION: whether DRBD's metadata marks a stopped copy as consistent. That flag follows the four identifiers.
+is_complete() {
+	case ${1#*:*:*:*:} in 1:*) return 0 ;; *) return 1 ;; esac
+}
+
 # Sets `step` to what the monitor does next, or to nothing.
 choose_step() {
 	step=''

@@ -128,6 +128,11 @@ agent_erase() {
 	[ -d "$runtime" ] || rm -f "$last_size_file"
 }
 
+# The caller mounts the disk, which would replay the journal of a file system that a resynchronization has only half written.
 agent_locate() {
-	agent_validate && need_disk && echo "$backing"
+	agent_validate && need_disk || return
+	generation=$(metadata "$backing" get-gi) || refuse $OCF_ERR_GENERIC "cannot read DRBD's metadata on $backing" || return
+	is_complete "$generation" ||
+		refuse $OCF_ERR_GENERIC "the copy on $backing is incomplete, because its synchronization was interrupted" || return
+	echo "$backing"
 }
