@@ -24,7 +24,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   status: ['kernel', 'cib', 'messaging', 'quorum', 'pe', 'stonith', 'crm', 'api', 'alerts', 'diagnostics', 'node'],
   compat: ['kernel', 'cib', 'pe', 'crm', 'api', 'language', 'diagnostics', 'node', 'status'],
   linux: ['kernel', 'messaging', 'lrm'], // implements their cipher and process interfaces
-  cli: ['kernel', 'cib', 'pe', 'te', 'ra', 'api', 'language', 'diagnostics', 'procedures', 'takeover'], // pe and te for "what if"
+  cli: ['kernel', 'cib', 'pe', 'te', 'ra', 'api', 'language', 'diagnostics', 'procedures', 'takeover', 'linux'], // pe and te for "what if"
   console: ['api'], // exposed to the network, so it has no cluster logic
   daemon: [
     ...core,

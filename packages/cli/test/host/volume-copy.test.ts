@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { callC } from '@systole/linux/native/library';
 import { expect, onTestFinished, test } from 'vitest';
 import { differenceOf } from '../../src/host/volume/compare.ts';
 import { putBack, updateDropIns } from '../../src/host/volume/directories.ts';
@@ -43,6 +44,23 @@ test('a copy keeps hard links and holes, and any later difference is found', () 
   expect(differenceOf(from, to)).toMatch(/the mode of/);
   writeFileSync(join(to, 'c'), '');
   expect(differenceOf(from, to)).toMatch(/the list of files of/);
+});
+
+test('a copy keeps extended attributes, and a difference in them is found', async ({ skip }) => {
+  const { calls: set } = await callC((c) =>
+    c.func('int setxattr(const char *, const char *, const char *, size_t, int)'),
+  );
+  const root = temporaryDirectory();
+  const [from, to] = [join(root, 'data'), join(root, 'copy')];
+  mkdirSync(from);
+  skip(set?.(from, 'user.note', 'a', 1, 0) !== 0, 'extended attributes are unavailable');
+  copyTree(from, to);
+  expect(differenceOf(from, to)).toBeUndefined();
+  set?.(to, 'user.note', 'b', 1, 0);
+  expect(differenceOf(from, to)).toMatch(/extended attribute of/);
+  set?.(to, 'user.note', 'a', 1, 0);
+  set?.(to, 'user.other', '', 0, 0);
+  expect(differenceOf(from, to)).toMatch(/extended attribute of/);
 });
 
 test('the original replaces an empty directory that a boot has created', () => {

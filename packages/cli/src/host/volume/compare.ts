@@ -1,7 +1,20 @@
 /** Compares two directory trees. Names are bytes, because they need not be valid UTF-8. */
 import { closeSync, lstatSync, openSync, readdirSync, readlinkSync, readSync, type Stats } from 'node:fs';
+import { extendedAttributes } from '@systole/linux/native/extended-attributes';
 
 const chunkBytes = 1024 * 1024;
+
+/** Without native calls, only `cp` vouches for the extended attributes. */
+const { calls: readExtended } = await extendedAttributes();
+
+/** The other extended attributes belong to a file system or a security module, and are not copied unchanged. */
+const portable = /^(?:user\.|trusted\.(?!SGI_)|system\.posix_acl_|security\.capability$)/;
+
+function hasSameExtendedAttributes(from: Buffer, to: Buffer): boolean {
+  if (readExtended === undefined) return true;
+  const [a, b] = [readExtended(from), readExtended(to)];
+  return [...a.keys(), ...b.keys()].every((name) => !portable.test(name) || a.get(name) === b.get(name));
+}
 
 function hasSameContents(from: Buffer, to: Buffer, [a, b]: readonly [Buffer, Buffer]): boolean {
   const [first, second] = [openSync(from, 'r'), openSync(to, 'r')];
@@ -26,7 +39,7 @@ const attributesOf = (found: Stats): Readonly<Record<string, string | number>> =
 
 const namesIn = (path: Buffer): readonly Buffer[] => readdirSync(path, 'buffer').toSorted((a, b) => a.compare(b));
 
-/** The first difference in names, contents, owners, modes, modification times or links. Undefined if there is none. */
+/** The first difference in names, contents, owners, modes, extended attributes, modification times or links. Undefined if there is none. */
 export function differenceOf(original: string, copy: string): string | undefined {
   const buffers = [Buffer.allocUnsafe(chunkBytes), Buffer.allocUnsafe(chunkBytes)] as const;
   const linked = new Map<number, number>();
@@ -38,6 +51,7 @@ export function differenceOf(original: string, copy: string): string | undefined
     const actual = attributesOf(b);
     const [attribute] = Object.entries(attributesOf(a)).find(([name, value]) => actual[name] !== value) ?? [];
     if (attribute !== undefined) return attribute;
+    if (!hasSameExtendedAttributes(from, to)) return 'ACL or an extended attribute';
     if (a.isSymbolicLink())
       return readlinkSync(from, 'buffer').equals(readlinkSync(to, 'buffer')) ? undefined : 'target';
     if (a.isDirectory()) {

@@ -46,7 +46,7 @@ function problemOf(device: string, files: readonly OpenFile[], signatures: typeo
   const users = processNames(files.filter(({ path }) => path === device)).filter((one) => !one.includes('udev'));
   if (Number(sysfs(name, 'size')) === 0) return 'has no medium';
   if (sysfs(name, 'ro') === '1') return 'is read-only';
-  if (mount !== undefined) return `is mounted on ${mount.path}`;
+  if (mount !== undefined) return `is mounted on ${mount.point}`;
   if (partitions.length > 0) return `has partitions (${partitions.join(', ')})`;
   if (holders.length + users.length > 0) return `is in use by ${[...holders, ...users].join(', ')}`;
   const start = firstBytes(device);
@@ -80,13 +80,15 @@ export function inspectDisk(path: string, files: readonly OpenFile[], signatures
 const pathOf = (name: string): string =>
   name.startsWith('dm-') ? `/dev/mapper/${sysfs(name, 'dm/name')}` : `/dev/${name}`;
 
-export const spareDisks = (files: readonly OpenFile[]): readonly DiskFacts[] =>
-  list('/sys/class/block')
+export function spareDisks(files: readonly OpenFile[]): readonly DiskFacts[] {
+  const mounted = new Set(mounts().map(({ device }) => device));
+  return list('/sys/class/block')
     .filter((name) => !/^(?:loop|z?ram|drbd|sr|fd|nbd)\d/.test(name) && partitionsOf(name).length === 0)
-    .filter((name) => Number(sysfs(name, 'size')) > 0 && !mounts().some(({ device }) => device === sysfs(name, 'dev')))
+    .filter((name) => Number(sysfs(name, 'size')) > 0 && !mounted.has(sysfs(name, 'dev')))
     .slice(0, sparesMax)
     .map((name) => inspectDisk(pathOf(name), files))
     .filter(({ problem }) => problem === undefined);
+}
 
 /** By DRBD's device number. */
 export const attachedDisks = (): NonNullable<StorageSurvey['attached']> =>

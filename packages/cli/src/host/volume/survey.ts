@@ -69,7 +69,7 @@ function inspectDirectory(path: string, files: readonly OpenFile[], budgetMs: nu
   const nearest = parents.at(-1) ?? '/';
   const real = ifPresent(() => realpathSync(path)) ?? join(realpathSync(nearest), relative(nearest, path));
   const found = ifPresent(() => lstatSync(path));
-  const mount = mounts().find((one) => one.path === path || one.path.startsWith(`${path}/`))?.path;
+  const mount = mounts().find(({ point }) => point === path || point.startsWith(`${path}/`))?.point;
   const problem = (): string | undefined => {
     if (real !== path) return `leads through a symbolic link; specify ${real} instead`;
     if (found?.isDirectory() === false) return 'is not a directory';

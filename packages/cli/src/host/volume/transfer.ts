@@ -17,7 +17,7 @@ const mib = 1024 * 1024;
 const reserveBytes = 64 * mib;
 
 function whileMounted(disk: string, work: () => void): void {
-  if (mounts().some(({ path }) => path === exportRoot)) run('umount', exportRoot);
+  if (mounts().some(({ point }) => point === exportRoot)) run('umount', exportRoot);
   mkdirSync(exportRoot, { recursive: true, mode: 0o700 });
   run('mount', '-t', 'ext4', disk, exportRoot);
   try {

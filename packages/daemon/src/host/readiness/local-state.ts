@@ -1,11 +1,11 @@
 /** Finds the directories in which a service keeps state, and the storage that they are on. A failover leaves local ones behind. */
-import { constants } from 'node:fs';
 import { lstat, opendir, readdir, readFile, readlink, realpath, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type DataDirectory, isWithin } from '@systole/diagnostics/services/service-data';
 import { ignoreCodes } from '@systole/kernel';
 import { statOf } from '@systole/linux/processes/process-stat';
+import { isOpenForWriting } from '@systole/linux/system/open-files';
 import { type Mount, parseMounts } from '@systole/linux/system/separate-storage';
 
 export interface StateClues {
@@ -149,8 +149,7 @@ async function filesOpenForWriting(pid: number, search: Search): Promise<readonl
     const path = seen?.startsWith('/') === true && search.counts(seen) ? pathOnHost(seen, own, search) : undefined;
     if (path === undefined) continue;
     const info = (await ifPresent(readFile(`/proc/${pid}/fdinfo/${descriptor}`, 'latin1'))) ?? '';
-    const flags = Number.parseInt(/^flags:\s*(\d+)/mu.exec(info)?.[1] ?? '0', 8);
-    if ((flags & (constants.O_WRONLY | constants.O_RDWR)) === 0) continue;
+    if (!isOpenForWriting(info)) continue;
     // On other storage, the call could hang, and make an unmount fail.
     if (storageOf(path, search) !== 'local' || (await ifPresent(stat(link)))?.isFile() === true) files.push(path);
   }
