@@ -2,7 +2,6 @@
 import { planHere } from '@systole/compat/planning-jobs';
 import { predict } from '@systole/diagnostics/decision/stranded-services';
 import { identitySeal } from '../../../messaging/test/harness/identity-seal.ts';
-import { StorageInspector } from '../../src/host/readiness/storage-inspector.ts';
 import { createApp } from '../../src/http/app.ts';
 import { createConsoleApp } from '../../src/http/console-app.ts';
 import { SignIn } from '../../src/http/sessions/sign-in.ts';
@@ -231,7 +230,10 @@ export class OneNode {
           availability: () => Promise.resolve({ observed: [], services: [] }),
           standbyChecks: { reply: () => Promise.resolve(undefined) },
           reloader: { reply: () => Promise.resolve(undefined) },
-          surveyor: { storage: new StorageInspector(), reply: () => Promise.resolve({ isBusy: false, listeners: [] }) },
+          surveyor: {
+            storage: { reply: (_question, work) => work() },
+            reply: () => Promise.resolve({ isBusy: false, listeners: [] }),
+          },
           tasks: { query: <Result>() => Promise.resolve({ password: 'from-pgpass' } as Result) },
           answerConsole: (notice) => Promise.resolve(notice),
           probeRemote: () => Promise.resolve({ durationMs: 1, holder: 'n1', heardMs: 5 }),

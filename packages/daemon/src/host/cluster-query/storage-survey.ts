@@ -1,14 +1,12 @@
 /** Adds this node's disks, and the addresses of the other members, to a survey that asks about storage. */
-import type { ServiceSurvey, ServiceSurveyRequest, StorageSurveyRequest } from '@systole/api';
+import type { ServiceSurvey, ServiceSurveyRequest, StorageSurvey } from '@systole/api';
+import { defined } from '@systole/kernel';
 import { type MembershipSources, membershipOf } from '@systole/status/membership';
 import type { TaskRunner } from '../tasks/task-runner.ts';
 
 export interface StorageSource {
   readonly storage: {
-    readonly reply: (
-      tasks: Pick<TaskRunner, 'query'>,
-      input: StorageSurveyRequest,
-    ) => Promise<Pick<ServiceSurvey, 'storage'>>;
+    readonly reply: (question: string, work: () => Promise<StorageSurvey>) => Promise<StorageSurvey | undefined>;
   };
 }
 
@@ -17,6 +15,7 @@ interface Parts extends Pick<MembershipSources, 'node' | 'now'> {
   readonly surveyor: StorageSource;
 }
 
+/** Has no `storage` while the inspection is in progress. @throws Error if it has failed. */
 export async function surveyStorage(
   { node, now, tasks, surveyor }: Parts,
   { storage: input }: ServiceSurveyRequest,
@@ -24,5 +23,7 @@ export async function surveyStorage(
   if (input === undefined) return {};
   const [link] = membershipOf({ node, now, ownAddress: () => undefined }).links;
   const peers = (link?.peers ?? []).flatMap(({ node: name, address }) => (address ? [[name, address] as const] : []));
-  return { ...(await surveyor.storage.reply(tasks, input)), peers: Object.fromEntries(peers) };
+  const inspect = () => tasks.query<StorageSurvey>({ name: 'volume-survey', input });
+  const storage = await surveyor.storage.reply(JSON.stringify(input), inspect);
+  return { ...defined({ storage }), peers: Object.fromEntries(peers) };
 }

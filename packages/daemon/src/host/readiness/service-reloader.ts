@@ -13,6 +13,7 @@ import { type AgentPlaces, checkExitCode, reloadMarkerOf } from '@systole/ra';
 import { runFile } from '../runtime/run-file.ts';
 import { systemctlOutput } from '../takeover/systemctl.ts';
 import type { LocalStandbyChecks } from './local-standby-checks.ts';
+import { SlowReplies } from './slow-replies.ts';
 import { invocationOf } from './stray-copies.ts';
 import { healthCheckProblem } from './unit-health-check.ts';
 
@@ -37,7 +38,7 @@ interface ReloaderParts {
 
 export class ServiceReloader {
   readonly #parts: ReloaderParts;
-  readonly #steps = new Map<string, Promise<ReloadResult>>();
+  readonly #steps = new SlowReplies<ReloadResult>({ waitMs: replyWithinMs, replayMs: resultKeptMs });
   /** The last step of each service. Steps run in sequence, because certificate hooks on several nodes may overlap. */
   readonly #last = new Map<string, Promise<unknown>>();
 
@@ -48,23 +49,20 @@ export class ServiceReloader {
   /** Undefined while the step is in progress, or if it is not for this member. */
   async reply(request: ServiceReloadRequest): Promise<ReloadResult | undefined> {
     if (!request.nodes.includes(this.#parts.self)) return undefined;
-    const step = this.#steps.get(request.id) ?? this.#begin(request);
-    return await Promise.race([step, sleep(replyWithinMs, undefined, { ref: false })]);
+    return await this.#steps.reply(request.id, () => this.#begin(request));
   }
 
   #begin(request: ServiceReloadRequest): Promise<ReloadResult> {
-    const { id, name } = request;
+    const { name } = request;
     const step: Promise<ReloadResult> = (this.#last.get(name) ?? Promise.resolve())
       .then(() => this.#run(request))
       .catch((error: unknown) => ({ problems: [(error as Error).message], units: [], unsupported: [] }))
       .then((result) => {
-        setTimeout(() => this.#steps.delete(id), resultKeptMs).unref();
         if (this.#last.get(name) === step) this.#last.delete(name);
         const secrets = secretsIn(this.#parts.cib().configuration);
         const problems = result.problems.map((text) => printable(withoutCredentials(withoutSecrets(text, secrets))));
         return { ...result, problems };
       });
-    this.#steps.set(id, step);
     this.#last.set(name, step);
     return step;
   }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ServiceAction, ServiceListener, ServiceSurvey, ServiceSurveyRequest } from '@systole/api';
+import type { ServiceAction, ServiceListener, ServiceSurvey, ServiceSurveyRequest, StorageSurvey } from '@systole/api';
 import { defined, ignoreCodes, printable } from '@systole/kernel';
 import { type AgentPlaces, driverPath } from '@systole/ra';
 import { tryConnections } from '@systole/ra/connections';
@@ -14,15 +14,16 @@ import { installation, unitsOfService } from './installation.ts';
 import { PortProbe } from './port-probe.ts';
 import { SlowReplies } from './slow-replies.ts';
 import { guardDropInOf } from './start-guards.ts';
-import { StorageInspector } from './storage-inspector.ts';
 import { disableUnit } from './unit-links.ts';
 
 /** Quick work is finished in the same reply. The member that asks waits 8 s, much of which a busy node needs to start processes. */
 const replyWithinMs = 1500;
 /** Timeout for Compose's part of an inspection. */
 const composeSurveyMs = 60_000;
-/** The member that asks waits 8 s for a reply. */
+/** Release 0.6.0 asks only once, so the first reply waits for most of the 8 s. */
 const inspectionWaitMs = 6000;
+/** How long the result of a disk inspection is kept, while the command waits for other nodes. */
+const storageKeptMs = 120_000;
 /** Longer than any stop timeout that the command waits for. */
 const actionTimeoutMs = 3_600_000;
 const checkTimeoutMs = 2000;
@@ -37,13 +38,13 @@ interface Job {
 }
 
 export class ServiceSurveyor {
-  readonly storage = new StorageInspector();
+  readonly storage = new SlowReplies<StorageSurvey>({ waitMs: replyWithinMs, replayMs: storageKeptMs });
   readonly #self: string;
   readonly #places: AgentPlaces;
   /** The last order for each service name. Orders for one service run in sequence. */
   readonly #jobs = new Map<string, Job>();
   readonly #probe = new PortProbe();
-  readonly #inspections = new SlowReplies<ServiceSurvey>({ first: inspectionWaitMs, repeated: replyWithinMs });
+  readonly #inspections = new SlowReplies<ServiceSurvey>({ waitMs: replyWithinMs, firstWaitMs: inspectionWaitMs });
 
   constructor(self: string, places: AgentPlaces) {
     this.#self = self;

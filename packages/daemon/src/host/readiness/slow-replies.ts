@@ -4,33 +4,38 @@ import { setTimeout as sleep } from 'node:timers/promises';
 /** How long a result waits for the repeated question. A later one is about a machine that may have changed. */
 const keptMs = 20_000;
 
-/** How long a reply waits for the work. Release 0.6.0 asks only once, so the first reply waits as long as it can. */
-interface WaitMs {
-  readonly first: number;
-  readonly repeated: number;
+interface Timing {
+  /** How long a reply waits for the work. */
+  readonly waitMs: number;
+  /** The same for the first reply, if it differs. */
+  readonly firstWaitMs?: number;
+  /** For questions with a unique ID: how long every repetition gets the same result, so that the work runs only once. */
+  readonly replayMs?: number;
 }
 
 export class SlowReplies<Result> {
   readonly #jobs = new Map<string, Promise<Result>>();
-  readonly #waitMs: WaitMs;
+  readonly #timing: Timing;
 
-  constructor(waitMs: WaitMs) {
-    this.#waitMs = waitMs;
+  constructor(timing: Timing) {
+    this.#timing = timing;
   }
 
-  /** Undefined while the work is in progress. Once its result or error has been returned, the same question starts it again. */
+  /** Undefined while the work is in progress. Without `replayMs`, its result or error is returned only once. */
   async reply(question: string, work: () => Promise<Result>): Promise<Result | undefined> {
-    const waitMs = this.#waitMs[this.#jobs.has(question) ? 'repeated' : 'first'];
+    const { waitMs, firstWaitMs = waitMs, replayMs } = this.#timing;
+    const timeoutMs = this.#jobs.has(question) ? waitMs : firstWaitMs;
     const job = this.#jobs.get(question) ?? this.#begin(question, work);
-    const ended = await Promise.race([Promise.allSettled([job]), sleep(waitMs, undefined, { ref: false })]);
+    const ended = await Promise.race([Promise.allSettled([job]), sleep(timeoutMs, undefined, { ref: false })]);
     if (ended === undefined) return undefined;
-    this.#forget(question, job);
+    if (replayMs === undefined) this.#forget(question, job);
     return await job;
   }
 
   #begin(question: string, work: () => Promise<Result>): Promise<Result> {
     const job = work();
-    const expire = (): void => void setTimeout(() => this.#forget(question, job), keptMs).unref();
+    const expire = (): void =>
+      void setTimeout(() => this.#forget(question, job), this.#timing.replayMs ?? keptMs).unref();
     this.#jobs.set(question, job);
     void job.then(expire, expire);
     return job;
