@@ -2,6 +2,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { systemctlOutput } from '../../src/host/takeover/systemctl.ts';
 import { Takeover } from '../../src/host/takeover/takeover.ts';
 
 const path = process.env['PATH'];
@@ -179,4 +180,9 @@ test('a machine without systemd has no units, and reports that when asked to sto
   const facts = await takeover.carryOut([{ type: 'unit', unit: 'pacemaker', to: 'stopped' }]);
   expect(facts.units).toEqual({ corosync: 'stopped', 'corosync-qdevice': 'stopped', pacemaker: 'stopped' });
   expect(facts.problem).toContain('systemctl');
+});
+
+test("a systemctl query that hangs fails at its caller's timeout", async () => {
+  program('systemctl', 'exec sleep 600');
+  await expect(systemctlOutput(20, 'is-active', 'pacemaker.service')).rejects.toMatchObject({ killed: true });
 });

@@ -7,7 +7,7 @@ import { BlockList, isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Installation, ServiceSurveyRequest } from '@systole/api';
-import { inspectUnits, withParts } from '@systole/diagnostics/findings/unit-facts';
+import { withParts } from '@systole/diagnostics/findings/unit-facts';
 import { persistentTimerWarning, timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
 import { defined, ignoreCodes } from '@systole/kernel';
 import { separateStorageOf } from '@systole/linux/system/separate-storage';
@@ -23,6 +23,7 @@ import {
   type StateClues,
 } from './local-state.ts';
 import { isLinked } from './unit-links.ts';
+import { queryUnits } from './units.ts';
 
 /** How long a neighbour may take to respond. The kernel repeats its request after a second. */
 const neighbourMs = 1200;
@@ -68,8 +69,8 @@ const nothing: Software = {
 };
 
 /** The unit, its parts, and the service that a timer, socket or path starts. */
-export async function unitsOfService(unit: string): Promise<readonly string[]> {
-  const units = await inspectUnits([unit], systemctlOutput);
+export async function unitsOfService(unit: string, timeoutMs: number): Promise<readonly string[]> {
+  const units = await queryUnits([unit], timeoutMs);
   return [...withParts(unit, units), ...(units.get(unit)?.triggers ?? [])];
 }
 
@@ -78,7 +79,7 @@ const unitProperties =
   'WorkingDirectory,EnvironmentFiles,FragmentPath,TimeoutStartUSec,TimeoutStopUSec,StateDirectory,ReadWritePaths';
 
 async function showUnit(name: string) {
-  const text = await systemctlOutput('show', `--property=${unitProperties}`, '--', name);
+  const text = await systemctlOutput(inspectionMs, 'show', `--property=${unitProperties}`, '--', name);
   const value = (key: string): string | undefined => new RegExp(`^${key}=(.+)$`, 'm').exec(text)?.[1];
   const isConfined = (value('RootDirectory') ?? value('RootImage')) !== undefined;
   const needs: Needs = {
@@ -96,7 +97,7 @@ async function showUnit(name: string) {
 
 async function installedUnit(unit: string): Promise<Software> {
   if (!existsSync('/run/systemd/system')) return { ...nothing, problems: ['systemd is not running; use --command'] };
-  const [own, ...others] = await Promise.all((await unitsOfService(unit)).map(showUnit));
+  const [own, ...others] = await Promise.all((await unitsOfService(unit, inspectionMs)).map(showUnit));
   if (own?.value('LoadState') === undefined) return { ...nothing, problems: [`systemd cannot describe ${unit}`] };
   const all = [own, ...others];
   const problems = await Promise.all(
@@ -155,7 +156,7 @@ function cluesOfUnits(all: readonly Awaited<ReturnType<typeof showUnit>>[]): Omi
 
 /** Where the units of a service may keep state, and their names. */
 export async function stateCluesOf(unit: string): Promise<Omit<StateClues, 'pids'> & { units: readonly string[] }> {
-  const units = await unitsOfService(unit);
+  const units = await unitsOfService(unit, inspectionMs);
   return { ...cluesOfUnits(await Promise.all(units.map(showUnit))), units };
 }
 

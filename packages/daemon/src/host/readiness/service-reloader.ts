@@ -6,16 +6,17 @@ import type { ReloadResult, ServiceReloadRequest } from '@systole/api';
 import { type Cib, secretsIn, withoutCredentials, withoutSecrets } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { type UnitService, unitServices } from '@systole/diagnostics/findings/service-units';
-import { inspectUnits, withParts } from '@systole/diagnostics/findings/unit-facts';
+import { withParts } from '@systole/diagnostics/findings/unit-facts';
 import { printable } from '@systole/kernel';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { type AgentPlaces, checkExitCode, reloadMarkerOf } from '@systole/ra';
 import { runFile } from '../runtime/run-file.ts';
-import { systemctlOutput } from '../takeover/systemctl.ts';
+import { inspectionMs } from '../takeover/systemctl.ts';
 import type { LocalStandbyChecks } from './local-standby-checks.ts';
 import { SlowReplies } from './slow-replies.ts';
 import { invocationOf } from './stray-copies.ts';
 import { healthCheckProblem } from './unit-health-check.ts';
+import { queryUnits } from './units.ts';
 
 /** A quick step is finished in the same reply. */
 const replyWithinMs = 4000;
@@ -73,7 +74,7 @@ export class ServiceReloader {
     const all = unitServices(cib(), self, present());
     const services = servers.flatMap((id) => all.filter((one) => one.id === id && one.unit !== undefined));
     const names = services.flatMap(({ unit }) => unit ?? []);
-    const facts = await inspectUnits(names, systemctlOutput);
+    const facts = await queryUnits(names, inspectionMs);
     if (facts.size === 0 && names.length > 0) throw new Error('systemd did not respond');
     const canReload = (unit: string): boolean => facts.get(unit)?.canReload === true;
     // A part that is not running, such as a finished job, reads its configuration when it starts.

@@ -9,7 +9,7 @@ import { type AgentPlaces, driverPath } from '@systole/ra';
 import { tryConnections } from '@systole/ra/connections';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { runFile } from '../runtime/run-file.ts';
-import { inspectionMs, programMs, reloadUnits, systemctlOutputWithin } from '../takeover/systemctl.ts';
+import { inspectionMs, programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
 import { installation, unitsOfService } from './installation.ts';
 import { PortProbe } from './port-probe.ts';
 import { SlowReplies } from './slow-replies.ts';
@@ -64,8 +64,10 @@ export class ServiceSurveyor {
     const job = this.#jobs.get(name);
     if (job !== undefined) await Promise.race([job.done, sleep(replyWithinMs, undefined, { ref: false })]);
     const { isBusy = false, problem: actionProblem } = job ?? {};
+    // Only a full inspection may outlast the query.
+    const unitTimeoutMs = isFull === true ? inspectionMs : programMs;
     const [listeners, checkProblem, connections, found] = await Promise.all([
-      listenersOf(isFull === true || connect !== undefined ? request.unit : undefined),
+      listenersOf(isFull === true || connect !== undefined ? request.unit : undefined, unitTimeoutMs),
       url && this.#checkProblem(url),
       connect && tryConnections(connect),
       isFull === true
@@ -102,7 +104,7 @@ export class ServiceSurveyor {
       while (existsSync(guardDropInOf(unit)) && performance.now() < end) await sleep(200);
       await removeParkedDropIns(unit);
       // This fails if systemd has already forgotten the unit. It may have to wait for a slow reload.
-      await systemctlOutputWithin(actionTimeoutMs, 'reset-failed', '--', unit);
+      await systemctlOutput(actionTimeoutMs, 'reset-failed', '--', unit);
     }
     if (action === 'restore') await runFile('systemctl', ['start', '--', unit], { timeout: actionTimeoutMs });
     if (action === 'disable') await disableUnit(unit, actionTimeoutMs);
@@ -169,11 +171,11 @@ function reasonOf(error: unknown): string {
 }
 
 /** Empty without `ss`. Before iproute2 5.9, it cannot show a socket's cgroup. */
-async function listenersOf(unit: string | undefined): Promise<readonly ServiceListener[]> {
+async function listenersOf(unit: string | undefined, unitTimeoutMs: number): Promise<readonly ServiceListener[]> {
   const list = (...more: readonly string[]) => runFile('ss', ['-Hltnp', ...more], { timeout: inspectionMs });
   const [output, own] = await Promise.all([
     list('--cgroup').catch(() => list().catch(ignoreCodes('ENOENT'))),
-    unit === undefined ? [] : unitsOfService(unit),
+    unit === undefined ? [] : unitsOfService(unit, unitTimeoutMs),
   ]);
   return [...(output?.stdout ?? '').matchAll(/^LISTEN +\d+ +\d+ +([^\s%]+)(?:%\S+)?:(\d+) (.*)$/gm)].map(
     ([, address = '', port, rest = '']) => ({

@@ -3,7 +3,7 @@ import { readdir, readlink, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { ignoreCodes } from '@systole/kernel';
 import { runFile } from '../runtime/run-file.ts';
-import { reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
+import { inspectionMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
 
 const unitDirectory = '/etc/systemd/system';
 
@@ -43,6 +43,6 @@ export async function disableUnit(unit: string, timeout: number): Promise<void> 
       await symlink(target, join(unitDirectory, name));
   }
   await reloadUnits();
-  if ((await systemctlOutput('is-enabled', '--', unit)) === 'enabled')
+  if ((await systemctlOutput(inspectionMs, 'is-enabled', '--', unit)) === 'enabled')
     throw new Error(`systemctl disable had no effect; see: systemctl is-enabled --full ${unit}`);
 }

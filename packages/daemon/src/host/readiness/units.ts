@@ -1,9 +1,13 @@
 /** Reads the state of systemd units. systemctl is run only when the unit directories have changed, or every few minutes. */
 import { existsSync, statSync } from 'node:fs';
 import { inspectUnits, type Units } from '@systole/diagnostics/findings/unit-facts';
-import { systemctlOutput } from '../takeover/systemctl.ts';
+import { inspectionMs, systemctlOutput } from '../takeover/systemctl.ts';
 
 const rereadMs = 300_000;
+
+/** `timeoutMs` applies to each run of systemctl. */
+export const queryUnits = (names: readonly string[], timeoutMs: number): Promise<Units> =>
+  inspectUnits(names, (...args) => systemctlOutput(timeoutMs, ...args));
 
 export class UnitWatch {
   readonly #directories: readonly string[];
@@ -25,7 +29,7 @@ export class UnitWatch {
       this.#directories.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs),
     ]);
     if (key === this.#key && now < this.#validUntil) return this.#units;
-    const units = await inspectUnits(names, systemctlOutput);
+    const units = await queryUnits(names, inspectionMs);
     // systemd reloads shortly after its files change, so a change is read twice.
     this.#validUntil = key === this.#key && units.size > 0 ? now + rereadMs : now;
     this.#key = key;

@@ -41,7 +41,7 @@ KillMode=process
 `;
 
 const isUnit = async ({ pid }: KeepalivedProcess): Promise<boolean> =>
-  (await systemctlOutput('show', '--property=MainPID', '--value', unit)) === String(pid);
+  (await systemctlOutput(programMs, 'show', '--property=MainPID', '--value', unit)) === String(pid);
 
 export class Keepalived {
   readonly #file: string;
@@ -124,7 +124,8 @@ export class Keepalived {
       await systemctl('disable', '--no-reload', unit);
     }
     await killKeepalived();
-    if (hasUnit && (await systemctlOutput('is-active', unit)) === 'failed') await systemctl('reset-failed', unit);
+    if (hasUnit && (await systemctlOutput(programMs, 'is-active', unit)) === 'failed')
+      await systemctl('reset-failed', unit);
   }
 
   /**

@@ -1,4 +1,4 @@
-/** The systemctl calls of a takeover. */
+/** The daemon's systemctl calls, and their timeouts. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { runFile } from '../runtime/run-file.ts';
@@ -27,7 +27,7 @@ export async function systemctl(...args: readonly string[]): Promise<void> {
 }
 
 /** The output of a systemctl query, ignoring its exit status, which only repeats the answer. Empty without systemd. */
-export async function systemctlOutputWithin(timeout: number, ...args: readonly string[]): Promise<string> {
+export async function systemctlOutput(timeout: number, ...args: readonly string[]): Promise<string> {
   try {
     return (await runFile('systemctl', args, { timeout })).stdout.trim();
   } catch (error) {
@@ -38,10 +38,7 @@ export async function systemctlOutputWithin(timeout: number, ...args: readonly s
   }
 }
 
-export const systemctlOutput = (...args: readonly string[]): Promise<string> =>
-  systemctlOutputWithin(inspectionMs, ...args);
-
 export async function enabledOf(units: readonly string[]): Promise<readonly string[]> {
-  const answers = await Promise.all(units.map((unit) => systemctlOutput('is-enabled', `${unit}.service`)));
+  const answers = await Promise.all(units.map((unit) => systemctlOutput(programMs, 'is-enabled', `${unit}.service`)));
   return units.filter((_unit, index) => answers[index] === 'enabled');
 }

@@ -248,7 +248,7 @@ export class Takeover {
     const enabled = await enabledOf(atBoot);
     if (enabled.length > 0) await systemctl('disable', ...enabled);
     // sbd's unit counts as failed if it had no process left to stop.
-    if ((await systemctlOutput('is-active', 'sbd.service')) === 'failed')
+    if ((await systemctlOutput(programMs, 'is-active', 'sbd.service')) === 'failed')
       await systemctl('reset-failed', 'sbd.service');
     // Turn an accidental start of Pacemaker into a no-op. `Conflicts=` would stop this daemon instead.
     const text = `# Systole runs this machine's services. systole takeover back gives them back.\n[Unit]\nConditionPathExists=!${this.#configuration}\n`;
@@ -308,7 +308,7 @@ const messageOf = (error: unknown): string => {
 const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
 
 async function stateOf(unit: OldUnit | 'sbd'): Promise<TakeoverFacts['units'][OldUnit]> {
-  const state = await systemctlOutput('is-active', `${unit}.service`);
+  const state = await systemctlOutput(programMs, 'is-active', `${unit}.service`);
   if (state === 'active' || state === 'reloading') return 'running';
   return state === 'activating' || state === 'deactivating' ? 'moving' : 'stopped';
 }
