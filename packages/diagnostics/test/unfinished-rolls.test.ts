@@ -1,7 +1,6 @@
-import { emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { configured } from '../../diagnostics/test/support.ts';
-import { unfinishedRolls } from '../src/shell/unfinished-rolls.ts';
+import { unfinishedRolls } from '../src/decision/unfinished-rolls.ts';
+import { configured } from './support.ts';
 
 const before = configured(`
 primitive app ocf:heartbeat:Dummy params v=1
@@ -14,8 +13,5 @@ test.for([
   ['op_defaults timeout=1s', 1],
   ['set other.v 2', 0],
 ] as const)('a stalled roll counts only against a change that affects it: %s', ([line, count]) => {
-  const after = { ...emptyCib, configuration: configured(line, before) };
-  expect(unfinishedRolls({ rollingRestarts: [roll] }, { ...emptyCib, configuration: before }, after)).toHaveLength(
-    count,
-  );
+  expect(unfinishedRolls([roll], before, configured(line, before))).toHaveLength(count);
 });
