@@ -36,7 +36,7 @@ import {
   singleOptions,
   variableName,
 } from './settings.ts';
-import { nodesToDisable, nodesWithData, outsideCopies } from './unit-installation.ts';
+import { describeOutside, nodesToDisable, nodesWithData, outsideCopies } from './unit-installation.ts';
 import { withVolume } from './volume-definition.ts';
 import { describeVolume, needSameVolume, onDataNodes, planVolume, setupOf, shownSteps } from './volume-setup.ts';
 
@@ -218,11 +218,9 @@ function describeSteps(
   disablesFirst: boolean,
   ofVolume: readonly string[] = [],
 ): readonly string[] {
-  const each = (key: 'running' | 'enabled', describe: (label: string, nodes: string) => string): readonly string[] =>
-    outside.filter((one) => one[key].length > 0).map((one) => describe(labelOf(one), one[key].join(', ')));
-  const disable = each('enabled', (unit, nodes) => `disable ${unit} on ${nodes}, so that it does not start at boot`);
+  const { disable, stop } = describeOutside(outside);
   const start = [
-    ...each('running', (unit, nodes) => `stop ${unit} on ${nodes}, so that the cluster can start it`),
+    ...stop,
     ...ofVolume,
     `create these resources:${indented(text.split('\n').map((line) => `  ${line}`))}`,
   ];

@@ -29,7 +29,7 @@ import { targetOf } from './nodes.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { isSameIp, type ServiceRequest } from './request.ts';
 import { isSameProgram, layoutOf, programOf, readSettings } from './settings.ts';
-import { nodesWithData, outsideCopies } from './unit-installation.ts';
+import { describeOutside, nodesWithData, outsideCopies } from './unit-installation.ts';
 import { unitsOf } from './volume-survey.ts';
 
 /** For probes and the address, in addition to the service's own timeouts. */
@@ -161,4 +161,21 @@ export function planChange(
   );
   const pin = { node: home, constraint, change: between(before, { ...banned, constraints }) };
   return { ...common, ...finish, ...stop, pin, running };
+}
+
+/** What the change does besides editing the configuration, as lines to append to its summary. */
+export function describeEffects({
+  name,
+  outside,
+  running,
+}: Pick<ServiceChange, 'name' | 'outside' | 'running'>): string {
+  const { disable, stop } = describeOutside(outside);
+  // A rolling restart stops a running unit only together with its instance.
+  const steps = running === undefined || running.roll !== undefined ? disable : [...disable, ...stop];
+  const also = steps.map((step) => `\nIt will also ${step}.`).join('');
+  if (running === undefined)
+    return `${also}\n${name} is not running, so the change is not tested before its next start.`;
+  return running.roll === undefined
+    ? also
+    : `${also}\nIt restarts ${name} on ${running.roll.nodes.join(', then on ')}.`;
 }

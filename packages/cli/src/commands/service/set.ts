@@ -2,12 +2,11 @@
 import { diff } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { serviceNamed } from '@systole/procedures/service-parts';
-import type { ServiceChange } from '@systole/procedures/service/steps';
 import { present } from '../../host/time-zone.ts';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { needDrivenProcedures } from '../../shell/driven.ts';
-import { planChange, stagesOf } from './change-plan.ts';
+import { describeEffects, planChange, stagesOf } from './change-plan.ts';
 import { checkService, refuseDuplicates } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { surveyNodes } from './nodes.ts';
@@ -51,7 +50,7 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
     await checkService(context, request, surveys, [cib, after], { activeNodes: serviceRow(service, status).nodes });
     const input = planChange(cib, present(), request, surveys.programs, stages, context.options.isForced);
     const changes = differences(current, readSettings(stages.final, serviceNamed(stages.final, name)));
-    const summary = `change ${name}:${indented(changes.map(describeDifference))}${effectOf(input)}`;
+    const summary = `change ${name}:${indented(changes.map(describeDifference))}${describeEffects(input)}`;
     if (context.options.isDryRun)
       return context.answer({ service: name, changed: true, changes }, `The command would ${summary}`);
     announce(context, `The command will ${summary}`);
@@ -69,9 +68,4 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
     const state = input.running === undefined ? '' : ` ${describeService(row)}`;
     context.answer({ ...row, changed: true, changes, restarted }, `${name} was changed.${state}`);
   });
-}
-
-function effectOf({ name, running }: ServiceChange): string {
-  if (running === undefined) return `\n${name} is not running, so the change is not tested before its next start.`;
-  return running.roll === undefined ? '' : `\nIt restarts ${name} on ${running.roll.nodes.join(', then on ')}.`;
 }

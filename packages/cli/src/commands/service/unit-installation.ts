@@ -86,3 +86,16 @@ export function nodesWithData(
       'Move the data to one node and start them there, or use --force.',
   );
 }
+
+/** What a command does to the copies outside the cluster, for its announcement. */
+export function describeOutside(outside: readonly OutsideCopies[]): {
+  readonly disable: readonly string[];
+  readonly stop: readonly string[];
+} {
+  const each = (key: 'running' | 'enabled', describe: (label: string, nodes: string) => string): readonly string[] =>
+    outside.filter((one) => one[key].length > 0).map((one) => describe(labelOf(one), one[key].join(', ')));
+  return {
+    disable: each('enabled', (unit, nodes) => `disable ${unit} on ${nodes}, so that it does not start at boot`),
+    stop: each('running', (unit, nodes) => `stop ${unit} on ${nodes}, so that the cluster can start it`),
+  };
+}

@@ -1,14 +1,16 @@
 import { type Configuration, recoveryOf } from '@systole/cib';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
+import { endpointsOf } from '@systole/procedures/service/clients';
 import { describe, expect, test } from 'vitest';
-import { stagesOf } from '../../../src/commands/service/change-plan.ts';
+import { describeEffects, stagesOf, startupOf } from '../../../src/commands/service/change-plan.ts';
 import { commandLine } from '../../../src/commands/service/procedure.ts';
 import { optionsOf, withoutSecretSettings } from '../../../src/commands/service/settings.ts';
+import { outsideCopies } from '../../../src/commands/service/unit-installation.ts';
 import { routeMeta, routeParameter } from '../../../src/commands/service/value-routes.ts';
 import { fitted } from '../../../src/recipes/fitted.ts';
 import { configured } from '../../support.ts';
-import { added, change, service, settingsOf, surveyed } from './support.ts';
+import { added, change, node, service, settingsOf, surveyed } from './support.ts';
 
 const create = (line: string, before?: Configuration): Configuration => added(service(line), before).configuration;
 const printed = (configuration: Configuration): string =>
@@ -61,6 +63,16 @@ describe('service set', () => {
   test("stops comparing a replaced unit's file, and keeps the others", () => {
     const before = set(web, 'web --standby-files', '/etc/systemd/system/shop.service /srv/site.crt');
     expect(settingsOf(set(before, 'web --unit other'), 'web').standbyFiles).toBe('/srv/site.crt');
+  });
+
+  test('announces that it disables the new unit, and whether it stops it', () => {
+    const nodes = [node('n1', { isSetUp: true }), node('n2', { isSetUp: true, isRunning: true })];
+    const plan = { name: 'web', outside: outsideCopies({ name: 'web', unit: 'other.service' }, nodes) };
+    const startup = { ...startupOf(web, 'web'), endpoints: endpointsOf(web, 'web') };
+    expect(describeEffects({ ...plan, running: { before: startup, after: startup } })).toMatch(
+      /disable other.service on n1, n2,.*\n.*stop other.service on n2,/,
+    );
+    expect(describeEffects(plan)).toMatch(/disable other.service on n1, n2,.*\nweb is not running/);
   });
 
   test('keeps manual edits, also those of a replaced address', () => {
