@@ -2,9 +2,10 @@
 import { digestOf } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { progressOf } from '../driven-record.ts';
+import type { Reply } from '../driven-requests.ts';
 import { done, isSettled } from '../driven-steps.ts';
 import { nodesOf, problemsOf } from './copies.ts';
-import type { ServiceAction, ServiceDecision, ServiceRound } from './memory.ts';
+import type { ServiceAction, ServiceDecision, ServiceMemory, ServiceRound } from './memory.ts';
 
 export interface Startup {
   readonly name: string;
@@ -110,18 +111,36 @@ export function linesSince(
   return overlap < 0 ? lines : lines.slice(earlier.length - overlap);
 }
 
+type Logs = NonNullable<Reply['logs']>;
+type LogEnds = NonNullable<ServiceMemory['logEnds']>;
+
+/** Where the logs without timestamps end. */
+export const logEndsOf = (logs: Logs): LogEnds =>
+  Object.fromEntries(
+    logs
+      .filter(({ lines }) => !hasTimestamps(lines))
+      .map(({ node, source, lines }) => [`${node} ${source}`, fingerprints(lines)] as const),
+  );
+
+/** What a node has logged since a time, at which the logs had the given `ends`. */
+export const logsSince = (
+  logs: Logs,
+  node: string | undefined,
+  since: number,
+  ends: LogEnds = {},
+): NonNullable<ServiceMemory['logs']> =>
+  logs
+    .filter((log) => log.node === node && (log.at ?? since) >= since - 1000)
+    .map(({ source, lines }) => ({ source, lines: linesSince(lines, since, ends[`${node} ${source}`]) }))
+    .filter(({ lines }) => lines.length > 0);
+
 const logsOf = (name: string): ServiceDecision => ({ request: { type: 'logs', resource: name, lines: logLines } });
 
 /** Records where the logs without timestamps end. */
 export const markingLogs = (name: string): ServiceAction => ({
   text: `reading the log of ${name}`,
-  decide: ({ reply }) => {
-    if (reply === undefined) return logsOf(name);
-    const ends = (reply.logs ?? [])
-      .filter(({ lines }) => !hasTimestamps(lines))
-      .map(({ node, source, lines }) => [`${node} ${source}`, fingerprints(lines)] as const);
-    return { ...done, memory: { logEnds: Object.fromEntries(ends) } };
-  },
+  decide: ({ reply }) =>
+    reply === undefined ? logsOf(name) : { ...done, memory: { logEnds: logEndsOf(reply.logs ?? []) } },
 });
 
 /** Older lines are left out, because they describe an earlier release. */
@@ -131,11 +150,6 @@ export const readingLog = (name: string): ServiceAction => ({
     if (reply === undefined) return logsOf(name);
     const node = progressOf(procedure)?.rollback?.node;
     const since = memory.roll?.current?.at ?? procedure.startedAt * 1000;
-    const logs = (reply.logs ?? [])
-      .filter((log) => log.node === node && (log.at ?? since) >= since - 1000)
-      .map(({ source, lines }) => ({ source, lines: linesSince(lines, since, memory.logEnds?.[`${node} ${source}`]) }))
-      .filter(({ lines }) => lines.length > 0)
-      .slice(-logsMax);
-    return { ...done, memory: { logs } };
+    return { ...done, memory: { logs: logsSince(reply.logs ?? [], node, since, memory.logEnds).slice(-logsMax) } };
   },
 });

@@ -12,7 +12,7 @@ import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { until } from '../../shell/until.ts';
-import { indented, logAfter } from './report.ts';
+import { indented, markLog } from './report.ts';
 
 /** The members enforce shorter timeouts. This only catches one that hangs. */
 const stepTimeoutMs = 600_000;
@@ -50,9 +50,10 @@ export async function reload(context: Context, args: readonly string[]): Promise
     // The order is decided again before each node, because the address may have moved.
     const [node, ...left] = (await currentOrder()).filter((one) => order.includes(one) && !reloaded.includes(one));
     if (node === undefined) break;
+    const readLog = await markLog(context.client, name, node);
     const result = (await runStep(context, { name, step: 'reload', nodes: [node] })).get(node);
     const problems = result?.problems ?? ['the node did not respond'];
-    if (problems.length > 0) throw await failure(context, name, problems, { node, reloaded, left });
+    if (problems.length > 0) throw failure(name, problems, await readLog(), { node, reloaded, left });
     reloaded.push(node);
   }
   for (const node of order.filter((one) => !reloaded.includes(one)))
@@ -120,18 +121,15 @@ async function warnOfDifferences(context: Context, { servers }: ServiceParts): P
       context.remark(`warning: ${text}; Systole does not copy files`);
 }
 
-async function failure(
-  context: Context,
+function failure(
   name: string,
   problems: readonly string[],
+  log: string,
   details: { readonly node: string; readonly reloaded: readonly string[]; readonly left: readonly string[] },
-): Promise<SystoleError> {
+): SystoleError {
   const { node, reloaded, left } = details;
-  const error = new SystoleError('failed', `the reload of ${name} failed on ${node}: ${problems.join('; ')}`, {
-    details,
-  });
   const lines = [
-    `${error.message}${await logAfter(context, name, error)}`,
+    `the reload of ${name} failed on ${node}: ${problems.join('; ')}${log}`,
     ...(reloaded.length > 0 ? [`Reloaded: ${reloaded.join(', ')}`] : []),
     ...(left.length > 0 ? [`Still running with the previous configuration: ${left.join(', ')}`] : []),
     `Fix or restore the files on all nodes, and run: ${sh`systole service reload ${name}`}`,

@@ -1,7 +1,7 @@
 /** Output that the `service` commands share. */
 import { defined, printable, SystoleError } from '@systole/kernel';
 import type { Progress } from '@systole/procedures/driven-record';
-import { notStarted } from '@systole/procedures/service/health';
+import { logEndsOf, logsSince, notStarted } from '@systole/procedures/service/health';
 import type { ServiceMemory } from '@systole/procedures/service/memory';
 import type { Context } from '../../shell/context.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
@@ -14,11 +14,17 @@ export const announce = (context: Context, text: string): void =>
 
 export const indented = (lines: readonly string[]): string => lines.map((line) => `\n  ${line}`).join('');
 
-/** The end of a service's log on the node that an error names, as a paragraph to append to its message. */
-export async function logAfter(context: Context, name: string, { details: { node } }: SystoleError): Promise<string> {
-  if (typeof node !== 'string') return '';
-  const found = await context.client.getResourceLogs({ resource: name, lines: logLines }).catch(ignoreRequestError);
-  return paragraphs(node, found?.logs.filter((log) => log.node === node && log.lines.length > 0) ?? []);
+/** Returns a function that reads what the service has logged on the node since this call, as a paragraph to append to an error. */
+export async function markLog(
+  client: Pick<Context['client'], 'getResourceLogs'>,
+  name: string,
+  node: string,
+): Promise<() => Promise<string>> {
+  const read = async () =>
+    (await client.getResourceLogs({ resource: name, lines: logLines }).catch(ignoreRequestError))?.logs ?? [];
+  const ends = logEndsOf(await read());
+  const since = Date.now();
+  return async () => paragraphs(node, logsSince(await read(), node, since, ends));
 }
 
 const paragraphs = (node: string, logs: NonNullable<ServiceMemory['logs']>): string =>
