@@ -18,6 +18,7 @@ export const earlierConfigurationsMax = 100;
 export interface ConfigurationRecord {
   /** The version that resulted from the change. */
   readonly version: CibVersion;
+  /** In seconds, unlike other values of this type. */
   readonly at: Epoch;
   readonly user: string;
   /** The command that made the change, if any. */
