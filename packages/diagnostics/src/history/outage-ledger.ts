@@ -52,7 +52,7 @@ export class OutageLedger {
 
   /**
    * Since when each service has not been known to be up, unless it was stopped on purpose or has never been up. An outage
-   * does not begin anew because this node has rebooted or regained quorum.
+   * does not begin again because this node has rebooted or regained quorum.
    */
   get interruptions(): ReadonlyMap<string, number> {
     return this.#interruptions;
