@@ -32,10 +32,10 @@ export async function waitIfAsked(context: Context, wanted?: WantedState, before
 async function requireFinishedRolls(context: Context, before: Cib): Promise<void> {
   const report = await statusNow(context);
   if (report?.rollingRestarts?.[0] === undefined) return;
-  const { describeUnfinishedRoll, unfinishedRolls } = await import('@systole/diagnostics/decision/unfinished-rolls');
-  const { configuration } = await context.client.cib();
-  const unmet = unfinishedRolls(report.rollingRestarts, before.configuration, configuration).map(
-    describeUnfinishedRoll,
+  const { unfinishedRolls } = await import('./unfinished-rolls.ts');
+  const unmet = unfinishedRolls(report, before, await context.client.cib()).map(
+    ({ resource, outdated, failed }) =>
+      `${resource} ${failed.length === 0 ? '' : `failed on ${failed.join(', ')}, and `}still has the old definition on ${outdated.join(', ')}`,
   );
   if (unmet.length > 0)
     throw await failure(report, 'failed', 'the change was saved, but not applied everywhere', unmet);

@@ -1,6 +1,6 @@
 /** The interface between Pacemaker's tools and the node: what a command can read and request, and what it returns. */
 import type { Override, StatusReport } from '@systole/api';
-import type { AttributeSet, Cib, Configuration, Pair, XmlOutput } from '@systole/cib';
+import type { AttributeSet, Cib, Pair, XmlOutput } from '@systole/cib';
 import type { Answer } from '@systole/crm';
 import type { QuestionOutcome } from '@systole/diagnostics/questions/answer-question';
 import type { ErrorCode, Result } from '@systole/kernel';
@@ -46,10 +46,6 @@ export interface CommandContext {
   readonly membership?: () => Membership;
   /** The last configuration change. Returns undefined if none is recorded, or if the caller may not read it. */
   readonly lastChange?: () => LastChange | undefined;
-  /** The unmasked configuration before and after the changes since a time, if there were any. It must not be shown to the caller. */
-  readonly changesSince?: (
-    wall: number,
-  ) => { readonly before: Configuration; readonly after: Configuration } | undefined;
   /** The unmasked CIB, for simulations on behalf of a remote node. It must not be shown to the caller. */
   readonly planningCib?: () => Cib;
   /** Runs the policy engine, which the daemon does in another process. */

@@ -47,7 +47,6 @@ export function withCibFile(live: CommandContext, text: string | true | undefine
     isQuorate: cib.header.hasQuorum ?? false,
     clusterState,
     lastChange: () => undefined,
-    changesSince: () => undefined,
     saveFile: () => failure(exitCodes.unsupported, 'this file is only read; to change a file, set CIB_file'),
     status: () => {
       const state = clusterState();

@@ -1,5 +1,4 @@
 /** `crm_resource --wait` and `--restart`. */
-import { describeUnfinishedRoll, unfinishedRolls } from '@systole/diagnostics/decision/unfinished-rolls';
 import { factsOf } from '@systole/language/edits/operation';
 import { notRestarted, restartInstance, restartResources } from '@systole/language/edits/restart';
 import { type ClusterState, primitivesOf, reportRolls, startBlockers, topOf } from '@systole/pe';
@@ -11,27 +10,15 @@ import { placementOf } from './placement.ts';
 /** Pacemaker's default for `--wait`. */
 const defaultTimeoutMs = 3_600_000;
 
-/** `pcs --wait` saves its change and then runs `crm_resource --wait`, so a change this recent counts as the caller's own. */
-const ownChangeMs = 10_000;
-
 const stillBusy = (timeoutMs: number): CommandOutput =>
   failure(exitCodes.timeout, `the cluster still has pending actions after ${timeoutMs / 1000} s; see systole status`);
 
-/** Fails if the caller's change has not reached all instances. An older roll is only a warning, because scripts also wait before a repair. */
+/** Scripts use this to wait for an idle cluster, also before they repair something, so an unfinished roll is only a warning. */
 export async function wait(call: ResourceCall): Promise<CommandOutput> {
   const timeoutMs = timeoutOf(call) ?? defaultTimeoutMs;
   if (typeof timeoutMs !== 'number') return timeoutMs;
-  const { context } = call;
-  if (!(await context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
-  const rolls = reportRolls(context.clusterState());
-  const changes = rolls.length === 0 ? undefined : context.changesSince?.(context.wall - ownChangeMs);
-  const own = changes === undefined ? [] : unfinishedRolls(rolls, changes.before, changes.after);
-  if (own.length > 0)
-    return failure(
-      exitCodes.error,
-      `the change was saved, but not applied everywhere: ${own.map(describeUnfinishedRoll).join('; ')}; see systole status`,
-    );
-  const errors = rolls.map(
+  if (!(await call.context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
+  const errors = reportRolls(call.context.clusterState()).map(
     ({ resource, outdated }) =>
       `warning: the rolling restart of ${resource} has not reached ${outdated.join(', ')}; see systole status`,
   );

@@ -84,10 +84,6 @@ async function answered(
     status,
     clusterState,
     lastChange: () => (access.isBound ? undefined : node.controller.replica.state.records.at(-1)),
-    changesSince: (since) => {
-      const before = configurationBefore(node.controller.replica, since);
-      return before && { before, after: node.cib.configuration };
-    },
     wall: options.now,
     membership: () => membershipOf(backend),
     untilIdle: (timeoutMs, resource) => untilIdle(backend, timeoutMs, signal, resource),
@@ -100,14 +96,6 @@ async function answered(
     (request) => runAgentCommand(call.value, contextWith(request)),
   );
   return { ok: true, value: encodeOutput(output) };
-}
-
-/** Undefined if the configuration has not changed since that time, or if the history does not reach back to it. */
-function configurationBefore(replica: Replica, wall: number): Configuration | undefined {
-  const { records } = replica.state;
-  const first = records[records.findLastIndex(({ at }) => at < Math.floor(wall / 1000)) + 1];
-  const earlier = first && replica.configurationAt(first.version.epoch - 1);
-  return earlier?.ok === true ? earlier.value : undefined;
 }
 
 /** Newest first. */

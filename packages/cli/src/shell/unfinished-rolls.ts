@@ -1,13 +1,13 @@
 /** Finds the rolling restarts that a command has begun, and that the cluster has not finished. */
-import type { RollingRestart } from '@systole/api';
-import type { Configuration } from '@systole/cib';
-import { affectedBy } from './remaining-actions.ts';
+import type { RollingRestart, StatusReport } from '@systole/api';
+import type { Cib, Configuration } from '@systole/cib';
+import { affectedBy } from '@systole/diagnostics/decision/remaining-actions';
 
 /** A roll that had stalled before is no reason for an unrelated command to fail. */
 export function unfinishedRolls(
-  rollingRestarts: readonly RollingRestart[],
-  before: Configuration,
-  after: Configuration,
+  { rollingRestarts = [] }: Pick<StatusReport, 'rollingRestarts'>,
+  { configuration: before }: Cib,
+  { configuration: after }: Cib,
 ): readonly RollingRestart[] {
   const shared = ({ resources, resourceDefaults, operationDefaults }: Configuration): string =>
     JSON.stringify([resources.filter(({ kind }) => kind === 'template'), resourceDefaults, operationDefaults]);
@@ -20,6 +20,3 @@ export function unfinishedRolls(
   );
   return rollingRestarts.filter(({ resource }) => isAffected({ operation: 'restart', resource }));
 }
-
-export const describeUnfinishedRoll = ({ resource, outdated, failed }: RollingRestart): string =>
-  `${resource} ${failed.length === 0 ? '' : `failed on ${failed.join(', ')}, and `}still has the old definition on ${outdated.join(', ')}`;

@@ -1,6 +1,7 @@
+import { emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { unfinishedRolls } from '../src/decision/unfinished-rolls.ts';
-import { configured } from './support.ts';
+import { configured } from '../../diagnostics/test/support.ts';
+import { unfinishedRolls } from '../src/shell/unfinished-rolls.ts';
 
 const before = configured(`
 primitive app ocf:heartbeat:Dummy params v=1
@@ -13,5 +14,8 @@ test.for([
   ['op_defaults timeout=1s', 1],
   ['set other.v 2', 0],
 ] as const)('a stalled roll counts only against a change that affects it: %s', ([line, count]) => {
-  expect(unfinishedRolls([roll], before, configured(line, before))).toHaveLength(count);
+  const after = { ...emptyCib, configuration: configured(line, before) };
+  expect(unfinishedRolls({ rollingRestarts: [roll] }, { ...emptyCib, configuration: before }, after)).toHaveLength(
+    count,
+  );
 });
