@@ -74,8 +74,8 @@ const slow = [
 const beyondCi = [
   'packages/compat/test/differential/**',
   'packages/ra/contract/shells.test.ts',
-  'test/netns/{backup,commits,console,examples-web,guests,long-operations,members,operating}.test.ts',
-  'test/netns/{director-pair,patching,sites,stuck-agents,takeover,takeover-keepalived}.test.ts',
+  'test/netns/{backup,bad-input,commits,console,director-pair,examples-web,guests,long-operations}.test.ts',
+  'test/netns/{members,operating,patching,remedies,shell,sites,stuck-agents,takeover,takeover-keepalived}.test.ts',
   'test/terminal/**',
   'test/transcripts/{agent-state,parity}.test.ts',
   'test/transcripts/options/effects.test.ts',
