@@ -25,5 +25,7 @@ const replicationLabels: Readonly<Record<Replication['state'], string>> = {
 };
 
 /** For lists of resources: `catching up, 45 s behind`. */
-export const replicationLabel = (replication: Replication): string =>
-  [replicationLabels[replication.state], describeLag(replication) ?? []].flat().join(', ');
+export function replicationLabel(replication: Replication): string {
+  if (replication.state === 'in-sync' && replication.volume?.isSole === true) return 'only current copy';
+  return [replicationLabels[replication.state], describeLag(replication) ?? []].flat().join(', ');
+}

@@ -1,5 +1,6 @@
 /** A replicated volume is reported as a part of its service, with a remedy for each state of its copies. */
 import type { StatusReport } from '@systole/api';
+import { replicationLabel } from '@systole/api/resource-rows';
 import { type Cib, soleCopyRecord } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { replicaFindings, resynchronizingOn, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
@@ -79,6 +80,21 @@ test('a copy that is not running leaves no redundancy', async () => {
   const cib = copies('in-sync', undefined, 'n1');
   expect(servicesOf(cib)).toMatchObject([{ state: 'degraded', reason: 'no redundancy (n2: offline)' }]);
   expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n1/);
+});
+
+test('while the other data node is offline, the fix is to bring it back, and the primary is not called in sync', async () => {
+  const cib = copies('in-sync', undefined, 'n1');
+  const facts = factsOf(cib);
+  const nodes = facts.report.nodes.map((one) => (one.name === 'n2' ? { ...one, state: 'offline' as const } : one));
+  const losses = await analyzeLosses({ ...facts, report: { ...facts.report, nodes } }, (input, node) =>
+    Promise.resolve(strandedServices(input, node, present)),
+  );
+  expect(JSON.stringify(losses)).toMatch(/bring back n2.*systole service replace-node wiki n2 n3 DEVICE/);
+  expect(JSON.stringify(losses)).not.toContain('configure edit');
+  const labels = facts.report.resources.flatMap(({ replication }) =>
+    replication ? [replicationLabel(replication)] : [],
+  );
+  expect(labels).toEqual(['only current copy']);
 });
 
 test('the secondary has the only current copy if the disk of the primary has failed', async () => {

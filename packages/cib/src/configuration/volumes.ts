@@ -85,6 +85,9 @@ export function volumeOf(resource: Resource): Volume | undefined {
 export const volumesOf = ({ resources }: Configuration): readonly Volume[] =>
   resources.flatMap((one) => volumeOf(one) ?? []);
 
+/** The constraint that keeps a volume on the nodes that have its copies. */
+export const volumeNodesId = ({ clone }: Pick<Volume, 'clone'>): string => `${clone}-nodes`;
+
 /** The prefix makes undo, load and restore treat the constraint as an agent's state. */
 export const soleCopyId = (name: string): string => `drbd-fence-by-systole-${name}.record`;
 

@@ -10,8 +10,8 @@ export interface Replication {
   readonly lagSeconds?: number;
   readonly lagBytes?: number;
   readonly cause?: string;
-  /** For a copy of a replicated volume: its service, and the node that has the other copy. */
-  readonly volume?: { readonly service: string; readonly peer: string };
+  /** For a copy of a replicated volume: its service, the node that has the other copy, and whether only this one is current. */
+  readonly volume?: { readonly service: string; readonly peer: string; readonly isSole?: true };
 }
 
 export const replicationAttribute = (primitive: string): string => `replication-${primitive}`;

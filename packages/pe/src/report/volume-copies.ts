@@ -29,7 +29,8 @@ export function volumeCopyState(
   node: string,
   reported: Replication = { state: 'in-sync' },
 ): Replication {
-  const volume = { service, peer: copies.find((copy) => copy.node !== node)?.node ?? '' };
+  const peer = copies.find((copy) => copy.node !== node)?.node ?? '';
+  const volume = { service, peer, ...(soleCopy === node && { isSole: true as const }) };
   return reported.state === 'in-sync' && (soleCopy ?? node) !== node
     ? { state: 'catching-up', cause: `outdated until ${soleCopy} has resynchronized it`, volume }
     : { ...reported, volume };

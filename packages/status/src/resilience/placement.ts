@@ -1,6 +1,6 @@
 /** Prepares the policy engine's input for a prediction, and turns the stranded services into problems with a fix each. */
 import type { LossProblem } from '@systole/api';
-import { type Cib, clusterOption, temporaryConstraint } from '@systole/cib';
+import { type Cib, clusterOption, temporaryConstraint, type Volume, volumeNodesId, volumesOf } from '@systole/cib';
 import {
   type Obstacle,
   type StrandedCause,
@@ -164,6 +164,13 @@ function unmanagedFix({ cib, report }: LossFacts, lost: string, resource: string
     : `let the cluster manage ${id}: ${sh`systole resource manage ${id}`}`;
 }
 
+/** Undefined if both nodes are online, because the volume then has another obstacle. */
+function absentCopyFix({ name, copies }: Volume, { nodes }: LossFacts['report'], spare: string): string | undefined {
+  const absent = copies.find(({ node }) => !nodes.some((one) => one.name === node && one.state === 'online'))?.node;
+  if (absent === undefined) return undefined;
+  return `bring back ${absent}, which has the other copy of the data; if it is lost permanently, run: ${sh`systole service replace-node ${name} ${absent} ${spare}`} DEVICE`;
+}
+
 function obstacleFix(
   { cib, report }: LossFacts,
   resource: string,
@@ -184,6 +191,8 @@ function obstacleFix(
       // The constraint keeps the resource off nodes that cannot serve it, so removing it is never the fix.
       if (check !== undefined)
         return `make the check ${check} pass on ${node}; if it passes on only one node by design, run: ${sh`systole resource meta ${check} set role-check true`}`;
+      const volume = volumesOf(cib.configuration).find((one) => volumeNodesId(one) === constraint);
+      if (volume !== undefined) return absentCopyFix(volume, report, node);
       if (constraint.endsWith(notSetUp('', node))) return `add the standby: on ${node}, run: systole postgresql setup`;
       const left = temporaryConstraint(constraint);
       return left === undefined ? edit : `remove the ban: ${sh`systole resource clear ${left.resource}`}`;

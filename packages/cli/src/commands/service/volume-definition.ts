@@ -1,5 +1,13 @@
 /** The resources and constraints of a service's replicated volume. */
-import { type Configuration, pinMarker, soleCopyId, soleCopyRecord, type Volume, volumeParameters } from '@systole/cib';
+import {
+  type Configuration,
+  pinMarker,
+  soleCopyId,
+  soleCopyRecord,
+  type Volume,
+  volumeParameters,
+  volumeNodesId,
+} from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
 import { fitted } from '../../recipes/fitted.ts';
@@ -11,11 +19,9 @@ const operations = [
   'op monitor role=Promoted interval=4s timeout=60s op monitor role=Unpromoted interval=5s timeout=60s',
 ].join(' ');
 
-const nodesId = ({ clone }: Volume): string => `${clone}-nodes`;
-
 /** The other nodes need neither DRBD nor a probe. */
 const nodesStatement = (volume: Volume): string =>
-  `location ${nodesId(volume)} ${volume.clone} resource-discovery=never rule -inf: ${volume.copies.map(({ node }) => `#uname ne ${node}`).join(' and ')}`;
+  `location ${volumeNodesId(volume)} ${volume.clone} resource-discovery=never rule -inf: ${volume.copies.map(({ node }) => `#uname ne ${node}`).join(' and ')}`;
 
 export const pinId = ({ clone }: Volume): string => `${clone}-in-progress`;
 
@@ -38,7 +44,9 @@ const withParameters = (configuration: Configuration, volume: Volume): Configura
   });
 
 export function withCopies(configuration: Configuration, volume: Volume): Configuration {
-  const rest = edited(configuration, (draft) => draft.remove(draft.find(nodesId(volume)) ? [nodesId(volume)] : []));
+  const rest = edited(configuration, (draft) =>
+    draft.remove(draft.find(volumeNodesId(volume)) ? [volumeNodesId(volume)] : []),
+  );
   return withParameters(fitted(rest, volume.name, nodesStatement(volume)), volume);
 }
 
@@ -51,7 +59,9 @@ export function withVolume(configuration: Configuration, volume: Volume, source:
   const { name, clone, primitive } = volume;
   const [colocation, order] = [`${name}-with-data`, `${name}-after-data`];
   const known = new Draft(configuration);
-  const taken = [clone, primitive, colocation, order, nodesId(volume), pinId(volume)].find((id) => known.find(id));
+  const taken = [clone, primitive, colocation, order, volumeNodesId(volume), pinId(volume)].find((id) =>
+    known.find(id),
+  );
   if (taken !== undefined) throw refused(`${taken} already exists, and the volume of ${name} needs that ID; rename it`);
   const statements = [
     `primitive ${primitive} ocf:systole:volume ${operations}`,
