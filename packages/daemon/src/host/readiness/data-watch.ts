@@ -46,7 +46,7 @@ interface DataWatchParts {
   readonly places: AgentPlaces;
   readonly now: () => number;
   readonly resultChanged: () => void;
-  readonly failed: (error: unknown) => void;
+  readonly failed: (error: unknown, resource?: string) => void;
 }
 
 export class DataWatch {
@@ -104,7 +104,7 @@ export class DataWatch {
       try {
         run.clues ??= await this.#cluesOf(service);
       } catch (error) {
-        this.#parts.failed(error);
+        this.#parts.failed(error, service.id);
       }
       const { clues } = run;
       if (clues === undefined) continue;

@@ -71,8 +71,8 @@ export class ReadinessReporter {
       places: parts.places,
       now: parts.sources.now,
       resultChanged: () => this.#checkSoon(),
-      failed: (err) =>
-        parts.log.warn({ event: 'readiness.failed', err }, 'could not find where a service keeps its data'),
+      failed: (err, resource = 'a service') =>
+        parts.log.warn({ event: 'readiness.failed', err }, `could not find where ${resource} keeps its data`),
     });
     this.#fenceHosts = new FenceHostWatch({
       request: parts.request,
