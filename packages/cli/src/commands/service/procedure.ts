@@ -51,7 +51,8 @@ const mayBypass = (kind: string, other: Procedure): boolean =>
 
 /** The command line for the status and the history. */
 export function commandLine(verb: string, args: readonly string[], configuration: Configuration): string {
-  const shown = args.map((arg) => sh`${arg.replace(/^((?:--env=)?(?!ip=|needs=|unit=|env=)\w+=).*/s, '$1***')}`);
+  const masked = (arg: string): string => arg.replace(/^((?:--env=)?(?!ip=|needs=|unit=|env=)\w+=).*/s, '$1***');
+  const shown = args.map((arg, index) => sh`${args[index - 1] === '--disk' ? arg : masked(arg)}`);
   return withoutSecrets(`service ${verb} ${shown.join(' ')}`, secretsIn(configuration)).slice(0, commandLengthMax);
 }
 

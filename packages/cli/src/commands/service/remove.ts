@@ -4,6 +4,7 @@ import {
   checkAccess,
   type Cib,
   type Configuration,
+  describeProcedure,
   diff,
   refusalText,
   resourceIdOf,
@@ -44,19 +45,26 @@ export function needPermission(before: Cib, after: Cib, user: string): void {
 }
 
 export async function remove(context: Context, name: string): Promise<void> {
-  const { configuration: current } = await context.client.cib();
+  const {
+    configuration: current,
+    status: { procedure },
+  } = await context.client.cib();
+  // The resources are deleted before a volume's data has been copied back.
+  if (procedure?.command === commandLine('remove', [name], current) && !current.resources.some(({ id }) => id === name))
+    throw new SystoleError(
+      'refused',
+      `${describeProcedure(procedure)} has not finished yet, and the cluster is continuing it; see: systole status`,
+    );
   const named = serviceNamed(current, name);
   for (const { dependent, order } of dependentsOf(current, name))
     context.remark(
       `warning: ${dependent} needs ${name}, and may not work without it; the order ${order} is deleted too`,
     );
-  if (context.options.isDryRun)
-    return void (await changeConfiguration(
-      context,
-      `service remove ${name}`,
-      (draft) => removeService(draft, named.ids),
-      named.tops,
-    ));
+  if (context.options.isDryRun) {
+    if (named.volume !== undefined) await planRelease(context, current, named, await context.client.status());
+    const edit = (draft: Draft): void => removeService(draft, named.ids);
+    return void (await changeConfiguration(context, `service remove ${name}`, edit, named.tops));
+  }
   if (context.terminal.isInteractive && !(await context.confirm(`Stop and delete ${named.ids.join(', ')}?`))) return;
   // Only the daemons can work on the disks, so a service with a volume must wait for the turn.
   const kind = named.volume === undefined ? 'service-remove' : 'service-remove-volume';
