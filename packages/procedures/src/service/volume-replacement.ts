@@ -7,7 +7,7 @@ import { readingLog, recordingProblems, type Startup, starting } from './health.
 import type { ServiceAction, ServiceStep } from './memory.ts';
 import { checkingChange } from './steps.ts';
 import { awaitingReplication, unpinning } from './volume-setup.ts';
-import { initializing, primaryOf, settingAside, type VolumeFiles } from './volume-tasks.ts';
+import { ending, initializing, primaryOf, puttingBack, settingAside, type VolumeFiles } from './volume-tasks.ts';
 
 export interface CopyReplacement extends VolumeFiles {
   /** With the new copy. */
@@ -15,6 +15,8 @@ export interface CopyReplacement extends VolumeFiles {
   readonly copy: VolumeCopy;
   /** The node whose copy remains. */
   readonly keeper: string;
+  /** The node that gives up its copy, if it is another one and is online. */
+  readonly former?: string;
   readonly parents: readonly Ownership[];
   /** The service's programs on a new node. */
   readonly outside: readonly OutsideCopies[];
@@ -33,7 +35,8 @@ const switchMs = 15_000;
 
 /** The old copy is given up only while the keeper is the primary, and after the service has started there. */
 export function replacementSteps(replacement: CopyReplacement): readonly ServiceStep[] {
-  const { volume, copy, keeper, parents, outside, pin, change, startup, timeoutMs } = replacement;
+  const { volume, copy, keeper, former, parents, outside, pin, change, startup, timeoutMs } = replacement;
+  const remains = 'The copy has been replaced. To follow its synchronization, run: systole status';
   const text = `checking that ${volume.name} runs on ${keeper}`;
   const unpin = unpinning(pin.id);
   const replace: ServiceAction['decide'] = (round) => {
@@ -56,9 +59,7 @@ export function replacementSteps(replacement: CopyReplacement): readonly Service
     ...(startup === undefined ? [] : [recordingProblems(startup.name, startup.primitives)]),
     { text, edit: applying(pin.change), undo: [{ text, edit: unpin }] },
     { text, decide: replace, timeoutMs, ...(startup && { explain: readingLog(startup.name) }) },
-    {
-      ...awaitingReplication(volume, copy.node, switchMs),
-      remains: 'The copy has been replaced. To follow its synchronization, run: systole status',
-    },
+    { ...awaitingReplication(volume, copy.node, switchMs), remains },
+    ...(former === undefined ? [] : [{ ...puttingBack(replacement, former), remains: `${remains}. ${ending}` }]),
   ];
 }

@@ -21,6 +21,8 @@ const taskTimeoutMs = 300_000;
 /** Copying and comparing at 2 MiB/s. A task that takes longer is only reported as stalled. */
 const transferMs = ({ sizeMib }: VolumeSettings): number => taskTimeoutMs + sizeMib * 500;
 
+export const ending = 'To end this procedure, run: systole --force cluster cancel';
+
 const localCopy = (volume: VolumeSettings, { node, disk }: VolumeCopy): LocalCopy => ({
   node,
   disk,
@@ -50,7 +52,7 @@ export function initializing(volume: VolumeSettings, copy: VolumeCopy): ServiceS
   };
 }
 
-const puttingBack = (files: VolumeFiles, node: string): Action => ({
+export const puttingBack = (files: VolumeFiles, node: string): Action => ({
   text: `removing the mount points on ${node}`,
   node,
   task: { name: 'volume-put-back', input: directoriesOf(files) },
@@ -70,7 +72,7 @@ export const guardingUnits = (input: GuardedUnits, node: string): ServiceStep =>
   node,
   task: { name: 'volume-guard-units', input },
   timeoutMs: taskTimeoutMs,
-  remains: `${input.name} has been changed. To end this procedure, run: systole --force cluster cancel`,
+  remains: `${input.name} has been changed. ${ending}`,
 });
 
 export const importing = (files: VolumeFiles, copy: VolumeCopy): ServiceStep => ({
@@ -101,7 +103,7 @@ export const confirmingNewest = ({ volume, newest }: Pick<VolumeRelease, 'volume
 export function releasing(release: VolumeRelease): readonly ServiceStep[] {
   const { volume, newest, nodes } = release;
   const disks = (newest === undefined ? volume.copies : [newest]).map(({ node, disk }) => `${disk} on ${node}`);
-  const remains = `${volume.name} has been removed. Its data is on ${disks.join(' and ')}, which "mount -t ext4" can mount. To end this procedure, run: systole --force cluster cancel`;
+  const remains = `${volume.name} has been removed. Its data is on ${disks.join(' and ')}, which "mount -t ext4" can mount. ${ending}`;
   return [
     ...(newest === undefined ? [] : [exporting(release, newest, true)]),
     ...nodes.map((node) => puttingBack(release, node)),

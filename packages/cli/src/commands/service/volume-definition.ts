@@ -43,11 +43,15 @@ const withParameters = (configuration: Configuration, volume: Volume): Configura
       assign(draft, volume.primitive, 'parameters', name, value);
   });
 
+/** The constraint keeps its position, because a change that reorders the constraints conflicts with every other change to them. */
 export function withCopies(configuration: Configuration, volume: Volume): Configuration {
-  const rest = edited(configuration, (draft) =>
-    draft.remove(draft.find(volumeNodesId(volume)) ? [volumeNodesId(volume)] : []),
-  );
-  return withParameters(fitted(rest, volume.name, nodesStatement(volume)), volume);
+  const id = volumeNodesId(volume);
+  const index = configuration.constraints.findIndex((one) => one.id === id);
+  const others = configuration.constraints.filter((one) => one.id !== id);
+  const added = fitted({ ...configuration, constraints: others }, volume.name, nodesStatement(volume));
+  const own = added.constraints.filter((one) => one.id === id);
+  const constraints = others.toSpliced(index < 0 ? others.length : index, 0, ...own);
+  return withParameters({ ...added, constraints }, volume);
 }
 
 export function recordSoleCopy(draft: Draft, volume: Volume, node: string, cause: 'created' | 'forced'): void {

@@ -16,6 +16,11 @@ async function withCurrentNames(context: Context, volume: Volume): Promise<Volum
   return { ...volume, copies };
 }
 
+export const warnOfMountPoints = (context: Context, node: string): void =>
+  context.remark(
+    `warning: ${node} is offline, and keeps its empty mount points. To remove them, run chattr -i and rmdir there, and delete systole-volume.conf in /etc/systemd/system/*.d`,
+  );
+
 /** @throws SystoleError `refused` if the newest data may be on a node that is offline, unless the command is forced. */
 export async function planRelease(
   context: Context,
@@ -33,10 +38,7 @@ export async function planRelease(
     throw refused(
       `the newest data of ${name} cannot be read${offline.length === 0 ? `, because no copy is known to be current. Start ${volume.clone} on both nodes` : ` while ${offline.join(' and ')} is offline`}; see: systole status. To remove the service and leave the data on its disks, use --force`,
     );
-  for (const node of offline)
-    context.remark(
-      `warning: ${node} is offline, and keeps its empty mount points. To remove them, run chattr -i and rmdir there, and delete systole-volume.conf in /etc/systemd/system/*.d`,
-    );
+  for (const node of offline) warnOfMountPoints(context, node);
   return {
     volume,
     suffix: newSuffix(),

@@ -20,6 +20,7 @@ import { outsideCopies } from './unit-installation.ts';
 import { capacityProblems, copyProblems, describeData, hasData, ownerProblems } from './volume-checks.ts';
 import { copyStates, pairOf, promotionObstacle, replacementObstacle } from './volume-copies.ts';
 import { pinId, recordSoleCopy, withCopies, withPin } from './volume-definition.ts';
+import { warnOfMountPoints } from './volume-removal.ts';
 import { readDevice } from './volume-request.ts';
 import { needVolume } from './volume-set.ts';
 import { needNoProblems, shownSteps } from './volume-setup.ts';
@@ -114,6 +115,7 @@ async function planReplacement(context: Context, { name, from, to, device }: Rep
     ...(isNewNode ? await firewallProblems(context, name, before.port, [keeper, target], [to]) : []),
   ]);
 
+  if (isNewNode && !old.isOnline) warnOfMountPoints(context, from);
   const copy = newCopy(target, disk);
   const volume = { ...before, copies: before.copies.map((one) => (one.node === from ? copy : one)) };
   const [suffix, startup] = [newSuffix(), startupOf(configuration, name)];
@@ -123,6 +125,7 @@ async function planReplacement(context: Context, { name, from, to, device }: Rep
     keeper: keeper.node,
     suffix,
     units: unitsOf(settings),
+    ...(isNewNode && old.isOnline && { former: from }),
     parents: primary.storage.directories.flatMap(({ parents }) => parents),
     outside: programs.flatMap(({ outside }) => outside).map((one) => ({ ...one, unused: [] })),
     hasMountPoints: isInService || (!isNewNode && target.storage.directories.every(({ isPrepared }) => isPrepared)),

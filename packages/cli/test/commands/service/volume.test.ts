@@ -1,8 +1,9 @@
 /** The checks and definitions of replicated volumes. `test/netns/replicated-data.test.ts` runs the commands on real disks. */
 import type { DirectoryFacts, StorageSurvey } from '@systole/api';
-import { soleCopyOf, type Volume } from '@systole/cib';
+import { applyChange, diff, emptyCib, soleCopyOf, type Volume, volumesOf } from '@systole/cib';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { describe, expect, test } from 'vitest';
+import { edited } from '../../../src/commands/service/draft-edits.ts';
 import {
   type Candidate,
   capacityProblems,
@@ -18,7 +19,7 @@ import {
   promotionObstacle,
   replacementObstacle,
 } from '../../../src/commands/service/volume-copies.ts';
-import { withCopies, withVolume } from '../../../src/commands/service/volume-definition.ts';
+import { recordSoleCopy, withCopies, withPin, withVolume } from '../../../src/commands/service/volume-definition.ts';
 import { directoriesOf, type StorageRequest } from '../../../src/commands/service/volume-request.ts';
 import { added, service, settingsOf } from './support.ts';
 
@@ -173,6 +174,16 @@ test('a volume belongs to its service, and keeps its record when a copy is repla
   const moved = withCopies(created, { ...volume, copies: [copyOn('n1'), copyOn('n3')] });
   expect(soleCopyOf(moved, volume)).toBe('n1');
   expect(JSON.stringify(moved)).not.toContain('n2');
+});
+
+test("a replacement applies after its own pin, and after the agent has changed the volume's record", () => {
+  const base = added(service('wiki --unit wiki'));
+  const cib = { ...emptyCib, configuration: withVolume(base.configuration, volume, 'n1') };
+  const replaced = { ...volume, copies: [copyOn('n1'), copyOn('n3')] };
+  const change = diff(cib, { ...cib, configuration: withCopies(cib.configuration, replaced) });
+  const claimed = edited(cib.configuration, (draft) => recordSoleCopy(draft, volume, 'n1', 'forced'));
+  const applied = applyChange({ ...cib, configuration: withPin(claimed, volume, 'n1') }, change);
+  expect(applied.ok && volumesOf(applied.value.configuration)).toEqual([replaced]);
 });
 
 const copy = (node: string, state: Partial<CopyState> = {}): CopyState => ({
