@@ -1,11 +1,12 @@
 /** The intended differences from the latest release. `packages/pe/DIFFERENCES.md` describes them under the same names. */
-import { INFINITY } from '@systole/cib';
-import { type Decision, lacksFencing, primitivesOf } from '@systole/pe';
+import { type Cib, INFINITY, statelessOnlyAttribute } from '@systole/cib';
+import { type Decision, lacksFencing, primitivesOf, schedule } from '@systole/pe';
+import { withAttributes } from '../../packages/crm/src/status/node-state.ts';
 import { disturbedBy } from '../../packages/pe/src/repair/compare-plans.ts';
 import { isKeptIn, pinsIn } from '../../packages/pe/src/repair/pins.ts';
 import { needingRepair } from '../../packages/pe/src/repair/repair.ts';
 import { excess, gainOf, goalKey, plannedNode, supplyOf } from '../../packages/pe/src/repair/supply.ts';
-import type { Difference } from './compare.ts';
+import { actionFacts, type Difference } from './compare.ts';
 
 interface Comparison extends Difference {
   readonly before: Decision;
@@ -62,6 +63,43 @@ const promotesWithoutScore = (decision: Decision): boolean =>
     ({ instance, node }) => node.attributes.get(`master-${instance.configId}`)?.startsWith('-') !== false,
   );
 
+/**
+ * The only difference is that the release promotes a primary that it moves to a node where it has no score yet. A score that
+ * another instance has published on that node does not count.
+ */
+const movesPrimaryWithoutScore: Test = ({ aspect, details, before }) =>
+  aspect === 'actions' &&
+  before.placement.places.some((place) => {
+    if (place?.nextRole !== 'Promoted' || place.node === undefined) return false;
+    const { instance, node } = place;
+    const { role, activeNodes, configId } = instance;
+    const subject = `${configId}@${node.name}`;
+    return (
+      role === 'Promoted' &&
+      !activeNodes.includes(node) &&
+      (!node.attributes.has(`master-${configId}`) || node.running.some((other) => other.configId === configId)) &&
+      before.constraints.colocations.some(
+        ({ score, dependent, dependentRole }) =>
+          score > 0 && score < INFINITY && dependentRole === 'Promoted' && primitivesOf(dependent).includes(instance),
+      ) &&
+      details.includes(`-promote ${subject}`) &&
+      details.every((line) => /^(?:-promote|[+-]monitor\/\d+) (.*)$/u.exec(line)?.[1] === subject)
+    );
+  });
+
+/** The current engine starts nothing more than the release, and plans the same actions if the DC does not mark any node. */
+const stopsBeforeQuorumLoss: Test = ({ aspect, details, situation: { cib, now }, before, after }) => {
+  const marked = after.clusterState.nodes.filter(({ statelessOnly }) => statelessOnly === 'quorum-ending');
+  if (aspect !== 'actions' || marked.length === 0) return false;
+  if (details.some((line) => /^\+(?:start|promote|migrate_to|reboot|off) /u.test(line))) return false;
+  const unmarked = marked.reduce<Cib>(
+    (rest, { name }) => withAttributes(rest, name, { [statelessOnlyAttribute]: null }),
+    cib,
+  );
+  const [released, current] = [actionFacts(before.transition), actionFacts(schedule(unmarked, { now }).transition)];
+  return released.size === current.size && [...released.keys()].every((action) => current.has(action));
+};
+
 /** Only these changes may interrupt an idle cluster. */
 const corrections: Readonly<Record<string, Test>> = {
   'A service that was down runs': (one) =>
@@ -110,11 +148,13 @@ const others: Readonly<Record<string, Test>> = {
   'Operations record the revision of a hot standby': ({ aspect, details }) =>
     aspect === 'inputs' && details.every((line) => /meta\.(?:stateless=true$|standby_revision=)/u.test(line)),
   'A hot standby rolls': (one) => one.after.constraints.rolls.size > 0 && !loses(one),
-  'A colocation does not replace a promotion score': ({ before }) => promotesWithoutScore(before),
+  'A colocation does not replace a promotion score': (one) =>
+    promotesWithoutScore(one.before) || movesPrimaryWithoutScore(one),
   'A primary is not displaced by a stopped service': ({ before, after }) =>
     after.clusterState.primitives.some(
       (one) => one.role === 'Promoted' && metOnlyBy(after, before).includes(goalKey(one, true)),
     ),
+  'Services stop before a shutdown costs quorum': stopsBeforeQuorumLoss,
 };
 
 export const intendedKinds = Object.keys({ ...corrections, ...others });

@@ -243,10 +243,14 @@ const statelessOnlyReasons: Readonly<Record<StatelessOnlyCause, string>> = {
 function statelessOnly(given: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
   const { isManaged, recoveryClass, isFenceDevice, isConnection } = instance;
   if (!isManaged || recoveryClass === 'stateless' || isFenceDevice || isConnection) return given;
+  // A remote node is not reset with the members, so it keeps its resources. A new start there would race with the loss of quorum.
+  const isQuorumEnding = state.nodes.some((node) => node.statelessOnly === 'quorum-ending');
   let scores = given;
   for (const node of state.nodes) {
-    if (node.statelessOnly !== undefined)
-      scores = scores.plusOn(node, { type: 'status', reason: statelessOnlyReasons[node.statelessOnly] }, -INFINITY);
+    const isTooLate = isQuorumEnding && node.kind !== 'member' && !instance.activeNodes.includes(node);
+    const cause = isTooLate ? 'quorum-ending' : node.statelessOnly;
+    if (cause !== undefined)
+      scores = scores.plusOn(node, { type: 'status', reason: statelessOnlyReasons[cause] }, -INFINITY);
   }
   return scores;
 }

@@ -1,5 +1,5 @@
 /** What a member waits for before it shuts down. */
-import { presumedOnline } from '@systole/cib';
+import { presumedOnline, statelessOnlyAttribute } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { next, running } from '../support/running.ts';
 import type { Scenario } from '../support/scenario.ts';
@@ -44,4 +44,18 @@ test.each([
 ])('members wait for a stop on a remote node only if they take quorum with them: %j', (nodes, waits) => {
   const cluster = running(onRemote).configure('location away web -inf: r1');
   expect(next(leaving(cluster, ...nodes)).isBefore('stop web r1', 'shutdown n2')).toBe(waits);
+});
+
+function endingQuorum(cluster: Scenario): Scenario {
+  for (const node of ['n1', 'n2', 'n3']) cluster.setAttribute(node, statelessOnlyAttribute, 'quorum-ending');
+  return leaving(cluster, 'n2', 'n3');
+}
+
+test('a resource that stops before quorum is lost does not move to a remote node', () => {
+  const cluster = running(`primitive r1 ocf:pacemaker:remote\nlocation via r1 10: n1\n${web('n1')}`);
+  expect(next(endingQuorum(cluster)).changes.filter((change) => change.includes('web'))).toEqual(['stop web n1']);
+});
+
+test('a resource on a remote node keeps running until quorum is lost', () => {
+  expect(next(endingQuorum(running(onRemote))).changes.filter((change) => change.includes('web'))).toEqual([]);
 });
