@@ -28,8 +28,10 @@ export interface Occupancy {
   readonly loss: TicketLoss;
   /** The places of the other connections and of their machines. */
   readonly places: readonly Place[];
-  /** Accounts for the other resources in a node's empty slot. */
+  /** Accounts for the other resources in a node's empty slot, except for their load. */
   readonly fill: (slot: Slot) => void;
+  /** Adds the load of the other resources that are placed before this one, unless it has been added already. */
+  readonly addLoadBefore: (unit: Instance, slots: readonly Slot[]) => void;
 }
 
 /** The outcome for a clone or bundle as a whole. */

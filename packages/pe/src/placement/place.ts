@@ -37,8 +37,11 @@ export function place(
   const context: Context = { links, isHealing, ownScores, wishes, ...inputs };
   const turns = placementSequence(context);
   for (const { unit, isReady } of turns) {
-    if (isReady) placeUnit(context, unit);
-    else if (unit.kind === 'primitive') board.waiting.set(unit, { followed: 0, hasHeard: false, scores: wishes(unit) });
+    if (isReady) {
+      occupancy?.addLoadBefore(unit, board.slots);
+      placeUnit(context, unit);
+    } else if (unit.kind === 'primitive')
+      board.waiting.set(unit, { followed: 0, hasHeard: false, scores: wishes(unit) });
   }
   return {
     ...loss,

@@ -29,6 +29,14 @@ export interface Subset {
 /** By `node.index`. */
 type Loads = readonly Pick<Slot, 'load' | 'connections'>[];
 
+/** The placement of a primitive, clone or bundle in the whole cluster, with the loads before and after it. */
+interface Turn {
+  readonly unit: Instance;
+  readonly position: number;
+  readonly before: Loads;
+  readonly after: Loads;
+}
+
 /** A relation, listed under the top-level resource of one of its dependents. */
 interface Entry<Relation> {
   readonly relation: Relation;
@@ -63,8 +71,8 @@ export class Subsets {
   readonly #colocations;
   readonly #orders;
   readonly #ranks: ReadonlyMap<Instance, number>;
-  /** The loads that each top-level resource found when its turn came. They break its ties. */
-  readonly #turns = new Map<Instance, { readonly position: number; readonly loads: Loads }>();
+  /** By top-level resource. The loads break ties, so a trial must see the same ones. */
+  readonly #turns = new Map<Instance, Turn[]>();
   /** The connections of all remote and guest nodes, and their machines. */
   readonly #providers: readonly PrimitiveInstance[];
   /** The capacity that is left on each node, and the places that have changed since the whole was planned. */
@@ -81,9 +89,9 @@ export class Subsets {
     this.#free = placement.nodes.map(({ free }) => new Map(free));
     let loads: Loads = state.nodes.map(() => ({ load: 0, connections: 0 }));
     for (const [position, unit] of placement.sequence.entries()) {
-      const root = topOf(unit, true);
-      if (!this.#turns.has(root)) this.#turns.set(root, { position, loads });
+      const before = loads;
       for (const one of primitivesOf(unit)) loads = withLoadOf(one, this.#nodeOf(one), loads);
+      append(this.#turns, topOf(unit, true), { unit, position, before, after: loads });
     }
   }
 
@@ -146,9 +154,7 @@ export class Subsets {
 
   #occupancy({ roots, primitives }: ClusterState, includes: (one: Instance) => boolean): Occupancy {
     const { places, nodes, ticketFencing, frozen } = this.#whole.placement;
-    const { loads } = roots
-      .flatMap((root) => this.#turns.get(root) ?? [])
-      .reduce((a, b) => (b.position < a.position ? b : a), { position: Infinity, loads: [] });
+    const turns = roots.flatMap((root) => this.#turns.get(root) ?? []).sort((a, b) => a.position - b.position);
     const users = Map.groupBy(
       primitives.filter(({ utilization }) => utilization.size > 0),
       (one) => this.#nodeOf(one),
@@ -156,10 +162,9 @@ export class Subsets {
     return {
       loss: { ticketFencing, frozen },
       places: this.#providers.flatMap((one) => (includes(one) ? [] : (places[one.index] ?? []))),
+      addLoadBefore: loadBetween(turns),
       fill: (slot) => {
         const { index, connection } = slot.node;
-        slot.load = loads[index]?.load ?? 0;
-        slot.connections = loads[index]?.connections ?? 0;
         if (connection !== undefined && !includes(connection)) slot.isAvailable = nodes[index]?.isAvailable === true;
         if (slot.free.size === 0) return;
         for (const [name, amount] of this.#free[index] ?? []) slot.free.set(name, amount);
@@ -167,6 +172,22 @@ export class Subsets {
       },
     };
   }
+}
+
+/** `turns` are those of a subset, in sequence. Whatever changed the loads between two of them is not part of it. */
+function loadBetween(turns: readonly Turn[]): Occupancy['addLoadBefore'] {
+  const indexes = new Map(turns.map(({ unit }, index) => [unit, index]));
+  let next = 0;
+  return (unit, slots) => {
+    for (const last = indexes.get(unit) ?? -1; next <= last; next++) {
+      const [from, to] = [turns[next - 1]?.after, turns[next]?.before];
+      if (from === to) continue;
+      for (const [index, slot] of slots.entries()) {
+        slot.load += (to?.[index]?.load ?? 0) - (from?.[index]?.load ?? 0);
+        slot.connections += (to?.[index]?.connections ?? 0) - (from?.[index]?.connections ?? 0);
+      }
+    }
+  };
 }
 
 function withLoadOf({ connectedNode }: PrimitiveInstance, node: Node | undefined, loads: Loads): Loads {

@@ -313,3 +313,17 @@ describe('a resource that the cluster may not touch', () => {
     );
   });
 });
+
+test('a trial breaks ties as the whole cluster does, so that every instance finds its partner', () => {
+  const cluster = idle().configure(
+    [
+      'primitive r1 ocf:pacemaker:remote',
+      ...['web', 'mail', 'app'].map((id) => primitive(id)),
+      'bundle apps docker image=app replicas=2 network control-port=3121 primitive app',
+      clone('proxy', 'clone-max=2'),
+      'order apps-first Mandatory: apps proxys',
+      'property fencing-enabled=false',
+    ].join('\n'),
+  );
+  expect(next(cluster).changes.filter((change) => change.startsWith('start proxy'))).toHaveLength(2);
+});
