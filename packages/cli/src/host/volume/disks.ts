@@ -3,6 +3,7 @@ import { closeSync, constants, openSync, readdirSync, readFileSync, readSync, re
 import { basename } from 'node:path';
 import type { DiskFacts, StorageSurvey } from '@systole/api';
 import { defined, sh } from '@systole/kernel';
+import { deviceNumber } from '@systole/linux/system/device-number';
 import { ifPresent, run } from './programs.ts';
 import { mounts, type OpenFile, openFiles, processNames } from './usage.ts';
 
@@ -16,6 +17,14 @@ const list = (directory: string): readonly string[] => (ifPresent(() => readdirS
 
 const partitionsOf = (name: string): readonly string[] =>
   list(`/sys/class/block/${name}`).filter((one) => one.startsWith(name));
+
+/** A device file can have any name. Without udev, for example, those in `/dev/mapper` are not links to `dm-N`. */
+const kernelNameOf = (device: string): string =>
+  basename(
+    ifPresent(() =>
+      realpathSync(`/sys/dev/block/${deviceNumber(statSync(device, { bigint: true }).rdev).join(':')}`),
+    ) ?? device,
+  );
 
 const signaturesOf = (device: string): readonly string[] => [
   ...new Set(run('wipefs', '--noheadings', '--output', 'TYPE', device).match(/\S+/g)),
@@ -39,7 +48,7 @@ function firstBytes(device: string): string | undefined {
 }
 
 function problemOf(device: string, files: readonly OpenFile[], signatures: typeof signaturesOf): string | undefined {
-  const name = basename(device);
+  const name = kernelNameOf(device);
   const mount = mounts().find((one) => one.device === sysfs(name, 'dev'));
   const [holders, partitions] = [list(`/sys/class/block/${name}/holders`), partitionsOf(name)];
   // udev reads a device briefly whenever it has changed.
@@ -72,7 +81,7 @@ export function inspectDisk(path: string, files: readonly OpenFile[], signatures
   return {
     path,
     stablePath: stablePathOf(path, device),
-    bytes: Number(sysfs(basename(device), 'size')) * 512,
+    bytes: Number(sysfs(kernelNameOf(device), 'size')) * 512,
     ...defined({ problem: problemOf(device, files, signatures) }),
   };
 }
