@@ -5,9 +5,8 @@ import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-u
 import { type DataDirectory, inspectedPrimitives, type ObservedData } from '@systole/diagnostics/services/service-data';
 import { type AgentPlaces, exitCode } from '@systole/ra';
 import { runFile } from '../runtime/run-file.ts';
-import { programMs } from '../takeover/systemctl.ts';
 import { type ConfiguredService, lastAction } from './configured-services.ts';
-import { likelyState, stateCluesOf, volumesInSurvey } from './installation.ts';
+import { composeSurveyMs, likelyState, stateCluesOf, volumesInSurvey } from './installation.ts';
 import {
   mayBeState,
   outermost,
@@ -139,11 +138,11 @@ export class DataWatch {
       HOME: process.env['HOME'],
       HA_RSCTMP: this.#parts.places.agentState,
       OCF_RESOURCE_INSTANCE: id,
-      OCF_RESKEY_CRM_meta_timeout: String(programMs),
+      OCF_RESKEY_CRM_meta_timeout: String(composeSurveyMs),
       ...Object.fromEntries([...parameters].map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
     };
     const agent = `${this.#parts.places.own}/compose/compose`;
-    return volumesInSurvey((await runFile(agent, ['survey'], { env, timeout: programMs })).stdout);
+    return volumesInSurvey((await runFile(agent, ['survey'], { env, timeout: composeSurveyMs })).stdout);
   }
 
   /** Reads the process table once for all services. */

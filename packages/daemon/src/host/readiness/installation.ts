@@ -27,6 +27,8 @@ import { queryUnits } from './units.ts';
 
 /** How long a neighbour may take to respond. The kernel repeats its request after a second. */
 const neighbourMs = 1200;
+/** Timeout for the Compose agent's survey. It runs Compose and the engine many times, which is slow on a busy node. */
+export const composeSurveyMs = 60_000;
 
 /** What a program needs in order to start. */
 interface Needs {

@@ -10,7 +10,7 @@ import { tryConnections } from '@systole/ra/connections';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { runFile } from '../runtime/run-file.ts';
 import { inspectionMs, programMs, reloadUnits, systemctlOutput } from '../takeover/systemctl.ts';
-import { installation, unitsOfService } from './installation.ts';
+import { composeSurveyMs, installation, unitsOfService } from './installation.ts';
 import { PortProbe } from './port-probe.ts';
 import { SlowReplies } from './slow-replies.ts';
 import { guardDropInOf } from './start-guards.ts';
@@ -18,8 +18,6 @@ import { disableUnit } from './unit-links.ts';
 
 /** Quick work is finished in the same reply. The member that asks waits 8 s, much of which a busy node needs to start processes. */
 const replyWithinMs = 1500;
-/** Timeout for Compose's part of an inspection. */
-const composeSurveyMs = 60_000;
 /** Release 0.6.0 asks only once, so the first reply waits for most of the 8 s. */
 const inspectionWaitMs = 6000;
 /** How long the result of a disk inspection is kept, while the command waits for other nodes. */
