@@ -96,6 +96,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'replica.broken': 'A replica does not receive the changes of its primary, and cannot be promoted.',
   'replica.catchingUp': 'A replica is behind its primary. It is only a note while another replica is in sync.',
   'replica.invalid': "An agent's replication report is malformed, so the replica counts as out of sync.",
+  'replica.stopped':
+    'The copy of a replicated volume is not running on an online node, so its service cannot fail over.',
   'resource.blocked': 'A resource cannot be recovered safely, usually after a failed stop.',
   'resource.checkFailing': 'A health check is failing, and the resource is recovered unless it passes again soon.',
   'resource.degraded': 'A resource works, but its monitor reports a problem. This clears by itself.',

@@ -78,7 +78,10 @@ test.for([
 
 test('a copy that is not running leaves no redundancy', async () => {
   const cib = copies('in-sync', undefined, 'n1');
-  expect(servicesOf(cib)).toMatchObject([{ state: 'degraded', reason: 'no redundancy (n2: offline)' }]);
+  expect(servicesOf(cib)).toMatchObject([{ state: 'degraded', reason: 'no redundancy (n2: not running)' }]);
+  expect(incidentsOf(statusOf(cib), present.now)).toContainEqual(
+    expect.objectContaining({ level: 'warning', title: "the replica of wiki's data on n2 is not running" }),
+  );
   expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n1/);
 });
 

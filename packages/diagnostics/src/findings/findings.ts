@@ -25,7 +25,7 @@ import {
   watchdogFindings,
 } from './nodes.ts';
 import { procedureFindings } from './procedure.ts';
-import { replicaFindings } from './replicas.ts';
+import { replicaFindings, stoppedCopyFindings } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
 import { rollingRestartFindings } from './rolling-restarts.ts';
@@ -68,6 +68,7 @@ export function collectFindings(
     ...impairedStandbyFindings(report),
     ...interruptionFindings(report, now, facts),
     ...replicaFindings(report),
+    ...stoppedCopyFindings(report),
     ...(facts.databases ?? []),
     ...procedureFindings(report, now),
     ...moveNotes(report, facts),

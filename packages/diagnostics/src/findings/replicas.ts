@@ -143,6 +143,35 @@ export const replicaFindings = ({ resources }: Pick<StatusReport, 'resources'>):
       };
     });
 
+/** The copies of volumes that are not running although their node is online. An offline node has its own finding. */
+export const stoppedCopyFindings = ({
+  resources,
+  nodes,
+}: Pick<StatusReport, 'resources' | 'nodes'>): readonly StatusFinding[] =>
+  replicasIn(resources)
+    .filter(isVolumeCopy)
+    .flatMap(
+      ({
+        resource,
+        replication: {
+          volume: { service, peer },
+        },
+      }) => {
+        const hasStarted = resources.some(
+          (row) => serviceNameOf(row) === resource && row.nodes.includes(peer) && row.role !== 'Starting',
+        );
+        if (hasStarted || !nodes.some(({ name, state }) => name === peer && state === 'online')) return [];
+        return {
+          code: 'replica.stopped',
+          level: 'warning',
+          text: `the replica of ${service}'s data on ${peer} is not running`,
+          advice: `${service} cannot fail over until it is; if it does not start, run: ${sh`systole explain ${resource}`}`,
+          about: { resource, node: peer },
+          cures: [],
+        };
+      },
+    );
+
 const codes: Partial<Record<Replication['state'], string>> = {
   'catching-up': 'replica.catchingUp',
   invalid: 'replica.invalid',

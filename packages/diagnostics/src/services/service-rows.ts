@@ -154,7 +154,7 @@ const lostRedundancy = ({ volume }: ServiceParts, primitive: Primitive | undefin
   (volume?.copies ?? []).flatMap(({ node }) => {
     const { replication } = primitive?.rows.find(({ nodes }) => nodes.includes(node)) ?? {};
     if (replication?.state === 'in-sync') return [];
-    const cause = replication === undefined ? 'offline' : (replication.cause ?? replicationLabel(replication));
+    const cause = replication === undefined ? 'not running' : (replication.cause ?? replicationLabel(replication));
     return `no redundancy (${node}: ${cause})`;
   });
 
