@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import process from 'node:process';
 import type { StatusReport } from '@systole/api';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
+import { runAsRoot } from '../lab/installed-machines.ts';
 import type { SystemdCluster } from '../lab/systemd-cluster.ts';
 import { openSetup } from '../service-faults/open-setup.ts';
 import { serviceAddress, type Setup } from '../service-faults/setup.ts';
@@ -262,7 +263,14 @@ describe('the services of 0.6.0', { ...skipped, timeout: 1_200_000 }, () => {
     await clients.awaitMonitors();
     const [{ configuration, nodes }, health] = [await reportOn(cluster, 'n1'), await healthOf(cluster)];
 
-    await cluster.onAll(blocksIn(guide, 'Upgrade Systole').join('\n'));
+    // The last node's command also waits for the other's turn, which exceeds the lab's usual timeout on a busy host.
+    const upgrade = blocksIn(guide, 'Upgrade Systole').join('\n');
+    await Promise.all(
+      members.map(async (node) => {
+        const { code, stdout } = await runAsRoot(cluster.lab.machine(node), upgrade, 600_000);
+        expect(code, `${node}: ${stdout}`).toBe(0);
+      }),
+    );
     await cluster.lab.settled(members, 240_000);
     await clients.awaitMonitors();
 
