@@ -3,7 +3,8 @@
  * step, the volume can be promoted only on the source node, so a rollback knows where the accepted writes are.
  */
 import type { Ownership } from '@systole/api';
-import type { Change, Volume, VolumeCopy } from '@systole/cib';
+import { type Change, copyContents, soleCopyOf, type Volume, type VolumeCopy } from '@systole/cib';
+import { sh } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { setRole } from '@systole/language/edits/resource-meta';
@@ -25,6 +26,7 @@ import type { ServiceAction, ServiceStep } from './memory.ts';
 import { checkingChange, removeService } from './steps.ts';
 import {
   confirmingNewest,
+  ending,
   exporting,
   importing,
   initializing,
@@ -68,6 +70,32 @@ export const awaitingReplication = ({ primitive, port }: Volume, node: string, s
     if (report?.state === 'catching-up' || (report?.state === 'in-sync' && lasted('in-sync') >= staleMs)) return done;
     const cause = report?.cause ?? `check that it is online, and that TCP port ${port} is open`;
     return isOverdue ? { ...done, warnings: [`${node} is not synchronizing: ${cause}`] } : undefined;
+  },
+});
+
+/**
+ * A rollback copies the data back from the source's disk. If that has failed, only the peer has the accepted writes, so the volume
+ * stays, and the service may move there.
+ */
+export const needingSource = ({
+  volume,
+  source,
+  peer,
+  pin,
+}: Pick<VolumeSetup, 'volume' | 'source' | 'peer' | 'pin'>): ServiceAction => ({
+  text: `checking the copies of ${volume.name}`,
+  decide: ({ cib, state }) => {
+    const [own, other] = [source, peer].map(
+      ({ node }) =>
+        observedRows(state).find(({ id, nodes }) => id === volume.primitive && nodes.includes(node))?.replication,
+    );
+    const hasFailed = copyContents(own) === 'nothing' && other?.state === 'in-sync';
+    if (!hasFailed && soleCopyOf(cib.configuration, volume) !== peer.node) return done;
+    if (cib.configuration.constraints.some(({ id }) => id === pin)) return { isDone: false, cib: unpinning(pin)(cib) };
+    const replace = sh`systole service replace-disk ${volume.name} ${source.node}`;
+    return {
+      cause: `the disk on ${source.node} has failed, so ${volume.name} keeps its volume, and its current data is on ${peer.node}. ${ending}, and then: ${replace} DEVICE`,
+    };
   },
 });
 
@@ -137,7 +165,11 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     {
       text: `starting ${name}`,
       edit: applying(change),
-      undo: [...removal.toSpliced(2, 0, confirmingNewest({ volume, newest: source })), exporting(setup, source, false)],
+      undo: [
+        needingSource(setup),
+        ...removal.toSpliced(2, 0, confirmingNewest({ volume, newest: source })),
+        exporting(setup, source, false),
+      ],
     },
     ...(existing?.isStarted === true ? [start] : []),
     { ...starting(isStarted ? startup : { ...startup, primitives: [volume.primitive] }), explain },
