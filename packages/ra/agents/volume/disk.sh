@@ -42,7 +42,7 @@ remember_disk_size() {
 }
 
 need_disk() {
-	find_disk || refuse $OCF_ERR_GENERIC "no disk has the copy $own_id (expected $own_disk)"
+	find_disk || refuse $OCF_ERR_GENERIC "no disk has the copy $own_id: $own_disk is missing, unreadable or erased"
 }
 
 is_blank() {

@@ -26,7 +26,7 @@ attach() {
 	echo "$now_ms" >"$runtime/attached-at"
 	rm -f "$runtime/disk" "$runtime/disk-problem"
 	if ! find_disk; then
-		echo "no disk has the copy $own_id (expected $own_disk)" >"$runtime/disk-problem"
+		echo "no disk has the copy $own_id: $own_disk is missing, unreadable or erased" >"$runtime/disk-problem"
 		return
 	fi
 	echo "$own_id $backing" >"$runtime/disk"
