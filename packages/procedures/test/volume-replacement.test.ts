@@ -66,9 +66,10 @@ test("the rollback of a set-up keeps the volume if the source's disk has failed"
   const action = needingSource({ volume, source, peer, pin: 'pin' });
   const reporting = (cib: Cib, node: string, report: string): Cib =>
     withAttributeUpdate(cib, { node, values: { 'replication-wiki-volume': report } });
-  const failed = reporting(promoted, 'n1', 'broken: the disk has failed');
+  const alone = reporting(promoted, 'n2', 'broken: not connected to n1');
+  const failed = reporting(alone, 'n1', 'broken: the disk has failed');
 
-  expect(decisionOf(action, promoted)).toEqual({ isDone: true });
+  expect(decisionOf(action, alone)).toEqual({ isDone: true });
   expect(decisionOf(action, reporting(failed, 'n2', 'broken: incomplete'))).toEqual({ isDone: true });
   expect(decisionOf(action, failed)).toEqual({ cause: expect.stringContaining('its current data is on n2') as string });
   expect(decisionOf(action, edited(failed, ['configure location pin wiki-data 1: n1']))).toMatchObject({

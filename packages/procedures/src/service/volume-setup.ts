@@ -1,6 +1,6 @@
 /**
  * The steps that move a service's directories to a new replicated volume, for a new service or an existing one. Until the last
- * step, the volume can be promoted only on the source node, so a rollback knows where the accepted writes are.
+ * step, the volume can be promoted only on the source node unless its disk fails, so a rollback knows where the accepted writes are.
  */
 import type { Ownership } from '@systole/api';
 import { type Change, copyContents, soleCopyOf, type Volume, type VolumeCopy } from '@systole/cib';
@@ -22,7 +22,7 @@ import {
   type Startup,
   starting,
 } from './health.ts';
-import type { ServiceAction, ServiceStep } from './memory.ts';
+import type { ServiceAction, ServiceRound, ServiceStep } from './memory.ts';
 import { checkingChange, removeService } from './steps.ts';
 import {
   confirmingNewest,
@@ -73,31 +73,37 @@ export const awaitingReplication = ({ primitive, port }: Volume, node: string, s
   },
 });
 
-/**
- * A rollback copies the data back from the source's disk. If that has failed, only the peer has the accepted writes, so the volume
- * stays, and the service may move there.
- */
-export const needingSource = ({
-  volume,
-  source,
-  peer,
-  pin,
-}: Pick<VolumeSetup, 'volume' | 'source' | 'peer' | 'pin'>): ServiceAction => ({
-  text: `checking the copies of ${volume.name}`,
-  decide: ({ cib, state }) => {
-    const [own, other] = [source, peer].map(
-      ({ node }) =>
-        observedRows(state).find(({ id, nodes }) => id === volume.primitive && nodes.includes(node))?.replication,
-    );
-    const hasFailed = copyContents(own) === 'nothing' && other?.state === 'in-sync';
-    if (!hasFailed && soleCopyOf(cib.configuration, volume) !== peer.node) return done;
-    if (cib.configuration.constraints.some(({ id }) => id === pin)) return { isDone: false, cib: unpinning(pin)(cib) };
-    const replace = sh`systole service replace-disk ${volume.name} ${source.node}`;
-    return {
-      cause: `the disk on ${source.node} has failed, so ${volume.name} keeps its volume, and its current data is on ${peer.node}. ${ending}, and then: ${replace} DEVICE`,
-    };
-  },
+type Copies = Pick<VolumeSetup, 'volume' | 'source' | 'peer' | 'pin'>;
+
+/** Whether the source's disk has failed after the peer was synchronized, so that only the peer has the accepted writes. */
+function hasLostSource({ volume, source, peer }: Copies, { cib, state }: ServiceRound): boolean {
+  const [own, other] = [source, peer].map(
+    ({ node }) =>
+      observedRows(state).find(({ id, nodes }) => id === volume.primitive && nodes.includes(node))?.replication,
+  );
+  const hasFailed = copyContents(own) === 'nothing' && other !== undefined && copyContents(other) === 'all';
+  return hasFailed || soleCopyOf(cib.configuration, volume) === peer.node;
+}
+
+/** Lets the service move to the peer as soon as the source is lost, and then continues with the action. */
+export const failingOver = (copies: Copies, action: ServiceAction): ServiceAction => ({
+  ...action,
+  decide: (round) =>
+    round.cib.configuration.constraints.some(({ id }) => id === copies.pin) && hasLostSource(copies, round)
+      ? { isDone: false, cib: unpinning(copies.pin)(round.cib) }
+      : action.decide(round),
 });
+
+/** A rollback copies the data back from the source's disk. Without that disk, the service keeps its volume. */
+export function needingSource(copies: Copies): ServiceAction {
+  const { volume, source, peer } = copies;
+  const replace = sh`systole service replace-disk ${volume.name} ${source.node}`;
+  const cause = `the disk on ${source.node} has failed, so ${volume.name} keeps its volume, and its current data is on ${peer.node}. ${ending}, and then: ${replace} DEVICE`;
+  return failingOver(copies, {
+    text: `checking the copies of ${volume.name}`,
+    decide: (round) => (hasLostSource(copies, round) ? { cause } : done),
+  });
+}
 
 /** Stops a service that the cluster manages. A rollback starts it where its data is. */
 function stoppingExisting({ source, existing }: VolumeSetup): readonly ServiceStep[] {
@@ -172,8 +178,8 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
       ],
     },
     ...(existing?.isStarted === true ? [start] : []),
-    { ...starting(isStarted ? startup : { ...startup, primitives: [volume.primitive] }), explain },
-    ...(existing === undefined ? [{ ...verifyingNewService(endpoints), explain }] : []),
+    { ...failingOver(setup, starting(isStarted ? startup : { ...startup, primitives: [volume.primitive] })), explain },
+    ...(existing === undefined ? [{ ...failingOver(setup, verifyingNewService(endpoints)), explain }] : []),
     awaitingReplication(volume, peer.node),
     { text: `starting ${name}`, edit: unpinning(pin) },
   ];
