@@ -1,6 +1,7 @@
 /** The state of whole services, from the CIB to the text of the status. */
 import type { ServiceRow, StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
+import { degradedResources } from '@systole/crm';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
@@ -148,4 +149,38 @@ test('an address that has left a dead node is on its new node only, even before 
   const status = statusOf(started.value);
   expect(status.services?.[0]).toMatchObject({ state: 'degraded', addresses: [{ node: 'n2' }] });
   expect(collectFindings(status, present.now).map(({ code }) => code)).not.toContain('resource.several');
+});
+
+test('a bundle is degraded while a replica is stopped, or its primitive is unhealthy', () => {
+  const cib = cluster([
+    fence,
+    'primitive www ocf:heartbeat:Dummy op monitor interval=10s',
+    'bundle web podman image=web replicas=2 network ip-range-start=10.0.0.100 primitive www',
+  ]);
+  expect(serviceIn(cib, 'web')).toMatchObject({ state: 'healthy' });
+  const crowded = settled(edited(cib, ['node standby n2', 'node standby n3']), present);
+  expect(serviceIn(crowded, 'web')).toMatchObject({
+    state: 'degraded',
+    reason: expect.stringMatching(/web-\d is not running/) as string,
+  });
+
+  const monitor = {
+    id: 'www_monitor_10000',
+    operation: 'monitor',
+    intervalMs: 10_000,
+    callId: 9,
+    exitCode: 190,
+    status: 0,
+  };
+  const history = [{ id: 'www', operations: [{ ...monitor, other: { 'systole-health': 'unhealthy' } }] }];
+  const nodes = cib.status.nodes.map((one) => (one.name === 'web-0' ? { ...one, history } : one));
+  const degraded = degradedResources(
+    { ...cib, status: { ...cib.status, nodes } },
+    statusOf(cib).resources,
+    present.now,
+  );
+  expect(serviceIn(cib, 'web', { degraded })).toMatchObject({ state: 'degraded', reason: 'unhealthy on n2' });
+  expect(collectFindings(statusOf(cib, { degraded }), present.now)).toMatchObject([
+    { code: 'resource.unhealthy', about: { resource: 'www', node: 'n2' } },
+  ]);
 });

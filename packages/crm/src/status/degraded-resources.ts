@@ -28,17 +28,22 @@ export function degradedResources(cib: Cib, rows: readonly InstanceRow[], now: n
         operations.find((one) => healthOf(one) === 'unhealthy') ??
         unavailableStart(operations, now);
       if (record === undefined) return [];
-      const row = rows.find((one) => resourceIdOf(one.id) === resourceIdOf(id) && one.nodes.includes(node));
+      const row = rows.find((one) => describes(one, resourceIdOf(id), node));
       const healthCheck = healthOf(record);
       if (row === undefined || (healthCheck !== undefined && (row.failed || row.role === 'Stopping'))) return [];
       const reason =
         (record.intervalMs === 0 && healthCheck === 'unhealthy' ? failure : record)?.exitReason ||
         'its agent gives no reason';
       const since = healthCheck === 'failing' && record.lastChange !== undefined ? record.lastChange * 1000 : undefined;
-      return [{ resource: row.id, node, reason, ...defined({ healthCheck, since }) }];
+      const host = row.inside === undefined ? node : (row.nodes[0] ?? node);
+      return [{ resource: row.id, node: host, reason, ...defined({ healthCheck, since }) }];
     }),
   );
 }
+
+/** The primitive in a bundle runs on a guest node, which is named after the replica's row. */
+const describes = ({ id, inside, nodes }: InstanceRow, resource: string, node: string): boolean =>
+  (inside === resource && id === node) || (resourceIdOf(id) === resource && nodes.includes(node));
 
 /** A start or promotion whose check found the service unavailable, until a monitor has a newer result. */
 function unavailableStart(operations: readonly OperationRecord[], now: number): OperationRecord | undefined {

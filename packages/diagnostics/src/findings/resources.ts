@@ -329,8 +329,9 @@ function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly Sta
   ];
 }
 
-const degradedFindings = ({ degraded = [] }: StatusReport): readonly StatusFinding[] =>
-  degraded.map(({ resource, node, reason, healthCheck }) => {
+const degradedFindings = ({ degraded = [], resources }: StatusReport): readonly StatusFinding[] =>
+  degraded.map(({ resource: instance, node, reason, healthCheck }) => {
+    const resource = resources.find(({ id }) => id === instance)?.inside ?? instance;
     if (healthCheck !== undefined) return healthCheckFinding({ resource, node, reason, healthCheck });
     const about = { resource, node };
     const cause = unavailableCause(reason);

@@ -19,7 +19,7 @@ import {
   unconditionalValues,
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
-import { keepsFailingCheck, type Service, servicesOf, type ServiceState } from '@systole/pe/services';
+import { isMeantToRun, keepsFailingCheck, type Service, servicesOf, type ServiceState } from '@systole/pe/services';
 import { isSteady } from '../findings/running.ts';
 import { listed } from '../text/listed.ts';
 import { describeFailover } from '../text/recovery.ts';
@@ -172,6 +172,11 @@ function impairment(
     ),
     ...(missing.length === 0 ? [] : [`not running on ${listed(missing)}`]),
     ...redundancy,
+    // Each replica of a bundle can have an address of its own.
+    ...primitives
+      .flatMap(({ rows }) => rows)
+      .filter((row) => row.parts !== undefined && row.role === 'Stopped' && isMeantToRun(row))
+      .map(({ id }) => `${id} is not running`),
     ...primitives
       .filter(({ state, rows }) => state === 'unwanted' && rows.some(({ flags }) => flags.includes('disabled')))
       .map(({ name }) => `${name} is disabled`),
