@@ -16,6 +16,8 @@ const questions = {
   claimsFirst: 'must_claim_for_promotion && echo yes || echo no',
   usable: 'has_usable_data && echo yes || echo no',
   readable: 'is_complete $generation && echo yes || echo no',
+  bypasses: 'is_bypassing_disk && echo yes || echo no',
+  caughtUp: 'has_caught_up && echo yes || echo no',
   step: 'choose_step; echo "${step:-none}"',
   report: 'describe_copy; echo "$state${lag:+ $lag}${cause:+: $cause}"',
 };
@@ -62,7 +64,17 @@ const rules: readonly { rule: string; row: Row; defect: readonly [string, string
     defect: ['in 1:*)', 'in *1:*)'],
   },
   {
-    rule: 'it is read from a complete one',
+    rule: 'a disk that fails under the primary is noted as having missed writes',
+    row: ['role=Primary disk=Failed', 'bypasses', 'yes'],
+    defect: ['[ "$role" = Primary ] && ! has_disk', '[ "$role $disk" = "Primary Diskless" ]'],
+  },
+  {
+    rule: 'it has not caught up just because it can be attached again',
+    row: [alone, 'caughtUp', 'no'],
+    defect: ['{ [ "$role" = Primary ] || peer_is_current; }', 'true'],
+  },
+  {
+    rule: 'the data is read from a complete copy',
     row: ['generation=A4:0:0:0:1:0:0', 'readable', 'yes'],
     defect: ['${1#*:*:*:*:}', '${1#*:*:*:}'],
   },

@@ -59,6 +59,15 @@ has_usable_data() {
 	[ "$disk" = UpToDate ] || [ "$peer_disk" = UpToDate ]
 }
 
+# A primary whose disk has failed writes only to its peer, and cannot note that in the disk's metadata.
+is_bypassing_disk() {
+	[ "$role" = Primary ] && ! has_disk
+}
+
+has_caught_up() {
+	[ "$disk" = UpToDate ] && { [ "$role" = Primary ] || peer_is_current; }
+}
+
 # is_complete GENERATION: whether DRBD's metadata marks a stopped copy as consistent. That flag follows the four identifiers.
 is_complete() {
 	case ${1#*:*:*:*:} in 1:*) return 0 ;; *) return 1 ;; esac

@@ -5,6 +5,8 @@
 blank_generation=0000000000000004
 # DRBD remembers the size of each disk here, to find its metadata after the disk has been enlarged.
 last_size_file=/var/lib/drbd/drbd-minor-$minor.lkbd
+# It has the ID of a disk that failed while this node was the primary.
+bypass_file=/var/lib/drbd/systole-$name.bypassed
 metadata_minor=$minor
 
 # metadata DISK COMMAND [ARGUMENT...]
@@ -130,7 +132,10 @@ agent_erase() {
 
 # The caller mounts the disk, which would replay the journal of a file system that a resynchronization has only half written.
 agent_locate() {
-	agent_validate && need_disk || return
+	agent_validate || return
+	! grep -qsx "$own_id" "$bypass_file" ||
+		refuse $OCF_ERR_GENERIC "the disk has failed and missed writes. The current data is on the disk of $peer, which \"mount -t ext4\" can mount" || return
+	need_disk || return
 	generation=$(metadata "$backing" get-gi) || refuse $OCF_ERR_GENERIC "cannot read DRBD's metadata on $backing" || return
 	is_complete "$generation" ||
 		refuse $OCF_ERR_GENERIC "the copy on $backing is incomplete, because its synchronization was interrupted" || return

@@ -17,7 +17,17 @@ observe() {
 	recall_disk
 	disk_problem=''
 	[ ! -e "$runtime/disk-problem" ] || read -r disk_problem <"$runtime/disk-problem"
-	read_state
+	read_state && note_bypass
+}
+
+# Remembers that the disk has missed writes, until it has been resynchronized. It may work again, and then looks current.
+note_bypass() {
+	if [ -e "$bypass_file" ]; then
+		! has_caught_up || rm -f "$bypass_file"
+	elif is_bypassing_disk; then
+		{ echo "$attached_id" >"$bypass_file" && sync "$bypass_file" "${bypass_file%/*}"; } || log "cannot write $bypass_file"
+	fi
+	return 0
 }
 
 # Never leaves DRBD connected without a disk: that would make an outdated peer UpToDate.
