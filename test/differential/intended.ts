@@ -1,5 +1,5 @@
 /** The intended differences from the latest release. `packages/pe/DIFFERENCES.md` describes them under the same names. */
-import { type Cib, INFINITY, statelessOnlyAttribute } from '@systole/cib';
+import { type Cib, INFINITY, policyInput, statelessOnlyAttribute } from '@systole/cib';
 import { type Decision, lacksFencing, primitivesOf, schedule } from '@systole/pe';
 import { withAttributes } from '../../packages/crm/src/status/node-state.ts';
 import { disturbedBy } from '../../packages/pe/src/repair/compare-plans.ts';
@@ -96,7 +96,10 @@ const stopsBeforeQuorumLoss: Test = ({ aspect, details, situation: { cib, now },
     (rest, { name }) => withAttributes(rest, name, { [statelessOnlyAttribute]: null }),
     cib,
   );
-  const [released, current] = [actionFacts(before.transition), actionFacts(schedule(unmarked, { now }).transition)];
+  const [released, current] = [
+    actionFacts(before.transition),
+    actionFacts(schedule(policyInput(unmarked, 'recorded'), { now }).transition),
+  ];
   return released.size === current.size && [...released.keys()].every((action) => current.has(action));
 };
 

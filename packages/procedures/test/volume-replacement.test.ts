@@ -5,7 +5,7 @@ import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { expect, test } from 'vitest';
 import { cluster, edited, fence, present, volume as statements } from '../../status/test/resilience-support.ts';
 import { newProcedure } from '../src/driven-record.ts';
-import type { ServiceAction } from '../src/service/memory.ts';
+import type { ServiceStep } from '../src/service/memory.ts';
 import { replacementSteps } from '../src/service/volume-replacement.ts';
 import { needingSource } from '../src/service/volume-setup.ts';
 import { stateOf } from '../src/services.ts';
@@ -36,7 +36,7 @@ function decisionIn(cib: Cib) {
   return decisionOf(step, cib);
 }
 
-function decisionOf(step: ServiceAction | undefined, cib: Cib) {
+function decisionOf(step: ServiceStep | undefined, cib: Cib) {
   if (step === undefined || !('decide' in step)) throw new Error('the step does not decide');
   const claim = { kind: 'service-replace-copy', node: 'n2', command: 'service replace-disk', input: {} };
   return step.decide({

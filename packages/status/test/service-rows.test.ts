@@ -172,7 +172,7 @@ test('a bundle is degraded while a replica is stopped, or its primitive is unhea
     exitCode: 190,
     status: 0,
   };
-  const history = [{ id: 'www', operations: [{ ...monitor, other: { 'systole-health': 'unhealthy' } }] }];
+  const history = [{ id: 'www', agent: {}, operations: [{ ...monitor, other: { 'systole-health': 'unhealthy' } }] }];
   const nodes = cib.status.nodes.map((one) => (one.name === 'web-0' ? { ...one, history } : one));
   const degraded = degradedResources(
     { ...cib, status: { ...cib.status, nodes } },
