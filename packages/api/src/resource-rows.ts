@@ -26,6 +26,6 @@ const replicationLabels: Readonly<Record<Replication['state'], string>> = {
 
 /** For lists of resources: `catching up, 45 s behind`. */
 export function replicationLabel(replication: Replication): string {
-  if (replication.state === 'in-sync' && replication.volume?.isSole === true) return 'only current copy';
+  if (replication.state === 'in-sync' && replication.volume?.soleCopy === 'self') return 'only current copy';
   return [replicationLabels[replication.state], describeLag(replication) ?? []].flat().join(', ');
 }

@@ -9,6 +9,7 @@ import { lint } from '@systole/diagnostics/lint/lint';
 import { refusalOfBrokenPromotion, rowsIn, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
 import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { inject } from '@systole/pe';
 import { expect, test } from 'vitest';
 import { analyzeLosses } from '../src/resilience/losses.ts';
 import { risksOf } from '../src/resilience/risks.ts';
@@ -98,6 +99,16 @@ test('while the other data node is offline, the fix is to bring it back, and the
     replication ? [replicationLabel(replication)] : [],
   );
   expect(labels).toEqual(['only current copy']);
+});
+
+test.for([
+  [undefined, /^No action is needed/],
+  ['n1', /^Bring n1 back .* the only current data of wiki/],
+] as const)('while the primary is being fenced, the next step depends on the record: %s', ([holder, next]) => {
+  const lost = inject(copies('in-sync', 'in-sync', holder), { nodesFailed: ['n1'] }, present.now);
+  const fencing = [{ target: 'n1', state: 'pending', action: 'reboot', devices: [] }];
+  const status = { ...statusOf(lost.ok ? lost.value : base), fencing } as unknown as StatusReport;
+  expect(incidentsOf(status, present.now).find(({ key }) => key === 'node n1')?.next).toMatch(next);
 });
 
 test('the secondary has the only current copy if the disk of the primary has failed', async () => {

@@ -10,8 +10,8 @@ export interface Replication {
   readonly lagSeconds?: number;
   readonly lagBytes?: number;
   readonly cause?: string;
-  /** For a copy of a replicated volume: its service, the node that has the other copy, and whether only this one is current. */
-  readonly volume?: { readonly service: string; readonly peer: string; readonly isSole?: true };
+  /** For a copy of a replicated volume: its service, the node that has the other copy, and which is current if only one is. */
+  readonly volume?: { readonly service: string; readonly peer: string; readonly soleCopy?: 'self' | 'peer' };
 }
 
 export const replicationAttribute = (primitive: string): string => `replication-${primitive}`;

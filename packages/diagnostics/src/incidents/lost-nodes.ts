@@ -97,7 +97,7 @@ function unfenced(
     failure === undefined && broken.length === 0 && (pending !== undefined || node.graceLeftMs !== undefined);
   const step = failure === undefined && broken.length === 0 ? remedies[0] : (confirmation ?? remedies[0]);
   const manual = step === undefined ? absence.advice && instruction(absence.advice) : remedyStep(step);
-  const next = isAutomatic ? automaticStep(node, down, remedies) : manual;
+  const next = isAutomatic ? automaticStep(node, down, remedies, situation) : manual;
   return {
     ...summary,
     key: `node ${name}`,
@@ -136,7 +136,13 @@ function automaticStep(
   { name, graceLeftMs }: NodeRow,
   down: readonly string[],
   remedies: Incident['remedies'],
+  { report }: Situation,
 ): string {
+  const stranded = report.resources.flatMap(({ replication: { volume } = {} }) =>
+    volume?.soleCopy === 'peer' && volume.peer === name ? volume.service : [],
+  );
+  if (stranded.length > 0)
+    return `Bring ${name} back after it has been fenced: it has the only current data of ${inWords(stranded)}.`;
   const fence = remedies.find(({ draft }) => 'act' in draft && draft.act === 'fence');
   if (graceLeftMs !== undefined && fence !== undefined) return `Wait, or fence it now: ${fence.command}`;
   return down.length === 0

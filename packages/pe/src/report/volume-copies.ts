@@ -30,7 +30,11 @@ export function volumeCopyState(
   reported: Replication = { state: 'in-sync' },
 ): Replication {
   const peer = copies.find((copy) => copy.node !== node)?.node ?? '';
-  const volume = { service, peer, ...(soleCopy === node && { isSole: true as const }) };
+  const volume: Replication['volume'] = {
+    service,
+    peer,
+    ...(soleCopy !== undefined && { soleCopy: soleCopy === node ? 'self' : 'peer' }),
+  };
   return reported.state === 'in-sync' && (soleCopy ?? node) !== node
     ? { state: 'catching-up', cause: `outdated until ${soleCopy} has resynchronized it`, volume }
     : { ...reported, volume };
