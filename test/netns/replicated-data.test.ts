@@ -72,7 +72,7 @@ test(
       'n1',
       `systole cluster init --name lab --address 10.0.0.1 --watchdog ${watchdog} --fencing-grace 15s`,
     );
-    await sh('n1', 'systole net set timing.suspect 6s');
+    await sh('n1', 'systole net set timing.suspect_max 8s; systole net set timing.suspect 6s');
     for (const node of ['n2', 'n3'])
       await sh(node, `systole cluster join ${/systole-join1\.\S+/u.exec(created)?.[0]} ${watchdog}`);
     for (const node of ['n1', 'n2']) await sh(node, installWiki);
