@@ -7,11 +7,11 @@
  * Requires root, User-Mode Linux and what the service fault table needs.
  */
 import { parseArgs } from 'node:util';
-import { spread } from '../lab/figures.ts';
+import { sideBySide } from '../lab/figures.ts';
 import { drbd } from '../service-faults/setups/drbd.ts';
 import { addAsCommand, formWithArbiter, volume } from '../service-faults/setups/volume.ts';
 import { fromTable } from '../service-faults/soak.ts';
-import { runFaults } from '../service-faults/trial.ts';
+import { type Cell, runFaults } from '../service-faults/trial.ts';
 import { buildDebianPackage } from '../support/build.ts';
 
 /** The example runs a plain command too. */
@@ -29,15 +29,16 @@ export async function run(args: readonly string[]): Promise<void> {
   });
   const debianPackage = values.package ?? (await buildDebianPackage());
   const faults = measured.flatMap((fault) => Array.from({ length: Number(values.trials) }, () => fault));
-  for (const setup of [replicated, { ...drbd, form: formWithArbiter }]) {
-    const cells = await Array.fromAsync(runFaults(setup, faults, debianPackage));
-    for (const [fault, trials] of Map.groupBy(cells, (cell) => cell.fault)) {
-      const broken = trials.flatMap(({ violations }) => Object.values(violations));
-      const outages = spread(
-        trials.map(({ outageMs }) => outageMs / 1000),
-        1,
-      );
-      console.log([setup.name, fault, `${outages} s`, ...broken].join(' | '));
-    }
+  const cells: Cell[] = [];
+  for (const setup of [replicated, { ...drbd, form: formWithArbiter }])
+    cells.push(...(await Array.fromAsync(runFaults(setup, faults, debianPackage))));
+  for (const [fault, trials] of Map.groupBy(cells, (cell) => cell.fault)) {
+    const seconds = [...Map.groupBy(trials, ({ setup }) => setup)].map(
+      ([setup, own]) => [setup, own.map(({ outageMs }) => outageMs / 1000)] as const,
+    );
+    const broken = trials.flatMap(({ setup, violations }) =>
+      Object.values(violations).map((text) => `${setup}: ${text}`),
+    );
+    console.log([`${fault}, in seconds`, sideBySide(seconds, 1), ...broken].join(' | '));
   }
 }
