@@ -98,7 +98,7 @@ const stopsBeforeQuorumLoss: Test = ({ aspect, details, situation: { cib, now },
   );
   const [released, current] = [
     actionFacts(before.transition),
-    actionFacts(schedule(policyInput(unmarked, 'recorded'), { now }).transition),
+    actionFacts(schedule(policyInput(unmarked, 'recorded'), { now, timeZone: 'UTC' }).transition),
   ];
   return released.size === current.size && [...released.keys()].every((action) => current.has(action));
 };
