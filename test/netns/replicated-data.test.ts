@@ -92,6 +92,7 @@ test(
     await untilInSync('n2');
     await sh('n1', command('Add a service with its data', 2));
     expect(await sh('n2', describeFiles)).toBe(files);
+    // With SQLite's default settings, this write survives only if the deletion of its journal is durable.
     await write('moved');
 
     await machines.lab.powerOff('n2');

@@ -44,9 +44,10 @@ mount_directory() {
 	attempt "mount $1" mount --bind "$root$1" "$1"
 }
 
+# SQLite commits by deleting its journal, and by default does not sync the directory. Without dirsync, a failover would undo that commit.
 mount_volume() {
 	read_mounts
-	is_mounted / || { make_root && attempt "mount $device" mount -t ext4 -o errors=remount-ro "$device" "$root"; } || return
+	is_mounted / || { make_root && attempt "mount $device" mount -t ext4 -o dirsync,errors=remount-ro "$device" "$root"; } || return
 	each_directory mount_directory
 }
 
