@@ -86,7 +86,7 @@ function hasLostSource({ volume, source, peer }: Copies, { cib, state }: Service
 }
 
 /** Lets the service move to the peer as soon as the source is lost, and then continues with the action. */
-export const failingOver = (copies: Copies, action: ServiceAction): ServiceAction => ({
+const failingOver = (copies: Copies, action: ServiceAction): ServiceAction => ({
   ...action,
   decide: (round) =>
     round.cib.configuration.constraints.some(({ id }) => id === copies.pin) && hasLostSource(copies, round)
