@@ -13,6 +13,7 @@ import {
 import { defined, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { setRole } from '@systole/language/edits/resource-meta';
+import { progressOf } from '@systole/procedures/driven-record';
 import { operationTimeouts, serviceNamed } from '@systole/procedures/service-parts';
 import { removeService, type ServiceRemoval } from '@systole/procedures/service/steps';
 import { changeConfiguration, isAgreed, liveCib } from '../../shell/change.ts';
@@ -50,7 +51,12 @@ export async function remove(context: Context, name: string): Promise<void> {
     status: { procedure },
   } = await context.client.cib();
   // The resources are deleted before a volume's data has been copied back.
-  if (procedure?.command === commandLine('remove', [name], current) && !current.resources.some(({ id }) => id === name))
+  const isCopying = procedure?.kind === 'service-remove-volume' && progressOf(procedure)?.hasEnded !== true;
+  if (
+    isCopying &&
+    procedure.command === commandLine('remove', [name], current) &&
+    !current.resources.some(({ id }) => id === name)
+  )
     throw new SystoleError(
       'refused',
       `${describeProcedure(procedure)} has not finished yet, and the cluster is continuing it; see: systole status`,
