@@ -125,6 +125,7 @@ const project = (name: string, include: readonly string[], testTimeout = 30 * se
 /** Tests that use all CPUs or boot a guest kernel run alone. The others mostly wait, so three run concurrently. */
 const alone = [
   'ansible',
+  'arm64',
   'booth',
   'cluster-file-system',
   'drbd',

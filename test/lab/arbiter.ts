@@ -1,11 +1,11 @@
 /** Runs an arbiter for a lab's cluster. */
 import { join } from 'node:path';
-import { root } from '../support/repository.ts';
 import type { Lab } from './cluster.ts';
 import { run, until } from './command.ts';
 import type { Machine } from './namespaces.ts';
+import { labProgram } from './programs.ts';
 
-const program = join(root, 'node_modules', '.bin', 'systole-arbiter');
+const program = labProgram('systole-arbiter');
 
 /** The caller must power off the machine. */
 export async function startArbiter(lab: Lab, machine: Machine, address: string): Promise<void> {

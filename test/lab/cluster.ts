@@ -12,9 +12,9 @@ import { type Background, type Finished, run, until } from './command.ts';
 import { Machine } from './namespaces.ts';
 import { Network } from './network.ts';
 import { PowerSwitch } from './power-switch.ts';
+import { labPrograms } from './programs.ts';
 
 const binaries = join(root, 'node_modules', '.bin');
-const defaultPrograms = (): string => process.env['LAB_PROGRAMS'] ?? binaries;
 
 /** One line of a daemon's log. */
 export interface LogLine {
@@ -101,7 +101,7 @@ export class Lab {
   static async open(options: LabOptions): Promise<Lab> {
     const lab = new Lab(await mkdtemp(join(options.within ?? tmpdir(), 'systole-lab-')), options);
     try {
-      await run([join(defaultPrograms(), 'systole'), 'key', 'generate', join(lab.folder, 'key')]);
+      await run([join(labPrograms(), 'systole'), 'key', 'generate', join(lab.folder, 'key')]);
       await lab.power.open();
       await lab.network.open();
       await lab.client.boot();
@@ -325,7 +325,7 @@ export class Lab {
   }
 
   #program(name: string, node: string): string {
-    return join(this.#programs.get(node) ?? this.#options.programs ?? defaultPrograms(), name);
+    return join(this.#programs.get(node) ?? this.#options.programs ?? labPrograms(), name);
   }
 
   #configuration(node: string): object {
@@ -351,7 +351,7 @@ export class Lab {
     // Keep the tests away from the settings of the user who runs them.
     return {
       ...process.env,
-      PATH: `${defaultPrograms()}:${binaries}:${process.env['PATH'] ?? ''}`,
+      PATH: `${labPrograms()}:${binaries}:${process.env['PATH'] ?? ''}`,
       XDG_CONFIG_HOME: this.folder,
     };
   }

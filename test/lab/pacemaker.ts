@@ -7,6 +7,7 @@ import { needs } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import type { Lab } from './cluster.ts';
 import { until } from './command.ts';
+import { labPrograms } from './programs.ts';
 
 const theirs = ['/usr/sbin/corosync', '/usr/sbin/pacemakerd', '/usr/sbin/cibadmin', '/usr/sbin/crm_simulate'];
 
@@ -15,7 +16,7 @@ export const missingPacemaker: string | undefined = needs(...theirs).unmet;
 
 const log = '/var/log/pacemaker/pacemaker.log';
 /** The directory of Systole's programs, the same as on other lab nodes. */
-export const programs = process.env['LAB_PROGRAMS'] ?? join(root, 'node_modules', '.bin');
+export const programs = labPrograms();
 const systoled = `PATH=${programs}:$PATH exec systoled --config /etc/systole/systole.yaml`;
 
 /** The command that each unit runs, by unit name. */

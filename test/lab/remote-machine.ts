@@ -5,6 +5,7 @@ import { type RemoteKey, routes } from '@systole/api';
 import { root } from '../support/repository.ts';
 import type { Lab } from './cluster.ts';
 import type { Background } from './command.ts';
+import { labPrograms } from './programs.ts';
 
 /** Writes the remote node's configuration file and the key that `n1` issues, and returns the file's path. */
 export async function writeRemoteFile(lab: Lab, node: string, settings: object): Promise<string> {
@@ -33,11 +34,7 @@ export class RemoteMachine {
    * Adds a machine to the power switch, and waits until its executor listens. After this, restart members with
    * `restartDaemon`.
    */
-  static async add(
-    lab: Lab,
-    name: string,
-    programs = process.env['LAB_PROGRAMS'] ?? join(root, 'node_modules', '.bin'),
-  ): Promise<RemoteMachine> {
+  static async add(lab: Lab, name: string, programs = labPrograms()): Promise<RemoteMachine> {
     await lab.addMachine(name);
     const file = await writeRemoteFile(lab, name, { agents: [join(root, 'test', 'netns', 'agents')] });
     const remote = new RemoteMachine(lab, name, [join(programs, 'systole-remote'), '--config', file]);

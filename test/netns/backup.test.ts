@@ -3,8 +3,8 @@ import { chown, cp, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promise
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { tryRun } from '../lab/command.ts';
+import { labProgram } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
-import { root } from '../support/repository.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const nobody = 65_534;
@@ -23,7 +23,7 @@ describe('a two-node cluster', skipIf(notHere), () => {
     const { lab } = cluster;
     const directoryOf = (node: string): string => join(lab.folder, node);
     const shell = (node: string, ...args: readonly string[]) =>
-      tryRun(lab.machine(node).argv(join(root, 'node_modules', '.bin', 'systole'), ...args));
+      tryRun(lab.machine(node).argv(labProgram('systole'), ...args));
     const restore = (node: string, file: string) =>
       shell(node, 'restore', file, '--dir', directoryOf(node), '--node', node);
     await cluster.runsOn('address');

@@ -3,12 +3,11 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
 import { sleep, until } from '../lab/command.ts';
+import { labProgram } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
-import { root } from '../support/repository.ts';
 import { notHere } from './cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
-const binaries = join(root, 'node_modules', '.bin');
 
 interface Messaging {
   readonly view: { readonly tag: { readonly number: number }; readonly members: readonly unknown[] };
@@ -73,9 +72,7 @@ describe('a cluster on a hostile network', skipIf(notHere), () => {
       };
       await writeFile(join(folder, 'systole.yaml'), JSON.stringify(stranger));
       const said: string[] = [];
-      lab.client.start([join(binaries, 'systoled'), '--config', join(folder, 'systole.yaml')], (line) =>
-        said.push(line),
-      );
+      lab.client.start([labProgram('systoled'), '--config', join(folder, 'systole.yaml')], (line) => said.push(line));
       await until('the stranger is a cluster of its own', () => said.some((line) => line.includes('daemon.ready')));
       const flood = lab.client.start([process.execPath, '-e', intruder], () => undefined);
       await sleep(6000);
@@ -101,7 +98,7 @@ describe('a cluster on a hostile network', skipIf(notHere), () => {
       };
       await writeFile(join(folder, 'twin.yaml'), JSON.stringify({ ...twin, run: join(folder, 'run') }));
       const words: string[] = [];
-      lab.client.start([join(binaries, 'systoled'), '--config', join(folder, 'twin.yaml')], (line) => words.push(line));
+      lab.client.start([labProgram('systoled'), '--config', join(folder, 'twin.yaml')], (line) => words.push(line));
       await until('it says why it waits', () => words.some((line) => line.includes('this machine stays idle')), 30_000);
       expect((await messaging(lab, 'n1')).view.tag.number).toBe(before);
       expect(lab.log.filter(({ event }) => event === 'fencing.requested')).toEqual([]);

@@ -132,7 +132,8 @@ property fencing-enabled=true systole-bundles=true`;
       });
       await using cluster = await openCluster(text, { prepare: podman.prepare });
       const { lab } = cluster;
-      const [first, second] = [await page(lab, address), await page(lab, '10.77.0.101')];
+      await page(lab, address);
+      const second = await page(lab, '10.77.0.101');
       const hosts = [await cluster.runsOn('web-0'), await cluster.runsOn('web-1')];
       const [host = ''] = hosts;
       const spare = lab.nodes.find((node) => !hosts.includes(node)) ?? '';
@@ -141,7 +142,9 @@ property fencing-enabled=true systole-bundles=true`;
 
       await lab.machine(host).run('touch', '/var/log/web/web-0/broken');
       await expect.poll(() => containers(lab, spare), poll).not.toBe('');
-      expect(await page(lab, address, first)).toMatch(/^web-0 /);
+      expect(await containers(lab, host)).toBe('');
+      // The response may be the same as before, because a new container reuses the process IDs.
+      expect(await page(lab, address)).toMatch(/^web-0 /);
       await expect.poll(resilience, poll).toMatch(/^Survives/mu);
       expect([await containers(lab, host), await page(lab, '10.77.0.101')]).toEqual(['', second]);
 

@@ -2,12 +2,12 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { labPrograms } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
-const programs = (): string => process.env['LAB_PROGRAMS'] ?? join(root, 'node_modules', '.bin');
 const agents = join(root, 'test', 'netns', 'agents');
 
 const configuration = `
@@ -36,7 +36,7 @@ async function openWithGuest() {
     .replaceAll('POWER', lab.power.socketPath)
     .replaceAll('FOLDER', lab.folder)
     // The agent's PATH would find the system's Node.js, which may be too old.
-    .replaceAll('PROGRAM', `${process.execPath} ${join(programs(), 'systole-remote')}`);
+    .replaceAll('PROGRAM', `${process.execPath} ${join(labPrograms(), 'systole-remote')}`);
   return Object.assign(cluster, { log, text, installKey });
 }
 

@@ -5,8 +5,8 @@ import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { childrenOf, sendSignal } from '../lab/processes.ts';
+import { labProgram } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
-import { root } from '../support/repository.ts';
 import { isFullRun } from '../support/tier.ts';
 import { notHere, openCluster } from './cluster.ts';
 
@@ -42,7 +42,7 @@ describe('a two-node cluster', skipIf(notHere), () => {
     const token = (await lab.systole('n1', 'cluster', 'token')).trim();
     const directory = join(lab.folder, 'n3');
     const options = ['--node', 'n3', '--address', lab.address('n3'), '--dir', directory];
-    await lab.machine('n3').run(join(root, 'node_modules', '.bin', 'systole'), 'cluster', 'join', token, ...options);
+    await lab.machine('n3').run(labProgram('systole'), 'cluster', 'join', token, ...options);
     await appendFile(fileOf('n3'), `state: ${join(directory, 'state')}\n`);
     expect(await readFile(fileOf('n3'), 'utf8')).toContain('two_node: auto');
     lab.restartDaemon('n3');

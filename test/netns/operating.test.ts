@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import type { StatusReport } from '@systole/api';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
+import { labProgram } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
-import { root } from '../support/repository.ts';
 import { notHere, openCluster, web } from './cluster.ts';
 
 describe('an operator', skipIf(notHere), () => {
@@ -22,7 +22,7 @@ describe('an operator', skipIf(notHere), () => {
       ];
       // No configuration file exists yet to name the daemon's socket.
       const systole = (node: string, ...words: readonly string[]) =>
-        lab.machine(node).tryRun([join(root, 'node_modules', '.bin', 'systole'), ...words, ...options(node)]);
+        lab.machine(node).tryRun([labProgram('systole'), ...words, ...options(node)]);
       const init = ['--format=json', 'cluster', 'init', '--name=harbour', '--nodes=n1,n2', '--two-node'];
       const { token } = JSON.parse((await systole('n1', ...init)).stdout) as { readonly token: string };
       expect((await systole('n2', 'cluster', 'join', token)).code).toBe(0);

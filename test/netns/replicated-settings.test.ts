@@ -3,8 +3,8 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
+import { labProgram } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
-import { root } from '../support/repository.ts';
 import { notHere, openCluster } from './cluster.ts';
 
 const service = `
@@ -40,7 +40,7 @@ describe('the cluster settings', skipIf(notHere), () => {
 
     await lab.addMachine('n6');
     const options = ['--node', 'n6', '--address', lab.address('n6'), '--dir', join(lab.folder, 'n6')];
-    await lab.machine('n6').run(join(root, 'node_modules', '.bin', 'systole'), 'cluster', 'join', token, ...options);
+    await lab.machine('n6').run(labProgram('systole'), 'cluster', 'join', token, ...options);
     await appendFile(fileOf('n6'), `state: ${join(lab.folder, 'n6', 'state')}\n`);
     lab.restartDaemon('n6');
     await lab.settled(['n2', 'n3', 'n4', 'n6']);

@@ -3,8 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parseDocument } from 'yaml';
+import { labProgram } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
-import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
 
@@ -48,7 +48,7 @@ async function restoreMachines(lab: Lab, ...options: readonly string[]): Promise
   const command = ['restore', backup, '--peers', spares.map((one) => lab.address(one)).join(), ...options];
   for (const [index, spare] of spares.entries()) {
     const target = ['--node', `n${index + 1}`, '--dir', join(lab.folder, spare)];
-    await lab.machine(spare).run(join(root, 'node_modules', '.bin', 'systole'), ...command, ...target);
+    await lab.machine(spare).run(labProgram('systole'), ...command, ...target);
   }
   return backup;
 }

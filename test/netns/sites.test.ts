@@ -8,11 +8,9 @@ import { expect, test } from 'vitest';
 import { run, until } from '../lab/command.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { Network } from '../lab/network.ts';
+import { labProgram } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
-import { root } from '../support/repository.ts';
 import { notHere, openCluster, type TestCluster } from './cluster.ts';
-
-const binaries = join(root, 'node_modules', '.bin');
 
 const addresses = { north: '10.79.0.1', south: '10.79.0.2', arbiter: '10.79.0.3' } as const;
 type Site = 'north' | 'south';
@@ -32,7 +30,7 @@ property fencing-enabled=true ticket-auto=T ticket-lease=10s ticket-acquire-afte
 test('sites lease a ticket, and the dependent service runs at only one', skipIf(notHere), async () => {
   const arbiter = new Machine('arbiter');
   const key = join(await run(['mktemp', '-d']).then((folder) => folder.trim()), 'site-key');
-  await run([join(binaries, 'systole'), 'site', 'key', key]);
+  await run([labProgram('systole'), 'site', 'key', key]);
   await using north = await openSite('north', key);
   await using south = await openSite('south', key);
   const clusters = { north, south };
@@ -58,7 +56,7 @@ test('sites lease a ticket, and the dependent service runs at only one', skipIf(
     const file = join(north.lab.folder, 'arbiter.yaml');
     await writeFile(file, JSON.stringify({ state: 'arbiter', sites: { name: 'arbiter', key } }));
     const said: string[] = [];
-    arbiter.start([join(binaries, 'systole-arbiter'), '--config', file], (line) => said.push(line));
+    arbiter.start([labProgram('systole-arbiter'), '--config', file], (line) => said.push(line));
     await until('the arbiter is up', () => said.some((line) => line.includes('arbiter.ready')), 60_000);
 
     expect(await systole('north', 'site', 'ticket', 'grant', 'T')).toMatchObject({ code: 0 });

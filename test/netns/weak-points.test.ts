@@ -11,10 +11,10 @@ import type { Lab } from '../lab/cluster.ts';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { Machine } from '../lab/namespaces.ts';
 import { Network } from '../lab/network.ts';
+import { labProgram } from '../lab/programs.ts';
 import { armWatchdog, makeWatchdog, watchdogDevice } from '../lab/watchdog.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
 import { type ClusterOptions, notHere, openCluster } from './cluster.ts';
 
@@ -385,7 +385,7 @@ const weakPoints: readonly WeakPoint[] = [
 function makeWitness(lab: Lab): Promise<string> {
   return lab
     .machine('n1')
-    .run(join(root, 'node_modules/.bin/systoled'), '--config', join(lab.folder, 'n1/systole.yaml'), '--make-witness');
+    .run(labProgram('systoled'), '--config', join(lab.folder, 'n1/systole.yaml'), '--make-witness');
 }
 
 async function install(lab: Lab): Promise<void> {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Lab } from '../lab/cluster.ts';
 import { run } from '../lab/command.ts';
+import { labProgram } from '../lab/programs.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -18,7 +19,7 @@ property fencing-enabled=true
 
 describe('two nodes with a disk witness', skipIf(notHere), () => {
   test('keep running when one is lost, because the disk votes for the other', async () => {
-    const systoled = join(root, 'node_modules', '.bin', 'systoled');
+    const systoled = labProgram('systoled');
     await using cluster = await openCluster(service, {
       nodes: ['n1', 'n2'],
       quorum: { device: { disk: '../witness' } },
