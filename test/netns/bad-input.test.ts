@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Lab } from '../lab/cluster.ts';
-import { sleep, until } from '../lab/command.ts';
+import { until } from '../lab/command.ts';
 import { labProgram } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
 import { notHere } from './cluster.ts';
@@ -18,13 +18,14 @@ const messaging = (lab: Lab, node: string): Promise<Messaging> => lab.ask<Messag
 
 /** The duration of the flood. Real-time threads read it, which leaves little CPU time for anything else. */
 const floodMs = 15_000;
+/** On a busy host, the flood continues until this many bursts have been sent. */
+const burstsMin = 200;
 
 /**
  * Joins the multicast group, replays every datagram twice from its own address, and floods the group with garbage in
  * between.
  */
 const intruder = `
-setTimeout(() => process.exit(0), ${floodMs});
 const { createSocket } = require('node:dgram');
 const own = createSocket('udp4');
 own.bind(5999, '10.77.0.250', () => own.setMulticastInterface('10.77.0.250'));
@@ -37,10 +38,13 @@ group.on('message', (bytes) => {
   for (const host of ['239.255.77.1', '10.77.0.1', '10.77.0.2', '10.77.0.3']) own.send(bytes, 5405, host);
 });
 const random = (length) => Buffer.from(Array.from({ length }, () => Math.floor(Math.random() * 256)));
+let bursts = 0;
 setInterval(() => {
+  if (heard.length === 0) return;
+  if (++bursts > ${burstsMin} && performance.now() > ${floodMs}) process.exit(0);
   for (let each = 0; each < 20; each++) {
     const old = heard[Math.floor(Math.random() * heard.length)];
-    const garbage = old === undefined || each % 3 === 0 ? random(40 + each * 40) : Buffer.from(old);
+    const garbage = each % 3 === 0 ? random(40 + each * 40) : Buffer.from(old);
     if (each % 3 === 1) garbage.fill(each, 16, 24); // a session that nobody has
     if (each % 3 === 2) garbage[40 % garbage.length] ^= 1; // a bit of what is sealed
     own.send(garbage, 5405, '239.255.77.1');
@@ -74,16 +78,13 @@ describe('a cluster on a hostile network', skipIf(notHere), () => {
       const said: string[] = [];
       lab.client.start([labProgram('systoled'), '--config', join(folder, 'systole.yaml')], (line) => said.push(line));
       await until('the stranger is a cluster of its own', () => said.some((line) => line.includes('daemon.ready')));
-      const flood = lab.client.start([process.execPath, '-e', intruder], () => undefined);
-      await sleep(6000);
+      await lab.client.start([process.execPath, '-e', intruder], () => undefined).ended;
 
       const { view, counters } = await messaging(lab, 'n1');
       expect(view.tag.number).toBe(before);
       for (const counter of ['replayed', 'datagramsForeign', 'unauthenticated', 'datagramsOtherCluster'])
         expect(counters[counter], counter).toBeGreaterThan(20);
       expect((counters['unauthenticated'] ?? 0) + (counters['sessionFlood'] ?? 0)).toBeGreaterThan(100);
-
-      await flood.ended;
 
       // A second n2 with the correct key must wait, and report why.
       await lab.client.run('ip', 'address', 'add', '10.77.0.251/24', 'dev', 'eth0');
