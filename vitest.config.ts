@@ -73,9 +73,12 @@ const slow = [
 /** Long files that `npm run check` or `.ci/full` runs. `.ci/run` omits them to save time. */
 const beyondCi = [
   'packages/compat/test/differential/**',
+  'packages/console/test/page.test.ts',
   'packages/ra/contract/shells.test.ts',
-  'test/netns/{backup,bad-input,commits,console,director-pair,examples-web,guests,long-operations}.test.ts',
-  'test/netns/{members,operating,patching,remedies,shell,sites,stuck-agents,takeover,takeover-keepalived}.test.ts',
+  'test/netns/{arbiter,backup,bad-input,commits,console,director-pair,examples-web,guests,long-operations}.test.ts',
+  'test/netns/{manual,members,operating,patching,remedies,remote-nodes,replicated-settings,resilience}.test.ts',
+  'test/netns/{shell,sites,stuck-agents,takeover,takeover-keepalived}.test.ts',
+  'test/simulation/{careless-operator,guest-nodes,remote-nodes,runs-*}.test.ts',
   'test/terminal/**',
   'test/transcripts/{agent-state,parity}.test.ts',
   'test/transcripts/options/effects.test.ts',
