@@ -58,6 +58,7 @@ class Rounds {
   async setUp(section: string): Promise<void> {
     await this.publish(':');
     await this.onAll(`sed -i '1i host app app 10.77.0.0/24 trust' /etc/postgresql/15/main/pg_hba.conf
+pg_conftool 15 main set listen_addresses '*'
 systemctl disable --now nginx; uname -n >/var/www/html/index.html
 systemctl start postgresql@15-main`);
     await this.#cluster.follow(section);
