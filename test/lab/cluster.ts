@@ -304,11 +304,12 @@ export class Lab {
     try {
       return await until<T>(...wait);
     } catch (error) {
-      throw new Error(`${(error as Error).message}\n${await this.#lastWords()}`, { cause: error });
+      throw new Error(`${(error as Error).message}\n${await this.describe()}`, { cause: error });
     }
   }
 
-  async #lastWords(): Promise<string> {
+  /** The state of each node, and the last log lines of the daemons. */
+  async describe(): Promise<string> {
     const machines = [...this.machines].map(async ([node, machine]) => {
       // The socket of a machine with its own kernel may not be reachable from here, so other nodes report on it.
       const status = await this.status(node).catch(() => undefined);

@@ -33,7 +33,7 @@ test(
       lab.machine('n1').tryRun([pcs, ...line.split(' ')], { timeoutMs: 90_000 });
     const done = async (line: string): Promise<string> => {
       const { code, stdout, stderr } = await call(line);
-      expect(code, `pcs ${line}: ${stdout}${stderr}`).toBe(0);
+      if (code !== 0) throw new Error(`pcs ${line} exited with ${code}: ${stdout}${stderr}\n${await lab.describe()}`);
       return stdout + stderr;
     };
 
