@@ -15,6 +15,7 @@ import { labProgram } from '../lab/programs.ts';
 import { armWatchdog, makeWatchdog, watchdogDevice } from '../lab/watchdog.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
+import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
 import { type ClusterOptions, notHere, openCluster } from './cluster.ts';
 
