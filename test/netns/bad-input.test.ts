@@ -40,11 +40,10 @@ group.on('message', (bytes) => {
 const random = (length) => Buffer.from(Array.from({ length }, () => Math.floor(Math.random() * 256)));
 let bursts = 0;
 setInterval(() => {
-  if (heard.length === 0) return;
   if (++bursts > ${burstsMin} && performance.now() > ${floodMs}) process.exit(0);
   for (let each = 0; each < 20; each++) {
     const old = heard[Math.floor(Math.random() * heard.length)];
-    const garbage = each % 3 === 0 ? random(40 + each * 40) : Buffer.from(old);
+    const garbage = old === undefined || each % 3 === 0 ? random(40 + each * 40) : Buffer.from(old);
     if (each % 3 === 1) garbage.fill(each, 16, 24); // a session that nobody has
     if (each % 3 === 2) garbage[40 % garbage.length] ^= 1; // a bit of what is sealed
     own.send(garbage, 5405, '239.255.77.1');
