@@ -96,6 +96,11 @@ export class Network {
     await this.#filter(`ether type ip meta l4proto udp numgen random mod 1000 < ${Math.round(share * 1000)} drop`);
   }
 
+  /** Lets IPv4 packets through the current blocks, which then stop only other traffic, such as ARP. */
+  async unblockIp(): Promise<void> {
+    await this.#run('nft', 'insert rule bridge lab forward ether type ip accept');
+  }
+
   async #filter(rule: string): Promise<void> {
     if (this.#blocks === 0) {
       await this.#run('nft', 'add table bridge lab');

@@ -78,11 +78,26 @@ describe('health checks and role programs', skipIf(notHere), () => {
     rmSync(path('broken-n1'));
     await announced('BACKUP MASTER', 'BACKUP');
 
-    await nextStep();
-    await Promise.all([lab.network.block('n1', 'n2'), lab.network.block('n2', 'n1')]);
-    await announced('', 'MASTER');
-    await lab.network.unblock();
+    const split = async (): Promise<void> => {
+      await nextStep();
+      await Promise.all([lab.network.block('n1', 'n2'), lab.network.block('n2', 'n1')]);
+      await announced('', 'MASTER');
+    };
+    // If the heartbeats end a split brain, the node that keeps the address runs its program again.
+    await split();
+    await lab.network.unblockIp();
     await announced('MASTER', 'MASTER BACKUP');
+    await lab.network.unblock();
+
+    // If ARP returns at the same time, either node may yield the address before the partitions merge.
+    await split();
+    await lab.network.unblock();
+    await lab.settled(nodes);
+    await cluster.runsOn('address', 'n1', 'n2');
+    await lab.until(
+      'n1 is the master and n2 the backup',
+      () => ['', 'MASTER', 'BACKUP MASTER'].includes(states('n1')) && states('n2') === 'MASTER BACKUP',
+    );
 
     await nextStep();
     await lab.systole('n1', 'node', 'standby', 'n2');
