@@ -5,6 +5,7 @@ import type { ConsoleAccess, ConsoleLink } from '@systole/api';
 import type { Browser } from 'playwright-core';
 import { startChromium } from '../../packages/console/test/chromium.ts';
 import type { Lab } from './cluster.ts';
+import { labPrograms } from './programs.ts';
 
 const waitMs = 60_000;
 
@@ -13,7 +14,7 @@ export async function startConsole(lab: Lab, node: string, may = 'operate'): Pro
   const { start = '' } = JSON.parse(
     await lab.systole(node, 'console', 'enable', '--may', may, '--json'),
   ) as ConsoleAccess;
-  const path = `${process.env['LAB_PROGRAMS'] ?? ''}:${process.env['PATH'] ?? ''}`;
+  const path = `${labPrograms()}:${process.env['PATH'] ?? ''}`;
   const output: string[] = [];
   lab
     .machine(node)

@@ -1,6 +1,6 @@
 /** Manages the lab's directors with Systole, using `examples/lvs-pair`. */
 import { join } from 'node:path';
-import { read, root } from '../support/repository.ts';
+import { read } from '../support/repository.ts';
 import { startArbiter } from './arbiter.ts';
 import { Lab } from './cluster.ts';
 import { run } from './command.ts';
@@ -8,6 +8,7 @@ import { directors, farmOf, type Manager, type Method, type Wiring } from './dir
 import { example } from './example.ts';
 import { ManagementBoards } from './management-boards.ts';
 import { Machine } from './namespaces.ts';
+import { labPrograms } from './programs.ts';
 
 export interface SystoleOptions {
   /**
@@ -60,7 +61,7 @@ export async function bySystole(method: Method, wiring: Wiring, options: Systole
   cleanup.defer(() => lab.close());
   const asked = (except?: string): string => nodes.findLast((node) => node !== except && lab.machine(node).isOn) ?? '';
   // Node.js takes seconds to start on the directors' kernel, so the shell runs on the host.
-  const shell = join(programs ?? join(root, 'node_modules', '.bin'), 'systole');
+  const shell = join(programs ?? labPrograms(), 'systole');
   const systole = (node: string, ...command: readonly string[]): Promise<string> =>
     run([shell, '--socket', lab.machine(node).apiSocket, ...command], { timeoutMs: 120_000 });
   const boards = new ManagementBoards(lab);

@@ -10,6 +10,7 @@ import type { ConsoleLink, MetricsAccess } from '@systole/api';
 import { expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { withConsoleUser } from '../lab/console-user.ts';
+import { labPrograms } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
 import { read, root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -23,13 +24,12 @@ primitive www ocf:systole:dummy op monitor interval=10s
 property fencing-enabled=false
 `;
 const nodes = ['n1', 'n2', 'n3'];
-const programs = process.env['LAB_PROGRAMS'] ?? '';
 
 /** Enables metrics, and starts the process with the command that the shell prints. */
 async function open({ lab }: TestCluster, node: string): Promise<MetricsAccess> {
   const access = JSON.parse(await lab.systole(node, 'metrics', 'enable', '--json')) as MetricsAccess;
   expect(access.isUp).toBe(false);
-  const path = `${programs}:${process.env['PATH'] ?? ''}`;
+  const path = `${labPrograms()}:${process.env['PATH'] ?? ''}`;
   lab.machine(node).start(['sh', '-c', `exec ${access.start ?? ''}`], () => undefined, { ...process.env, PATH: path });
   return access;
 }

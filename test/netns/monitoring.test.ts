@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { expect, test } from 'vitest';
 import { type Finished, until } from '../lab/command.ts';
+import { labPrograms } from '../lab/programs.ts';
 import { skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -78,7 +79,7 @@ test('scripts restart resources, wait and check', { ...skipIf(notHere), timeout:
   await using cluster = await openCluster(configuration);
   const { lab } = cluster;
   await lab.settled(['n1', 'n2', 'n3']);
-  const path = `${helpers}:${join(root, 'node_modules', '.bin')}:${process.env['PATH'] ?? ''}`;
+  const path = `${helpers}:${labPrograms()}:${process.env['PATH'] ?? ''}`;
   const call = (line: string): Promise<Finished> =>
     lab.machine('n1').tryRun(line.split(' '), { environment: { ...process.env, PATH: path }, timeoutMs: 60_000 });
   const operations = async (): Promise<string> =>

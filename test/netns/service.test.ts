@@ -1,6 +1,7 @@
 /** The `service` commands on real daemons. The service fault table covers units and Compose projects. */
 import process from 'node:process';
 import { describe, expect, test } from 'vitest';
+import { labPrograms } from '../lab/programs.ts';
 import { buildReleased, withoutRelease } from '../support/build.ts';
 import { skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -24,7 +25,7 @@ describe.for(['this release', 'the latest release'])('a stateless service on dae
       settings: { initial_self_healing: true, timing: { profile: 'wan' } },
     });
     const { lab } = cluster;
-    for (const node of nodes) lab.usePrograms(node, process.env['LAB_PROGRAMS'] ?? '');
+    for (const node of nodes) lab.usePrograms(node, labPrograms());
     const install = (release: string) =>
       Promise.all(
         nodes.map((node) =>

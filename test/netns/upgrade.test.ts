@@ -8,6 +8,7 @@ import process from 'node:process';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { longestOutage } from '../lab/outage.ts';
+import { labPrograms } from '../lab/programs.ts';
 import { RemoteMachine } from '../lab/remote-machine.ts';
 import { addArbiter } from '../lab/server-setup.ts';
 import { buildDebianPackage, buildReleased, type Release, withoutRelease } from '../support/build.ts';
@@ -39,7 +40,6 @@ property fencing-enabled=true
 
 describe('a rolling upgrade', skipIf(reason), () => {
   let released: Release;
-  const after = (): string => process.env['LAB_PROGRAMS'] ?? '';
   beforeAll(async () => {
     released = await buildReleased();
   }, 300_000);
@@ -153,16 +153,16 @@ describe('a rolling upgrade', skipIf(reason), () => {
       await lab.systole('n1', 'resource', 'move', 'spare', target);
       expect(await lab.systole('n1', 'configure', 'show')).not.toMatch(/cli-restart|temporary-move/u);
     };
-    lab.usePrograms('n1', after());
+    lab.usePrograms('n1', labPrograms());
     await operate('n1');
     // Upgrade the DC first, so that the newer release joins under a DC of the older one.
-    await restartWith('n1', after());
+    await restartWith('n1', labPrograms());
     await operate('n2');
-    await restartWith('n2', after());
+    await restartWith('n2', labPrograms());
     // Downgrade a node, so that the older release joins nodes of the newer one.
     await restartWith('n2', before);
-    await restartWith('n2', after());
-    await restartWith('n3', after());
+    await restartWith('n2', labPrograms());
+    await restartWith('n3', labPrograms());
 
     expect(await cluster.runsOn('www')).toBe('n1');
     for (const node of nodes) {
@@ -187,7 +187,7 @@ describe('a rolling upgrade', skipIf(reason), () => {
       const acknowledged: string[] = [];
 
       for (const node of nodes) {
-        lab.usePrograms(node, after());
+        lab.usePrograms(node, labPrograms());
         await lab.systole(node, '--wait', 'node', 'maintenance', node);
         const { ended } = lab.daemon(node);
         await lab.signalDaemon(node, 'TERM');
@@ -237,7 +237,7 @@ describe('a rolling upgrade', skipIf(reason), () => {
         const { ended } = lab.daemon(node);
         await lab.signalDaemon(node, 'TERM');
         await ended;
-        lab.usePrograms(node, after());
+        lab.usePrograms(node, labPrograms());
         lab.restartDaemon(node);
         await lab.settled(nodes, 90_000);
       }
