@@ -149,8 +149,10 @@ async function flapCable({ cluster: { lab }, standby }: Scene): Promise<void> {
   }
 }
 
+/** A tmpfs cannot shrink below what it holds, and the journal alone may take several megabytes. */
 const fullRun: Condition = {
-  begin: 'mount -o remount,size=4m /run; cat /dev/zero >/run/filler 2>/dev/null || :',
+  begin: `mount -o remount,size=$(($(df -m --output=used /run | tail -n 1) + 2))m /run
+cat /dev/zero >/run/filler 2>/dev/null || :`,
   end: 'rm -f /run/filler; mount -o remount,size=10% /run',
 };
 
