@@ -90,6 +90,21 @@ describe('settings', options, () => {
 });
 
 describe('replay', options, () => {
+  test('a standby that has missed commits reports it as soon as it starts or rejoins the cluster', async () => {
+    await using pair = await LocalPair.open();
+    await pair.begin();
+    await pair.perform('n2 stop');
+    await pair.untilAttribute('n2', 'db-data-status', /DISCONNECT/);
+    await pair.sh('n2', 'attrd_updater -n replication-db -D');
+    await pair.perform('n2 start');
+    expect(pair.attribute('n2', 'replication-db')).toMatch(/^catching-up/);
+
+    await pair.sh('n2', 'attrd_updater -n replication-db -D');
+    await pair.act('n2', 'monitor', { CRM_meta_interval: '0' });
+    expect(pair.attribute('n2', 'replication-db')).toMatch(/^catching-up/);
+    await pair.untilInSync('n2');
+  });
+
   test('a paused or blocked standby is not in sync, and its promotion replays everything', async () => {
     await using pair = await LocalPair.open();
     await pair.standAlone('n1', 'CREATE TABLE orders (n int)', 'ALTER SYSTEM SET max_standby_streaming_delay = -1');

@@ -70,6 +70,9 @@ tend_standby() {
 		has_flag offline || ${needs_repair:-false} || { [ "$own_status" = 'STREAMING|SYNC' ] && ! is_marked following; } || return 0
 	else
 		set_score "$self"
+		# The job may take half a minute to find the cause, and a replica without a report counts as healthy.
+		[ "$(attribute "$self" reboot "replication-$name")" != none ] ||
+			report_replication catching-up '' "it is not streaming from $peer yet"
 		[ "$verdict $own_status" != 'unreliable STREAMING|SYNC' ] || publish_checkpoint
 	fi
 	[ "$action" = monitor ] && is_probe && return
