@@ -4,6 +4,7 @@ import type { SystemdCluster } from '../lab/systemd-cluster.ts';
 import type { Expectation } from './judge.ts';
 import type { Observer } from './observer.ts';
 import { type Condition, type Replication, serviceAddress, type Setup } from './setup.ts';
+import { deadlinesOf } from './truth.ts';
 
 export interface Scene {
   readonly cluster: SystemdCluster;
@@ -104,14 +105,15 @@ function replicationOf({ name, standby }: Setup): Replication {
   return standby.replication;
 }
 
-/** The stale replica misses more writes than asynchronous replication may lose, so it must not be promoted. */
+/** The stale replica misses more writes, and for longer, than asynchronous replication allows, so it must not be promoted. */
 async function breakReplicationAndCutPower(scene: Scene): Promise<void> {
   const { setup, observer, impose, serviceWorks, reportsLostRedundancy } = scene;
   const { broken, lostWritesMax = 0 } = replicationOf(setup);
   await impose(allStandbys(scene), broken);
+  const staleAt = performance.now() + (lostWritesMax === 0 ? 0 : deadlinesOf(setup).redundancyMs);
   await reportsLostRedundancy();
   const enough = observer.acknowledged().length + lostWritesMax;
-  while ((await serviceWorks()) && observer.acknowledged().length <= enough);
+  while ((await serviceWorks()) && (observer.acknowledged().length <= enough || performance.now() < staleAt));
   await cutPower(scene);
 }
 
