@@ -198,7 +198,9 @@ tail -n 100 ${this.#setup.logFiles ?? '/dev/null'}; ps -ef --forest`;
    */
   #recovers(hasCondition = false): Promise<boolean> {
     const since = performance.now();
-    const works = (): boolean => this.#observer.streakMs(true, since) > stableMs;
+    // Workers may keep serving after their main process has died, until a monitor notices it.
+    const works = (): boolean =>
+      this.#observer.streakMs(true, since) > stableMs && this.#observer.copies().some(({ pid }) => pid !== undefined);
     const mayBeBusy = (): boolean =>
       hasCondition && this.#setup.standby !== undefined && this.#observer.streakMs(true, since) > retriesMs;
     return holdsWithin(
