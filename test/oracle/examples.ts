@@ -124,6 +124,13 @@ export const examples: Readonly<Record<string, () => Experiment>> = {
       events: [{ type: 'power cut', node: 'n2' }],
     });
   },
+  'a service that needs a replica goes into maintenance'() {
+    const [db, app] = [database('db', 2), serviceOf('app')];
+    return example(2, [db, app], [beside(app, db, Infinity, undefined, 'Unpromoted')], {
+      promotionScores: [5, 10_000],
+      events: [{ type: 'maintenance', service: app }],
+    });
+  },
   'a service avoids a primary that is about to fail back'() {
     const [db, app] = [database('db', 3), serviceOf('app')];
     return example(3, [db, app], [beside(app, db, -5000, undefined, 'Promoted')], {

@@ -9,8 +9,8 @@ import type { Restriction } from '../placement/adjustments.ts';
 import { inherited } from '../placement/scope.ts';
 import { hostOf } from '../plan/decide/configured-dependencies.ts';
 import type { Outcomes } from '../plan/decide/outcomes.ts';
-import { type Goal, homesOf, hostsIn, instancesOf, mayStayOn, rivalsOf, seatsOf, supportOf } from './goals.ts';
-import { prerequisitesOf } from './prerequisites.ts';
+import { type Goal, homesOf, hostsIn, instancesOf, linksOf, mayStayOn, rivalsOf, seatsOf, supportOf } from './goals.ts';
+import { goalOf, prerequisitesOf } from './prerequisites.ts';
 import { confinement } from './proposals.ts';
 import { keyOf, plannedNode, willBePromoted } from './supply.ts';
 
@@ -90,8 +90,14 @@ function reliedOnBy(plan: Outcomes, goal: Goal): readonly Goal[] {
   const homes = [...homesOf(goal), ...stoppedManuallyOn(goal.instance)];
   const running = prerequisitesOf(plan, goal).filter((one) => one.neededFor !== 'start' && homesOf(one).length > 0);
   const isApart = running.some((one) => one.neededFor === 'node' && !homesOf(one).some((node) => homes.includes(node)));
-  return isApart ? [] : running;
+  return isApart ? [] : [...running, ...promotedElsewhere(plan, goal)];
 }
+
+/** The replica that a resource must run with remains one only while the promoted role stays where it is. */
+const promotedElsewhere = (plan: Outcomes, goal: Goal): readonly Goal[] =>
+  linksOf(plan, goal)
+    .filter(({ primaryRole, score }) => primaryRole === 'Unpromoted' && score > 0)
+    .flatMap(({ primary }) => goalOf(primary, true));
 
 function mayStay(plan: Outcomes, goal: Goal): boolean {
   const homes = homesOf(goal);

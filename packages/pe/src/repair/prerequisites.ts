@@ -31,7 +31,7 @@ function indexOrders({ orders }: Constraints): ReadonlyMap<Instance, readonly Or
 }
 
 /** In a bundle, the promoted role belongs to the bundled primitive. */
-function goalOf(resource: Instance, isPromoted: boolean): readonly Goal[] {
+export function goalOf(resource: Instance, isPromoted: boolean): readonly Goal[] {
   const instance = lastPartOf(isPromoted && resource.kind === 'bundle' ? (resource.child ?? resource) : resource);
   return instance === undefined || (isPromoted && !instance.isPromotable) ? [] : [{ instance, isPromoted }];
 }
