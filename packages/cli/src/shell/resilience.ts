@@ -69,6 +69,12 @@ export async function warnOfLowerResilience(context: Context, planned: Resilienc
   for (const line of lines) if (!context.remarks.includes(line)) context.remark(printable(line));
 }
 
+/** The weak points that draining a node creates, such as a service that leaves its data behind. Lost redundancy is not among them. */
+export async function drainWarnings(context: Context, stoppedNode: string): Promise<readonly string[]> {
+  const { weakPoints = [] } = (await ifOffered(context.client.previewResilience({ stoppedNode }))) ?? {};
+  return weakPoints.map(({ text }) => `after this, ${text}`);
+}
+
 function describeLoss({ kind, name, isSurvived, problems: [problem] }: Loss): string {
   const lost = kind === 'link' ? `link ${name}` : kind === 'arbiter' ? `the ${name}` : name;
   const risk = isSurvived

@@ -15,6 +15,7 @@ import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { executeOn, type Host, hostOf, startRun } from '../../shell/procedure.ts';
+import { drainWarnings } from '../../shell/resilience.ts';
 import { controlDaemon } from '../cluster/daemon-service.ts';
 import { bootId, machineProblem, neededRestart, otherStarters, rebootMachine } from './reboot-machine.ts';
 import {
@@ -115,7 +116,8 @@ async function perform(context: Context, options: Options, session: Session): Pr
   };
   const run = { ...options, update, context, session, request, say };
   warnOfLockFile(run, report);
-  for (const warning of starters.warnings) say(`warning: ${warning}`);
+  const warnings = [...starters.warnings, ...(isResuming ? [] : await drainWarnings(context, node))];
+  for (const warning of warnings) say(`warning: ${warning}`);
   if (isDryRun) return await describe(run, problem);
   if (problem !== undefined) throw new SystoleError('refused', `cannot reboot ${node}: ${problem}`);
   const result = await executeOn(rebootHost(run), rebootNode(procedureRun, request));
