@@ -118,3 +118,13 @@ describe('the prediction for a node loss includes retries', () => {
     });
   });
 });
+
+test('a failed start is no longer critical once the service runs on that node again', async () => {
+  const made = await cluster((attempt) => (attempt === 1 ? 10 : undefined));
+  const script = `${primitive('shop')}\nlocation only shop rule -inf: #uname ne n2`;
+  expect(await made.shell('configure load update -', script)).toBeUndefined();
+  made.nodes.run(10_000);
+  expect([...made.running]).toContain('shop on n2');
+  await made.shell('status simple');
+  expect(made.output.out).toMatch(/^WARNING: start of shop failed on n2 .*it is running there again/mu);
+});

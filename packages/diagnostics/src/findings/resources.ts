@@ -176,7 +176,7 @@ function failureFinding(resource: ResourceRow, failure: FailureRow, instances: r
     .join('; ');
   return {
     code: 'resource.failures',
-    level: isOver ? 'error' : 'warning',
+    level: isOver && !isBack ? 'error' : 'warning',
     text: `${what} on ${node} ${times}`,
     ...(cause === '' ? {} : { cause }),
     ...sinceOf(failure),
