@@ -10,7 +10,10 @@ export const addOptions = [
     '--check CHECK',
     'the health check: a URL such as http://localhost:8080/health or tcp://localhost:5432, or a command',
   ],
-  ['--stateless', 'declare that the service stores no data: it runs on every node, and only the address moves'],
+  [
+    '--stateless',
+    'declare that a second copy does no harm: the service runs on every node, and only the address moves',
+  ],
   ['--data DIRECTORY', 'a directory or Compose volume to replicate between two nodes; may be repeated', 'repeatable'],
   [
     '--disk [NODE=]DEVICE',

@@ -113,7 +113,7 @@ async function fencingProblems(
   const problem = await fencingProblem(context, nodes);
   if (problem === undefined) return [];
   const stateless =
-    settings.addresses.length === 0 ? '' : 'If the service stores no data, add --stateless. Otherwise, ';
+    settings.addresses.length === 0 ? '' : 'If a second copy of the service does no harm, add --stateless.\n    → ';
   return [
     `a service that runs on one node at a time needs fencing, but ${problem.text}.\n    → ${stateless}${problem.fix}`,
   ];
