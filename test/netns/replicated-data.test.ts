@@ -81,10 +81,13 @@ test(
     const files = await sh('n1', `${addFiles}\n${describeFiles}`);
 
     const add = command('Add a service with its data', 1);
-    const writesAndFails = '"curl -s -X PUT http://localhost:8080/accepted; false" --start-timeout 20s';
+    const writesAndFails =
+      '"curl -fs -X PUT http://localhost:8080/accepted && touch /run/accepted; false" --start-timeout 20s';
     const failed = await machines.sh('n1', withLabAddresses(add.replace('http://localhost:8080/', writesAndFails)));
     expect(failed.stdout).toContain('wiki was not added');
-    expect(await eventually('n1', 'curl -fs http://localhost:8080/')).toMatch(/^old accepted/u);
+    const acknowledged = await machines.sh('n1', 'test -e /run/accepted');
+    expect(acknowledged.code, `the service accepted no write before the rollback:\n${failed.stdout}`).toBe(0);
+    expect(await eventually('n1', 'curl -fs http://localhost:8080/'), failed.stdout).toMatch(/^old accepted/u);
 
     await sh('n1', add);
     expect(await sh('n1', add)).toContain('nothing to change');
