@@ -10,7 +10,7 @@ test.for(['node standby n1', 'node reboot'])('%s warns of local data', async (co
   const readiness = formatReadiness({
     data: [{ resource: 'wiki', directories: [{ path: '/var/lib/wiki', storage: 'local', isInUse: true }] }],
   });
-  expect(await cluster.tool(['attrd_updater', '-n', readinessAttribute, '-U', readiness])).toBeUndefined();
+  expect(await cluster.tool(['attrd_updater', '-n', readinessAttribute, '-U', readiness ?? ''])).toBeUndefined();
   cluster.nodes.run(1000);
   expect(await cluster.shell(`--dry-run ${command}`)).toBeUndefined();
   expect(cluster.output.out + cluster.output.error).toMatch(
