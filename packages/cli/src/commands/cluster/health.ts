@@ -31,13 +31,18 @@ export async function health(context: Context): Promise<number> {
     ...without(findings, troubles).map(formatDiagnostic),
     ...units.map((text) => `warning: ${text}`),
     ...without(Object.values(setup).flat(), [...troubles, ...findings, ...hazards]).map(formatDiagnostic),
-    ...machine.map((text) => `this machine: ${text}`),
   ];
-  context.answer(
-    { troubles, findings, machine: [...units, ...machine], ...setup },
-    lines.length === 0 ? 'Cluster is healthy' : lines.join('\n'),
-  );
+  context.answer({ troubles, findings, machine: [...units, ...machine], ...setup }, healthReport(lines, machine));
   return [...troubles, ...findings].some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
+}
+
+/** Scripts search for "Cluster is healthy", so it appears only if there is nothing at all to report. */
+export function healthReport(clusterLines: readonly string[], machineProblems: readonly string[]): string {
+  const machineLines = machineProblems.map((text) => `this machine: ${text}`);
+  if (clusterLines.length > 0) return [...clusterLines, ...machineLines].join('\n');
+  return machineLines.length === 0
+    ? 'Cluster is healthy'
+    : [...machineLines, 'No other problems were found'].join('\n');
 }
 
 /** Several checks report the same problem. An error is always kept, because it explains the exit status. */

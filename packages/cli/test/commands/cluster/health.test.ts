@@ -1,7 +1,7 @@
 import type { Resilience } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { expect, test, vi } from 'vitest';
-import { setupChecks } from '../../../src/commands/cluster/health.ts';
+import { healthReport, setupChecks } from '../../../src/commands/cluster/health.ts';
 import { Context } from '../../../src/shell/context.ts';
 import { readOptions } from '../../../src/shell/options.ts';
 import { configured, quietTerminal } from '../../support.ts';
@@ -62,4 +62,10 @@ test('a check that cannot run is named, and the others still run', async () => {
     'note: resilience is unknown: no quorum',
     'note: could not check the fence device power: write permission is required',
   ]);
+});
+
+test('the report has a verdict if only this machine has problems', () => {
+  expect(healthReport([], [])).toBe('Cluster is healthy');
+  expect(healthReport([], ['no ip'])).toBe('this machine: no ip\nNo other problems were found');
+  expect(healthReport(['warning: n2 is offline'], ['no ip'])).toBe('warning: n2 is offline\nthis machine: no ip');
 });
