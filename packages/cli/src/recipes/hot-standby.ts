@@ -14,8 +14,8 @@ export const hotStandby: Recipe = {
   summary:
     'a stateless unit, command or Compose project on every node, with a floating IP address that follows its health check',
   details:
-    'The service must store no data, and must listen on all addresses. It needs neither fencing nor quorum, so in a split\n' +
-    'brain both sides may have the address. Without url, a crash is detected, but a hang is not.',
+    'A second copy of the service must do no harm, and it must listen on all addresses. It needs neither fencing nor quorum,\n' +
+    'so in a split brain both sides may have the address. Without url, a crash is detected, but a hang is not.',
   parameters: [
     { name: 'id', meaning: 'name of the clone', kind: 'id', fallback: 'web' },
     ...programParameters,
