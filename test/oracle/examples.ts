@@ -131,6 +131,15 @@ export const examples: Readonly<Record<string, () => Experiment>> = {
       events: [{ type: 'maintenance', service: app }],
     });
   },
+  'a node is fenced while it runs a prerequisite in maintenance'() {
+    const [storage, app] = [serviceOf('storage'), serviceOf('app')];
+    return example(3, [storage, app], [beside(app, storage, 2000), after(storage, app)], {
+      events: [
+        { type: 'maintenance', service: storage },
+        { type: 'power cut', node: 'n1' },
+      ],
+    });
+  },
   'a service avoids a primary that is about to fail back'() {
     const [db, app] = [database('db', 3), serviceOf('app')];
     return example(3, [db, app], [beside(app, db, -5000, undefined, 'Promoted')], {

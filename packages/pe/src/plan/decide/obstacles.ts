@@ -39,7 +39,7 @@ const lacksQuorum = ({ state }: Survey, { requires }: PrimitiveInstance): boolea
 
 function whyNotActive(survey: Survey, { instance, target }: Intent): Cause | undefined {
   if (target === undefined) return whyUnplaced(instance);
-  if (!survey.manages(instance)) return whyStuck(survey, instance);
+  if (!survey.manages(instance)) return whyStuck(survey, instance) ?? whyLost(survey, instance, target);
   if (!lacksQuorum(survey, instance)) return undefined;
   const policy = survey.state.options.noQuorumPolicy;
   const mayContinue = policy === 'freeze' || (policy === 'demote' && instance.isPromotable);
@@ -67,6 +67,12 @@ function whyStuck({ placement }: Survey, instance: PrimitiveInstance): Cause | u
   if (placement.frozen.has(instance)) return { type: 'frozen' };
   return instance.isFailed && instance.isBlocked ? { type: 'blocked' } : undefined;
 }
+
+/** Fencing ends the only copy of an unmanaged instance, and nothing starts another one. */
+const whyLost = ({ accessOf }: Survey, { activeNodes }: PrimitiveInstance, node: Node): Cause | undefined =>
+  activeNodes.length === 1 && node.kind === 'member' && accessOf(node).type === 'fenced'
+    ? { type: 'unreachable', node }
+    : undefined;
 
 /** A migration to a node outside this partition may have succeeded, so a restart here could create a second copy. */
 const mayHaveLeft = ({ state }: Survey, { histories }: PrimitiveInstance): boolean =>
