@@ -68,12 +68,4 @@ interface KnownFailure {
 }
 
 /** The test fails if such a cell breaks another rule, or if it passes. */
-export const knownFailures: readonly KnownFailure[] = [
-  {
-    setup: 'nfs',
-    fault: 'errors on one node',
-    rules: ['the truth'],
-    reason:
-      "the check only reads, so the service is shown as healthy while writes wait for the end of NFS's grace period",
-  },
-];
+export const knownFailures: readonly KnownFailure[] = [];

@@ -153,29 +153,36 @@ test.for([
   expect((await check('check-mariadb', { mariadb })).code).toBe(code);
 });
 
+/** Replies to every request with this status, or never. */
+async function nfsServer(status?: number) {
+  const reply = Buffer.from(`8000001c 00000001 00000001 ${'00000000'.repeat(5)}`.replaceAll(' ', ''), 'hex');
+  reply.writeUInt32BE(status ?? 0, reply.length - 4);
+  const server = createServer((socket) => socket.once('data', () => status === undefined || socket.end(reply)));
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
+}
+
 test.each([
   [0, '/data', 'answers'],
   [2, '/data', 'NFS cannot read /data: no such directory'],
   [2, undefined, 'answers'],
   [5, undefined, 'NFS cannot read /: I/O error'],
 ])('the NFS status %d for the path %s means "%s"', async (status, path, reason) => {
-  const reply = Buffer.from(
-    `8000001c 00000001 00000001 ${'00000000'.repeat(4)} 0000000${status}`.replaceAll(' ', ''),
-    'hex',
-  );
-  const server = createServer((socket) => socket.once('data', () => socket.end(reply))).listen(0, '127.0.0.1');
-  onTestFinished(() => void server.close());
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  expect((await checkNfs({ host: '127.0.0.1', port }, path)).reason).toBe(reason);
+  expect((await checkNfs(await nfsServer(status), path)).reason).toBe(reason);
 });
 
+const [readOnly, grace] = [30, 10_013];
+
 test.each([
-  [{ threads: '8', v4_end_grace: 'N' }, true],
-  [{ threads: '8', v4_end_grace: 'Y' }, false],
-  [{ threads: '0', v4_end_grace: 'N' }, false],
-  [{}, false],
-])("with the files %j, the kernel's NFS server is in its grace period: %s", (files, expected) => {
+  [{ threads: '8', v4_end_grace: 'N' }, 0, true],
+  [{ threads: '8', v4_end_grace: 'Y' }, grace, false],
+  [{ threads: '0', v4_end_grace: 'N' }, 0, false],
+  [{ threads: '0' }, grace, true],
+  [{}, grace, true],
+  [{}, readOnly, false],
+  [{}, undefined, false],
+])("with the kernel's files %j and the status %s, NFS is in its grace period: %s", async (files, status, expected) => {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(work, name), `${text}\n`);
-  expect(isInGracePeriod(work)).toBe(expected);
+  expect(await isInGracePeriod(await nfsServer(status), '/data', work)).toBe(expected);
 });
