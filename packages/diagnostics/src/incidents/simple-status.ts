@@ -4,12 +4,17 @@ import { healthyShare } from '@systole/api/service-rows';
 import { diagnosticText, printableValues } from '@systole/kernel';
 import { isFailureIgnored } from '../findings/running.ts';
 import { statusFindings } from '../findings/findings.ts';
+import { listed } from '../text/listed.ts';
 import { statusIncidents } from './incidents.ts';
+
+/** The services that are unavailable while they start, stop or move. No finding reports them for the first 30 s. */
+const changingServices = ({ services = [] }: StatusReport): readonly string[] =>
+  services.filter(({ state }) => state === 'changing').map(({ name }) => name);
 
 export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 'CRITICAL' {
   const levels = new Set([...statusFindings(report, now), ...statusIncidents(report, now)].map(({ level }) => level));
   if (levels.has('down') || levels.has('error')) return 'CRITICAL';
-  return levels.has('warning') ? 'WARNING' : 'OK';
+  return levels.has('warning') || changingServices(report).length > 0 ? 'WARNING' : 'OK';
 }
 
 export function simpleStatus(rawReport: StatusReport, now: number): string {
@@ -23,6 +28,7 @@ export function simpleStatus(rawReport: StatusReport, now: number): string {
   const services = expected === 0 ? '' : `, ${healthy} of ${expected} services healthy`;
   const counts = `${online} of ${report.nodes.length} nodes online, ${running} resource instances running${services}`;
   const word = healthOf(report, now);
-  if (found.length === 0) return `${word}: ${counts}`;
-  return `${word}: ${found.map(diagnosticText).join('; ')} (${counts})`;
+  if (found.length > 0) return `${word}: ${found.map(diagnosticText).join('; ')} (${counts})`;
+  const changing = changingServices(report);
+  return changing.length === 0 ? `${word}: ${counts}` : `${word}: waiting for ${listed(changing)} (${counts})`;
 }
