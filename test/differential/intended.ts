@@ -120,6 +120,13 @@ const corrections: Readonly<Record<string, Test>> = {
 const others: Readonly<Record<string, Test>> = {
   'An unmanaged resource pins its prerequisites': (one) =>
     changesActions(one) && brokenPins(one.before) > brokenPins(one.after),
+  'Nothing relies on an unmanaged resource that is being fenced': ({ aspect, details, after }) =>
+    aspect === 'actions' &&
+    details.every((line) => !/^\+(?:start|promote|migrate_to|reboot|off) /u.test(line)) &&
+    after.clusterState.primitives.some(
+      ({ isManaged, activeNodes }) =>
+        !isManaged && activeNodes.some((node) => after.plan.accessOf(node).type === 'fenced'),
+    ),
   'Another instance runs': (one) =>
     changesActions(one) &&
     gainOf(one.before.plan, one.after.plan) === 'instance' &&

@@ -1,6 +1,6 @@
 /** What prevents an operation of an instance, regardless of other resources. */
 import type { Action } from '@systole/cib';
-import { cloneOf, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
+import { cloneOf, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
 import { definitionChange } from '../../operations/changes.ts';
 import type { Cause } from './cause.ts';
 import { type Intent, type Survey, whyUnplaced } from './intents.ts';
