@@ -21,7 +21,7 @@ import {
   startOffer,
   writeInvitation,
 } from './invitation.ts';
-import { hostOf, readNode, readToken, type Token, tokenOf, writeToken } from './join-token.ts';
+import { hostOf, readNode, readToken, shortHostName, type Token, tokenOf, writeToken } from './join-token.ts';
 import { newKey } from './key-file.ts';
 import { withLocalAddress } from './local-address.ts';
 import { checkMachine, DIRECTORY, networkNotes, type NodeValues, writeNodeFiles } from './node-files.ts';
@@ -60,7 +60,9 @@ export async function init(context: Context, args: readonly string[]): Promise<v
     throw new UsageError('--two-node requires exactly two node names: --nodes NAME,NAME');
   const file = await setUp(context, token, values, false);
   if (file === undefined) return;
-  const text = writeToken(token);
+  // A machine whose token names no node would form a cluster of its own.
+  const isAlone = token.nodes === undefined && token.isOverCorosync !== true;
+  const text = writeToken(isAlone ? { ...token, nodes: [values.node ?? shortHostName()] } : token);
   context.answer(
     {
       cluster: token.cluster,
@@ -70,6 +72,7 @@ export async function init(context: Context, args: readonly string[]): Promise<v
     },
     (grace === undefined ? '' : `${grace.text}\n`) +
       `This machine is the first node of cluster ${token.cluster}. Start it with: systole cluster start\n` +
+      (isAlone ? 'Then add the name of each additional machine here: systole cluster add NAME\n' : '') +
       `On each additional machine, run (keep the token secret):\n  systole cluster join ${text}${token.isOverCorosync === true ? '' : ' --address ITS-ADDRESS'}`,
   );
 }

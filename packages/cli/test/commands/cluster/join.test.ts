@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { joiningNote } from '@systole/api';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 
 const program = fileURLToPath(new URL('../../../bin/systole.js', import.meta.url));
@@ -106,3 +106,21 @@ test(
     }
   },
 );
+
+test('a machine that joins a cluster without a node list cannot have quorum by itself', { timeout: 120_000 }, () => {
+  const directory = mkdtempSync(join(tmpdir(), 'systole-join-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const binaries = fileURLToPath(new URL('../../../../../node_modules/.bin', import.meta.url));
+  const setUp = (number: number, line: string) => {
+    const own = ['--node', `n${number}`, '--address', '127.0.0.1', '--dir', join(directory, `n${number}`)];
+    return spawnSync(process.execPath, [program, 'cluster', ...line.split(' '), ...own], {
+      encoding: 'utf8',
+      env: { ...process.env, PATH: `${binaries}:${process.env['PATH']}` },
+    });
+  };
+  const { stdout } = setUp(1, 'init --name shop --peers 127.0.0.1,127.0.0.2');
+  expect(stdout).toContain('systole cluster add NAME');
+  const joined = setUp(2, /systole cluster (join \S+)/u.exec(stdout)?.[1] ?? '');
+  expect([joined.status, joined.stderr]).toEqual([0, expect.stringContaining('systole cluster add n2')]);
+  expect(parse(readFileSync(join(directory, 'n2/systole.yaml'), 'utf8'))).toMatchObject({ nodes: ['n1'] });
+});
