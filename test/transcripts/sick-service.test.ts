@@ -128,3 +128,11 @@ test('a failed start is no longer critical once the service runs on that node ag
   await made.shell('status simple');
   expect(made.output.out).toMatch(/^WARNING: start of shop failed on n2 .*it is running there again/mu);
 });
+
+test('with self-healing, a failed start is not critical once the service runs on another node', async () => {
+  const made = await cluster((attempt) => (attempt === 1 ? 10 : undefined));
+  expect(await made.shell('configure load update -', `${primitive('shop')}\nlocation l shop 1: n2`)).toBeUndefined();
+  made.nodes.run(10_000);
+  await made.shell('status simple');
+  expect(made.output.out).toMatch(/^WARNING: start of shop failed on n2 .*it is now running on n[13]/mu);
+});

@@ -14,12 +14,15 @@ describe('the status', () => {
     expect(simpleStatus(report(), now)).toMatch(/^OK: 2 of 2 nodes online/);
   });
 
-  test('is not OK while a service is unavailable, even if that is no outage yet', () => {
-    const services = [
-      { name: 'shop', state: 'changing', isCloned: false, resources: ['web'], addresses: [], instances: [] } as const,
-    ];
-    expect(simpleStatus(report({ services }), now)).toMatch(/^WARNING: waiting for shop \(.*0 of 1 services healthy/);
-  });
+  test.for(['changing', 'down', 'unknown'] as const)(
+    'is not OK while a service is %s, even without a finding',
+    (state) => {
+      const services = [
+        { name: 'shop', state, isCloned: false, resources: ['web'], addresses: [], instances: [] } as const,
+      ];
+      expect(simpleStatus(report({ services }), now)).toMatch(/^WARNING: waiting for shop \(.*0 of 1 services healthy/);
+    },
+  );
 
   test('explains that a fence device on two nodes is not a fault', () => {
     const status = (agent: string): string =>

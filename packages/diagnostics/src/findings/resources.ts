@@ -166,6 +166,8 @@ function failureFinding(resource: ResourceRow, failure: FailureRow, instances: r
       ? ''
       : `it is now running on ${[...new Set(others)].join(', ')}`;
   const isBack = others.includes(node);
+  // Without self-healing, the node stays banned until an operator acts.
+  const isRecovered = isBack || (failure.isSelfHealing === true && others.length > 0);
   const mayRun = operation === 'stop' && !isBack && instances.some(({ flags }) => flags.includes('failure-ignored'));
   const cause = [
     reason,
@@ -176,7 +178,7 @@ function failureFinding(resource: ResourceRow, failure: FailureRow, instances: r
     .join('; ');
   return {
     code: 'resource.failures',
-    level: isOver && !isBack ? 'error' : 'warning',
+    level: isOver && !isRecovered ? 'error' : 'warning',
     text: `${what} on ${node} ${times}`,
     ...(cause === '' ? {} : { cause }),
     ...sinceOf(failure),

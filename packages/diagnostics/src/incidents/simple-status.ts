@@ -7,14 +7,14 @@ import { statusFindings } from '../findings/findings.ts';
 import { listed } from '../text/listed.ts';
 import { statusIncidents } from './incidents.ts';
 
-/** The services that are unavailable while they start, stop or move. No finding reports them for the first 30 s. */
-const changingServices = ({ services = [] }: StatusReport): readonly string[] =>
-  services.filter(({ state }) => state === 'changing').map(({ name }) => name);
+/** While the cluster is starting, moving or probing a service, no finding may report yet that it is unavailable. */
+const unavailableServices = ({ services = [] }: StatusReport): readonly string[] =>
+  services.filter(({ state }) => ['changing', 'down', 'unknown'].includes(state)).map(({ name }) => name);
 
 export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 'CRITICAL' {
   const levels = new Set([...statusFindings(report, now), ...statusIncidents(report, now)].map(({ level }) => level));
   if (levels.has('down') || levels.has('error')) return 'CRITICAL';
-  return levels.has('warning') || changingServices(report).length > 0 ? 'WARNING' : 'OK';
+  return levels.has('warning') || unavailableServices(report).length > 0 ? 'WARNING' : 'OK';
 }
 
 export function simpleStatus(rawReport: StatusReport, now: number): string {
@@ -29,6 +29,6 @@ export function simpleStatus(rawReport: StatusReport, now: number): string {
   const counts = `${online} of ${report.nodes.length} nodes online, ${running} resource instances running${services}`;
   const word = healthOf(report, now);
   if (found.length > 0) return `${word}: ${found.map(diagnosticText).join('; ')} (${counts})`;
-  const changing = changingServices(report);
-  return changing.length === 0 ? `${word}: ${counts}` : `${word}: waiting for ${listed(changing)} (${counts})`;
+  const unavailable = unavailableServices(report);
+  return unavailable.length === 0 ? `${word}: ${counts}` : `${word}: waiting for ${listed(unavailable)} (${counts})`;
 }

@@ -113,7 +113,8 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
   if (finding?.cause !== undefined) return { reason: finding.cause, remedy: finding.cures[0] };
   const { flags = [], failedProbes = [], ticket } = service.rows[0] ?? {};
   if (flags.includes('unmanaged')) return { reason: `${service.name} is unmanaged`, remedy: finding?.cures[0] };
-  if (flags.includes('maintenance')) return { reason: 'maintenance mode keeps the cluster from starting it' };
+  if (flags.includes('maintenance'))
+    return { reason: `maintenance mode keeps the cluster from starting ${service.name}` };
   if (isAllInStandby(report)) {
     const online = report.nodes.filter(({ state }) => state === 'online');
     const names = online.map(({ name }) => name);
