@@ -169,6 +169,7 @@ export {
 } from './configuration/recovery-class.ts';
 export { fromDefaults } from './configuration/duplicates.ts';
 export * from './configuration/floating-addresses.ts';
+export * from './configuration/local-data.ts';
 export * from './configuration/services.ts';
 export * from './configuration/volumes.ts';
 export * from './model/replication.ts';

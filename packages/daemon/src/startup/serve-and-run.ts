@@ -16,6 +16,7 @@ import { HealthReporter } from '../host/health-reporter.ts';
 import { runWhileNeeded } from '../host/periodic-check.ts';
 import { exposedPasswordCheck } from './exposed-passwords.ts';
 import { procedureReporter } from '../host/procedure-reporter.ts';
+import { LocalDataMarks } from '../host/readiness/local-data-marks.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
 import { UnitSupervisor } from '../host/readiness/unit-supervisor.ts';
 import { ReplicaReporter } from '../host/replica-reporter.ts';
@@ -192,6 +193,13 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     process.on(signal, () => shutDown(signal));
   }
   // Arm the watchdog before any resource can start. If that fails, the node must not start.
+  const localData = await LocalDataMarks.open(configuration.state, {
+    node,
+    setAttributes: (values, isPrivate) =>
+      daemon.request({ type: 'setAttributes', node: self, values, ...(isPrivate && { isPrivate }) }),
+    failed: (err) => log.warn({ event: 'readiness.failed', err }, 'cannot record which services have local data'),
+  });
+  daemon.afterTurn(() => localData.update());
   await selfFencing.begin(node, () => messaging.isQuorumHeldNow());
   history.begin();
   daemon.afterTurn(() => started.availability.update());
@@ -230,6 +238,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   const readiness = new ReadinessReporter({
     sources: backend,
     units,
+    localData,
     places: started.places,
     runDirectory: configuration.run,
     runtimes: runtimesIn(configuration.state),

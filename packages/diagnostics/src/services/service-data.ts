@@ -138,6 +138,18 @@ function placeOf({ place: configured, isInspected }: Configured, observed: reado
     : { storage: 'unknown', directories: [] };
 }
 
+/** The observed primitives that have local data, in services for which no other storage is configured. */
+export function locallyStored(configuration: Configuration, observed: readonly ObservedData[]): ReadonlySet<string> {
+  const byResource = new Map(observed.map((one) => [one.resource, one]));
+  const local = [...configuredIn(configuration).values()].flatMap((configured) => {
+    const own = configured.service.servers.flatMap((id) => byResource.get(id) ?? []);
+    return configured.place === undefined && placeOf(configured, own).storage === 'local' ? own : [];
+  });
+  const hasLocal = ({ directories = [] }: ObservedData): boolean =>
+    directories.some(({ storage }) => storage === 'local');
+  return new Set(local.filter(hasLocal).map(({ resource }) => resource));
+}
+
 function fixFor({ name, volume }: ServiceParts, directories: readonly string[]): string {
   const options = directories.map((directory) => sh`--data ${directory}`).join(' ');
   const replicate =

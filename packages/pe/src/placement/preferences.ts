@@ -6,6 +6,7 @@ import {
   INFINITY,
   isAddressAgent,
   linkProblemPrefix,
+  localDataPrefix,
   parseAddressHold,
   parseLinkProblem,
   type StatelessOnlyCause,
@@ -61,6 +62,7 @@ const rulesForAll: readonly Rule<Instance>[] = [
 ];
 const rulesForPrimitives: readonly Rule<PrimitiveInstance>[] = [
   stickiness,
+  localData,
   promotability,
   nodeKinds,
   statelessOnly,
@@ -199,6 +201,17 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board, up
   if (activeNodes.length === 1) return score > 0 ? scores.plusOn(node, { type: 'stickiness' }, score) : scores;
   const senior = servingNode(instance.histories) ?? longestServing(instance);
   return senior === undefined ? scores : scores.plusOn(senior, { type: 'stickiness' }, Math.max(1, score));
+}
+
+/** A stopped resource keeps its stickiness on the node that has its newest local data. */
+function localData(scores: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
+  const { copies, targetRole, configId, stickiness: score } = instance;
+  if (copies.length > 0 || targetRole === 'Stopped' || cloneOf(instance) !== undefined) return scores;
+  const attribute = localDataPrefix + configId;
+  const startedAt = (node: Node): number => Number(node.attributes.get(attribute));
+  const [home] = state.nodes.filter((node) => startedAt(node) > 0).sort((a, b) => startedAt(b) - startedAt(a));
+  const reason = 'it has left data on the local disk there';
+  return home === undefined ? scores : scores.plusOn(home, { type: 'status', reason }, Math.max(1, score));
 }
 
 /** After a split brain, the duplicate that has run longest is the one that most clients are using. */

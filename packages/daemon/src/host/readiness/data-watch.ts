@@ -41,6 +41,12 @@ interface Run {
   dueAt: number;
 }
 
+/** What was found during the latest run of a primitive on this node. */
+export interface ObservedRun extends Required<ObservedData> {
+  /** Unix time in milliseconds; infinite if it is unknown. */
+  readonly startedAt: number;
+}
+
 interface DataWatchParts {
   readonly places: AgentPlaces;
   readonly now: () => number;
@@ -52,7 +58,7 @@ export class DataWatch {
   readonly #parts: DataWatchParts;
   readonly #runs = new Map<string, Run>();
   /** A result outlives its run: the data is still here, and the next node has not looked yet. */
-  readonly #results = new Map<string, readonly DataDirectory[]>();
+  readonly #results = new Map<string, ObservedRun>();
   #isScanning = false;
 
   constructor(parts: DataWatchParts) {
@@ -64,7 +70,7 @@ export class DataWatch {
     configuration: Configuration,
     services: readonly ConfiguredService[],
     history: readonly ResourceHistory[],
-  ): readonly ObservedData[] {
+  ): readonly ObservedRun[] {
     const inspected = inspectedPrimitives(configuration);
     const starts = new Map(history.filter(({ id }) => inspected.has(id)).map((one) => [one.id, startOf(one)]));
     for (const id of this.#results.keys()) if (!inspected.has(id)) this.#results.delete(id);
@@ -81,9 +87,7 @@ export class DataWatch {
     }
     const isLocal = ({ directories = [] }: ObservedData): boolean =>
       directories.some(({ storage }) => storage === 'local');
-    return [...this.#results]
-      .map(([resource, directories]) => ({ resource, directories }))
-      .toSorted((a, b) => Number(isLocal(b)) - Number(isLocal(a)));
+    return [...this.#results.values()].toSorted((a, b) => Number(isLocal(b)) - Number(isLocal(a)));
   }
 
   async #scan(due: readonly ConfiguredService[], all: readonly ConfiguredService[]): Promise<void> {
@@ -114,8 +118,9 @@ export class DataWatch {
       if (this.#runs.get(service.id) !== run || !sameMounts(search.mounts, await readMounts())) continue;
       run.directories = outermost([...run.directories, ...found]).slice(0, directoriesMax);
       const isInspectable = pids.length > 0 || found.length > 0 || isComposeAgent(service.agent);
-      if (isInspectable && JSON.stringify(this.#results.get(service.id)) !== JSON.stringify(run.directories)) {
-        this.#results.set(service.id, run.directories);
+      const result = { resource: service.id, directories: run.directories, startedAt: run.startedAt };
+      if (isInspectable && JSON.stringify(this.#results.get(service.id)) !== JSON.stringify(result)) {
+        this.#results.set(service.id, result);
         this.#parts.resultChanged();
       }
     }

@@ -16,6 +16,7 @@ import { type ConfiguredService, configuredServices } from './configured-service
 import { DataWatch } from './data-watch.ts';
 import { FenceHostWatch } from './fence-hosts.ts';
 import { PortWatch } from './listening-ports.ts';
+import type { LocalDataMarks } from './local-data-marks.ts';
 import { PendingUpdates } from './pending-updates.ts';
 import { SoftwareWatch } from './software.ts';
 import { daemonUnit, type UnitSupervisor } from './unit-supervisor.ts';
@@ -33,6 +34,7 @@ interface ReadinessParts {
   readonly sources: Pick<StatusSources, 'node' | 'now' | 'wall' | 'timeZone'>;
   readonly places: AgentPlaces;
   readonly units: Pick<UnitSupervisor, 'inspect'>;
+  readonly localData: Pick<LocalDataMarks, 'record'>;
   readonly runDirectory: string;
   /** Where the executor for bundle replicas is installed. */
   readonly runtimes: string;
@@ -149,14 +151,15 @@ export class ReadinessReporter {
     this.#checked = configuration;
     const history = nodeState(node.cib, node.self)?.history ?? [];
     this.#askFenceDevices();
-    const data = this.#data.check(configuration, this.#services, history);
+    const runs = this.#data.check(configuration, this.#services, history);
+    await this.#parts.localData.record(configuration, runs);
     const { units, own, hazards } = await this.#parts.units.inspect();
     return {
       missing: await this.#software.check(this.#services, history, units),
       unreadyBundles: await this.#bundles.check(configuration, history, at),
       ...defined({ fenceChecks: this.#fenceHosts.results }),
       downLinks: memberFacts(node.messagingStatus(now()), (id) => node.nodeName(id)).downLinks,
-      data,
+      data: runs.map(({ resource, directories }) => ({ resource, directories })),
       unitHazards: hazards,
       enabledUnits: hazards
         .filter(({ kind, unit, detail }) => kind === 'boot' && detail === unit)
