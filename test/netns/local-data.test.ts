@@ -45,5 +45,8 @@ describe('local data', { ...skipIf(tooSlow, notHere, needs('/lib/systemd/systemd
     await expect.poll(() => output('n2', 'systemctl is-active systoled'), polling).toBe('inactive\n');
     await cluster.onAll('systemctl start systoled');
     await expectStarts(4);
+
+    await cluster.sh('n1', 'systole --wait resource move wiki n1');
+    expect(await output('n1', 'systole status')).toContain('without the local data that it has left on n2');
   });
 });

@@ -1,4 +1,4 @@
-/** Every command that takes a node out of service warns of the data that its services would leave behind. */
+/** Commands warn of the local data that a service would leave behind, and the status reports it afterwards. */
 import { expect, test } from 'vitest';
 import { formatReadiness, readinessAttribute } from '../../packages/status/src/resilience/readiness.ts';
 import { OperatedCluster } from './operated-cluster.ts';
@@ -16,4 +16,16 @@ test.for(['node standby n1', 'node reboot'])('%s warns of local data', async (co
   expect(cluster.output.out + cluster.output.error).toMatch(
     /warning: after this, wiki would run on n\d without the data in \/var\/lib\/wiki on n1/u,
   );
+});
+
+test('the status names the node on which a service has left its data', async () => {
+  const cluster = new OperatedCluster();
+  const script = 'property fencing-enabled=false\nprimitive wiki systemd:wiki\nlocation home wiki 100: n1';
+  expect(await cluster.shell('--wait configure load update -', script)).toBeUndefined();
+  expect(await cluster.tool(['attrd_updater', '-n', '#local-data-wiki', '-U', '1000'])).toBeUndefined();
+  await cluster.shell('status');
+  expect(cluster.output.out).not.toContain('local data');
+  expect(await cluster.shell('--wait resource move wiki n2')).toBeUndefined();
+  await cluster.shell('status');
+  expect(cluster.output.out).toContain('wiki is running on n2 without the local data that it has left on n1');
 });

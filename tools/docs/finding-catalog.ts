@@ -100,6 +100,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
     'The copy of a replicated volume is not running on an online node, so its service cannot fail over.',
   'resource.blocked': 'A resource cannot be recovered safely, usually after a failed stop.',
   'resource.checkFailing': 'A health check is failing, and the resource is recovered unless it passes again soon.',
+  'resource.dataLeftBehind': 'A resource has data on the local disk of a node other than the one that runs it.',
   'resource.degraded': 'A resource works, but its monitor reports a problem. This clears by itself.',
   'resource.failed': 'A resource is in a failed state.',
   'resource.failures': 'A resource has a fail count on a node. `systole resource cleanup` clears it.',

@@ -33,6 +33,8 @@ export interface FindingFacts {
   readonly antiColocations?: readonly Colocation[];
   /** Whether any node has a promotion score for the primitive. */
   readonly hasPromotionScore?: (resource: string) => boolean;
+  /** By primitive, the nodes on whose own disk it has data. */
+  readonly localData?: ReadonlyMap<string, readonly string[]>;
   /** Looks up who last changed a setting. */
   readonly authorOf: AuthorOf;
   /** Returns the devices that can fence a node. */

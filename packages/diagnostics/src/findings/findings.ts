@@ -10,6 +10,7 @@ import { fenceDeviceFindings } from './fence-devices.ts';
 import { fencingFindings } from './fencing.ts';
 import { impairedStandbyFindings } from './impaired-standbys.ts';
 import { interruptionFindings } from './interruptions.ts';
+import { localDataNotes } from './local-data.ts';
 import { configurationFindings } from './invalid-configuration.ts';
 import { lockWaits } from './lock-waits.ts';
 import { outdatedFindings } from './outdated-copies.ts';
@@ -71,6 +72,7 @@ export function collectFindings(
     ...stoppedCopyFindings(report),
     ...(facts.databases ?? []),
     ...procedureFindings(report, now),
+    ...localDataNotes(report, facts),
     ...moveNotes(report, facts),
     ...startingNotes(report),
     ...waitingNotes(report),

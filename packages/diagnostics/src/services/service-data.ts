@@ -138,16 +138,25 @@ function placeOf({ place: configured, isInspected }: Configured, observed: reado
     : { storage: 'unknown', directories: [] };
 }
 
-/** The observed primitives that have local data, in services for which no other storage is configured. */
-export function locallyStored(configuration: Configuration, observed: readonly ObservedData[]): ReadonlySet<string> {
+/** For each primitive of the services without configured storage, whether it has local data; undefined if it was not observed. */
+export function hasLocalData(
+  configuration: Configuration,
+  observed: readonly ObservedData[],
+): ReadonlyMap<string, boolean | undefined> {
   const byResource = new Map(observed.map((one) => [one.resource, one]));
-  const local = [...configuredIn(configuration).values()].flatMap((configured) => {
-    const own = configured.service.servers.flatMap((id) => byResource.get(id) ?? []);
-    return configured.place === undefined && placeOf(configured, own).storage === 'local' ? own : [];
-  });
-  const hasLocal = ({ directories = [] }: ObservedData): boolean =>
-    directories.some(({ storage }) => storage === 'local');
-  return new Set(local.filter(hasLocal).map(({ resource }) => resource));
+  const verdicts = new Map<string, boolean | undefined>();
+  for (const configured of configuredIn(configuration).values()) {
+    if (!configured.isInspected || configured.place !== undefined) continue;
+    const { servers } = configured.service;
+    const own = servers.flatMap((id) => byResource.get(id) ?? []);
+    const isLocal = placeOf(configured, own).storage === 'local';
+    for (const id of servers)
+      verdicts.set(
+        id,
+        byResource.get(id)?.directories?.some(({ storage }) => isLocal && storage === 'local'),
+      );
+  }
+  return verdicts;
 }
 
 function fixFor({ name, volume }: ServiceParts, directories: readonly string[]): string {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Cib, type Configuration, localDataPrefix, type NodeState } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
-import { inspectedPrimitives, locallyStored } from '@systole/diagnostics/services/service-data';
+import { hasLocalData } from '@systole/diagnostics/services/service-data';
 import { replaceFile } from '@systole/linux/system/replace-file';
 import { refuseLater } from '@systole/node';
 import type { ObservedRun } from './data-watch.ts';
@@ -25,11 +25,10 @@ interface MarksParts {
 
 /** A resource that has not run here since the daemon started keeps its mark. */
 function marksAfter(marks: Marks, configuration: Configuration, runs: readonly ObservedRun[]): Marks {
-  const [inspected, local] = [inspectedPrimitives(configuration), locallyStored(configuration, runs)];
-  const next = new Map(Object.entries(marks).filter(([id]) => inspected.has(id)));
+  const verdicts = hasLocalData(configuration, runs);
+  const next = new Map(Object.entries(marks).filter(([id]) => verdicts.has(id) && verdicts.get(id) !== false));
   for (const { resource, startedAt } of runs)
-    if (!local.has(resource)) next.delete(resource);
-    else if (Number.isFinite(startedAt)) next.set(resource, startedAt);
+    if (verdicts.get(resource) === true && Number.isFinite(startedAt)) next.set(resource, startedAt);
   return Object.fromEntries(next);
 }
 

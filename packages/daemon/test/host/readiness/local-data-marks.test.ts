@@ -21,7 +21,7 @@ function stateDirectory(content?: string): string {
 
 /** A daemon that has just joined. */
 async function boot(state: string, script = wiki) {
-  const node = { self: 'n1', cib: cluster([script]) };
+  const node = { self: 'n1', cib: cluster(script.split('\n')) };
   const [updates, problems] = [[] as boolean[], [] as string[]];
   const marks = await LocalDataMarks.open(state, {
     node,
@@ -56,6 +56,11 @@ const stored = '{"format":"systole-local-data/1","startedAt":{"wiki":1000}}';
 test.for([
   ['the data has moved to shared storage', wiki, runOn('shared')],
   ['its storage is declared', `${wiki} meta data-storage=none`, []],
+  [
+    'a file system is configured for it',
+    `${wiki}\nprimitive disk ocf:heartbeat:Filesystem params device=/dev/sdb directory=/var/lib/wiki\ngroup site disk wiki`,
+    [],
+  ],
   ['the resource is deleted', 'primitive shop systemd:shop', []],
 ] as const)('a mark is removed when %s', async ([, script, runs]) => {
   const state = stateDirectory(stored);
