@@ -96,6 +96,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'replica.broken': 'A replica does not receive the changes of its primary, and cannot be promoted.',
   'replica.catchingUp': 'A replica is behind its primary. It is only a note while another replica is in sync.',
   'replica.invalid': "An agent's replication report is malformed, so the replica counts as out of sync.",
+  'replica.pending': 'A transition is in progress, and a replica of a promotable clone has not started.',
   'replica.stopped':
     'The copy of a replicated volume is not running on an online node, so its service cannot fail over.',
   'resource.blocked': 'A resource cannot be recovered safely, usually after a failed stop.',

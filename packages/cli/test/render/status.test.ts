@@ -24,6 +24,14 @@ describe('the status', () => {
     },
   );
 
+  test.for(['Stopped', 'Starting'])('is not healthy while the replica of a returning node is %s', (role) => {
+    const resources = [resource('db', { role: 'Promoted' }), resource('db', { role, nodes: [] })];
+    const text = renderStatus(report({ resources, transition: { state: 'busy' } }), view);
+    expect(text).toContain('a replica of db is not running');
+    expect(text).not.toContain('Cluster is healthy');
+    expect(renderStatus(report({ resources }), view)).not.toContain('a replica of db');
+  });
+
   test('explains that a fence device on two nodes is not a fault', () => {
     const status = (agent: string): string =>
       renderStatus(report({ resources: [resource('power', { agent, role: 'Starting', nodes: ['n1', 'n2'] })] }), view);

@@ -26,7 +26,7 @@ import {
   watchdogFindings,
 } from './nodes.ts';
 import { procedureFindings } from './procedure.ts';
-import { replicaFindings, stoppedCopyFindings } from './replicas.ts';
+import { pendingReplicaNotes, replicaFindings, stoppedCopyFindings } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
 import { rollingRestartFindings } from './rolling-restarts.ts';
@@ -70,6 +70,7 @@ export function collectFindings(
     ...interruptionFindings(report, now, facts),
     ...replicaFindings(report),
     ...stoppedCopyFindings(report),
+    ...pendingReplicaNotes(report),
     ...(facts.databases ?? []),
     ...procedureFindings(report, now),
     ...localDataNotes(report, facts),

@@ -4,6 +4,7 @@ import { describeLag } from '@systole/api/resource-rows';
 import type { Replication } from '@systole/cib';
 import { defined, sh } from '@systole/kernel';
 import { isKnownToRun, serviceNameOf } from '@systole/pe/services';
+import { isSteady } from './running.ts';
 import { type VolumeCopy, volumeCopyAdvice, volumePromotionAdvice } from './volume-copies.ts';
 
 export interface Replica {
@@ -171,6 +172,24 @@ export const stoppedCopyFindings = ({
         };
       },
     );
+
+/** A replica reports its state only once it runs, so after its node has returned, nothing else shows that it may be behind. */
+export function pendingReplicaNotes(report: Pick<StatusReport, 'resources' | 'transition'>): readonly StatusFinding[] {
+  if (isSteady(report)) return [];
+  const isPending = ({ role }: ResourceRow): boolean => role === 'Stopped' || role === 'Starting';
+  // The copies of a volume have their own finding.
+  const isPrimary = ({ role, replication }: ResourceRow): boolean =>
+    role === 'Promoted' && replication?.volume === undefined;
+  return [...Map.groupBy(report.resources, serviceNameOf)]
+    .filter(([, rows]) => rows.some(isPrimary) && rows.some(isPending))
+    .map(([resource]) => ({
+      code: 'replica.pending',
+      level: 'note',
+      text: `a replica of ${resource} is not running`,
+      about: { resource },
+      cures: [],
+    }));
+}
 
 const codes: Partial<Record<Replication['state'], string>> = {
   'catching-up': 'replica.catchingUp',
