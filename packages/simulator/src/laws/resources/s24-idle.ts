@@ -18,7 +18,7 @@ interface IdleState {
   left: readonly string[];
   /** The lost nodes whose grace period is running. */
   readonly inGrace: Set<string>;
-  /** During a grace period, the DC may hold back all of `left`, and start only the plan's other actions. This counts them. */
+  /** During a grace period or `dc-deadtime`, the DC may hold back `left`, and start only the other actions. This counts them. */
   others: number;
 }
 
@@ -35,6 +35,13 @@ const initialState = (): IdleState => ({
 const isLost = (node: string, { status }: Cib): boolean =>
   status.nodes.some(
     ({ id, name = id, inCluster, expected }) => name === node && inCluster === 'false' && expected === 'member',
+  );
+
+const hasUnseenNodes = ({ configuration, status }: Cib): boolean =>
+  configuration.nodes.some(
+    ({ name, type }) =>
+      type !== 'remote' &&
+      !status.nodes.some((state) => (state.name ?? state.id) === name && state.inCluster !== undefined),
   );
 
 /**
@@ -74,7 +81,8 @@ export function idleOnlyWhenDone(): Law {
         const actions = state.isRechecking && !state.isRetrying ? actionsAt(state.askedAt) : [];
         state.left = actions.filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib)).map(nameOf);
         state.askedAt = effect.at;
-        const planned = state.inGrace.size > 0 && state.left.length > 0 ? actionsAt(effect.at) : [];
+        const planned =
+          state.left.length > 0 && (state.inGrace.size > 0 || hasUnseenNodes(effect.cib)) ? actionsAt(effect.at) : [];
         state.others = planned.filter((one) => one.kind !== 'pseudo' && !state.left.includes(nameOf(one))).length;
         state.isRechecking = false;
         state.isRetrying = false;
