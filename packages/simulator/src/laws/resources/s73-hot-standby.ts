@@ -42,13 +42,13 @@ export function addressFollowsService({ resources, nodes }: ClusterSettings): re
     const serves = (machine: number): boolean =>
       lasted(`up ${machine}`, runs(world, machine, `${address.follows}-p`), now) > warmUpMs &&
       !faults.some((one) => now < one.until && (one.machine ?? machine) === machine);
-    // Every machine is checked, so that the warm-up begins again on one that was in no partition when its instance stopped.
-    const allServing = firstMachines(nodes).filter(serves);
+    // The warm-up also begins again on a machine that is in no partition when its instance stops.
+    for (const machine of firstMachines(nodes)) serves(machine);
     const active = lastReports.all.filter(({ isActive }) => isActive);
     for (const [tag, partition] of Map.groupBy(active, ({ view }) => view && tagText(view))) {
       const members = partition.map(({ machine }) => machine);
       const holders = members.filter((machine) => runs(world, machine, address.id));
-      const serving = members.filter((machine) => allServing.includes(machine));
+      const serving = members.filter(serves);
       const names = members.map((machine) => world.nameOf(machine)).join(', ');
       const isOutside = firstMachines(nodes).some((one) => !members.includes(one) && runs(world, one, address.id));
       const working = members.filter((machine) => !world.isUnplugged(machine) && !world.isPaused(machine));
