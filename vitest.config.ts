@@ -29,7 +29,7 @@ const slow = [
   'packages/compat/test/differential/**',
   'packages/compat/test/fence-agents.test.ts',
   'packages/compat/test/helpers.test.ts',
-  'packages/console/test/page.test.ts',
+  'packages/console/test/{history-pages,page}.test.ts',
   'packages/daemon/test/host/alert-sender/alert-sender.test.ts',
   'packages/daemon/test/host/announcer/announcer.test.ts',
   'packages/daemon/test/host/answers/answers.test.ts',
