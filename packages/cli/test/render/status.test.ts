@@ -26,7 +26,7 @@ describe('the status', () => {
 
   test.for(['Stopped', 'Starting'])('is not healthy while the replica of a returning node is %s', (role) => {
     const resources = [resource('db', { role: 'Promoted' }), resource('db', { role, nodes: [] })];
-    const text = renderStatus(report({ resources, transition: { state: 'busy' } }), view);
+    const text = renderStatus(report({ resources, transition: { ...report().transition, state: 'busy' } }), view);
     expect(text).toContain('a replica of db is not running');
     expect(text).not.toContain('Cluster is healthy');
     expect(renderStatus(report({ resources }), view)).not.toContain('a replica of db');
