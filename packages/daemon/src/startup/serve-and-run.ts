@@ -192,7 +192,6 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.on(signal, () => shutDown(signal));
   }
-  // Arm the watchdog before any resource can start. If that fails, the node must not start.
   const localData = await LocalDataMarks.open(configuration.state, {
     node,
     setAttributes: (values, isPrivate) =>
@@ -200,6 +199,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     failed: (err) => log.warn({ event: 'readiness.failed', err }, 'cannot record which services have local data'),
   });
   daemon.afterTurn(() => localData.update());
+  // Arm the watchdog before any resource can start. If that fails, the node must not start.
   await selfFencing.begin(node, () => messaging.isQuorumHeldNow());
   history.begin();
   daemon.afterTurn(() => started.availability.update());
