@@ -136,3 +136,13 @@ test('with self-healing, a failed start is not critical once the service runs on
   await made.shell('status simple');
   expect(made.output.out).toMatch(/^WARNING: start of shop failed on n2 .*it is now running on n[13]/mu);
 });
+
+test.for([
+  ['WARNING', 'one instance', (attempt: number) => (attempt === 1 ? 10 : undefined)],
+  ['CRITICAL', 'every instance', () => 10],
+] as const)('with self-healing, the status is %s if %s of a clone fails to start', async ([word, , startOf]) => {
+  const made = await cluster(startOf);
+  expect(await made.shell('configure load update -', `${primitive('shop')}\nclone shops shop`)).toBeUndefined();
+  await made.shell('status simple');
+  expect(made.output.out).toMatch(new RegExp(`^${word}: .*start of shop failed`, 'mu'));
+});

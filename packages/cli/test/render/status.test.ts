@@ -14,15 +14,20 @@ describe('the status', () => {
     expect(simpleStatus(report(), now)).toMatch(/^OK: 2 of 2 nodes online/);
   });
 
-  test.for(['changing', 'down', 'unknown'] as const)(
-    'is not OK while a service is %s, even without a finding',
-    (state) => {
-      const services = [
-        { name: 'shop', state, isCloned: false, resources: ['web'], addresses: [], instances: [] } as const,
-      ];
-      expect(simpleStatus(report({ services }), now)).toMatch(/^WARNING: waiting for shop \(.*0 of 1 services healthy/);
-    },
-  );
+  const busy = { state: 'busy', controller: 'dc.transitioning' } as const;
+  const doing = (...operations: string[]) => ({ ...busy, running: operations.map((operation) => ({ operation })) });
+  test.for([
+    ['OK', 'is being stopped for a move', 'changing', doing('stop')],
+    ['OK', 'is between its stop and its start', 'down', busy],
+    ['OK', 'is starting', 'changing', doing('monitor', 'start')],
+    ['WARNING', 'is being probed', 'down', doing('monitor')],
+    ['WARNING', 'waits for other nodes', 'down', { ...busy, waitsFor: { reason: 'dc-deadtime', until: now + 1 } }],
+    ['WARNING', 'may be running', 'unknown', doing('reboot')],
+    ['WARNING', 'is down in an idle cluster', 'down', report().transition],
+  ] as const)('is %s without a finding while a service %s', ([word, , state, transition]) => {
+    const services = [{ name: 'shop', state, isCloned: false, resources: ['web'], addresses: [], instances: [] }];
+    expect(simpleStatus(report({ services, transition }), now)).toMatch(new RegExp(`^${word}: waiting for shop `));
+  });
 
   test.for(['Stopped', 'Starting'])('is not healthy while the replica of a returning node is %s', (role) => {
     const resources = [resource('db', { role: 'Promoted' }), resource('db', { role, nodes: [] })];

@@ -1,5 +1,5 @@
 /** The status as one line for monitoring plugins: `OK: …`, `WARNING: …` or `CRITICAL: …`. */
-import type { StatusReport } from '@systole/api';
+import type { ServiceRow, StatusReport } from '@systole/api';
 import { healthyShare } from '@systole/api/service-rows';
 import { diagnosticText, printableValues } from '@systole/kernel';
 import { isFailureIgnored } from '../findings/running.ts';
@@ -8,13 +8,21 @@ import { listed } from '../text/listed.ts';
 import { statusIncidents } from './incidents.ts';
 
 /** While the cluster is starting, moving or probing a service, no finding may report yet that it is unavailable. */
-const unavailableServices = ({ services = [] }: StatusReport): readonly string[] =>
-  services.filter(({ state }) => ['changing', 'down', 'unknown'].includes(state)).map(({ name }) => name);
+const unavailableServices = ({ services = [] }: StatusReport): readonly ServiceRow[] =>
+  services.filter(({ state }) => ['changing', 'down', 'unknown'].includes(state));
+
+/** Whether the cluster is changing services, as opposed to electing a DC, waiting for nodes, or probing. */
+function isActing({ dc, transition: { state, waitsFor, running = [] } }: StatusReport): boolean {
+  const isProbing = running.length > 0 && running.every(({ operation }) => operation === 'monitor');
+  return dc !== undefined && state === 'busy' && waitsFor === undefined && !isProbing;
+}
 
 export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 'CRITICAL' {
   const levels = new Set([...statusFindings(report, now), ...statusIncidents(report, now)].map(({ level }) => level));
   if (levels.has('down') || levels.has('error')) return 'CRITICAL';
-  return levels.has('warning') || unavailableServices(report).length > 0 ? 'WARNING' : 'OK';
+  // An ordinary move must not page anyone. One that takes too long has a finding.
+  const isWaiting = unavailableServices(report).some(({ state }) => state === 'unknown' || !isActing(report));
+  return levels.has('warning') || isWaiting ? 'WARNING' : 'OK';
 }
 
 export function simpleStatus(rawReport: StatusReport, now: number): string {
@@ -29,6 +37,6 @@ export function simpleStatus(rawReport: StatusReport, now: number): string {
   const counts = `${online} of ${report.nodes.length} nodes online, ${running} resource instances running${services}`;
   const word = healthOf(report, now);
   if (found.length > 0) return `${word}: ${found.map(diagnosticText).join('; ')} (${counts})`;
-  const unavailable = unavailableServices(report);
+  const unavailable = unavailableServices(report).map(({ name }) => name);
   return unavailable.length === 0 ? `${word}: ${counts}` : `${word}: waiting for ${listed(unavailable)} (${counts})`;
 }
