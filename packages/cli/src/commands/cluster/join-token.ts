@@ -80,6 +80,10 @@ export function readToken(text: string): Token {
 
 export const shortHostName = (): string => hostname().replace(/\..*/, '');
 
+/** A machine would form a cluster of its own with this token, which neither names a node nor tells it to wait for one. */
+export const namesNoNode = ({ nodes, isOverCorosync, isEstablished }: Token): boolean =>
+  nodes === undefined && isOverCorosync !== true && isEstablished !== true;
+
 export const addressOfInterface = (name = ''): string | undefined => networkInterfaces()[name]?.[0]?.address;
 
 /** The fields of the configuration file that go into a join token. The daemon has already validated the file. */
@@ -118,7 +122,8 @@ export function tokenOf({ file, settings, key }: NodeFiles): Token {
   const own = (link.peers ?? []).toSpliced(at, 0, ...(link.address === undefined ? [] : [link.address]));
   const written = settings.initial_fencing_grace ?? '';
   const grace = parseDuration(typeof written === 'number' ? `${written}ms` : written);
-  return {
+  const self = settings.node ?? shortHostName();
+  const token: Token = {
     cluster: settings.cluster,
     ...defined({ wireName: settings.wire_name }),
     key: tokenKey(key),
@@ -132,8 +137,9 @@ export function tokenOf({ file, settings, key }: NodeFiles): Token {
     ...(isEstablished(file) ? { isEstablished: true } : {}),
     // A watchdog that was configured by hand is not passed on.
     ...(settings.watchdog_module === undefined ? {} : watchdogOf({ settings })),
-    shared: sharedSettingsOf(settings, settings.node ?? shortHostName(), (one) => addressOfInterface(one.interface)),
+    shared: sharedSettingsOf(settings, self, (one) => addressOfInterface(one.interface)),
   };
+  return namesNoNode(token) ? { ...token, nodes: [self] } : token;
 }
 
 /** The address at which new machines reach this node. */

@@ -21,7 +21,16 @@ import {
   startOffer,
   writeInvitation,
 } from './invitation.ts';
-import { hostOf, readNode, readToken, shortHostName, type Token, tokenOf, writeToken } from './join-token.ts';
+import {
+  hostOf,
+  namesNoNode,
+  readNode,
+  readToken,
+  shortHostName,
+  type Token,
+  tokenOf,
+  writeToken,
+} from './join-token.ts';
 import { newKey } from './key-file.ts';
 import { withLocalAddress } from './local-address.ts';
 import { checkMachine, DIRECTORY, networkNotes, type NodeValues, writeNodeFiles } from './node-files.ts';
@@ -60,8 +69,7 @@ export async function init(context: Context, args: readonly string[]): Promise<v
     throw new UsageError('--two-node requires exactly two node names: --nodes NAME,NAME');
   const file = await setUp(context, token, values, false);
   if (file === undefined) return;
-  // A machine whose token names no node would form a cluster of its own.
-  const isAlone = token.nodes === undefined && token.isOverCorosync !== true;
+  const isAlone = namesNoNode(token);
   const text = writeToken(isAlone ? { ...token, nodes: [values.node ?? shortHostName()] } : token);
   context.answer(
     {

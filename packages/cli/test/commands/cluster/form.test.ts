@@ -36,6 +36,14 @@ test('a plain token passes on only a watchdog that cluster init has set up', () 
   expect(watchdogS({ watchdog_module: 'softdog', watchdog_timeout: 9000 })).toBe(9);
 });
 
+test('the token of a first node that has never run names that node', () => {
+  const nodes = (more: object) =>
+    tokenOf({ file: '/nonexistent', settings: { cluster: 'web', node: 'n1', ...more }, key: 'a'.repeat(64) }).nodes;
+  expect(nodes({})).toEqual(['n1']);
+  expect(nodes({ nodes: ['n1', 'n2'] })).toEqual(['n1', 'n2']);
+  expect(nodes({ messaging: 'corosync' })).toBeUndefined();
+});
+
 const addresses = (...list: readonly string[]) =>
   list.map(
     (address) =>
