@@ -23,6 +23,7 @@ export { mayReceive } from './status/open-migrations.ts';
 export { leadsToFencing } from './status/fencing-failures.ts';
 export { absenceCause, notedCause } from './status/fencing-causes.ts';
 export {
+  attributeChanges,
   hasHistory,
   isJoined,
   knownIncarnation,

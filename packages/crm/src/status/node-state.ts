@@ -184,6 +184,18 @@ export function transientAttributes(state: NodeState | undefined): ReadonlyMap<s
   return values;
 }
 
+/** The update after which `wanted` are a node's only attributes with these prefixes. Undefined if they already are. */
+export function attributeChanges(
+  state: NodeState,
+  prefixes: readonly string[],
+  wanted: ReadonlyMap<string, string>,
+): Readonly<Record<string, string | null>> | undefined {
+  const known = transientAttributes(state);
+  const owned = [...known.keys()].filter((name) => prefixes.some((prefix) => name.startsWith(prefix)));
+  const changed = [...new Set([...owned, ...wanted.keys()])].filter((name) => known.get(name) !== wanted.get(name));
+  return changed.length === 0 ? undefined : Object.fromEntries(changed.map((name) => [name, wanted.get(name) ?? null]));
+}
+
 /** Sets transient attributes, deleting those that are null. An attribute keeps its position when its value changes. */
 export const withAttributes = (cib: Cib, name: string, values: Readonly<Record<string, string | null>>): Cib => {
   const before = transientAttributes(nodeState(cib, name));

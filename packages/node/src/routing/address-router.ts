@@ -9,7 +9,7 @@ import {
   type OperationRecord,
   recoveryClass,
 } from '@systole/cib';
-import { type Controller, isActive, isPending, newestOf, nodeState, transientAttributes } from '@systole/crm';
+import { attributeChanges, type Controller, isActive, isPending, newestOf, nodeState } from '@systole/crm';
 import type { EngineStatus } from '@systole/messaging';
 import { type AddressClaim, AddressGuard, type AddressSituation, type Authority } from '../addresses/address-guard.ts';
 import type { AddressInput, GuardedAddress } from '../addresses/contract.ts';
@@ -168,19 +168,16 @@ export class AddressRouter {
     const { self, crm } = this.#parts;
     const own = nodeState(crm.cib, self);
     if (!crm.state.isAgreed || own?.join !== 'member') return Infinity;
-    const known = transientAttributes(own);
-    const wanted = new Map<string, string | null>();
-    for (const name of known.keys())
-      if (name.startsWith(addressHoldPrefix) || name.startsWith(addressContestedPrefix)) wanted.set(name, null);
+    const wanted = new Map<string, string>();
     for (const [resource, { hold, contest }] of this.#guards) {
       if (hold !== undefined) wanted.set(addressHoldPrefix + resource, formatAddressHold(hold));
       if (contest !== undefined) wanted.set(addressContestedPrefix + resource, contest);
     }
-    const changed = [...wanted].filter(([name, value]) => (known.get(name) ?? null) !== value);
-    if (changed.length === 0) return Infinity;
+    const values = attributeChanges(own, [addressHoldPrefix, addressContestedPrefix], wanted);
+    if (values === undefined) return Infinity;
     if (now < this.#publishAt) return this.#publishAt;
     this.#publishAt = Infinity;
-    const request = { type: 'setAttributes', node: self, values: Object.fromEntries(changed) } as const;
+    const request = { type: 'setAttributes', node: self, values } as const;
     this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId: addressRouterId, request } });
     return Infinity;
   }

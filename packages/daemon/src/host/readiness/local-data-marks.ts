@@ -2,14 +2,13 @@
  * Tells the policy engine which resources have left data on this machine's own disk. Only a running service can be
  * inspected, so the marks are also kept in a file, for the first placement after a reboot.
  */
-import { readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Cib, type Configuration, localDataPrefix, type NodeState } from '@systole/cib';
-import { nodeState, transientAttributes } from '@systole/crm';
+import { attributeChanges, nodeState } from '@systole/crm';
 import { hasLocalData } from '@systole/diagnostics/services/service-data';
 import { replaceFile } from '@systole/linux/system/replace-file';
-import { refuseLater } from '@systole/node';
+import { loadOptionalFile } from '../storage/optional-file.ts';
 import type { ObservedRun } from './data-watch.ts';
 
 const format = 'systole-local-data/1';
@@ -36,7 +35,9 @@ export class LocalDataMarks {
   readonly #parts: MarksParts;
   readonly #path: string;
   #marks: Marks = {};
+  #saved: Marks = {};
   #isReadOnly = false;
+  #isFailing = false;
   #compared: NodeState | undefined;
   #isPublishing = false;
 
@@ -48,23 +49,26 @@ export class LocalDataMarks {
   /** Never fails, because the marks are only preferences. */
   static async open(state: string, parts: MarksParts): Promise<LocalDataMarks> {
     const marks = new LocalDataMarks(state, parts);
-    await marks.#load().catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-      marks.#isReadOnly = true;
-      parts.failed(error);
-    });
+    const accept = ({ startedAt }: { readonly startedAt: Marks }): void => {
+      if (!Object.values(startedAt).every(Number.isFinite)) throw new TypeError('a time is not a number');
+      marks.#marks = startedAt;
+    };
+    marks.#isReadOnly = (
+      await loadOptionalFile({ path: marks.#path, format, accept, problem: parts.failed })
+    ).isReadOnly;
+    marks.#saved = marks.#marks;
     return marks;
   }
 
   /** Takes the results of an inspection. They concern running resources, so they need no new transition. */
   async record(configuration: Configuration, runs: readonly ObservedRun[]): Promise<void> {
     const marks = marksAfter(this.#marks, configuration, runs);
-    if (isDeepStrictEqual(marks, this.#marks)) return;
-    this.#marks = marks;
-    this.#compared = undefined;
-    await this.#publish(true);
-    if (!this.#isReadOnly)
-      await replaceFile(this.#path, JSON.stringify({ format, startedAt: marks }), 0o600).catch(this.#parts.failed);
+    if (!isDeepStrictEqual(marks, this.#marks)) {
+      this.#marks = marks;
+      this.#compared = undefined;
+      await this.#publish(true);
+    }
+    if (!this.#isReadOnly && this.#saved !== this.#marks) await this.#save(this.#marks);
   }
 
   /** Call after every turn of the node. It restores the attributes after a join, before the probes have finished. */
@@ -77,28 +81,23 @@ export class LocalDataMarks {
     const own = nodeState(node.cib, node.self);
     if (this.#isPublishing || own === this.#compared || own?.inCluster !== 'true') return;
     this.#compared = own;
-    const known = transientAttributes(own);
-    const wanted = new Map<string, string | null>();
-    for (const name of known.keys()) if (name.startsWith(localDataPrefix)) wanted.set(name, null);
-    for (const [id, startedAt] of Object.entries(this.#marks)) wanted.set(localDataPrefix + id, String(startedAt));
-    const changed = [...wanted].filter(([name, value]) => (known.get(name) ?? null) !== value);
-    if (changed.length === 0) return;
+    const wanted = Object.entries(this.#marks).map(([id, at]) => [localDataPrefix + id, String(at)] as const);
+    const changes = attributeChanges(own, [localDataPrefix], new Map(wanted));
+    if (changes === undefined) return;
     this.#isPublishing = true;
-    await setAttributes(Object.fromEntries(changed), isPrivate).catch(failed);
+    await setAttributes(changes, isPrivate).catch(failed);
     this.#isPublishing = false;
   }
 
-  async #load(): Promise<void> {
-    const text = await readFile(this.#path, 'utf8');
+  /** After a failure, the next inspection tries again. */
+  async #save(marks: Marks): Promise<void> {
     try {
-      const stored = JSON.parse(text) as { readonly format?: string; readonly startedAt: Marks };
-      refuseLater(stored.format, format, this.#path);
-      if (!Object.values(stored.startedAt).every(Number.isFinite)) throw new TypeError('a time is not a number');
-      this.#marks = stored.startedAt;
+      await replaceFile(this.#path, JSON.stringify({ format, startedAt: marks }), 0o600);
+      this.#saved = marks;
+      this.#isFailing = false;
     } catch (error) {
-      if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
-      await rename(this.#path, `${this.#path}.damaged`);
-      this.#parts.failed(new Error(`${this.#path} is damaged and was moved aside: ${error.message}`));
+      if (!this.#isFailing) this.#parts.failed(error);
+      this.#isFailing = true;
     }
   }
 }

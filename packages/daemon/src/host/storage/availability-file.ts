@@ -2,12 +2,12 @@
  * The availability record on disk. The file is replaced only when a service goes up or down. In between, its
  * modification time shows until when it was known to be accurate.
  */
-import { readFile, rename, stat, utimes } from 'node:fs/promises';
+import { stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AvailabilityRecord } from '@systole/api';
 import { OutageLedger } from '@systole/diagnostics/history/outage-ledger';
 import { replaceFile } from '@systole/linux/system/replace-file';
-import { refuseLater } from '@systole/node';
+import { loadOptionalFile } from './optional-file.ts';
 
 const format = 'systole-availability/1';
 
@@ -28,11 +28,8 @@ export class AvailabilityFile {
   /** Never fails: a node must be able to start without its statistics. */
   static async open(state: string, problem: (error: Error) => void): Promise<AvailabilityFile> {
     const file = new AvailabilityFile(state, problem);
-    await file.#load().catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-      file.#isReadOnly = true;
-      problem(error as Error);
-    });
+    const accept = (stored: AvailabilityRecord): Promise<void> => file.#accept(stored);
+    file.#isReadOnly = (await loadOptionalFile({ path: file.#path, format, accept, problem })).isReadOnly;
     return file;
   }
 
@@ -55,20 +52,11 @@ export class AvailabilityFile {
     await this.save(now);
   }
 
-  async #load(): Promise<void> {
-    const [text, { mtimeMs }] = await Promise.all([readFile(this.#path, 'utf8'), stat(this.#path)]);
-    try {
-      const stored = JSON.parse(text) as AvailabilityRecord & { readonly format?: string };
-      refuseLater(stored.format, format, this.#path);
-      const ledger = new OutageLedger(stored);
-      ledger.suspend(Math.round(mtimeMs));
-      ledger.compact(0); // drops nothing, but fails on a malformed entry
-      this.#ledger = ledger;
-    } catch (error) {
-      if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
-      await rename(this.#path, `${this.#path}.damaged`);
-      this.#problem(new Error(`${this.#path} is damaged and was moved aside: ${error.message}`));
-    }
+  async #accept(stored: AvailabilityRecord): Promise<void> {
+    const ledger = new OutageLedger(stored);
+    ledger.suspend(Math.round((await stat(this.#path)).mtimeMs));
+    ledger.compact(0); // drops nothing, but fails on a malformed entry
+    this.#ledger = ledger;
   }
 
   async #write(now: number): Promise<void> {

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeState, transientAttributes } from '@systole/crm';
@@ -49,6 +49,18 @@ test('a mark is published quietly at first, and starts a transition after a rebo
   const second = await boot(state);
   await second.record([]);
   expect([second.mark(), second.updates]).toEqual(['5000', [false]]);
+});
+
+test('a failed write is reported once, and repeated until it succeeds', async () => {
+  const state = stateDirectory();
+  const daemon = await boot(state);
+  const obstacle = join(state, 'local-data.json');
+  mkdirSync(obstacle);
+  await daemon.record(runOn('local'));
+  await daemon.record(runOn('local'));
+  rmSync(obstacle, { recursive: true });
+  await daemon.record(runOn('local'));
+  expect([daemon.problems.length, (await boot(state)).mark()]).toEqual([1, '5000']);
 });
 
 const stored = '{"format":"systole-local-data/1","startedAt":{"wiki":1000}}';
