@@ -117,16 +117,43 @@ const corrections: Readonly<Record<string, Test>> = {
     metOnlyBy(before, after).some((key) => abandonedIn(after).includes(key)),
 };
 
+/** The unmanaged resources on fenced nodes, and what depends on them through a group or a constraint. */
+function lostWithUnmanaged({ clusterState, constraints, plan }: Decision): ReadonlySet<string> {
+  const lost = new Set(
+    clusterState.primitives.filter(
+      ({ isManaged, activeNodes }) => !isManaged && activeNodes.some((node) => plan.accessOf(node).type === 'fenced'),
+    ),
+  );
+  const links = [
+    ...constraints.orders.filter(({ isInverse }) => !isInverse).map(({ first, then }) => [first, then] as const),
+    ...constraints.colocations.map(({ primary, dependent }) => [[primary], [dependent]] as const),
+  ].map((link) => link.map((side) => side.flatMap(primitivesOf)));
+  for (const one of lost) {
+    const dependents = links.flatMap(([first = [], then = []]) => (first.includes(one) ? then : []));
+    const siblings = one.parent?.kind === 'group' ? primitivesOf(one.parent) : [];
+    for (const next of [...dependents, ...siblings]) lost.add(next);
+  }
+  return new Set([...lost].map(({ configId }) => configId));
+}
+
+/** Nothing more is started or fenced, and only those resources are also stopped or demoted. */
+const sparesDependentsOfLost: Test = ({ aspect, details, after }) => {
+  const lost = lostWithUnmanaged(after);
+  return (
+    aspect === 'actions' &&
+    lost.size > 0 &&
+    details.every((line) => {
+      const [, operation, resource = ''] =
+        /^\+(start|promote|migrate_to|reboot|off|stop|demote) ([^:@]*)/u.exec(line) ?? [];
+      return operation === undefined || (['stop', 'demote'].includes(operation) && lost.has(resource));
+    })
+  );
+};
+
 const others: Readonly<Record<string, Test>> = {
   'An unmanaged resource pins its prerequisites': (one) =>
     changesActions(one) && brokenPins(one.before) > brokenPins(one.after),
-  'Nothing relies on an unmanaged resource that is being fenced': ({ aspect, details, after }) =>
-    aspect === 'actions' &&
-    details.every((line) => !/^\+(?:start|promote|migrate_to|reboot|off) /u.test(line)) &&
-    after.clusterState.primitives.some(
-      ({ isManaged, activeNodes }) =>
-        !isManaged && activeNodes.some((node) => after.plan.accessOf(node).type === 'fenced'),
-    ),
+  'Nothing relies on an unmanaged resource that is being fenced': sparesDependentsOfLost,
   'Another instance runs': (one) =>
     changesActions(one) &&
     gainOf(one.before.plan, one.after.plan) === 'instance' &&

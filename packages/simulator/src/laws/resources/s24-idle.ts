@@ -5,7 +5,7 @@
 import { type Cib, policyInput } from '@systole/cib';
 import { type Epoch, epoch } from '@systole/kernel';
 import { schedule, type TransitionAction } from '@systole/pe';
-import type { Law } from '../shared/law.ts';
+import { DEADTIME_MS, type Law, wasSeen } from '../shared/law.ts';
 
 interface IdleState {
   /** When the policy engine last ran, by the daemon's wall clock. */
@@ -18,6 +18,8 @@ interface IdleState {
   left: readonly string[];
   /** The lost nodes whose grace period is running. */
   readonly inGrace: Set<string>;
+  /** When the DC first planned, without quorum and with it. `dc-deadtime` began no later than that. */
+  readonly firstPlans: Map<boolean, number>;
   /** During a grace period or `dc-deadtime`, the DC may hold back `left`, and start only the other actions. This counts them. */
   others: number;
 }
@@ -28,6 +30,7 @@ const initialState = (): IdleState => ({
   isRechecking: false,
   left: [],
   inGrace: new Set(),
+  firstPlans: new Map(),
   others: 0,
 });
 
@@ -37,12 +40,8 @@ const isLost = (node: string, { status }: Cib): boolean =>
     ({ id, name = id, inCluster, expected }) => name === node && inCluster === 'false' && expected === 'member',
   );
 
-const hasUnseenNodes = ({ configuration, status }: Cib): boolean =>
-  configuration.nodes.some(
-    ({ name, type }) =>
-      type !== 'remote' &&
-      !status.nodes.some((state) => (state.name ?? state.id) === name && state.inCluster !== undefined),
-  );
+const hasUnseenNodes = (cib: Cib): boolean =>
+  cib.configuration.nodes.some(({ name, type = 'member' }) => type === 'member' && !wasSeen(cib, name));
 
 /**
  * Old records may be cleared a second time after newer ones arrive. Nothing waits for that, so it does not count as
@@ -81,8 +80,12 @@ export function idleOnlyWhenDone(): Law {
         const actions = state.isRechecking && !state.isRetrying ? actionsAt(state.askedAt) : [];
         state.left = actions.filter((action) => isWork(action) && !isRepeatedStop(action, effect.cib)).map(nameOf);
         state.askedAt = effect.at;
-        const planned =
-          state.left.length > 0 && (state.inGrace.size > 0 || hasUnseenNodes(effect.cib)) ? actionsAt(effect.at) : [];
+        const isQuorate = effect.cib.header.hasQuorum === true;
+        const firstPlanAt = state.firstPlans.get(isQuorate) ?? world.now;
+        state.firstPlans.set(isQuorate, firstPlanAt);
+        const mayHoldBack =
+          state.inGrace.size > 0 || (hasUnseenNodes(effect.cib) && world.now - firstPlanAt <= DEADTIME_MS);
+        const planned = state.left.length > 0 && mayHoldBack ? actionsAt(effect.at) : [];
         state.others = planned.filter((one) => one.kind !== 'pseudo' && !state.left.includes(nameOf(one))).length;
         state.isRechecking = false;
         state.isRetrying = false;
