@@ -53,7 +53,7 @@ const slow = [
   'packages/quorum/test/witness{,-release}.test.ts',
   'packages/quorum/test/{model,sites}.test.ts',
   'packages/ra/contract/{addresses,built-in-checks,command}.test.ts',
-  'packages/ra/contract/{pgsql,pgsql-administration,pgsql-swap,shells,templates}.test.ts',
+  'packages/ra/contract/{pgsql,pgsql-administration,pgsql-swap,redis-administration,shells,templates}.test.ts',
   'packages/ra/test/ipvs/table-writer.test.ts',
   'packages/stonith/contract/families.test.ts',
   'packages/stonith/test/fencer.property.ts',

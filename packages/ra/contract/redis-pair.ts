@@ -1,0 +1,137 @@
+/** Two real Redis servers under `ocf:systole:redis`, each on its own loopback address. The cluster is scripts. */
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir, userInfo } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished } from 'vitest';
+import { type Finished, tryRun, until } from '../../../test/lab/command.ts';
+import { needs } from '../../../test/support/needs.ts';
+import { installFor } from '../../../test/support/shells.ts';
+
+export const hasRedis = needs('redis-server', 'redis-cli');
+
+/** Keeps each attribute in the file NAME@NODE. */
+const attributeTool = `#!/bin/sh
+cd "\${0%/*}"; node=$OCF_RESKEY_CRM_meta_on_node
+while [ $# != 0 ]; do
+  case $1 in -n) name=$2;; -t) node=cluster;; --promotion=*) name=score;; -U | -v) value=$2;; -A | -G | -D) mode=$1;; esac; shift
+done
+case $mode in
+-A) for file in "$name"@*; do [ ! -e "$file" ] || echo "name=\\"$name\\" host=\\"\${file#*@}\\" value=\\"$(cat "$file")\\""; done;;
+-G) cat "$name@$node" 2>/dev/null || echo none;;
+-D) rm -f "$name@$node";;
+*) printf %s "$value" >"$name@$node";;
+esac`;
+
+export const [a, b] = ['127.0.0.2', '127.0.0.3'] as const;
+export const password = 'se "cret';
+
+export class Pair {
+  readonly work = mkdtempSync(join(tmpdir(), 'systole-redis-'));
+  #port = 0;
+  #login: readonly string[] = [];
+
+  static async open(shell: string, settings: string, login: readonly string[] = []): Promise<Pair> {
+    const pair = new Pair();
+    pair.#login = login;
+    const { work } = pair;
+    const daemon = createServer().listen(join(work, 'socket'));
+    const spare = createServer().listen(0, a);
+    await once(spare, 'listening');
+    pair.#port = (spare.address() as AddressInfo).port;
+    await once(spare.close(), 'close');
+    installFor(shell, join(work, 'packages'));
+    for (const tool of ['attrd_updater', 'crm_attribute'])
+      writeFileSync(join(work, tool), attributeTool, { mode: 0o755 });
+    const quoted = JSON.stringify(password);
+    writeFileSync(join(work, 'secret.conf'), `requirepass ${quoted}\nmasterauth ${quoted}\n`);
+    for (const node of [a, b]) {
+      mkdirSync(join(work, node));
+      const own = `bind ${node}\nport ${pair.#port}\ndir ${work}/${node}\ninclude ${work}/secret.conf`;
+      writeFileSync(join(work, `${node}.conf`), `${own}\nrepl-diskless-sync-delay 0\n${settings}\n`);
+    }
+    onTestFinished(async () => {
+      for (const node of [a, b]) await pair.act(node, 'stop');
+      daemon.close();
+      rmSync(work, { recursive: true, force: true });
+    });
+    return pair;
+  }
+
+  act(node: string, action: string): Promise<Finished> {
+    const parameters = { config: join(this.work, `${node}.conf`), user: userInfo().username, max_lag: '2' };
+    const meta = { CRM_meta_on_node: node, CRM_meta_clone_max: '2', CRM_meta_notify: 'true' };
+    return tryRun([join(this.work, 'packages/ra/agents/redis/redis'), action], {
+      environment: {
+        PATH: `${this.work}:/usr/bin:/bin`,
+        HA_RSCTMP: join(this.work, `run-${node}`),
+        SYSTOLE_SOCKET: join(this.work, 'socket'),
+        OCF_RESOURCE_INSTANCE: 'db',
+        ...Object.fromEntries(
+          Object.entries({ ...parameters, ...meta }).map(([key, value]) => [`OCF_RESKEY_${key}`, value]),
+        ),
+      },
+    });
+  }
+
+  async must(node: string, ...actions: readonly string[]): Promise<void> {
+    for (const action of actions) expect({ action, ...(await this.act(node, action)) }).toMatchObject({ code: 0 });
+  }
+
+  async redis(node: string, ...words: readonly string[]): Promise<string> {
+    const environment = { PATH: '/usr/bin:/bin', REDISCLI_AUTH: password };
+    return (
+      await tryRun(['redis-cli', '-h', node, '-p', String(this.#port), ...this.#login, ...words], { environment })
+    ).stdout.trim();
+  }
+
+  attribute(name: string, node: string): string {
+    const path = join(this.work, `${name}@${node}`);
+    return existsSync(path) ? readFileSync(path, 'utf8') : '';
+  }
+
+  /** Runs the monitors until the condition holds. */
+  async monitorUntil(holds: () => boolean): Promise<void> {
+    const step = async (): Promise<boolean> => {
+      for (const node of [a, b]) await this.act(node, 'monitor');
+      return holds();
+    };
+    await until(String(holds), step, 60_000, 100);
+  }
+
+  /** Leaves a snapshot with these keys, as a server from before the cluster would. */
+  async seed(node: string, ...keys: readonly string[]): Promise<void> {
+    const server = tryRun(['redis-server', join(this.work, `${node}.conf`), '--appendonly', 'no']);
+    await until('it responds', async () => (await this.redis(node, 'PING')) === 'PONG', 30_000);
+    for (const key of keys) await this.redis(node, 'SET', key, '1');
+    await this.redis(node, 'SHUTDOWN', 'SAVE');
+    await server;
+  }
+
+  async replicate(): Promise<void> {
+    await this.must(a, 'start');
+    await this.must(b, 'start');
+    expect(await this.redis(b, 'SET', 'early', '1')).toContain('READONLY');
+    await this.must(a, 'promote');
+    await this.monitorUntil(
+      () => this.attribute('replication-db', b) === 'in-sync' && this.attribute('db-position', b) === '',
+    );
+  }
+
+  async breakReplication(): Promise<void> {
+    await this.redis(a, 'SET', 'old', '1');
+    await this.monitorUntil(() => true);
+    await until('the key is replicated', async () => (await this.redis(b, 'GET', 'old')) === '1', 30_000);
+    await this.redis(b, 'CONFIG', 'SET', 'masterauth', 'wrong');
+    await this.redis(b, 'CLIENT', 'KILL', 'TYPE', 'master');
+    await this.redis(a, 'SET', 'new', '1');
+    await this.monitorUntil(
+      () => this.attribute('replication-db', b).startsWith('broken') && this.attribute('score', b) === '-INFINITY',
+    );
+    expect(this.attribute('replication-db', b)).toContain('authentication failed');
+    await this.redis(a, 'SHUTDOWN', 'NOSAVE');
+    await this.must(a, 'stop');
+    await this.must(b, 'monitor');
+  }
+}
