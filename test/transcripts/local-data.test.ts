@@ -29,3 +29,17 @@ test('the status names the node on which a service has left its data', async () 
   await cluster.shell('status');
   expect(cluster.output.out).toContain('wiki is running on n2 without the local data that it has left on n1');
 });
+
+test('resource start warns if the node with the data is in standby', async () => {
+  const cluster = new OperatedCluster();
+  const script = 'property fencing-enabled=false\nprimitive wiki systemd:wiki meta target-role=Stopped';
+  expect(await cluster.shell('--wait configure load update -', script)).toBeUndefined();
+  expect(await cluster.tool(['attrd_updater', '-n', '#local-data-wiki', '-U', '1000'])).toBeUndefined();
+  expect(await cluster.shell('--dry-run resource start wiki')).toBeUndefined();
+  expect(cluster.output.out + cluster.output.error).not.toContain('warning');
+  expect(await cluster.shell('--wait node standby n1')).toBeUndefined();
+  expect(await cluster.shell('resource start wiki')).toBeUndefined();
+  expect(cluster.output.out + cluster.output.error).toMatch(
+    /warning: after this, wiki would start on n\d without the local data that it has left on n1/u,
+  );
+});

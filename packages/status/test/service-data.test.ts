@@ -83,3 +83,18 @@ test('a planned move warns of the data that it leaves behind', () => {
   ]);
   expect(after('node standby n2')).toEqual([]);
 });
+
+test('a start warns if the node with the data is unavailable', () => {
+  const stopped = withAttributeUpdate(cluster([fence, `${unit} meta target-role=Stopped`]), {
+    node: 'n2',
+    values: { '#local-data-wiki': '1000' },
+  });
+  const after = (...lines: string[]) =>
+    dataLeftBehind(factsOf(stopped), factsOf(settled(edited(stopped, lines), present)));
+  expect(after('resource start wiki')).toEqual([]);
+  expect(after('node standby n2')).toEqual([]);
+  expect(after('node standby n2', 'resource start wiki')).toMatchObject([
+    { text: 'wiki would start on n3 without the local data that it has left on n2' },
+  ]);
+  expect(after('node standby n2', `configure ${unit} meta data-storage=none`)).toEqual([]);
+});

@@ -1,6 +1,7 @@
 /** Asks the daemon what the cluster would survive, now or after a planned operation. */
 import type { Loss, Resilience, ResiliencePreviewRequest } from '@systole/api';
 import { allPrimitives, type Cib, type Configuration, diff, membersOf, type Resource } from '@systole/cib';
+import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { counted, printable } from '@systole/kernel';
 import { refuseBrokenPromotion } from './broken-replicas.ts';
 import type { Context } from './context.ts';
@@ -19,7 +20,9 @@ export const knownResilience = (context: Context): Promise<Resilience | undefine
   ifOffered(context.client.getResilience({ wait: false }));
 
 /** Whether a change touches quorum policy, fencing, or where and whether resources are recovered. */
-function affectsResilience(before: Configuration, after: Configuration): boolean {
+function affectsResilience(before: Cib, after: Cib): boolean {
+  // Starting or stopping a resource matters only if it may start away from its data.
+  const ignored = localDataIn(before).size === 0 ? ['target-role'] : [];
   const relevant = ({
     nodes,
     constraints,
@@ -35,18 +38,17 @@ function affectsResilience(before: Configuration, after: Configuration): boolean
       fencingLevels,
       resourceDefaults,
       allPrimitives(resources).filter(({ agent, utilization }) => agent?.class === 'stonith' || utilization.length > 0),
-      resources.flatMap(recoverySettings),
+      resources.flatMap((resource) => metaSettings(resource, ignored)),
     ]);
-  return relevant(before) !== relevant(after);
+  return relevant(before.configuration) !== relevant(after.configuration);
 }
 
-/** Meta attributes, except the one that merely starts or stops the resource. */
-const recoverySettings = (resource: Resource): readonly string[] => [
+const metaSettings = (resource: Resource, ignored: readonly string[]): readonly string[] => [
   ...resource.meta
     .flatMap(({ pairs }) => pairs)
-    .filter(({ name }) => name !== 'target-role')
+    .filter(({ name = '' }) => !ignored.includes(name))
     .map(({ name, value }) => `${resource.id} ${name}=${value}`),
-  ...membersOf(resource).flatMap(recoverySettings),
+  ...membersOf(resource).flatMap((member) => metaSettings(member, ignored)),
 ];
 
 /** Prints a warning for each weak point that the operation creates, unless this command has printed it already. */
@@ -92,6 +94,6 @@ export async function warnOfRiskyChange(context: Context, before: Cib, after: Ci
   previewed.add(after);
   await refuseBrokenPromotion(context, before, after);
   // A transient standby changes only the status.
-  if (before.status !== after.status || affectsResilience(before.configuration, after.configuration))
+  if (before.status !== after.status || affectsResilience(before, after))
     await warnOfLowerResilience(context, { change: diff(before, after) });
 }

@@ -1,9 +1,10 @@
 /** Services that a failover would separate from their data. */
 import type { Loss, LossProblem, ServiceData, WeakPoint } from '@systole/api';
 import { type Cib, resourceIdOf } from '@systole/cib';
-import { serviceData } from '@systole/diagnostics/services/service-data';
+import { localDataIn } from '@systole/diagnostics/findings/local-data';
+import { hasLocalData, serviceData } from '@systole/diagnostics/services/service-data';
 import { type ServiceDefinition, serviceDefinitions } from '@systole/diagnostics/services/service-rows';
-import { defined } from '@systole/kernel';
+import { defined, sh } from '@systole/kernel';
 import { listed, type LossFacts } from './loss-facts.ts';
 import { readinessIn } from './readiness.ts';
 
@@ -54,8 +55,28 @@ export function withLocalData(losses: readonly Loss[], facts: LossFacts): readon
   });
 }
 
-/** The services that a planned operation would move away from their data. */
-export function dataLeftBehind(before: LossFacts, after: LossFacts): readonly WeakPoint[] {
+/** The services that a planned operation would move or start away from their data. */
+export const dataLeftBehind = (before: LossFacts, after: LossFacts): readonly WeakPoint[] => [
+  ...movedFromData(before, after),
+  ...startedWithoutData(before, after),
+];
+
+/** Only a running service can be inspected, so for a stopped one the nodes' marks show where its data is. */
+function startedWithoutData(before: LossFacts, after: LossFacts): readonly WeakPoint[] {
+  const undeclared = hasLocalData(after.cib.configuration, []);
+  const hostsIn = ({ report }: LossFacts, id: string): readonly string[] =>
+    report.resources.find((row) => row.id === id)?.nodes ?? [];
+  return [...localDataIn(before.cib)].flatMap(([id, holders]) => {
+    const [to] = hostsIn(after, id);
+    if (to === undefined || holders.includes(to) || hostsIn(before, id).length > 0 || !undeclared.has(id)) return [];
+    return {
+      text: `${id} would start on ${to} without the local data that it has left on ${listed(holders)}`,
+      fix: `if it needs that data, make sure that it can run there first; to see why it cannot: ${sh`systole explain ${id}`}`,
+    };
+  });
+}
+
+function movedFromData(before: LossFacts, after: LossFacts): readonly WeakPoint[] {
   const services = withLocalDataIn(before);
   const moved = services.length === 0 ? [] : servicesWithData(after.cib, after.report.resources);
   return services.flatMap(({ name, hosts: [from], data: { directories, fix = '' } }) => {
