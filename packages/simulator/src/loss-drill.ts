@@ -32,7 +32,7 @@ export interface DrillParts {
   readonly advance: (ms: number) => boolean;
 }
 
-/** Returns the violation of L4, if any. The caller must end the faults. */
+/** Returns the violation of L4, if any. The caller must then call `endLossDrill`. */
 export function runLossDrill(parts: DrillParts): string | undefined {
   const { plan, world, advance } = parts;
   for (const fault of [...staleReplicas(parts), ...weaknesses(parts)]) {
@@ -64,6 +64,18 @@ export function runLossDrill(parts: DrillParts): string | undefined {
   if (isOver) return undefined;
   const what = missing().length === 0 ? 'the cluster has not recovered' : `these are missing: ${missing().join(', ')}`;
   return `${prediction}, but after ${RECOVERY_MAX_MS / 1000} s ${what}`;
+}
+
+/** Ends the faults, and takes the nodes out of standby once all are back, so that their replicas have to catch up. */
+export function endLossDrill(parts: DrillParts): void {
+  const { world } = parts;
+  world.endFaults();
+  const drained = weaknesses(parts).flatMap((fault) =>
+    fault.kind === 'operator' && fault.command.type === 'standby' ? fault.command.node : [],
+  );
+  if (drained.length === 0) return;
+  waitUntil(parts, RECOVERY_MAX_MS, () => members(parts).length === world.machines.length && isIdle(parts));
+  for (const node of new Set(drained)) world.inject(operatorFault({ type: 'online', node }));
 }
 
 function waitUntil({ world, advance }: DrillParts, maxMs: number, isDone: () => boolean): boolean {

@@ -11,7 +11,7 @@ import { safetyLaws } from './laws/all.ts';
 import type { Violation } from './laws/shared/law.ts';
 import { hasBlockedResource, Settlement } from './laws/liveness/l1-convergence.ts';
 import { HEALING_MS } from './laws/liveness/l7-self-healing.ts';
-import { runLossDrill } from './loss-drill.ts';
+import { endLossDrill, runLossDrill } from './loss-drill.ts';
 import type { MakeNode } from './world/daemons/daemon-run.ts';
 import { type MakeRemote, shippedRemote } from './world/daemons/remote-executors.ts';
 import { WALL_ORIGIN } from './world/machines/machine.ts';
@@ -143,7 +143,7 @@ export function run(plan: FaultPlan, subject: Subject): RunResult {
     const text = runLossDrill({ plan, world, advance });
     if (text !== undefined) broken('L4', text);
     if (!isFine()) return;
-    world.endFaults();
+    endLossDrill({ plan, world, advance });
     settle(0);
   };
 
