@@ -1,12 +1,16 @@
 /** S87: the procedure of a service takes effect completely or not at all, whatever happens to its command and its node. */
-import { type Cib, pendingOperations, resourceIdOf, withoutOperations } from '@systole/cib';
+import { type Cib, pendingOperations, resourceIdOf, soleCopyId, volumesOf, withoutOperations } from '@systole/cib';
 import { progressOf } from '@systole/procedures/driven-record';
 import type { Law } from '../shared/law.ts';
 
-/** A restart that has begun is finished by the cluster. The client's markers are tags. */
+/**
+ * A restart that has begun is finished by the cluster. The client's markers are tags. A volume's agent records at any time
+ * that its copy is the only current one; L1 checks that this record is removed again.
+ */
 function definitionOf({ configuration }: Cib): string {
   const { resources, constraints } = withoutOperations(configuration, pendingOperations(configuration));
-  return JSON.stringify([resources, constraints]);
+  const records = new Set(volumesOf(configuration).map(({ name }) => soleCopyId(name)));
+  return JSON.stringify([resources, constraints.filter(({ id }) => !records.has(id))]);
 }
 
 export function serviceChangesAreAtomic(): Law {
