@@ -22,7 +22,7 @@ class Host {
   isBlind = false;
 
   constructor(position: number, more: Partial<AddressSituation>) {
-    const common = { mayYield: true, isOnMember: true, isMemberMissing: false, hasLink: true };
+    const common = { mayYield: true, isOnMember: true, isMemberMissing: false, isMemberLost: false, hasLink: true };
     this.situation = { authority: 'exclusive', copy: 'none', position, ...common, ...more };
     this.guard = new AddressGuard(this.situation, 0);
   }
@@ -36,7 +36,7 @@ class Host {
   }
 
   cutOff(authority: Authority): void {
-    this.set({ authority, isOnMember: false, isMemberMissing: true });
+    this.set({ authority, isOnMember: false, isMemberMissing: true, isMemberLost: true });
   }
 
   step(now: number): readonly AddressAction[] {
@@ -214,4 +214,20 @@ test('an address that quorum protects is never held back', () => {
   standby.cutOff('none');
   run(STEP_MS);
   expect([standby.starts, standby.guard.hold]).toEqual([1, undefined]);
+});
+
+test('an address is no longer contested once the peer is fenced, until that announces it again', () => {
+  const { holder, run } = network();
+  const announce = (): void => {
+    holder.inbox.push({ kind: 'announcement', hardware: 'other' });
+    run(5000);
+  };
+  holder.cutOff('shared');
+  announce();
+  expect(holder.guard.contest).toBe('contested');
+  holder.set({ isMemberLost: false });
+  run(STEP_MS);
+  expect(holder.guard.contest).toBeUndefined();
+  announce();
+  expect(holder.guard.contest).toBe('contested');
 });

@@ -26,6 +26,8 @@ export interface AddressSituation {
   /** Another member of this partition has the address, so the DC decides where it stays. */
   readonly isOnMember: boolean;
   readonly isMemberMissing: boolean;
+  /** A missing member has been neither fenced nor shut down. */
+  readonly isMemberLost: boolean;
   readonly hasLink: boolean;
   /** This node's position among the configured ones, which breaks ties. */
   readonly position: number;
@@ -129,7 +131,9 @@ export class AddressGuard {
     const { authority, mayYield, copy, isOnMember, hasLink } = situation;
     if (!hasLink || !before.hasLink) this.#cautiousUntil = now + cautionMs;
     if (authority === 'exclusive' || !mayYield) this.#hold = this.#rival = this.#yielded = undefined;
-    if (authority === 'exclusive' || !mayYield || !situation.isMemberMissing) this.#contest = undefined;
+    // A fenced peer cannot take the address over. If it boots and is still cut off, it may contest it again.
+    const isRivalGone = !situation.isMemberMissing || (before.isMemberLost && !situation.isMemberLost);
+    if (authority === 'exclusive' || !mayYield || isRivalGone) this.#contest = undefined;
     else if (this.#isHolder && claim?.kind === 'announcement') this.#contest = 'contested';
     else if (copy === 'active' && this.#contest === 'unclaimed') this.#contest = undefined;
     // After a restart of the daemon or a refresh, the node learns late that it has had the address all along.

@@ -143,6 +143,7 @@ export class AddressRouter {
       copy: copyOn(nodeState(cib, self), resource),
       isOnMember: others.some((other) => hasAddress(other, resource)),
       isMemberMissing: canProbe && state.members.length < nodes.length,
+      isMemberLost: cib.status.nodes.some(isLostMember),
       hasLink,
       position: Math.max(
         0,
@@ -185,6 +186,9 @@ export class AddressRouter {
 
 const memberNodes = ({ configuration }: Cib): Cib['configuration']['nodes'] =>
   configuration.nodes.filter(({ type }) => type !== 'remote' && type !== 'ping');
+
+const isLostMember = ({ inCluster, expected, isRemote }: NodeState): boolean =>
+  inCluster === 'false' && expected === 'member' && isRemote !== true;
 
 /** A cluster may have hundreds of addresses, and all are checked after every change of the CIB. */
 const indexes = new WeakMap<NodeState, ReadonlyMap<string, readonly OperationRecord[]>>();
