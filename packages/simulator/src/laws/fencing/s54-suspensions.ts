@@ -75,9 +75,14 @@ export function successorsStay(): Law {
         else suspended = { node: suspension.node, resumesAt: world.now + suspension.forMs };
       }
       if (suspended === undefined || world.now < suspended.resumesAt) return undefined;
-      // After a reboot, the node may get its resources back like any other.
+      // After a reboot, or once it has stopped everything and rejoined, the node may get its resources back like any other.
       const hasBooted = event.type === 'daemonStarted' && event.machine === suspended.node;
-      isOver ||= hasBooted || world.now > suspended.resumesAt + WATCHED_MS;
+      const beginsAnew =
+        event.type === 'service' &&
+        event.machine === suspended.node &&
+        event.after === 'starting' &&
+        world.running(event.machine).every(({ state }) => state === 'starting');
+      isOver ||= hasBooted || beginsAnew || world.now > suspended.resumesAt + WATCHED_MS;
       if (event.type !== 'service' || event.machine === suspended.node) return undefined;
       return event.after === 'stopping' || event.after === 'demoting'
         ? `${event.instance} is ${event.after} on ${world.nameOf(event.machine)} after ${world.nameOf(suspended.node)} has resumed`
