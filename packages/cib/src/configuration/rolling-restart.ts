@@ -33,6 +33,10 @@ export const restartRequestName = 'restart-calls';
 export const callOf = (node: string, { callId, exitCode, other }: OperationRecord): string =>
   `${node}:${(exitCode === 0 ? other?.[startCallsName] : undefined) ?? callId}`;
 
+/** Identifies a start that was in flight at the request. It had no call id yet, but may have loaded the old files already. */
+export const pendingCallOf = (node: string, { transitionKey = '' }: OperationRecord): string =>
+  `${node}:${transitionKey}`;
+
 /** The comment on the ban with which a deploy stops an instance that other nodes cannot reach. */
 export const unreachableMarker = 'unreachable-after-deploy';
 

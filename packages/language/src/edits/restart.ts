@@ -8,6 +8,7 @@ import {
   type Cib,
   INFINITY,
   type OperationRecord,
+  pendingCallOf,
   relocateId,
   resourceIdOf,
   restartId,
@@ -90,8 +91,11 @@ function requestRoll(draft: Draft, id: string, facts: RestartFacts): boolean {
   for (const item of names.map((name) => findResource(draft, name))) {
     if (item.kind !== 'primitive') continue;
     const calls = recordsOf([item.id])
-      .filter(({ record }) => record.callId >= 0 && (record.intervalMs === 0 || isFailure(record)))
-      .map(({ node, record }) => callOf(node, record));
+      .filter(({ record }) => record.intervalMs === 0 || isFailure(record))
+      .flatMap(({ node, record }) => {
+        if (record.callId >= 0) return callOf(node, record);
+        return record.operation === 'start' ? pendingCallOf(node, record) : [];
+      });
     const value = [...new Set(calls)].join(' ');
     override(draft, item, expiring(restartId(item.id), id, restartRequestName, value, expiryOf(facts)));
   }

@@ -3,6 +3,7 @@ import {
   callOf,
   md5,
   type OperationRecord,
+  pendingCallOf,
   restartRequestName,
   type StandbyRevision,
   standbyRevisionOf,
@@ -39,9 +40,11 @@ export const isAddedMember = (id: string, own: History | undefined, all: readonl
   !isActiveRole(own?.observation.role ?? 'Unknown') &&
   all.some((history) => runningRevision(history)?.members.includes(id) === false);
 
-/** Whether `resource restart` was run after this start or failure. */
-export const precedesRestartRequest = ({ settings }: Definition, node: Node, record: OperationRecord): boolean =>
-  settings.meta.get(restartRequestName)?.split(' ').includes(callOf(node.name, record)) === true;
+/** Whether `resource restart` was run after this start or failure had begun. */
+export function precedesRestartRequest({ settings }: Definition, { name }: Node, record: OperationRecord): boolean {
+  const calls = settings.meta.get(restartRequestName)?.split(' ');
+  return calls !== undefined && (calls.includes(callOf(name, record)) || calls.includes(pendingCallOf(name, record)));
+}
 
 /** Whether a failure precedes a restart request or an edit, either of which may be the fix. */
 export function precedesUpdate(
