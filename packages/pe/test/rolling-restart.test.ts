@@ -404,6 +404,16 @@ describe('a requested restart', () => {
     expect(run(request(established()))).toBe(wholeRoll);
   });
 
+  test('also restarts an instance that was starting at the time of the request', () => {
+    const cluster = established();
+    const editStart = (fields: object) =>
+      cluster.editRecords('n3', 'app', ({ operation }) => (operation === 'start' ? fields : {}));
+    editStart({ callId: -1, status: -1, exitCode: 193, transitionKey: '7:9:0:dc' });
+    request(cluster);
+    editStart({ callId: 2, status: 0, exitCode: 0 });
+    expect(run(cluster)).toContain(restart('n3'));
+  });
+
   test('stops at the first failure, and a second one begins with that instance', () => {
     const cluster = request(established());
     expect(run(cluster, badStart)).toBe(`${restart('n2')}, stop app n2`);
