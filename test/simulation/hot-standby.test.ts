@@ -90,17 +90,28 @@ test('half of a pair whose check fails leaves the address to the peer that it ca
   expect(starts).toEqual([expect.stringMatching(/ n1 /u)]);
 });
 
-test('it takes the address again if that peer has died since', () => {
+/** The peer contests the address and then fails. Afterwards, the holder's check fails. */
+function afterPeerFailure(kind: 'pause' | 'power') {
   const resources = hotStandbyResources(0).map((one) => (one.follows ? { ...one, prefers: 2 } : one));
   const faults = [
     [20, { kind: 'partition', side: [1], forMs: 30_000 }],
-    [25, { kind: 'power', node: 1, forMs: 25_000 }],
+    [25, { kind, node: 1, forMs: 25_000 }],
     [FAULT_S, failing(18_000, { machine: 2 })],
   ] as const;
   const settings = { selfHealing: true, loadMs: 0, noQuorumPolicy: 'stop', resources, ...pair } as const;
-  // With fencing, the peer is unclean, so it might be serving.
-  const { delays } = outcome({ ...plan(faults, { ...settings, fencing: true, graceMs: 60_000 }), faultsMs: 51_000 });
-  expect(delays[0]).toBeLessThan(15);
+  return outcome({ ...plan(faults, { ...settings, fencing: true, graceMs: 60_000 }), faultsMs: 51_000 });
+}
+
+test('it takes the address again if that peer has frozen since', () => {
+  // The peer is unclean during its grace period, so it might be serving.
+  expect(afterPeerFailure('pause').delays[0]).toBeLessThan(15);
+});
+
+test('it keeps the address if that peer has been fenced since', () => {
+  const { text } = afterPeerFailure('power');
+  const lines = text.split('\n').filter((line) => parseFloat(line) < 50);
+  expect(lines).toContainEqual(expect.stringContaining('standby-p on n2 failed'));
+  expect(lines).not.toContainEqual(expect.stringMatching(/ n2 .* address: started → /u));
 });
 
 test('the last node keeps serving without quorum, and its watchdog does not reset it', () => {
