@@ -77,12 +77,12 @@ export function successorsStay(): Law {
       if (suspended === undefined || world.now < suspended.resumesAt) return undefined;
       // After a reboot, or once it has stopped everything and rejoined, the node may get its resources back like any other.
       const hasBooted = event.type === 'daemonStarted' && event.machine === suspended.node;
-      const beginsAnew =
+      const startsAgain =
         event.type === 'service' &&
         event.machine === suspended.node &&
         event.after === 'starting' &&
         world.running(event.machine).every(({ state }) => state === 'starting');
-      isOver ||= hasBooted || beginsAnew || world.now > suspended.resumesAt + WATCHED_MS;
+      isOver ||= hasBooted || startsAgain || world.now > suspended.resumesAt + WATCHED_MS;
       if (event.type !== 'service' || event.machine === suspended.node) return undefined;
       return event.after === 'stopping' || event.after === 'demoting'
         ? `${event.instance} is ${event.after} on ${world.nameOf(event.machine)} after ${world.nameOf(suspended.node)} has resumed`
