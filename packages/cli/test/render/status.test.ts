@@ -26,7 +26,9 @@ describe('the status', () => {
     ['WARNING', 'is down in an idle cluster', 'down', report().transition],
   ] as const)('is %s without a finding while a service %s', ([word, , state, transition]) => {
     const services = [{ name: 'shop', state, isCloned: false, resources: ['web'], addresses: [], instances: [] }];
-    expect(simpleStatus(report({ services, transition }), now)).toMatch(new RegExp(`^${word}: waiting for shop `));
+    expect(simpleStatus(report({ services, transition }), now)).toMatch(
+      new RegExp(`^${word}: waiting for shop \\(.*0 of 1 services healthy`),
+    );
   });
 
   test.for(['Stopped', 'Starting'])('is not healthy while the replica of a returning node is %s', (role) => {
