@@ -252,6 +252,7 @@ export class Fencer implements Subsystem<StonithInput, StonithEffect> {
     for (const name of joined) this.#provider.powerOns.nodeJoined(name);
     this.#cancellations.membersChanged(members, joined, this.#context.now);
     this.#requests.membersChanged(members, joined);
+    this.#powerWatch.membersChanged();
     // Both sides send their history when they meet, so neither needs to request it.
     for (const peer of joined)
       this.#context.send(peer, { kind: 'history', wantsAnswer: false, events: this.history() });

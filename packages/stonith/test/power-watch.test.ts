@@ -32,6 +32,18 @@ describe('the power state of a lost node', () => {
     expect(new Set(fencers.calls.map(({ node, action }) => `${node} ${action}`))).toEqual(new Set(['alpha status']));
   });
 
+  test('is reported as soon as its heartbeats have timed out, if the device has answered before that', () => {
+    const fencers = cluster({ fence_a: 2 });
+    fencers.devices(device('ipmi', 'fence_a', hosts));
+    fencers.members(['alpha', 'beta'], true, ['alpha', 'beta', 'gamma']);
+    watch(fencers, 'gamma');
+    fencers.runFor(300);
+    expect(reportedOff(fencers)).toEqual([]);
+    fencers.members(['alpha', 'beta']);
+    fencers.runFor(20);
+    expect(reportedOff(fencers)).toEqual(['alpha: ipmi', 'beta: ipmi']);
+  });
+
   test('is no longer polled once the wait has ended', () => {
     const fencers = cluster({ fence_a: 0 });
     fencers.devices(device('ipmi', 'fence_a', hosts));

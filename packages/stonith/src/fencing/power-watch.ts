@@ -93,16 +93,24 @@ export class PowerWatch {
     if (watch === undefined || polled === undefined) return;
     polled.state = state;
     if (state === 'unknown') polled.peers.push(...polled.peers.splice(0, 1));
+    if (!this.#reportIfOff(watch) && state !== 'unsupported')
+      this.#context.emit({ type: 'startTimer', id: timerOf(operation, device), delayMs: pollIntervalMs });
+  }
+
+  /** A device may report that a node is off before its heartbeats have timed out. */
+  membersChanged(): void {
+    for (const watch of this.#watches.values()) this.#reportIfOff(watch);
+  }
+
+  #reportIfOff(watch: Watch): boolean {
     const { target } = watch;
     const devices = devicesShowingOff(watch.devices, levelsFor(target, this.#context.levels, this.#context.nodes));
     // A node that is sending heartbeats is not off, whatever a device with the wrong plug number reports.
-    if (devices !== undefined && !this.#context.isAlive(target)) {
-      this.#stop(watch);
-      this.#context.send(undefined, { kind: 'poweredOff', target, devices });
-      this.#context.emit({ type: 'poweredOff', target, devices });
-    } else if (state !== 'unsupported') {
-      this.#context.emit({ type: 'startTimer', id: timerOf(operation, device), delayMs: pollIntervalMs });
-    }
+    if (devices === undefined || this.#context.isAlive(target)) return false;
+    this.#stop(watch);
+    this.#context.send(undefined, { kind: 'poweredOff', target, devices });
+    this.#context.emit({ type: 'poweredOff', target, devices });
+    return true;
   }
 
   /** Returns false if the timer does not belong to a power watch. */
