@@ -143,8 +143,8 @@ export type EngineInput =
       /** For `deny`: the only nodes that have the newest state. None of them is in this view. */
       readonly newestOn?: readonly NodeId[];
       /**
-       * The device has already voted for another view with this number, so the members must form a view with a higher
-       * one.
+       * The members must form a view with a higher number, because the device has voted for another view with this one, or
+       * to release a lease that is no longer needed.
        */
       readonly mustExceed?: number;
       /** For `wait`: until when the vote is worth waiting for. Such a verdict changes nothing else. */

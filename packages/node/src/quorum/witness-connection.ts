@@ -42,6 +42,9 @@ export type WitnessConnectionEffect<Request> =
   /** An input for the engine. */
   | Extract<EngineInput, { type: 'deviceVerdict' }>;
 
+/** The base of the engine inputs that neither grant nor deny the vote. */
+const noVerdict = { type: 'deviceVerdict', vote: 'wait', leaseUntil: instant(0), exclusiveAfterMs: 0 } as const;
+
 const isVerdict = (effect: object): effect is DeviceVerdict => 'type' in effect && effect.type === 'deviceVerdict';
 
 export class WitnessConnection<Request extends object, Answer> {
@@ -50,6 +53,8 @@ export class WitnessConnection<Request extends object, Answer> {
   #lastReason = '';
   /** The view that has acknowledged, or is about to acknowledge, changes that no other node has. */
   #alone = '';
+  /** The last view that was asked to end, so that its lease can be released. */
+  #endedView = '';
   #members: EngineStatus['view']['members'] = [];
   #oldLeaseUntil = 0;
 
@@ -82,10 +87,21 @@ export class WitnessConnection<Request extends object, Answer> {
       departed,
       isCheckedByAll: (view.features & checksWitness) !== 0,
     };
-    if (this.#view !== undefined && isSame(this.#view, seen)) return undefined;
+    const newView = this.#newViewToRelease(status);
+    if (this.#view !== undefined && isSame(this.#view, seen)) return newView.length > 0 ? newView : undefined;
     this.#view = seen;
     this.#members = view.members;
-    return this.#step(seen, now);
+    return [...this.#step(seen, now), ...newView];
+  }
+
+  /**
+   * A view can stop needing its lease, for example when a failed node is removed. If the holder then failed, the others
+   * would have to wait for the lease to expire. It can be released only when its view is over, so this requests a new one.
+   */
+  #newViewToRelease({ view, active, isDeviceNeeded, deviceLeaseMs }: EngineStatus): WitnessConnectionEffect<Request>[] {
+    if (!active || isDeviceNeeded || deviceLeaseMs === 0 || this.#endedView === viewKey(view.tag)) return [];
+    this.#endedView = viewKey(view.tag);
+    return [{ ...noVerdict, view: view.tag, mustExceed: view.tag.number }];
   }
 
   get problem(): string | undefined {
@@ -132,8 +148,7 @@ export class WitnessConnection<Request extends object, Answer> {
     const oldLeaseUntil = instant(isMember ? 0 : until);
     if (this.#view === undefined || oldLeaseUntil === this.#oldLeaseUntil) return [];
     this.#oldLeaseUntil = oldLeaseUntil;
-    const { view } = this.#view;
-    return [{ type: 'deviceVerdict', view, vote: 'wait', leaseUntil: instant(0), exclusiveAfterMs: 0, oldLeaseUntil }];
+    return [{ ...noVerdict, view: this.#view.view, oldLeaseUntil }];
   }
 }
 
