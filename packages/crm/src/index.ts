@@ -26,6 +26,7 @@ export {
   attributeChanges,
   hasHistory,
   isJoined,
+  isLost,
   knownIncarnation,
   lost,
   nodesGoneDown,

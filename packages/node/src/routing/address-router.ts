@@ -9,7 +9,7 @@ import {
   type OperationRecord,
   recoveryClass,
 } from '@systole/cib';
-import { attributeChanges, type Controller, isActive, isPending, newestOf, nodeState } from '@systole/crm';
+import { attributeChanges, type Controller, isActive, isLost, isPending, newestOf, nodeState } from '@systole/crm';
 import type { EngineStatus } from '@systole/messaging';
 import { type AddressClaim, AddressGuard, type AddressSituation, type Authority } from '../addresses/address-guard.ts';
 import type { AddressInput, GuardedAddress } from '../addresses/contract.ts';
@@ -143,7 +143,7 @@ export class AddressRouter {
       copy: copyOn(nodeState(cib, self), resource),
       isOnMember: others.some((other) => hasAddress(other, resource)),
       isMemberMissing: canProbe && state.members.length < nodes.length,
-      isMemberLost: cib.status.nodes.some(isLostMember),
+      isMemberLost: cib.status.nodes.some((node) => node.isRemote !== true && isLost(node)),
       hasLink,
       position: Math.max(
         0,
@@ -186,9 +186,6 @@ export class AddressRouter {
 
 const memberNodes = ({ configuration }: Cib): Cib['configuration']['nodes'] =>
   configuration.nodes.filter(({ type }) => type !== 'remote' && type !== 'ping');
-
-const isLostMember = ({ inCluster, expected, isRemote }: NodeState): boolean =>
-  inCluster === 'false' && expected === 'member' && isRemote !== true;
 
 /** A cluster may have hundreds of addresses, and all are checked after every change of the CIB. */
 const indexes = new WeakMap<NodeState, ReadonlyMap<string, readonly OperationRecord[]>>();

@@ -84,6 +84,9 @@ export const shortHostName = (): string => hostname().replace(/\..*/, '');
 export const namesNoNode = ({ nodes, isOverCorosync, isEstablished }: Token): boolean =>
   nodes === undefined && isOverCorosync !== true && isEstablished !== true;
 
+export const withFirstNode = (token: Token, node: string): Token =>
+  namesNoNode(token) ? { ...token, nodes: [node] } : token;
+
 export const addressOfInterface = (name = ''): string | undefined => networkInterfaces()[name]?.[0]?.address;
 
 /** The fields of the configuration file that go into a join token. The daemon has already validated the file. */
@@ -139,7 +142,7 @@ export function tokenOf({ file, settings, key }: NodeFiles): Token {
     ...(settings.watchdog_module === undefined ? {} : watchdogOf({ settings })),
     shared: sharedSettingsOf(settings, self, (one) => addressOfInterface(one.interface)),
   };
-  return namesNoNode(token) ? { ...token, nodes: [self] } : token;
+  return withFirstNode(token, self);
 }
 
 /** The address at which new machines reach this node. */

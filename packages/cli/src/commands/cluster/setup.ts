@@ -29,6 +29,7 @@ import {
   shortHostName,
   type Token,
   tokenOf,
+  withFirstNode,
   writeToken,
 } from './join-token.ts';
 import { newKey } from './key-file.ts';
@@ -69,8 +70,7 @@ export async function init(context: Context, args: readonly string[]): Promise<v
     throw new UsageError('--two-node requires exactly two node names: --nodes NAME,NAME');
   const file = await setUp(context, token, values, false);
   if (file === undefined) return;
-  const isAlone = namesNoNode(token);
-  const text = writeToken(isAlone ? { ...token, nodes: [values.node ?? shortHostName()] } : token);
+  const text = writeToken(withFirstNode(token, values.node ?? shortHostName()));
   context.answer(
     {
       cluster: token.cluster,
@@ -80,7 +80,7 @@ export async function init(context: Context, args: readonly string[]): Promise<v
     },
     (grace === undefined ? '' : `${grace.text}\n`) +
       `This machine is the first node of cluster ${token.cluster}. Start it with: systole cluster start\n` +
-      (isAlone ? 'Then add the name of each additional machine here: systole cluster add NAME\n' : '') +
+      (namesNoNode(token) ? 'Then add the name of each additional machine here: systole cluster add NAME\n' : '') +
       `On each additional machine, run (keep the token secret):\n  systole cluster join ${text}${token.isOverCorosync === true ? '' : ' --address ITS-ADDRESS'}`,
   );
 }
