@@ -170,7 +170,7 @@ const drbd: Recipe = {
     op monitor interval=20s role=Promoted timeout=40s \\
     op monitor interval=10s role=Unpromoted timeout=40s
 clone {clone_id} {resource}-copy meta promotable=true notify=true interleave=true clone-max=2 allow-duplicates=false
-primitive {filesystem_id} ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} \\
+primitive {filesystem_id} ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} options=dirsync \\
     meta standby-files={directory} ${diskSpaceCheck} \\
     ${fileSystemOperations}
 ${addressLines}
