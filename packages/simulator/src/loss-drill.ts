@@ -38,7 +38,7 @@ export function runLossDrill(parts: DrillParts): string | undefined {
   for (const fault of [...staleReplicas(parts), ...weaknesses(parts)]) {
     world.inject(fault);
     advance(NOTICED_MS[fault.kind] ?? 500);
-    if (!waitUntil(parts, IDLE_MAX_MS, () => isIdle(parts))) return undefined;
+    if (!waitUntil(parts, IDLE_MAX_MS, () => isIdle(parts) && !isAnyLeaving(parts))) return undefined;
   }
   const lost = members(parts)
     .toSorted((a, b) => draw(plan.seed, 'drillLoss', a.machine.id) - draw(plan.seed, 'drillLoss', b.machine.id))
@@ -100,13 +100,14 @@ function isIdle(parts: DrillParts): boolean {
   return (
     all.length > 0 &&
     all.every(({ node }) => {
-      const { isSettled, isLeaving, quorum, members: view } = node.controller.state;
-      return (
-        isSettled && !isLeaving && view.length === all.length && (quorum === 'held' || !needsQuorum(parts.plan, node))
-      );
+      const { isSettled, quorum, members: view } = node.controller.state;
+      return isSettled && view.length === all.length && (quorum === 'held' || !needsQuorum(parts.plan, node));
     })
   );
 }
+
+/** A converged cluster can have such a member: without fencing, a failed stop blocks its shutdown. */
+const isAnyLeaving = (parts: DrillParts): boolean => members(parts).some(({ node }) => node.controller.state.isLeaving);
 
 /** All replicas of some promotable clones stop receiving changes. */
 const staleReplicas = ({ plan: { seed, settings }, world }: DrillParts): readonly Fault[] =>

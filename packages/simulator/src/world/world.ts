@@ -412,8 +412,11 @@ export class World {
    * simulated.
    */
   get unsharedLocks(): string | undefined {
+    // The operator unmounts before a shutdown, which a failed stop can then block if there is no fencing.
     const isMounted = ({ id }: Machine): boolean =>
-      !hasFileSystemResource(this.settings) || this.running(id).some(({ instance }) => isFileSystem(instance));
+      hasFileSystemResource(this.settings)
+        ? this.running(id).some(({ instance }) => isFileSystem(instance))
+        : this.#parts.daemons.of(id)?.isLeaving !== true;
     return this.#locks?.missing(this.machines.filter(isMounted));
   }
 
