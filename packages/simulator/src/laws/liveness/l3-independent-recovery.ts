@@ -141,7 +141,8 @@ function check(dc: Dc, world: TrueWorld): string | undefined {
   const independent = firstActions(transition).filter((action) => {
     const instances = instancesOf(action, cib, transition);
     if (graces.isRunning && !graces.isDue(action, transition)) return false;
-    if (action.operation === 'start' && inFlight.some((one) => isUnidentified(one, cib, world.settings))) return false;
+    if (leadsToStart(action, transition) && inFlight.some((one) => isUnidentified(one, cib, world.settings)))
+      return false;
     if (inFlight.some((one) => restartsWithItsNode(action, one, transition))) return false;
     return inFlight.every((one) => isIndependent(action, instances, one, world.settings));
   });
@@ -158,6 +159,11 @@ function check(dc: Dc, world: TrueWorld): string | undefined {
 
 const nameOf = ({ operation, resource, node }: Operation): string =>
   `${operation} of ${resource === undefined ? node : `${resource} on ${node}`}`;
+
+/** A start, or the stop of a move or restart, which would only prolong the outage while the start has to wait. */
+const leadsToStart = ({ operation, resource, instance }: TransitionAction, { actions }: Transition): boolean =>
+  (operation === 'start' || operation === 'stop') &&
+  actions.some((one) => one.operation === 'start' && one.resource === resource && one.instance === instance);
 
 /** A removed resource without a record of its start may be the same service as any other. */
 const isUnidentified = (
