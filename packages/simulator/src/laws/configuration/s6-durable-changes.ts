@@ -124,7 +124,7 @@ export function changesAreDurable(settings: ClusterSettings): Law {
       if (mustCheckDisks) acknowledged = acknowledged.filter(({ marker }) => world.isOnDisk(`"${marker}"`, 'voters'));
       // A machine's copy that is permanently powered off takes its disk with it.
       mustCheckDisks =
-        (event.type === 'fault' && event.fault.kind === 'diskLoss') ||
+        (event.type === 'fault' && (event.fault.kind === 'diskLoss' || event.fault.kind === 'rot')) ||
         (event.type === 'roster' && event.step === 'abandoned') ||
         (event.type === 'daemonEnded' && isCopy(event.machine));
       if (event.type === 'acknowledged' && event.marker !== undefined) {

@@ -8,6 +8,8 @@ import type { TrueWorld } from '../shared/law.ts';
 
 /** How long the other nodes may not know of a command that takes no turn. */
 const UNSEEN_MS = 10;
+/** If a shutdown costs quorum, the other nodes stop their services before the node leaves. */
+const departureEvents: ReadonlySet<string> = new Set(['quorum.ending', 'leaving']);
 const quorumChanges: ReadonlySet<string> = new Set(['votes', 'tieRule', 'quorumDevice']);
 
 /** A command that affects quorum and takes no turn. A change of the quorum settings has no target. */
@@ -39,7 +41,8 @@ export class ExpectedDepartures {
     if (event.type === 'withdrawn')
       this.#expected = this.#expected.filter(({ runIds }) => !runIds.includes(event.runId));
     const effect = event.type === 'seen' ? event.seen.effect : undefined;
-    const isDeparture = event.type === 'daemonEnded' || (effect?.type === 'report' && effect.event === 'leaving');
+    const isDeparture =
+      event.type === 'daemonEnded' || (effect?.type === 'report' && departureEvents.has(effect.event));
     return isDeparture && 'daemon' in event && this.#expected.some(({ daemon }) => daemon === event.daemon);
   }
 }
