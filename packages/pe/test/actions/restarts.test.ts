@@ -20,6 +20,24 @@ describe('without quorum, under no-quorum-policy=freeze', () => {
     expect(recoveryOf(frozen().inject({ results: ['db_monitor_10000@n1=7'] }))).toEqual(['start db n1', 'stop db n1']);
   });
 
+  test.for([
+    ['guest', 'primitive vm ocf:test:vm meta remote-node=x1 op monitor interval=10s', 'vm_monitor_10000@n1=7'],
+    [
+      'remote',
+      'property fence-remote-without-quorum=true\nprimitive x1 ocf:pacemaker:remote op monitor interval=10s',
+      'x1_monitor_10000@n1=1',
+    ],
+  ] as const)('a resource does not leave a failed %s node', ([, node, result]) => {
+    const failed = (hasQuorum: boolean) =>
+      running(`${node}\n${script}\nlocation inside db 10: x1`)
+        .inject({ results: [result], hasQuorum })
+        .configure('location outside db -inf: x1\nlocation other db 50: n2');
+
+    expect(recoveryOf(failed(true))).toContain('start db n2');
+    expect(recoveryOf(failed(false))).toContain('reboot x1');
+    expect(recoveryOf(failed(false))).not.toContain('start db n2');
+  });
+
   test('a resource does not start with new parameters', () => {
     expect(next(frozen().replace(basics + script.replace('port=1', 'port=2'))).changes).toEqual(['stop db n1']);
   });

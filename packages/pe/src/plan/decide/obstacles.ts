@@ -48,8 +48,9 @@ function whyNotActive(survey: Survey, { instance, target }: Intent): Cause | und
 
 function whyNoStart(survey: Survey, { instance, target }: Intent): Cause | undefined {
   if (target === undefined) return undefined;
-  if (lacksQuorum(survey, instance) && (mayHaveLeft(survey, instance) || isRedefined(survey, instance)))
-    return { type: 'quorum' };
+  const needsQuorum = (): boolean =>
+    leavesConnectedNode(instance, target) || mayHaveLeft(survey, instance) || isRedefined(survey, instance);
+  if (lacksQuorum(survey, instance) && needsQuorum()) return { type: 'quorum' };
   const { type } = survey.accessOf(target);
   // A bundled resource may stay on a replica that is in standby, but may not start there again.
   const isClosed = target.isStandby && target.connection?.replica !== undefined;
@@ -82,6 +83,10 @@ const mayHaveLeft = ({ state }: Survey, { histories }: PrimitiveInstance): boole
         operation === 'migrate_to' && isClosed !== true && state.nodeByName.get(migrateTarget)?.isOnline === false,
     ),
   );
+
+/** A guest or remote node can be fenced without quorum, so several partitions could each recover its resources. */
+const leavesConnectedNode = ({ activeNodes }: PrimitiveInstance, target: Node): boolean =>
+  activeNodes.some((node) => node.kind !== 'member' && node !== target);
 
 function whyNoStop(survey: Survey, instance: PrimitiveInstance): Cause | undefined {
   const { accessOf, manages } = survey;
