@@ -98,7 +98,7 @@ export function describeMessagingEvent(event: string, fields: Fields, nameOf: (i
       );
     case 'viewNumberTooLow':
       return info(
-        'the quorum device has voted for a more recent membership: forming the membership again to get its vote',
+        "forming the membership again, to get the quorum device's vote or to release a lease that is no longer needed",
       );
     case 'membershipTimedOut':
       return {
