@@ -43,6 +43,8 @@ export interface StandbyProblem {
   readonly fix: string;
   /** For `files`: another node has the same files as this one. */
   readonly isShared?: true;
+  /** For `files`: only referenced files differ. Nobody has listed them, so the problem never blocks an operation. */
+  readonly isUnlisted?: true;
   /** For `files` that a deployment may still be copying: when to report them, in milliseconds since the Unix epoch. */
   readonly toleratedUntil?: number;
 }

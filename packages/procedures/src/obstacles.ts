@@ -78,7 +78,9 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
     ...when((isNeededForQuorum ?? loss) === undefined, 'quorum', `without ${node}, the cluster may lose quorum`),
     ...when(lost.length > 0, 'outage', describeOutage(lost)),
     ...when(offline.length > 0, 'offline', absence),
-    ...standbyProblems.flatMap(({ kind, text }) => when(kind === 'command' || kind === 'files', 'standbyCheck', text)),
+    ...standbyProblems.flatMap(({ kind, text, isUnlisted }) =>
+      when(kind !== 'unreadable' && isUnlisted !== true, 'standbyCheck', text),
+    ),
   ];
 }
 

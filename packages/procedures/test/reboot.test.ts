@@ -11,7 +11,7 @@ import type { ClusterFacts } from '../src/obstacles.ts';
 import { finishPhase, phaseOf } from '../src/reboot/phases.ts';
 import { advanceReboot, factsNeeded, type MachineFacts } from '../src/reboot/reboot.ts';
 import { decided } from './predictions.ts';
-import { type RebootRequest, startReboot } from '../src/reboot/start.ts';
+import { obstacleTo, type RebootRequest, startReboot } from '../src/reboot/start.ts';
 import { failProcedure } from '../src/record.ts';
 import { stateOf } from '../src/services.ts';
 import { runsReplacedCode } from '../src/reboot/pending-restart.ts';
@@ -262,6 +262,14 @@ describe('a reboot', () => {
     stale.more = changed.more = { standbyProblems: [drift] };
     expect(stale.update().boot().wait(20).procedure).toBeUndefined();
     expect([changed.boot().wait(20).procedure?.failure, changed.isStandby]).toEqual(['differs', false]);
+  });
+
+  test('is never stopped by a file that nobody has listed', () => {
+    const rollout = new Rollout();
+    const standbyProblems = [{ ...drift, isUnlisted: true } as const];
+    expect(obstacleTo(requestOf('n1'), { ...rollout.facts, standbyProblems })).toBeUndefined();
+    rollout.update().more = { standbyProblems };
+    expect(rollout.boot().wait(20).procedure).toBeUndefined();
   });
 
   test('that failed in an earlier round is resumed without a drain if nothing is left to do, while other timers wait', () => {

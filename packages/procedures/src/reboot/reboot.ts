@@ -67,10 +67,17 @@ export function* advanceReboot(facts: ClusterFacts, machine?: MachineFacts): Pre
   const { cib, present } = facts;
   const { procedure } = cib.status;
   if (procedure === undefined || phaseOf(procedure) === undefined) return undefined;
-  const next = machine && (yield* ownStep({ ...facts, procedure, state: stateOf(cib, present), machine }));
+  const next =
+    machine && (yield* ownStep({ ...facts, procedure, state: stateOf(cib, present), machine: blockingOnly(machine) }));
   const isOverdue = procedure.failure === undefined && present.now > (procedure.deadline ?? Infinity) * 1000;
   return next ?? (isOverdue ? failProcedure(cib, procedure, describeTimeout(facts, procedure)) : undefined);
 }
+
+/** A difference in a file that nobody has listed is only a warning. */
+const blockingOnly = (machine: MachineFacts): MachineFacts => ({
+  ...machine,
+  problems: machine.problems?.filter(({ isUnlisted }) => isUnlisted !== true),
+});
 
 function describeTimeout({ cib, present }: ClusterFacts, procedure: Procedure): string {
   const { phase, timeout, redundancy } = dataOf(procedure);

@@ -32,7 +32,7 @@ export function compareReports(
     ...results.flatMap(failureOf),
     ...(keys.size > 1
       ? earlier.filter(({ kind, node }) => kind === 'files' && reports.get(node) !== undefined)
-      : [...withFiles.values()].flatMap((nodes) => driftAmong(withReferencedFiles(nodes), earlier, now))),
+      : [...withFiles.values()].flatMap((nodes) => fileProblems(nodes, earlier, now))),
     ...earlier.filter(({ node }) => reports.has(node) && reports.get(node) === undefined),
   ];
 }
@@ -47,11 +47,29 @@ function failureOf({ resource, primitives, node, failure }: NodeResult): readonl
   return [{ kind, resource, primitives, node, text: printable(`${text}: ${failure.text}`), fix: `${fix}, ${recheck}` }];
 }
 
-/** Referenced files are compared once all nodes report them. */
-const withReferencedFiles = (nodes: readonly NodeResult[]): readonly NodeResult[] =>
-  nodes.some(({ referencedFiles }) => referencedFiles === undefined)
-    ? nodes
-    : nodes.map((one) => ({ ...one, files: [...(one.files ?? []), ...(one.referencedFiles ?? [])] }));
+/**
+ * Referenced files are compared separately, so that they have no effect on the verdict about the listed ones. That needs all nodes to
+ * report them, and makes sense only among the nodes whose listed files are the same.
+ */
+function fileProblems(
+  nodes: readonly NodeResult[],
+  earlier: readonly StandbyProblem[],
+  now: number,
+): readonly StandbyProblem[] {
+  const known = Map.groupBy(earlier, ({ isUnlisted }) => isUnlisted === true);
+  const listed = driftAmong(nodes, known.get(false) ?? [], now);
+  if (nodes.some(({ referencedFiles }) => referencedFiles === undefined)) return listed;
+  const equal = nodes
+    .filter(({ node }) => !listed.some((problem) => problem.node === node))
+    .map((one) => ({ ...one, files: [...(one.files ?? []), ...(one.referencedFiles ?? [])] }));
+  return [...listed, ...driftAmong(equal, known.get(true) ?? [], now).map(asUnlisted)];
+}
+
+const asUnlisted = (problem: StandbyProblem): StandbyProblem => ({
+  ...problem,
+  fix: `if the difference is intended, add the file to standby-files-exclude of ${problem.resource}; otherwise ${problem.fix}`,
+  isUnlisted: true,
+});
 
 const versionOf = ({ files = [] }: NodeResult): string =>
   JSON.stringify(files.map(({ path, type, content, mode, owner }) => [path, type, content, mode, owner]));

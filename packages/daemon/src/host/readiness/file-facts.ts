@@ -82,8 +82,7 @@ export class FileScan {
       enqueue(this.digests.get(path)?.references);
     };
     for (const path of listed) enqueue(this.digests.get(path)?.references);
-    for (const path of queue)
-      await visit(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'EACCES', 'ELOOP', 'ENAMETOOLONG'));
+    for (const path of queue) await visit(path).catch(ignoreSystemError);
     return found;
   }
 
@@ -142,6 +141,11 @@ export class FileScan {
     const [users, groups] = await this.#names;
     return `${users?.get(uid) ?? uid}:${groups?.get(gid) ?? gid}`;
   }
+}
+
+/** A failure to read would stop a rolling reboot. Left out, the file is reported as a difference from the other nodes. */
+function ignoreSystemError(error: NodeJS.ErrnoException): void {
+  if (error.syscall === undefined) throw error;
 }
 
 const isWithin = (path: string, roots: readonly string[]): boolean =>

@@ -117,9 +117,25 @@ describe('files that the configuration refers to', () => {
     put('archive/1', 'new');
     const n2 = await report('n2');
     const problems = (other: StandbyReport) => compareReports(new Map(Object.entries({ n1, n2: other })), [], 0);
-    expect(problems(n2)).toMatchObject([{ text: `${at('etc/acme/live.pem')} on n2 differs from n1` }]);
+    expect(problems(n2)).toMatchObject([
+      { text: `${at('etc/acme/live.pem')} on n2 differs from n1`, isUnlisted: true },
+    ]);
     expect(problems({ ...n2, results: n2.results.map(({ referencedFiles: _new, ...old }) => old) })).toEqual([]);
     expect(await referenced(`standby-files-exclude=${at('etc/acme')}`)).toEqual(['etc/sites/shop.inc']);
+  });
+
+  test("a node's own certificate does not change the verdict about the listed files", async () => {
+    const reports = new Map<string, StandbyReport>();
+    for (const [node, release] of Object.entries({ n1: 'old', n2: 'new', n3: 'new' })) {
+      put('etc/web/web.conf', `${release} @/etc/own.crt`);
+      put('etc/own.crt', node);
+      reports.set(node, await report(node));
+    }
+    const found = compareReports(reports, [], 0).map(({ node, isShared, isUnlisted }) => [node, isShared, isUnlisted]);
+    expect(found).toEqual([
+      ['n2', true, undefined],
+      ['n3', true, undefined],
+    ]);
   });
 
   test.for([
