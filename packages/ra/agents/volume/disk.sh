@@ -23,18 +23,30 @@ metadata() {
 	drbdmeta --force "$metadata_minor" $metadata_format "$metadata_disk" internal "$metadata_command" "$@" </dev/null
 }
 
-# blkid prints the ID in lowercase and without leading zeros. Unlike drbdmeta, it can read a disk that is in use.
+# DRBD keeps its ID in the last complete 4 KiB block, and a partition can end in the middle of one. blkid prints the ID in lowercase
+# and without leading zeros. Unlike drbdmeta, it can read a disk that is in use.
 has_own_id() {
-	[ -b "$1" ] && found_id=$(blkid -p -n drbd -s UUID -o value "$1") || return 1
+	[ -b "$1" ] && disk_bytes=$(blockdev --getsize64 "$1") &&
+		found_id=$(blkid -p --size $((disk_bytes / 4096 * 4096)) -n drbd -s UUID -o value "$1") || return 1
 	while [ ${#found_id} -lt 16 ]; do found_id=0$found_id; done
 	[ "$found_id" = "$lowercase_id" ]
+}
+
+# Prints the devices that could have a copy. A disk can end with the same block as its last partition or logical volume, so only
+# the topmost device counts. DRBD's own devices are left out, because reading one blocks while its writes are suspended.
+list_disks() {
+	lsblk --raw --noheadings --paths --output NAME,SIZE,PKNAME --bytes | awk '
+		$1 !~ /^\/dev\/drbd/ && $2 > 0 { disks[$1]; parents[$3] }
+		END { for (disk in disks) if (!(disk in parents)) print disk }' | sort
 }
 
 # Sets `backing` to the disk that has this copy. Device names can change between boots, so the configured one is only a hint.
 find_disk() {
 	lowercase_id=$(echo "$own_id" | tr A-F a-f) backing=$own_disk
 	! has_own_id "$backing" || return 0
-	backing=$(blkid -c /dev/null -l -o device -t "UUID=${lowercase_id#"${lowercase_id%%[!0]*}"}") && has_own_id "$backing" && return
+	for backing in $(list_disks); do
+		! has_own_id "$backing" 2>/dev/null || return 0
+	done
 	backing=$own_disk
 	[ -b "$backing" ] && grep -qs "$own_id" "$last_size_file" && metadata "$backing" check-resize >&2 && has_own_id "$backing"
 }
@@ -127,6 +139,9 @@ agent_erase() {
 	! grep -qs "^$own_id " "$runtime/disk" || refuse $OCF_ERR_GENERIC "the cluster is still running the volume $name" || return
 	[ -d "$runtime" ] || unmount_setup || return
 	attempt "erase $backing" wipefs --all --types ext4 "$backing" && attempt "erase $backing" wipefs --all "$backing" || return
+	# wipefs misses DRBD's signature if the size of the disk is not a multiple of 4 KiB.
+	metadata_minor=-
+	! has_own_id "$backing" || attempt "erase $backing" metadata "$backing" wipe-md || return
 	[ -d "$runtime" ] || rm -f "$last_size_file"
 }
 
