@@ -54,6 +54,7 @@ const slow = [
   'packages/quorum/test/{model,sites}.test.ts',
   'packages/ra/contract/{addresses,built-in-checks,command}.test.ts',
   'packages/ra/contract/{pgsql,pgsql-administration,pgsql-swap,redis-administration,shells,templates}.test.ts',
+  'packages/ra/contract/volume-file-system.test.ts',
   'packages/ra/test/ipvs/table-writer.test.ts',
   'packages/stonith/contract/families.test.ts',
   'packages/stonith/test/fencer.property.ts',
