@@ -1,0 +1,183 @@
+/** The volume agent's one rule: a node writes without its peer only after the cluster has recorded that. */
+import { describe, expect, test } from 'vitest';
+import { disconnected, inSync, type Machine, noRecord, recordFor, recordId, useMachines } from './machine.ts';
+
+const { primary, secondary } = useMachines();
+
+const suspendedPrimary = (): Machine => primary().set({ drbd: { ...disconnected, suspended: 'fencing' } });
+const peerOutdated = 4;
+/** Lets the handler's timeout expire during its first wait. */
+const timeout = { shell: 'echo 9000.00 0.00 >proc/uptime' };
+const whileLocked = { shell: 'real-flock -n run/resource-agents/volume-wiki/record.lock true && die 1 "not locked"' };
+
+describe('the fence-peer handler', () => {
+  test('claims the record under the lock, and only then lets DRBD resume', () => {
+    const node = suspendedPrimary().before('cibadmin *', whileLocked).after('sleep *', timeout);
+    expect(node.handler('fence-peer').code).toBe(peerOutdated);
+    expect(node.cluster.holder).toBe('n1');
+  });
+
+  test('keeps writes suspended without quorum, and logs why', () => {
+    const node = suspendedPrimary()
+      .set({ cluster: { quorum: '' } })
+      .after('sleep *', timeout);
+    expect(node.handler('fence-peer').code).toBe(1);
+    expect(node.read('stand-ins/syslog')).toContain('writes stay suspended');
+  });
+
+  test('retries until quorum returns', () => {
+    const node = suspendedPrimary().set({ cluster: { quorum: '' } });
+    node.after('sleep *', { cluster: { quorum: 'yes' } }, { first: 2 });
+    expect(node.handler('fence-peer').code).toBe(peerOutdated);
+    expect(node.cluster.holder).toBe('n1');
+  });
+
+  test('refuses immediately if the record names the peer', () => {
+    const node = suspendedPrimary().set({ cluster: recordFor('n2') });
+    const { code, calls } = node.handler('fence-peer');
+    expect([code, node.cluster.holder]).toEqual([1, 'n2']);
+    expect(calls).not.toContainEqual(expect.stringMatching(/^sleep/u));
+  });
+
+  test.for([
+    ['creates', noRecord, 'cibadmin --create *'],
+    ['renews', recordFor('n1'), 'cibadmin --replace *'],
+  ] as const)('loses to a peer that is recorded just before it %s the record', ([, cluster, write]) => {
+    const node = suspendedPrimary()
+      .set({ cluster })
+      .before(write, { cluster: recordFor('n2') });
+    expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([1, 'n2']);
+  });
+
+  test('does not claim after the link has returned', () => {
+    const node = primary();
+    expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([1, '']);
+  });
+
+  test('does not claim for a copy that is only Consistent', () => {
+    const node = secondary().set({ drbd: { ...disconnected, disk: 'Consistent' } });
+    expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([1, '']);
+  });
+
+  test('gives the rule a new ID, so that a delayed release does not remove the claim', () => {
+    const node = suspendedPrimary().set({ cluster: recordFor('n1') });
+    expect(node.handler('fence-peer').code).toBe(peerOutdated);
+    const { ruleId } = node.cluster;
+    expect(node.handler('fence-peer').code).toBe(peerOutdated);
+    expect(new Set([`${recordId}-earlier`, ruleId, node.cluster.ruleId]).size).toBe(3);
+  });
+
+  test('finds a clone that has been renamed', () => {
+    const node = suspendedPrimary().set({ cluster: { clone: 'renamed' } });
+    expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([peerOutdated, 'n1']);
+  });
+});
+
+describe('if both sides of a partition can have quorum', () => {
+  function partitioned(cluster: object, peer: string): Machine {
+    const node = primary().set({ cluster }).advanceClock(31);
+    node.run('monitor');
+    return node.set({ drbd: { ...disconnected, suspended: 'fencing' }, cluster: { peer } }).after('sleep *', timeout);
+  }
+
+  test.for([
+    [{ twoNode: 'yes' }, 'unclean', 1, ''],
+    [{ twoNode: 'yes' }, 'pending', 1, ''],
+    [{ noQuorumPolicy: 'ignore' }, 'unclean', 1, ''],
+    [{ twoNode: 'yes' }, 'member', peerOutdated, 'n1'],
+    [{ twoNode: 'yes' }, 'offline', peerOutdated, 'n1'],
+    [{ twoNode: '' }, 'unclean', peerOutdated, 'n1'],
+  ] as const)('with %o and a peer that is %s, the handler exits with %i', ([cluster, peer, code, holder]) => {
+    const node = partitioned(cluster, peer);
+    expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([code, holder]);
+  });
+
+  test('a claim does not count if the peer is lost while it is written', () => {
+    const node = partitioned({ twoNode: 'yes' }, 'member').after('cibadmin --create *', {
+      cluster: { peer: 'unclean' },
+    });
+    expect(node.handler('fence-peer').code).toBe(1);
+  });
+
+  test.for(['corosync-quorumtool *', 'crm_attribute -t *'])('that is assumed when %s fails', (call) => {
+    const node = primary().fail(call).advanceClock(31);
+    node.run('monitor');
+    node.set({ drbd: disconnected, cluster: { peer: 'unclean' } }).after('sleep *', timeout);
+    expect(node.handler('fence-peer').code).toBe(1);
+  });
+});
+
+describe('the handler before a resynchronization', () => {
+  const source = { replication: 'WFBitMapS', peerDisk: 'Outdated' };
+
+  test('claims the record under the lock', () => {
+    const node = primary().set({ drbd: source }).before('cibadmin *', whileLocked);
+    expect([node.handler('before-resync-source').code, node.cluster.holder]).toEqual([0, 'n1']);
+  });
+
+  test.for([
+    ['the record names the peer', recordFor('n2')],
+    ['there is no quorum', { quorum: '' }],
+  ] as const)('postpones it if %s', ([, cluster]) => {
+    const node = primary().set({ drbd: source, cluster });
+    expect(node.handler('before-resync-source').code).toBe(1);
+    expect(node.cluster).toMatchObject(cluster);
+  });
+});
+
+describe('the monitor', () => {
+  test('releases its own record under the lock once the peer is in sync', () => {
+    const node = primary()
+      .set({ cluster: recordFor('n1') })
+      .before('cibadmin --delete *', whileLocked);
+    expect([node.run('monitor').code, node.cluster.holder]).toEqual([8, '']);
+  });
+
+  test('keeps the record if the link fails before it has the lock', () => {
+    const node = primary()
+      .set({ cluster: recordFor('n1') })
+      .before('flock *', { drbd: disconnected });
+    expect([node.run('monitor').code, node.cluster.holder]).toEqual([8, 'n1']);
+  });
+
+  test('does not remove a claim that is newer than its release', () => {
+    const node = primary()
+      .set({ cluster: recordFor('n1') })
+      .before('cibadmin --delete *', { cluster: recordFor('n1', 'later') });
+    node.run('monitor');
+    expect(node.cluster).toMatchObject(recordFor('n1', 'later'));
+  });
+
+  test("never releases the peer's record", () => {
+    const node = secondary().set({ drbd: inSync, cluster: recordFor('n2') });
+    node.run('monitor');
+    expect([node.cluster.holder, node.score]).toEqual(['n2', '-INFINITY']);
+  });
+
+  test('releases the record of a secondary that DRBD has found to be older than its peer', () => {
+    const node = secondary().set({ drbd: { disk: 'Outdated', replication: 'WFBitMapT' }, cluster: recordFor('n1') });
+    node.run('monitor');
+    expect(node.cluster.holder).toBe('');
+  });
+
+  test('claims the record and resumes the writes after the handler has given up', () => {
+    const node = suspendedPrimary();
+    expect([node.run('monitor').code, node.cluster.holder, node.drbd.suspended]).toEqual([8, 'n1', 'no']);
+  });
+
+  test('claims the record for a primary whose peer has left gracefully', () => {
+    const node = primary().set({ drbd: { ...disconnected, peerDisk: 'Outdated' } });
+    expect([node.run('monitor').code, node.cluster.holder]).toEqual([8, 'n1']);
+  });
+});
+
+test.for(['monitor', 'demote', 'stop'])('%s never resumes writes without the record', (action) => {
+  const node = suspendedPrimary().set({ cluster: { quorum: '' } });
+  expect(node.run(action).calls).not.toContain('drbdadm resume-io systole-wiki');
+});
+
+test('the monitor does not resume writes if the peer is recorded before it has the lock', () => {
+  const node = suspendedPrimary().before('flock *', { cluster: recordFor('n2') });
+  node.run('monitor');
+  expect([node.drbd.suspended, node.cluster.holder, node.score]).toEqual(['fencing', 'n2', '-INFINITY']);
+});

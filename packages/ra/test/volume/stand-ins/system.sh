@@ -1,0 +1,37 @@
+# shellcheck shell=sh disable=SC2154 # the variables are call.sh's
+# Time, processes and the system log. A process is a directory in proc/.
+
+# Advances the machine's clock instead of waiting.
+tool_sleep() {
+	read -r uptime _ <proc/uptime
+	fraction=00
+	case $1 in *.*) fraction=${1#*.}00 ;; esac
+	centiseconds=$(((${uptime%.*} + ${1%.*}) * 100 + 1${uptime#*.} + 1${fraction%"${fraction#??}"} - 200))
+	printf '%d.%02d 0.00\n' $((centiseconds / 100)) $((centiseconds % 100)) >proc/uptime
+}
+
+# A process exits unless its file `ignores` lists the signal.
+tool_kill() {
+	[ "$#:$1" = 3:-s ] || unsupported
+	[ -d "proc/$3" ] || die 1 'kill: No such process'
+	grep -qsw "$2" "proc/$3/ignores" || rm -r "proc/$3"
+}
+
+tool_nsenter() {
+	[ "$1 $3 $4" = '--target --mount umount' ] || unsupported
+	: >"proc/$2/mountinfo"
+}
+
+tool_logger() {
+	for message; do :; done
+	echo "$message" >>stand-ins/syslog
+}
+
+tool_setsid() {
+	"$@"
+}
+
+# The lock is real. This only makes it visible to hooks.
+tool_flock() {
+	real-flock "$@"
+}
