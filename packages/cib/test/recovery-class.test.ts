@@ -33,6 +33,15 @@ test.for([
   ['rsc_defaults rule #uname eq n1 allow-duplicates=true', 'db', 'exclusive'],
   ['rsc_template t ocf:heartbeat:Dummy meta allow-duplicates=true\nprimitive x @t', 'x', 'stateless'],
   ['group g db meta allow-duplicates=false\nrsc_defaults allow-duplicates=true', 'db', 'exclusive'],
+  ['rsc_defaults allow-duplicates=true\nclone p db meta promotable=true', 'db', 'exclusive'],
+  ['rsc_defaults allow-duplicates=true\nclone p db meta rule #uname eq n1 promotable=true', 'p', 'exclusive'],
+  ['rsc_defaults allow-duplicates=true promotable=true\nclone p db', 'p', 'exclusive'],
+  ['rsc_defaults allow-duplicates=true\nclone p db meta promotable=false', 'p', 'stateless'],
+  [
+    'rsc_defaults allow-duplicates=true\nprimitive x ocf:systole:notify\nclone p x meta promotable=true',
+    'p',
+    'dependent attribute promotable',
+  ],
   // The definition.
   ['rsc_defaults requires=quorum', 'ip', 'dependent attribute requires'],
   [`${harmless}\ngroup g x db`, 'x', 'dependent group g db'],

@@ -7,7 +7,7 @@ import type { Configuration } from '../model/configuration.ts';
 import type { AgentName, Resource } from '../model/resources.ts';
 import { metaAttribute, unconditionalValues } from '../options/read.ts';
 import { references } from '../rules/references.ts';
-import { membersOf, templatesIn } from './primitives.ts';
+import { allPrimitives, membersOf, templatesIn } from './primitives.ts';
 
 const name = 'allow-duplicates';
 
@@ -25,6 +25,10 @@ const foreignChecks: ReadonlySet<string> = new Set(['pacemaker:ping', 'heartbeat
 export const isNodeCheckAgent = (agent: AgentName | undefined): boolean =>
   agentId(agent) === ownCheck || foreignChecks.has(agentId(agent));
 
+/** keepalived's notify scripts only follow an address, so their roles protect no data. */
+export const hasOnlyNotifyAgents = (resource: Resource): boolean =>
+  allPrimitives([resource]).every(({ agent }) => agentId(agent) === 'systole:notify');
+
 /** An explicit value: the allowance, or false. */
 type Setting = Allowance | false | undefined;
 
@@ -37,6 +41,16 @@ export function allowancesIn(configuration: Configuration): ReadonlyMap<string, 
     return values?.has(name) === true ? metaAttribute(values, name) && { type: name, from } : undefined;
   };
   const byDefault = settingIn(fromDefaults, configuration.resourceDefaults) ?? false;
+
+  // A role exists to keep one writer, so a default never covers it, even if the clone is promotable only under a rule.
+  const mayPromote = (sets: readonly AttributeSet[]): boolean =>
+    sets
+      .flatMap((set) => (set.idRef === undefined ? set : referenced.set(set.idRef))?.pairs ?? [])
+      .some(({ name: key, value = '' }) => key === 'promotable' && metaAttribute(new Map([[key, value]]), key));
+  const hasRoles = (resource: Resource): boolean =>
+    resource.kind === 'clone' &&
+    mayPromote([...resource.meta, ...configuration.resourceDefaults]) &&
+    !hasOnlyNotifyAgents(resource);
 
   const resolve = (isCheck: (agent: AgentName | undefined) => boolean): ReadonlyMap<string, Allowance> => {
     const allowances = new Map<string, Allowance>();
@@ -53,7 +67,7 @@ export function allowancesIn(configuration: Configuration): ReadonlyMap<string, 
       if (allowance !== false) allowances.set(resource.id, allowance);
       return allowance;
     };
-    for (const resource of configuration.resources) visit(resource, undefined);
+    for (const resource of configuration.resources) visit(resource, hasRoles(resource) ? false : undefined);
     return allowances;
   };
 

@@ -9,7 +9,7 @@ import type { Resource } from '../model/resources.ts';
 import { metaAttribute, unconditionalValues } from '../options/read.ts';
 import { references } from '../rules/references.ts';
 import { isRemoteAgent } from './connections.ts';
-import { type Allowance, allowancesIn, isNodeCheckAgent } from './duplicates.ts';
+import { type Allowance, allowancesIn, hasOnlyNotifyAgents, isNodeCheckAgent } from './duplicates.ts';
 import { allPrimitives, membersOf, templatesIn } from './primitives.ts';
 import { tiesOf } from './recovery-ties.ts';
 
@@ -60,11 +60,11 @@ function contradicts({ name, value = '' }: AttributeSet['pairs'][number]): boole
   return name === 'requires' ? value !== 'nothing' : name === 'remote-node' || name === 'container';
 }
 
-/** keepalived's notify scripts only follow an address. With an explicit `requires=nothing`, their roles protect no data. */
+/** A clone of notify scripts is stateless despite its roles if it has an explicit `requires=nothing`. */
 const onlyNotifies = (resource: Resource): boolean =>
   resource.kind === 'clone' &&
   unconditionalValues(resource.meta).get('requires') === 'nothing' &&
-  allPrimitives([resource]).every(({ agent }) => agent?.provider === 'systole' && agent.type === 'notify');
+  hasOnlyNotifyAgents(resource);
 
 /** Returns a function that finds what, in the definition of a top-level resource, keeps it from being stateless. */
 function obstacleFinder(configuration: Configuration): (tree: readonly Resource[]) => RecoveryObstacle | undefined {
