@@ -67,7 +67,7 @@ describe.for(['this release', 'the latest release'])('a stateless service on dae
     expect(await lab.systole('n1', 'configure', 'show')).not.toMatch(/^location/m);
 
     const changed = await lab.trySystole('n1', ['service', 'set', 'shop', '--command', 'false']);
-    expect(changed.stderr).toContain(isEarlier ? 'finish the upgrade' : 'shop was not changed');
+    expect(changed.stderr).toContain('shop was not changed');
     expect(await served()).toBe('two');
     expect(await lab.systole('n1', 'service', 'remove', 'shop')).toContain('stopped and removed');
   });

@@ -1,4 +1,4 @@
-/** The package of release 0.6.0 is upgraded as the manual describes it, under a client: with a database, and with a real watchdog. */
+/** The package of the latest release is upgraded as the manual describes it, under a client: with a database, and with a real watchdog. */
 import { copyFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
@@ -56,109 +56,118 @@ async function upgradeInPlace(cluster: SystemdCluster): Promise<void> {
   expect(await servers()).toEqual(before);
 }
 
-describe('the package of 0.6.0', { ...skipIf(tooSlow, notHere, await withoutRelease()), timeout: 1_800_000 }, () => {
-  let oldPackage: string;
-  let newPackage: string;
-  beforeAll(async () => {
-    oldPackage = (await buildReleased()).debianPackage;
-    newPackage = await buildDebianPackage();
-  }, 600_000);
+describe(
+  'the package of the latest release',
+  { ...skipIf(tooSlow, notHere, await withoutRelease()), timeout: 1_800_000 },
+  () => {
+    let oldPackage: string;
+    let newPackage: string;
+    beforeAll(async () => {
+      oldPackage = (await buildReleased()).debianPackage;
+      newPackage = await buildDebianPackage();
+    }, 600_000);
 
-  test.for([
-    ['node by node', rollingUpgrade],
-    ['without a restart', upgradeInPlace],
-  ] as const)(
-    'is upgraded %s under a PostgreSQL pair, which loses no row and then recovers without an operator',
-    skipIf(needs('ipmi_sim', 'fence_ipmilan', ...postgresql.needs).unmet),
-    async ([name, upgrade]) => {
-      const setup: Setup = {
-        ...postgresql,
-        install: async (cluster, cleanUp) => {
-          // The lab only links a package, and apt must know it.
-          await cluster.onAll(
-            `rm /usr/lib/systole; apt-get install -y ${oldPackage}; cp ${newPackage} /root/systole.deb`,
-          );
-          await postgresql.install(cluster, cleanUp);
-        },
-        configure: (cluster) => setUpPair(cluster, dirname(oldPackage)),
-      };
-      const steps: readonly Fault[] = [
-        {
-          name: `upgrade ${name}`,
-          inject: async ({ cluster }) => {
-            await upgrade(cluster);
-            const version = await cluster.sh(
-              'n1',
-              'systole cluster diff >/dev/null; dpkg-deb --field /root/systole.deb Version',
+    test.for([
+      ['node by node', rollingUpgrade],
+      ['without a restart', upgradeInPlace],
+    ] as const)(
+      'is upgraded %s under a PostgreSQL pair, which loses no row and then recovers without an operator',
+      skipIf(needs('ipmi_sim', 'fence_ipmilan', ...postgresql.needs).unmet),
+      async ([name, upgrade]) => {
+        const setup: Setup = {
+          ...postgresql,
+          install: async (cluster, cleanUp) => {
+            // The lab only links a package, and apt must know it.
+            await cluster.onAll(
+              `rm /usr/lib/systole; apt-get install -y ${oldPackage}; cp ${newPackage} /root/systole.deb`,
             );
-            expect(JSON.parse(await cluster.sh('n1', 'systole --json status'))).toMatchObject({ version, fencing: [] });
+            await postgresql.install(cluster, cleanUp);
           },
-        },
-        {
-          name: 'new replication password',
-          inject: ({ cluster, active }) => cluster.sh(active, 'systole postgresql rotate-password'),
-        },
-        ...faults.filter(({ name }) => /^power cut|^then the other/u.test(name)),
-      ];
-      expect(steps).toHaveLength(4);
-      for await (const { fault, outageMs, violations } of runFaults(setup, steps, oldPackage)) {
-        process.stdout.write(`${fault}: requests failed for ${Math.round(outageMs)} ms\n`);
-        expect(violations, fault).toEqual({});
-      }
-    },
-  );
+          configure: (cluster) => setUpPair(cluster, dirname(oldPackage)),
+        };
+        const steps: readonly Fault[] = [
+          {
+            name: `upgrade ${name}`,
+            inject: async ({ cluster }) => {
+              await upgrade(cluster);
+              const version = await cluster.sh(
+                'n1',
+                'systole cluster diff >/dev/null; dpkg-deb --field /root/systole.deb Version',
+              );
+              expect(JSON.parse(await cluster.sh('n1', 'systole --json status'))).toMatchObject({
+                version,
+                fencing: [],
+              });
+            },
+          },
+          {
+            name: 'new replication password',
+            inject: ({ cluster, active }) => cluster.sh(active, 'systole postgresql rotate-password'),
+          },
+          ...faults.filter(({ name }) => /^power cut|^then the other/u.test(name)),
+        ];
+        expect(steps).toHaveLength(4);
+        for await (const { fault, outageMs, violations } of runFaults(setup, steps, oldPackage)) {
+          process.stdout.write(`${fault}: requests failed for ${Math.round(outageMs)} ms\n`);
+          expect(violations, fault).toEqual({});
+        }
+      },
+    );
 
-  test(
-    'is upgraded under a real watchdog, which resets no node until one hangs',
-    skipIf(needs('/usr/bin/linux.uml', 'debootstrap').unmet),
-    async () => {
-      const base = await debianRoot(commonPackages(), labPackages);
-      await using machines = await openInstalledKernelMachines(oldPackage, [...members, 'n3'], base, { only: members });
-      const { lab, shared } = machines;
-      copyFileSync(newPackage, join(shared, basename(newPackage)));
-      const sh = async (node: string, script: string): Promise<string> => {
-        const { code, stdout } = await machines.sh(node, `cd ${shared}\n${script}`);
-        expect(code, `${node}: ${script}\n${stdout}`).toBe(0);
-        return stdout;
-      };
-      const onMembers = (script: string): Promise<string[]> => Promise.all(members.map((node) => sh(node, script)));
-      await sh(
-        'n1',
-        `systole cluster init --name web --nodes n1,n2 --address ${lab.address('n1')}
+    test(
+      'is upgraded under a real watchdog, which resets no node until one hangs',
+      skipIf(needs('/usr/bin/linux.uml', 'debootstrap').unmet),
+      async () => {
+        const base = await debianRoot(commonPackages(), labPackages);
+        await using machines = await openInstalledKernelMachines(oldPackage, [...members, 'n3'], base, {
+          only: members,
+        });
+        const { lab, shared } = machines;
+        copyFileSync(newPackage, join(shared, basename(newPackage)));
+        const sh = async (node: string, script: string): Promise<string> => {
+          const { code, stdout } = await machines.sh(node, `cd ${shared}\n${script}`);
+          expect(code, `${node}: ${script}\n${stdout}`).toBe(0);
+          return stdout;
+        };
+        const onMembers = (script: string): Promise<string[]> => Promise.all(members.map((node) => sh(node, script)));
+        await sh(
+          'n1',
+          `systole cluster init --name web --nodes n1,n2 --address ${lab.address('n1')}
         systole cluster token >token`,
-      );
-      await sh('n2', `systole cluster join --token-file token --address ${lab.address('n2')}`);
-      await onMembers(`${echoService}\n${armWatchdog}\nsystole cluster start`);
-      await sh('n1', 'systole cluster wait_for_startup 200');
-      await addArbiter(machines);
-      await sh('n1', `systole --wait configure <<END\n${resources}commit\nEND`);
-      const boots = await onMembers('cat /proc/sys/kernel/random/boot_id');
-      // One connection lasts for the whole upgrade, so any restart or move would end it.
-      let echoes = 0;
-      lab.client.start(['sh', '-c', `while sleep 0.5; do echo ping; done | socat - TCP:${address}:7`], (line) => {
-        if (line === 'ping') echoes += 1;
-      });
-      await eventually(() => expect(echoes).toBeGreaterThan(0));
+        );
+        await sh('n2', `systole cluster join --token-file token --address ${lab.address('n2')}`);
+        await onMembers(`${echoService}\n${armWatchdog}\nsystole cluster start`);
+        await sh('n1', 'systole cluster wait_for_startup 200');
+        await addArbiter(machines);
+        await sh('n1', `systole --wait configure <<END\n${resources}commit\nEND`);
+        const boots = await onMembers('cat /proc/sys/kernel/random/boot_id');
+        // One connection lasts for the whole upgrade, so any restart or move would end it.
+        let echoes = 0;
+        lab.client.start(['sh', '-c', `while sleep 0.5; do echo ping; done | socat - TCP:${address}:7`], (line) => {
+          if (line === 'ping') echoes += 1;
+        });
+        await eventually(() => expect(echoes).toBeGreaterThan(0));
 
-      const [install = '', ...restart] = blocksIn(guide, 'Upgrade without moving services');
-      await sh('n3', `${install}\nsystemctl restart systole-arbiter`);
-      for (const node of members) await sh(node, [install, ...restart].join('\n').replaceAll('n1', node));
+        const [install = '', ...restart] = blocksIn(guide, 'Upgrade without moving services');
+        await sh('n3', `${install}\nsystemctl restart systole-arbiter`);
+        for (const node of members) await sh(node, [install, ...restart].join('\n').replaceAll('n1', node));
 
-      await sh('n1', 'systole cluster diff');
-      for (const status of await onMembers('systole sbd status')) expect(status).toContain('armed, 15 s');
-      expect(await onMembers('cat /proc/sys/kernel/random/boot_id')).toEqual(boots);
-      const echoesSoFar = echoes;
-      const journals = await onMembers('journalctl --quiet --output short-precise --unit systoled --unit echo');
-      await eventually(() =>
-        expect(echoes, `the connection was lost:\n${journals.join('\n')}`).toBeGreaterThan(echoesSoFar),
-      );
+        await sh('n1', 'systole cluster diff');
+        for (const status of await onMembers('systole sbd status')) expect(status).toContain('armed, 15 s');
+        expect(await onMembers('cat /proc/sys/kernel/random/boot_id')).toEqual(boots);
+        const echoesSoFar = echoes;
+        const journals = await onMembers('journalctl --quiet --output short-precise --unit systoled --unit echo');
+        await eventually(() =>
+          expect(echoes, `the connection was lost:\n${journals.join('\n')}`).toBeGreaterThan(echoesSoFar),
+        );
 
-      await sh('n2', 'systemctl kill --signal=STOP systoled');
-      // A guest kernel exits when it is reset.
-      await eventually(() => expect(lab.machine('n2').isOn).toBe(false));
-      await eventually(async () =>
-        expect((await machines.sh('client', `echo ping | socat -t 5 - TCP:${address}:7`)).stdout).toBe('ping\n'),
-      );
-    },
-  );
-});
+        await sh('n2', 'systemctl kill --signal=STOP systoled');
+        // A guest kernel exits when it is reset.
+        await eventually(() => expect(lab.machine('n2').isOn).toBe(false));
+        await eventually(async () =>
+          expect((await machines.sh('client', `echo ping | socat -t 5 - TCP:${address}:7`)).stdout).toBe('ping\n'),
+        );
+      },
+    );
+  },
+);

@@ -1,4 +1,4 @@
-/** The package of release 0.6.0 is upgraded under clients, with the services that its own `service add` has created. */
+/** The package of the latest release is upgraded under clients, with the services that its own `service add` has created. */
 import { basename } from 'node:path';
 import process from 'node:process';
 import type { StatusReport } from '@systole/api';
@@ -20,7 +20,13 @@ const members = ['n1', 'n2'];
 /** A hot standby as in the tutorial, a Compose project, and a target. Each responds with the name of its node. */
 const services = [
   { name: 'web', options: '--unit nginx --stateless', ip: '10.77.0.101', port: 80, program: { unit: 'nginx.service' } },
-  { name: 'stack', options: '--compose /srv/shop', ip: serviceAddress, port: 8080, program: { compose: '/srv/shop' } },
+  {
+    name: 'stack',
+    options: '--compose /srv/shop --no-data',
+    ip: serviceAddress,
+    port: 8080,
+    program: { compose: '/srv/shop' },
+  },
   {
     name: 'billing',
     options: '--unit billing.target',
@@ -32,8 +38,8 @@ const services = [
 type Service = (typeof services)[number];
 
 const checkOf = ({ port }: Service): string => `http://localhost:${port}/`;
-const addCommand = (service: Service, flags = ''): string =>
-  `systole ${flags} service add ${service.name} ${service.options} --ip ${service.ip} --check ${checkOf(service)}`;
+const addCommand = (service: Service): string =>
+  `systole service add ${service.name} ${service.options} --ip ${service.ip} --check ${checkOf(service)}`;
 
 /** Has a line for each run of the target's job. */
 const jobLog = '/var/log/billing-migrate.log';
@@ -147,7 +153,7 @@ async function healthOf(cluster: SystemdCluster) {
 const needed = needs('ipmi_sim', 'fence_ipmilan', '/lib/systemd/system/nginx.service', ...compose.needs);
 const skipped = skipIf(tooSlow, notHere, needed.unmet, await withoutRelease());
 
-describe('the services of 0.6.0', { ...skipped, timeout: 1_200_000 }, () => {
+describe('the services of the latest release', { ...skipped, timeout: 1_200_000 }, () => {
   let oldPackage: string;
   let newPackage: string;
   beforeAll(async () => {
@@ -163,8 +169,7 @@ describe('the services of 0.6.0', { ...skipped, timeout: 1_200_000 }, () => {
         await compose.install(cluster, cleanUp);
         await cluster.onAll(`${install}\ncd /root; cp ${newPackage} .; ln ${basename(newPackage)} systole.deb`);
       },
-      // 0.6.0 allows only seconds for its inspection of a Compose project, which is too short on a busy host.
-      configure: services.map((one) => addCommand(one, one.name === 'stack' ? '--force' : '')).join('\n'),
+      configure: services.map(addCommand).join('\n'),
     };
     const cluster = await openSetup(setup, oldPackage, stack);
     // For `LAB_LOG`.
@@ -216,10 +221,6 @@ describe('the services of 0.6.0', { ...skipped, timeout: 1_200_000 }, () => {
       }
     await expectUpgraded(cluster);
     expect.soft(await healthOf(cluster)).toEqual(health);
-    // The upgrade notes announce this difference.
-    await eventually(async () =>
-      expect(await sh('systole status')).toMatch(/^Would not survive .* stack keeps data in \/srv\/shop\/www /mu),
-    );
 
     for (const service of services) {
       const { name, ip, program } = service;
@@ -229,7 +230,7 @@ describe('the services of 0.6.0', { ...skipped, timeout: 1_200_000 }, () => {
         .toMatchObject({ ...settings, check: checkOf(service) });
       expect.soft(await sh(addCommand(service))).toContain('nothing to change');
       const check = `${checkOf(service)}index.html`;
-      await sh(`systole service set ${name} --check ${check} ${name === 'stack' ? '--no-data' : ''}`);
+      await sh(`systole service set ${name} --check ${check}`);
       expect.soft(await json(cluster, 'n2', `service show ${name}`)).toMatchObject({ ...settings, check });
     }
     await expectUndisturbed('service set');

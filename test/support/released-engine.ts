@@ -15,8 +15,8 @@ export interface Engine extends Pick<typeof pe, 'applyTransition' | 'inject'> {
 
 export const currentEngine: Engine = pe;
 
-/** The commit of release 0.6.0. */
-export const releasedEngine = 'fdd4af48';
+/** The commit of release 0.7.0. */
+export const releasedEngine = '58dbb12c';
 
 /** The engine gets its own versions of the packages that it imports, and this checkout's third-party modules. */
 const extract = `
