@@ -1,7 +1,8 @@
 /** `ocf:systole:redis` under each shell, and with the data and settings that administrators give it. */
-import { appendFileSync, globSync, readFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, globSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { until } from '../../../test/lab/command.ts';
 import { needs, skipIf } from '../../../test/support/needs.ts';
 import { shells } from '../../../test/support/shells.ts';
 import { a, b, hasRedis, Pair, password } from './redis-pair.ts';
@@ -36,6 +37,55 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
     expect([await pair.redis(b, 'GET', 'two'), await pair.redis(b, 'GET', 'other')]).toEqual(['1', '']);
     expect(await pair.redis(a, 'INFO', 'persistence')).toContain('aof_enabled:1');
     expect(globSync(`${pair.work}/*/systole-kept-*/dump.rdb`).map((file) => readFileSync(file))).toEqual([snapshot]);
+  });
+
+  test.for([
+    ['its primary is restored from a snapshot', b],
+    ['both disks are intact, and only the primary has the last write', a],
+  ] as const)('promotes the newest append-only file after a power cut, if %s', async ([, winner]) => {
+    const pair = await Pair.open('dash', 'appendonly yes\nappendfsync always');
+    const [disk, snapshot] = [join(pair.work, a), join(pair.work, 'snapshot')];
+    await pair.replicate();
+    await pair.redis(a, 'SET', 'first', '1');
+    await pair.monitorUntil(() => [a, b].every((node) => existsSync(join(pair.work, node, 'systole-position'))));
+    cpSync(disk, snapshot, { recursive: true, preserveTimestamps: true });
+    await pair.redis(a, 'SET', 'second', '1');
+    await until('the key is replicated', async () => (await pair.redis(b, 'GET', 'second')) === '1', 30_000);
+    // The replica's recorded offset is now ahead of the primary's.
+    await pair.must(b, 'monitor');
+    await pair.redis(b, 'SHUTDOWN', 'NOSAVE');
+    await pair.redis(a, 'SET', 'unreplicated', '1');
+    await pair.redis(a, 'SHUTDOWN', 'NOSAVE', 'NOW');
+    for (const node of [a, b]) await pair.must(node, 'stop');
+    if (winner === b) {
+      rmSync(disk, { recursive: true });
+      renameSync(snapshot, disk);
+    }
+    for (const node of [a, b]) await pair.must(node, 'start');
+    expect((await pair.act(winner === a ? b : a, 'promote')).code).toBe(1);
+    await pair.must(winner, 'promote');
+    expect(await pair.redis(winner, 'DBSIZE')).toBe(winner === a ? '3' : '2');
+  });
+
+  test('reports a primary that is full or busy as degraded, and a frozen one as failed', async () => {
+    const pair = await Pair.open('dash', 'busy-reply-threshold 10');
+    await pair.replicate();
+    const pid = Number(/process_id:(\d+)/u.exec(await pair.redis(a, 'INFO', 'server'))?.[1]);
+    const script = pair.redis(a, 'EVAL', 'while true do end', '0');
+    await until('the script runs', async () => (await pair.redis(a, 'PING')).startsWith('BUSY'), 30_000);
+    const busy = await pair.act(a, 'monitor');
+    await pair.redis(a, 'SCRIPT', 'KILL');
+    await script;
+    // The replica has the only connection.
+    await pair.redis(a, 'CONFIG', 'SET', 'maxclients', '1');
+    const full = await pair.act(a, 'monitor');
+    process.kill(pid, 'SIGSTOP');
+    const frozen = await pair.act(a, 'monitor');
+    expect([busy, full, frozen].map(({ code, stderr }) => `${code} ${stderr}`)).toEqual([
+      expect.stringMatching(/^191 .*busy/u),
+      expect.stringMatching(/^191 .*maxclients/u),
+      expect.stringMatching(/^9 .*does not respond/u),
+    ]);
   });
 
   test('works without the default user, and saves its data although SHUTDOWN is disabled', async () => {

@@ -12,7 +12,7 @@ import { installFor } from '../../../test/support/shells.ts';
 export const hasRedis = needs('redis-server', 'redis-cli');
 
 /** Keeps each attribute in the file NAME@NODE. */
-const attributeTool = `#!/bin/sh
+export const attributeTool = `#!/bin/sh
 cd "\${0%/*}"; node=$OCF_RESKEY_CRM_meta_on_node
 while [ $# != 0 ]; do
   case $1 in -n) name=$2;; -t) node=cluster;; --promotion=*) name=score;; -U | -v) value=$2;; -A | -G | -D) mode=$1;; esac; shift

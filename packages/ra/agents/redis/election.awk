@@ -3,10 +3,10 @@
 # Each input line is `NODE loading` or `NODE TERM OFFSET SOURCE`. A later term beats any offset of an earlier one. SOURCE is:
 #   memory    the server has been running since it was last connected, so it has everything that it ever received
 #   snapshot  it has restarted, and may have lost writes
-#   aof       it has restarted from an append-only file, which has no offset, so the offset is the one that was last recorded
+#   aof       it has restarted from an append-only file, which has no offset, so the offset is an estimate
 #
 # Variables: `members` were in sync, and the first is the last primary. The set was last changed at `term` and `floor`.
-# `expected` is the number of instances.
+# `expected` is the number of servers that can start.
 
 function is_ahead(a, b) {
 	if (terms[a] != terms[b]) return terms[a] > terms[b]
@@ -14,9 +14,11 @@ function is_ahead(a, b) {
 	return (a in is_member) && sources[a] == "memory" && sources[b] != "memory"
 }
 
-# The recorded offsets of different nodes are not from the same moment, but a primary is never behind its replicas.
+# A primary is behind a replica only if its disk has lost writes, as after the restore of a snapshot. It wins a tie of the estimates.
+# It has everything that a replica had when that left the set, if it has reached `floor`.
 function is_covered(node) {
-	return node != primary && sources[node] == "aof" && sources[primary] == "aof" && terms[primary] >= terms[node]
+	if (node == primary || sources[node] != "aof" || sources[primary] != "aof") return 0
+	return !is_ahead(node, primary) || (!(node in is_member) && terms[primary] == terms[node] && offsets[primary] >= floor + 0)
 }
 
 # A replica that has only just reconnected is not recorded yet, but may have everything that one of the members has.

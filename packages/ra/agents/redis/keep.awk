@@ -10,7 +10,7 @@ BEGIN { FS = "[:\r]" }
 { info[$1] = $2 }
 
 END {
-	# The offset that is recorded beside an append-only file is only a lower bound.
+	# The offset of an append-only file is only an estimate.
 	is_contained = index(info["master_replid"], id) == 1 ||
 		(index(info["master_replid2"], id) == 1 && source != "aof" && offset + 0 < info["second_repl_offset"] + 0)
 	if (keys + 0 == 0 || (id != "" && is_contained)) print "replace"

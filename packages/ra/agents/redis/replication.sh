@@ -55,9 +55,9 @@ is_member() {
 	case " $members " in *" $1 "*) return 0 ;; *) return 1 ;; esac
 }
 
-# Whether another server could be promoted now.
-has_successor() {
-	attribute_values "replication-$name" | grep -v "^$self " | grep -q ' in-sync$'
+# Prints the other servers that could be promoted now.
+replicas_in_sync() {
+	attribute_values "replication-$name" | awk -v self="$self" '$1 != self && $2 == "in-sync" { print $1 }'
 }
 
 # write_record REPLICAS: stores the replicas that are in sync, and begins a term if the server's replication ID is new.
@@ -83,19 +83,28 @@ term_of() {
 	done
 }
 
-# An append-only file has no replication ID or offset, so they are kept beside it. The directory belongs to Redis's user.
+# An append-only file has no replication ID or offset, so they are kept beside it, with its size. The directory belongs to Redis's user.
 remember_position() {
 	[ -n "$has_aof" ] && [ -n "$is_aof_current" ] && [ -z "$cannot_save$loading" ] || return 0
 	recall_position
 	# shellcheck disable=SC2016 # the inner shell expands its arguments
-	[ "$kept_id $kept_offset $kept_keys" = "$replid $offset $keys" ] ||
-		as_user sh -c 'echo "$2" >"$1.new" && mv "$1.new" "$1"' sh "$data/systole-position" "$replid $offset $keys" ||
+	[ "$kept_id $kept_offset $kept_keys $kept_size" = "$replid $offset $keys $aof_size" ] ||
+		as_user sh -c 'echo "$2" >"$1.new" && mv "$1.new" "$1"' sh "$data/systole-position" "$replid $offset $keys$newline$aof_size" ||
 		log "cannot write $data/systole-position"
 }
 
 recall_position() {
-	read -r kept_id kept_offset kept_keys 2>/dev/null <"$data/systole-position" && is_number "$kept_offset" ||
-		kept_id=none kept_offset=0 kept_keys=0
+	kept_size=''
+	{ read -r kept_id kept_offset kept_keys && { read -r kept_size || :; }; } 2>/dev/null <"$data/systole-position" &&
+		is_number "$kept_offset" || kept_id=none kept_offset=0 kept_keys=0
+}
+
+# Sets `appended` to the bytes that the append-only file has gained since its position was recorded. A rewrite makes that unknown.
+find_appended() {
+	appended=0
+	# shellcheck disable=SC3013 # dash, bash and BusyBox have -nt
+	! is_number "$kept_size" || [ "$aof_size" -lt "$kept_size" ] || [ "$manifest" -nt "$data/systole-position" ] ||
+		appended=$((aof_size - kept_size))
 }
 
 # Sets `position` to that of the server's data; see election.awk.
@@ -108,7 +117,8 @@ find_position() {
 	elif [ "$own_term" != 0 ]; then
 		position="$own_term $offset snapshot"
 	elif [ -n "$has_aof" ] && recall_position && term_of "$kept_id" && [ "$own_term" != 0 ] && { [ $keys != 0 ] || [ "$kept_keys" = 0 ]; }; then
-		position="$own_term $kept_offset aof"
+		find_appended
+		position="$own_term $((kept_offset + appended)) aof"
 	else
 		# Data from before the cluster has an offset only if it was replicated.
 		position="0 $((keys == 0 ? 0 : offset + keys)) snapshot"
@@ -129,14 +139,21 @@ enter_election() {
 	[ "$own_position" = "$position" ] || { publish "$position" && read_positions; }
 }
 
+# The cluster passes the number of servers that can start to every action but a monitor.
+remember_expected() {
+	[ -z "${OCF_RESKEY_CRM_meta_expected_instances:-}" ] || [ ! -d "$runtime" ] ||
+		echo "$OCF_RESKEY_CRM_meta_expected_instances" >"$runtime/expected"
+}
+
 # Sets `objection` to the reason why this server may not be promoted, and fails if there is one.
 may_be_promoted() {
 	objection='it is loading its data'
 	[ -z "$loading" ] || return
 	objection=''
 	! is_promotion_forced || return 0
+	read -r expected 2>/dev/null <"$runtime/expected" || expected=${OCF_RESKEY_CRM_meta_clone_max:-1}
 	objection=$(printf '%s\n' "$positions" | awk -f "${0%/*}/election.awk" -v self="$self" -v members="$members" \
-		-v term="$term" -v floor="$floor" -v expected="${OCF_RESKEY_CRM_meta_clone_max:-1}") || objection='the election failed'
+		-v term="$term" -v floor="$floor" -v expected="$expected") || objection='the election failed'
 	[ -z "$objection" ]
 }
 
@@ -252,12 +269,26 @@ tend_primary() {
 			echo "$now_ms" >"$runtime/in-sync.$node"
 		fi
 	done
+	remember_position
+	record_replicas
+}
+
+# While the primary refuses the agent, the replicas report on their links. One that loses its link must still leave the record.
+tend_unreadable_primary() {
+	[ "${members%% *}" = "$self" ] || return 0
+	replid=${history%%,*} offset=$floor has_aof=''
+	read_clock
+	for node in $(replicas_in_sync); do ! is_member "$node" || echo "$now_ms" >"$runtime/in-sync.$node"; done
+	record_replicas
+}
+
+# Records the replicas that were seen in sync within max_lag.
+record_replicas() {
 	current=''
 	for file in "$runtime"/in-sync.*; do
 		if read -r seen_ms 2>/dev/null <"$file" && [ $((now_ms - seen_ms)) -le $((max_lag * 1000)) ]; then
 			current="$current ${file##*/in-sync.}"
 		fi
 	done
-	remember_position
 	write_record "$current"
 }

@@ -11,6 +11,8 @@ runtime=$state_dir/redis-${instance%%:*}
 pidfile=$runtime/pid
 newline='
 '
+# A server that does not respond is busy if it has used this much CPU time meanwhile, in hundredths of a second.
+busy_ticks=10
 
 # Prints the settings that the agent needs from a configuration file and its includes, as NAME VALUE.
 settings_in() {
@@ -57,7 +59,7 @@ $(settings_in "$config")
 END
 	case $host in '*' | 0.0.0.0) host=127.0.0.1 ;; '::*' | ::) host=::1 ;; esac
 	case $logfile in '') logfile=$runtime/output ;; /*) ;; *) logfile=$data/$logfile ;; esac
-	password=${OCF_RESKEY_password:-$password}
+	password=${OCF_RESKEY_password:-$password} manifest=$data/$aof_directory/$aof_file.manifest
 }
 
 # query COMMAND...: sets `reply`, which may be an error message. Fails if the server does not respond.
@@ -75,8 +77,37 @@ query_once() {
 	reply=$(
 		# Arguments are visible to all users, whereas the environment is not.
 		[ -z "$password" ] || export REDISCLI_AUTH="$password"
-		exec timeout "$response_timeout" "$client_program" --raw "$@" 2>/dev/null </dev/null
+		exec timeout "$response_timeout" "$client_program" --raw "$@" 2>&1 </dev/null
 	)
+	set -- $?
+	# The client reports a rejected login on a line of its own, and then sends the command anyway.
+	login_error=''
+	case $reply in
+	'AUTH failed: '* | 'Warning: AUTH failed'*) login_error=${reply%%"$newline"*} reply=${reply#"$login_error"} reply=${reply#"$newline"} ;;
+	esac
+	[ "$1" != 0 ] || return 0
+	# A full server closes each new connection, and its message may be lost in the reset.
+	case $login_error$reply in
+	*'max number of clients'*) reply='ERR max number of clients reached' ;;
+	*'reset by peer'* | *'closed the connection'* | *'Broken pipe'*) reply=CLOSED ;;
+	*) reply='' && return 1 ;;
+	esac
+}
+
+# Sets `ticks` to the CPU time of the server's main thread.
+read_ticks() {
+	ticks=0
+	is_alive "$pidfile" && read -r thread 2>/dev/null <"/proc/$pid/task/$pid/stat" || return 0
+	# shellcheck disable=SC2086 # splits the fields that follow the command name
+	set -- ${thread##*') '}
+	ticks=$((${12} + ${13}))
+}
+
+# ask COMMAND...: sets `reply`, which begins with BUSY if a command blocks the server, and is empty if the server is hung.
+ask() {
+	read_ticks
+	earlier_ticks=$ticks
+	query "$@" || { read_ticks && [ $((ticks - earlier_ticks)) -lt $busy_ticks ]; } || reply=BUSY
 }
 
 # order COMMAND...: runs a command that returns OK.
@@ -87,11 +118,11 @@ order() {
 	return $OCF_ERR_GENERIC
 }
 
-# Reads INFO into variables. If it fails, `reply` has the server's error, or is empty if there was no response.
+# Reads INFO into variables. If it fails, `reply` is as `ask` has set it.
 read_info() {
 	role='' loading='' link='' upstream='' is_copying='' silent_s='' replid='' offset=0 replicas='' keys=0
-	has_aof='' is_aof_current=1 cannot_save=''
-	query INFO || reply=''
+	has_aof='' is_aof_current=1 aof_size=0 cannot_save=''
+	ask INFO
 	while IFS=: read -r field value; do
 		# Every line ends with a carriage return.
 		value=${value%?}
@@ -106,6 +137,9 @@ read_info() {
 		master_repl_offset) offset=$value ;;
 		slave[0-9]*) replicas="$replicas $value" ;;
 		aof_enabled) has_aof=${value#0} ;;
+		aof_current_size) aof_size=$((aof_size + value)) ;;
+		# Redis 7 counts its first base file only after a restart. Earlier versions have one file, and no manifest.
+		aof_base_size) [ ! -e "$manifest" ] || aof_size=$((aof_size - value)) ;;
 		aof_rewrite_in_progress | aof_rewrite_scheduled) [ "$value" = 0 ] || is_aof_current='' ;;
 		rdb_last_bgsave_status | aof_last_write_status) [ "$value" = ok ] || cannot_save=1 ;;
 		db[0-9]*) value=${value#keys=} keys=$((keys + ${value%%,*})) ;;
@@ -146,7 +180,7 @@ launch() {
 	set -- "$server_program" "$config" --daemonize no --supervised no --pidfile '' --replicaof 127.0.0.1 0 \
 		--replica-read-only yes --replica-announce-ip "$1" --replica-announce-port "$port" --repl-backlog-ttl 0
 	# With appendonly, Redis ignores its snapshot and starts empty, even if there is no append-only file yet.
-	if [ -n "$wants_aof" ] && [ -s "$data/$snapshot_file" ] && [ ! -e "$data/$aof_directory/$aof_file.manifest" ] && [ ! -e "$data/$aof_file" ]; then
+	if [ -n "$wants_aof" ] && [ -s "$data/$snapshot_file" ] && [ ! -e "$manifest" ] && [ ! -e "$data/$aof_file" ]; then
 		: >"$runtime/without-aof"
 		set -- "$@" --appendonly no
 	fi

@@ -6,6 +6,7 @@ import { advertisedNodes } from '../../placement/scope.ts';
 import { participles } from '../decide/cause.ts';
 import { type Decisions, runs } from '../decide/outcomes.ts';
 import { verbs } from '../decide/verbs.ts';
+import { expectedInstances } from './expected-instances.ts';
 import { isReachable, runsOn } from './lifecycle.ts';
 import type { ResourceStep } from './step.ts';
 
@@ -108,6 +109,8 @@ export function notificationVariables(
     notify_available_uname: listText(advertisedNodes(state, constraints, clone).map(({ name }) => name)),
     notify_all_uname: listText(state.nodes.map(({ name }) => name)),
   };
+  if (primitivesOf(clone).some(({ agent }) => agent.provider === 'systole' && agent.type === 'redis'))
+    variables['expected_instances'] = String(expectedInstances(decisions, clone));
   if (clone.meta.get('container-attribute-target') === 'host')
     variables['notify_all_hosts'] = listText(
       state.nodes.map((node) => (node.connection?.launcher?.activeNodes[0] ?? node).name),

@@ -1,0 +1,232 @@
+/** The actions of `ocf:systole:redis` on the node `b`, with a script in place of `redis-cli`. The contract tests use real servers. */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir, userInfo } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { attributeTool } from '../contract/redis-pair.ts';
+
+const agent = join(import.meta.dirname, '../agents/redis/redis');
+
+/** Runs the script HOST.COMMAND if there is one, and otherwise answers OK. */
+const client = `#!/bin/sh
+cd "\${0%/*}"; host=$3; shift 5; echo "$*" >>commands
+if [ -e "$host.$1" ]; then . "./$host.$1"; else echo OK; fi`;
+
+type Files = Readonly<Record<string, string>>;
+type Node = Awaited<ReturnType<typeof open>>;
+
+const info = (fields: object) =>
+  `printf '${Object.entries(fields)
+    .map(([name, value]) => `${name}:${value}\\r\\n`)
+    .join('')}'`;
+const fullId = (id: string) => id + '0'.repeat(32);
+const replica = { role: 'slave', master_host: '127.0.0.1', master_link_status: 'down', db0: 'keys=1,expires=0' };
+const ignoresTerm = 'trap "" TERM; echo; exec sleep 600';
+
+/** `server` stands for the server's process, and prints a line when it is ready. */
+async function open(files: Files, server = 'echo; exec sleep 600') {
+  const work = mkdtempSync(join(tmpdir(), 'systole-redis-'));
+  const daemon = createServer().listen(join(work, 'socket'));
+  const child = spawn('sh', ['-c', server], { stdio: ['ignore', 'pipe', 'ignore'] });
+  onTestFinished(() => {
+    child.kill('SIGKILL');
+    daemon.close();
+    rmSync(work, { recursive: true });
+  });
+  const exited = once(child, 'exit');
+  await once(child.stdout, 'data');
+  const write = (path: string, text: string) => {
+    mkdirSync(dirname(join(work, path)), { recursive: true });
+    writeFileSync(join(work, path), `${text}\n`, { mode: 0o755 });
+  };
+  const started = readFileSync(`/proc/${child.pid}/stat`, 'utf8').split(') ')[1]?.split(' ')[19];
+  const all = {
+    'redis-cli': client,
+    attrd_updater: attributeTool,
+    crm_attribute: attributeTool,
+    'redis.conf': `dir ${work}/data`,
+    'data/dump.rdb': 'own data',
+    'run/redis-db/pid': `${child.pid} ${started}`,
+    'systole_db_REPL_INFO@cluster': 'term=2 offset=100 in-sync=a,b ids=new,old',
+    ...files,
+  };
+  for (const [path, text] of Object.entries(all)) write(path, text);
+  const read = (path: string) =>
+    existsSync(join(work, path)) ? readFileSync(join(work, path), 'utf8').trim() : undefined;
+  const act = (action: string, meta = {}) => {
+    const variables = Object.entries({ on_node: 'b', clone_max: '3', ...meta });
+    const env = {
+      PATH: `${work}:/usr/bin:/bin`,
+      SERVER: String(child.pid),
+      HA_RSCTMP: join(work, 'run'),
+      SYSTOLE_SOCKET: join(work, 'socket'),
+      OCF_RESOURCE_INSTANCE: 'db',
+      OCF_RESKEY_config: join(work, 'redis.conf'),
+      OCF_RESKEY_user: userInfo().username,
+      ...Object.fromEntries(variables.map(([name, value]) => [`OCF_RESKEY_CRM_meta_${name}`, value])),
+    };
+    return spawnSync(agent, [action], { env, encoding: 'utf8' });
+  };
+  return { work, write, read, act, signal: async () => (await exited)[1] };
+}
+
+describe('before it follows a primary, a server', () => {
+  const situation = (id: string, offset: number) => ({
+    'db-position@a': 'primary',
+    'a.INFO': info({ master_replid: fullId('new'), master_replid2: fullId('old'), second_repl_offset: 201 }),
+    '127.0.0.1.INFO': info({ ...replica, master_replid: fullId(id), master_repl_offset: offset }),
+  });
+  const kept = ({ work }: Node) =>
+    globSync('data/systole-*/dump.rdb', { cwd: work }).map((path) => path.split('/')[1]?.replace(/\d.*/u, ''));
+  const follows = (node: Node) => node.read('commands')?.includes('REPLICAOF a 6379');
+
+  test.for([
+    ['keeps nothing if the primary has all its data', 'old', 200, []],
+    ['keeps the writes that the primary lacks', 'old', 201, ['systole-last-failover']],
+    ['keeps a data set that no primary wrote', 'other', 7, ['systole-kept-']],
+  ] as const)('%s', async ([, id, offset, directories]) => {
+    const node = await open(situation(id, offset));
+    expect(node.act('monitor').status).toBe(0);
+    expect([kept(node), follows(node)]).toEqual([directories, true]);
+  });
+
+  test('keeps its data if the primary does not respond', async () => {
+    const node = await open({ ...situation('old', 200), 'a.INFO': 'exit 1' });
+    node.act('monitor');
+    expect(kept(node)).toEqual(['systole-last-failover']);
+  });
+
+  test('keeps a data set once, and reports it until it is deleted', async () => {
+    const node = await open(situation('other', 7));
+    node.act('monitor');
+    node.write('cp', '#!/bin/sh\nexit 1');
+    node.act('monitor');
+    const [directory = ''] = globSync(`${node.work}/data/systole-kept-*`);
+    expect([node.read('db-kept@b')?.replace(/^\d+:/u, ''), node.read('replication-db@b')]).toEqual([
+      directory,
+      'catching-up: synchronizing with a',
+    ]);
+    rmSync(directory, { recursive: true });
+    node.act('monitor');
+    expect(node.read('db-kept@b')).toBeUndefined();
+  });
+
+  const failures = [
+    ['df', 'printf "heading\\ndisk 100 99 1 99%% /\\n"'],
+    ...['mkdir', 'cp', 'mv', 'sync'].map((tool) => [tool, 'exit 1']),
+  ];
+  test.for(failures)('does not follow if %s prevents it from keeping a data set', async ([tool = '', script]) => {
+    const node = await open({ ...situation('other', 7), [tool]: `#!/bin/sh\n${script}` });
+    node.act('monitor');
+    expect([follows(node), node.read('score@b')]).toEqual([false, '-INFINITY']);
+    expect(node.read('replication-db@b')).toMatch(/^broken: this server has other data than a/u);
+  });
+
+  test('follows even if it cannot keep the writes of a failover', async () => {
+    const node = await open({ ...situation('old', 201), cp: '#!/bin/sh\nexit 1' });
+    expect(node.act('monitor').stderr).toContain('cannot keep the writes');
+    expect(follows(node)).toBe(true);
+  });
+});
+
+describe('the position of an append-only file', () => {
+  const restarted = {
+    ...replica,
+    master_replid: fullId('fresh'),
+    aof_enabled: 1,
+    aof_current_size: 649,
+    aof_base_size: 89,
+  };
+
+  test.for([
+    ['includes what was appended since it was recorded', 'new 300 1\n500', 0, '2 360 aof'],
+    ['is the recorded one if the file has shrunk', 'new 300 1\n600', 0, '2 300 aof'],
+    ['is the recorded one after a rewrite', 'new 300 1\n500', 2 ** 32 - 1, '2 300 aof'],
+    ['is the recorded one if an earlier release has recorded it', 'new 300 1', 0, '2 300 aof'],
+  ] as const)('%s', async ([, recorded, rewrittenAt, position]) => {
+    const manifest = 'data/appendonlydir/appendonly.aof.manifest';
+    const node = await open({ '127.0.0.1.INFO': info(restarted), 'data/systole-position': recorded, [manifest]: '' });
+    utimesSync(join(node.work, manifest), rewrittenAt, rewrittenAt);
+    node.act('monitor');
+    expect(node.read('db-position@b')).toBe(position);
+  });
+});
+
+test('the first promotion waits only for the servers that can start', async () => {
+  const node = await open({
+    '127.0.0.1.INFO': info({ ...replica, master_replid: fullId('fresh') }),
+    'systole_db_REPL_INFO@cluster': 'none',
+    'db-position@a': '0 0 snapshot',
+  });
+  expect(node.act('promote').stderr).toContain('waiting for all 3 servers');
+  expect(node.read('commands')).not.toContain('NO ONE');
+  node.act('notify', { notify_type: 'post', notify_operation: 'start', expected_instances: '2' });
+  node.act('monitor');
+  expect(node.read('score@b')).toBe('100');
+});
+
+describe('a server that does not answer the agent', () => {
+  const full = 'echo "AUTH failed: ERR max number of clients reached" >&2; echo "Error: Broken pipe" >&2; exit 1';
+  const busy = 'echo BUSY Redis is busy running a script';
+  const hung = 'exit 124';
+  const primary = { 'run/redis-db/promoted': '', 'systole_db_REPL_INFO@cluster': 'term=2 offset=9 in-sync=b ids=new' };
+
+  test.for([
+    [full, 191, 'has reached maxclients'],
+    ['echo "Error: Connection reset by peer" >&2; exit 1', 191, 'closes new connections'],
+    ['echo "AUTH failed: WRONGPASS" >&2; echo NOAUTH', 191, "rejects the agent's password"],
+    [busy, 191, 'unavailable: Redis is busy'],
+    [hung, 9, 'does not respond'],
+    ['echo "Could not connect to Redis: Connection refused" >&2; exit 1', 9, 'does not respond'],
+  ] as const)('%s: the monitor of a primary returns %i', async ([script, status, cause]) => {
+    const node = await open({ ...primary, '127.0.0.1.INFO': script });
+    expect(node.act('monitor')).toMatchObject({ status, stderr: expect.stringContaining(cause) });
+  });
+
+  test('has failed as a primary that has been busy for too long, but not as a replica', async () => {
+    const files = { '127.0.0.1.INFO': busy, 'run/redis-db/busy': '-60000' };
+    expect((await open({ ...files, ...primary })).act('monitor').status).toBe(9);
+    const node = await open(files);
+    expect([node.act('monitor').status, node.read('score@b')]).toEqual([190, '-INFINITY']);
+  });
+
+  test('is busy if it computes while the query times out', async () => {
+    const untilComputed = `ticks() { awk '{ print $14 + $15 }' /proc/$SERVER/stat; }
+      kill -CONT $SERVER; before=$(ticks); until [ $(ticks) -gt $((before + 10)) ]; do sleep 0.05; done; kill -STOP $SERVER; ${hung}`;
+    const node = await open({ '127.0.0.1.INFO': untilComputed }, 'echo; while :; do :; done');
+    expect(node.act('monitor')).toMatchObject({ status: 190, stderr: expect.stringContaining('busy') });
+  });
+
+  test('still removes a replica that has lost its link from the record', async () => {
+    const node = await open({
+      ...primary,
+      '127.0.0.1.INFO': full,
+      'systole_db_REPL_INFO@cluster': 'term=2 offset=9 in-sync=b,a,c ids=new,old',
+      'replication-db@a': 'broken: cannot replicate',
+      'replication-db@c': 'in-sync',
+      'run/redis-db/in-sync.a': '-60000',
+      'run/redis-db/in-sync.c': '-60000',
+    });
+    node.act('monitor');
+    expect(node.read('systole_db_REPL_INFO@cluster')).toBe('term=2 offset=9 in-sync=b,c ids=new,old');
+  });
+
+  test.for([
+    ['a full server gracefully', full, {}, 'SIGTERM'],
+    ['a busy server gracefully', busy, {}, 'SIGTERM'],
+    ['a hung server immediately', hung, {}, 'SIGKILL'],
+    ['a hung server gracefully if it has the only current copy', hung, primary, 'SIGTERM'],
+  ] as const)('the stop ends %s', async ([, script, files, signal]) => {
+    const node = await open({ ...files, '127.0.0.1.INFO': script });
+    expect([node.act('stop').status, await node.signal()]).toEqual([0, signal]);
+  });
+
+  test('the stop reports a shutdown that it had to abort', async () => {
+    const node = await open({ '127.0.0.1.INFO': full }, ignoresTerm);
+    const { status, stderr } = node.act('stop', { timeout: '100' });
+    expect([status, stderr, await node.signal()]).toEqual([0, expect.stringContaining('was killed'), 'SIGKILL']);
+  });
+});
