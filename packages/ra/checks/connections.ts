@@ -1,21 +1,37 @@
 /** Tests whether this machine can connect to TCP ports, as a client would. */
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { Socket } from 'node:net';
 
-const timeoutMs = 2000;
+const surveyTimeoutMs = 2000;
 
 interface Endpoint {
   readonly host: string;
   readonly port: number;
+  readonly localAddress?: string;
 }
 
-async function isOpen({ host, port }: Endpoint): Promise<boolean> {
-  const socket = connect({ host, port });
+/** `error` is a fault of this machine, such as a missing route or too many open files. It says nothing about the other one. */
+export type ConnectionResult = 'open' | 'refused' | 'timeout' | 'unreachable' | 'error';
+
+const resultsByCode: Readonly<Record<string, ConnectionResult>> = {
+  ECONNREFUSED: 'refused',
+  ECONNRESET: 'refused',
+  EHOSTUNREACH: 'unreachable',
+  ETIMEDOUT: 'timeout',
+  ABORT_ERR: 'timeout',
+};
+
+/** Never rejects. `socket` must be unconnected, and is closed afterwards. */
+export async function tryConnection(
+  endpoint: Endpoint,
+  timeoutMs: number,
+  socket: Socket = new Socket(),
+): Promise<ConnectionResult> {
   try {
-    await once(socket, 'connect', { signal: AbortSignal.timeout(timeoutMs) });
-    return true;
-  } catch {
-    return false;
+    await once(socket.connect(endpoint), 'connect', { signal: AbortSignal.timeout(timeoutMs) });
+    return 'open';
+  } catch (error) {
+    return resultsByCode[(error as NodeJS.ErrnoException).code ?? ''] ?? 'error';
   } finally {
     socket.destroy();
   }
@@ -24,4 +40,6 @@ async function isOpen({ host, port }: Endpoint): Promise<boolean> {
 export const tryConnections = (
   endpoints: readonly Endpoint[],
 ): Promise<readonly (Endpoint & { readonly isOpen: boolean })[]> =>
-  Promise.all(endpoints.map(async (one) => ({ ...one, isOpen: await isOpen(one) })));
+  Promise.all(
+    endpoints.map(async (one) => ({ ...one, isOpen: (await tryConnection(one, surveyTimeoutMs)) === 'open' })),
+  );

@@ -3,7 +3,7 @@
  * nobody else can connect. A checked port may be private on purpose, so a change only has to keep what worked before it.
  */
 import type { ServiceListener, ServiceSurveyRequest } from '@systole/api';
-import { type Configuration, allPrimitives, healthChecks, unconditionalValues } from '@systole/cib';
+import { type Configuration, allPrimitives, checkedPorts, isLoopback } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined } from '@systole/kernel';
 import { isForced } from '../driven-record.ts';
@@ -11,7 +11,7 @@ import type { NodeSurvey } from '../driven-requests.ts';
 import { done } from '../driven-steps.ts';
 import { serviceNamed } from '../service-parts.ts';
 import { activeNodeOf } from './copies.ts';
-import { closedPorts, familyOf, isLoopback, nameOf, socketsBefore, withdrawn } from './listeners.ts';
+import { closedPorts, familyOf, nameOf, socketsBefore, withdrawn } from './listeners.ts';
 import type { Reachability, ServiceAction, ServiceDecision, ServiceRound } from './memory.ts';
 
 /** Where clients connect to a service. */
@@ -27,19 +27,11 @@ export interface Endpoints {
 /** For neighbour discovery after an address has moved, and for a member that is slow to respond. */
 const retryMs = 5000;
 
-/** The port of a health check that connects to the service's own node. */
-export function checkedPort(check: string, addresses: readonly string[]): number | undefined {
-  const { hostname = '', port = '', protocol = '' } = URL.parse(check.trim().split(/\s/, 1)[0] ?? '') ?? {};
-  const isOwn = isLoopback(hostname) || addresses.includes(hostname.replace(/^\[|\]$/g, ''));
-  return isOwn && /^(?:https?|tcp):$/.test(protocol) ? Number(port || (protocol === 'https:' ? 443 : 80)) : undefined;
-}
-
 export function endpointsOf(configuration: Configuration, name: string): Endpoints {
-  const { servers, addresses: parts } = serviceNamed(configuration, name);
-  const addresses = parts.map(({ ip }) => ip);
-  const checks = healthChecks(configuration, (sets) => unconditionalValues(sets).get('health-check'));
-  const ports = servers.flatMap((id) => checkedPort(checks.get(id) ?? '', addresses) ?? []);
-  const agent = allPrimitives(configuration.resources).find(({ id }) => id === servers.at(-1))?.agent;
+  const service = serviceNamed(configuration, name);
+  const addresses = service.addresses.map(({ ip }) => ip);
+  const ports = checkedPorts(configuration, service);
+  const agent = allPrimitives(configuration.resources).find(({ id }) => id === service.servers.at(-1))?.agent;
   return { name, addresses, ports, ...defined({ unit: agent && ownUnit(agent) }) };
 }
 

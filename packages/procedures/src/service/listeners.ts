@@ -3,12 +3,11 @@
  * address family in which the node has no address of its own.
  */
 import type { ServiceListener } from '@systole/api';
+import { isLoopback } from '@systole/cib';
 import type { NodeSurvey } from '../driven-requests.ts';
 import type { AddressFamily, PortsByFamily, Reachability } from './memory.ts';
 
 type Sockets = Pick<Reachability, 'holder' | 'publicPorts' | 'localPorts'>;
-
-export const isLoopback = (host: string): boolean => /^(?:localhost$|127\.|\[::1\]$|\[::ffff:127\.)/.test(host);
 
 export const nameOf = ({ address, port }: ServiceListener): string => `${address}:${port}`;
 

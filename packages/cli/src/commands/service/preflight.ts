@@ -1,7 +1,7 @@
 /** Judges from the members' surveys whether a service can run on all of them. */
 import type { Installation, ServiceSurvey } from '@systole/api';
 import { byText } from '@systole/procedures/by-text';
-import { checkedPort } from '@systole/procedures/service/clients';
+import { checkedPort } from '@systole/cib';
 import { subnetContains } from '../../host/subnet.ts';
 import { isSameIp } from './request.ts';
 import type { Program, Settings } from './settings.ts';

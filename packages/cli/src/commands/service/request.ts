@@ -4,7 +4,7 @@ import { isIP, SocketAddress } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
-import { isLoopback } from '@systole/procedures/service/listeners';
+import { isLoopback } from '@systole/cib';
 import { unitName } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { addOptions, setOptions } from '../../options/service.ts';
