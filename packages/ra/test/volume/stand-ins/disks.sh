@@ -8,16 +8,20 @@ read_uuid() {
 }
 
 tool_blkid() {
-	case $* in
-	'-p -n drbd -s UUID -o value '*) load_disk "$8" && read_uuid && echo "$uuid" || return 2 ;;
-	'-c /dev/null -l -o device -t UUID='*)
-		for device in ./dev/sd*; do
-			if load_disk "$device" && read_uuid && [ "UUID=$uuid" = "$7" ]; then echo "$device" && return; fi
-		done
-		return 2
-		;;
-	*) unsupported ;;
-	esac
+	[ "$*" = "-p --size $3 -n drbd -s UUID -o value ${10}" ] || unsupported
+	load_disk "${10}" && read_uuid && echo "$uuid" || return 2
+}
+
+tool_lsblk() {
+	[ "$*" = '--raw --noheadings --paths --output NAME,SIZE,PKNAME --bytes' ] || unsupported
+	for device in ./dev/sd*; do
+		[ ! -e "$device" ] || echo "$device $(wc -c <"$device") "
+	done
+}
+
+# There are no loop devices.
+tool_losetup() {
+	[ "$1" = --list ] || unsupported
 }
 
 tool_blockdev() {

@@ -172,6 +172,7 @@ tool_drbdmeta() {
 	case $6:$id:$enlarged in create-md:* | check-resize:?*:* | *:?*:) ;; *) die 1 'No valid meta data found' ;; esac
 	case $6 in
 	create-md) store "$disk_file" id=$zero enlarged= state=Inconsistent sectors=0 generation="${zero%0}4:$zero:$zero:$zero" ;;
+	wipe-md) store "$disk_file" id= ;;
 	write-dev-uuid) store "$disk_file" id="$7" ;;
 	read-dev-uuid) echo "$id" ;;
 	get-gi) print_generation ;;

@@ -17,9 +17,9 @@ tool_kill() {
 	grep -qsw "$2" "proc/$3/ignores" || rm -r "proc/$3"
 }
 
-tool_nsenter() {
-	[ "$1 $3 $4" = '--target --mount umount' ] || unsupported
-	: >"proc/$2/mountinfo"
+# Stands for unmount-in-namespaces.pl, when the kernel has locked every mount.
+tool_perl() {
+	case $1 in */unmount-in-namespaces.pl) ;; *) unsupported ;; esac
 }
 
 tool_logger() {
