@@ -19,6 +19,8 @@ export interface Resilience {
   readonly fix?: string;
   /** Further weak points, the most serious first. */
   readonly otherWeakPoints?: readonly WeakPoint[];
+  /** For `resilient`: the services that are assumed to have no data, because none was found or declared. It does not affect the state. */
+  readonly assumption?: WeakPoint;
   /** Present if the cluster has not decided whether to use self-healing. It does not affect the state. */
   readonly suggestion?: WeakPoint;
   /** The failed standby checks, which are also among the weak points. Present whatever the state. */

@@ -38,7 +38,7 @@ export interface ServiceRow {
 /**
  * - `replicated`: other nodes have a copy of its data.
  * - `shared`: other nodes can mount the storage that holds it.
- * - `none`: it has been declared to have no data, or none was found.
+ * - `none`: it has been declared to have no data or, with `isInferred`, none was found, which leaves it unknown.
  * - `local`: at least some of it is on one node's own disk, so a failover would leave it behind.
  * - `unknown`: no node has inspected it, because it has not run yet, runs on several nodes, or has no process of its own.
  */
@@ -51,6 +51,8 @@ export interface ServiceData {
   readonly directories: readonly string[];
   /** One phrase, such as `local (/var/lib/wiki)` or `none (declared)`. */
   readonly description: string;
+  /** The result comes from inspecting the running service, which can miss data. */
+  readonly isInferred?: true;
   /** For `local`: how to make the data follow the service. */
   readonly fix?: string;
 }

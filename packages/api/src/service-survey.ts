@@ -111,6 +111,8 @@ export interface Installation {
   readonly namedFiles: readonly string[];
   /** A digest of each file or directory that appears to be the service's configuration. */
   readonly configuration: Readonly<Record<string, string>>;
+  /** A digest of each file and directory in `configuration`, without its children. Releases before 0.8.0 do not report them. */
+  readonly configurationFiles?: Readonly<Record<string, string>>;
   /** The directories on this node's own disks in which the service keeps state. Release 0.6.0 does not report them. */
   readonly stateDirectories?: readonly string[];
   readonly networks: readonly { readonly nic: string; readonly address: string; readonly prefix: number }[];

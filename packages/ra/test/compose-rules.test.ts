@@ -101,6 +101,38 @@ volumes:\n  nas:\n    driver_opts:\n      type: nfs\n  store: {}\n`;
   expect(awk('volumes.awk', file, ['project=shop']).toSorted()).toEqual(['/srv/my data', 'shop_store']);
 });
 
+test.for([
+  ['Compose 1', "    - /srv/a very\n      long path/$$x:/a:rw\n    - '/srv/it''s\n      here:/b:rw'\n"],
+  [
+    'later versions',
+    ['/srv/a very\n          long path/$$x', "'/srv/it''s\n          here'"]
+      .map((source) => `      - type: bind\n        source: ${source}\n        target: /a\n`)
+      .join(''),
+  ],
+])('a path that %s folds or escapes is restored', ([, mounts]) => {
+  const found = awk('volumes.awk', `services:\n  web:\n    volumes:\n${mounts}`, []);
+  expect(found.toSorted()).toEqual(['/srv/a very long path/$x', "/srv/it's here"]);
+});
+
+test("the containers' real mounts include anonymous volumes, but no files and no remote volumes", () => {
+  const random = 'a'.repeat(64);
+  const mounts = [
+    `volume ${random} /v/a /data`,
+    'volume store /v/store /b',
+    'volume nas /v/nas /c',
+    'bind - / /d',
+    'bind - /dev/null /e',
+  ];
+  const script = `. "$0"
+engine=fake containers='c1 running'
+fake() { case "$*" in inspect*) echo "$MOUNTS" ;; *nas) echo local 3 ;; *) echo local 0 ;; esac; }
+mounted_volumes`;
+  const env = { PATH: process.env['PATH'], MOUNTS: mounts.join('\n').replaceAll(' ', '\t') };
+  expect(execFileSync('sh', ['-c', script, join(agent, 'containers.sh')], { env, encoding: 'utf8' })).toBe(
+    'anonymous-volume /v/a\t/data\nvolume /v/store\nvolume /\n',
+  );
+});
+
 test("a container's health and start time are read from its state, whatever its check has printed", () => {
   const state = {
     Health: { Log: [{ Output: '"Status":"healthy"' }], Status: 'unhealthy' },

@@ -23,7 +23,7 @@ import { withCurrentOutages } from './resilience/current-outages.ts';
 import { type FenceCheck, pendingFenceChecks } from './resilience/fence-checks.ts';
 import { FencingCoverage } from './resilience/fencing-coverage.ts';
 import { fencingEvidence } from './resilience/fencing-proofs.ts';
-import { withLocalData } from './resilience/local-data.ts';
+import { dataAssumption, withLocalData } from './resilience/local-data.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
@@ -106,6 +106,8 @@ export class ResilienceMonitor {
       ...(problems.length === 0 ? {} : { standbyProblems: problems }),
       ...(recent.length === 0 ? {} : { recentDifferences: recent }),
       ...defined({
+        assumption:
+          result.state === 'resilient' && unchecked === undefined ? dataAssumption(report.services ?? []) : undefined,
         suggestion: suggestionFor(cib, { now: this.#parts.sources.wall(), timeZone: this.#parts.sources.timeZone }),
       }),
     };

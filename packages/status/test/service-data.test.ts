@@ -1,10 +1,11 @@
 /** The cluster knows where each service keeps its data, and does not promise a failover that would leave it behind. */
+import type { ServiceRow } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import type { DataDirectory } from '@systole/diagnostics/services/service-data';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { expect, test } from 'vitest';
-import { dataLeftBehind, servicesWithData, withLocalData } from '../src/resilience/local-data.ts';
+import { dataAssumption, dataLeftBehind, servicesWithData, withLocalData } from '../src/resilience/local-data.ts';
 import { analyzeLosses } from '../src/resilience/losses.ts';
 import { formatReadiness, readinessAttribute } from '../src/resilience/readiness.ts';
 import { summarizeLosses } from '../src/resilience/summary.ts';
@@ -35,7 +36,7 @@ const dataOf = (cib: Cib): string | undefined =>
 
 test.for<readonly [readonly string[], readonly DataDirectory[], string | undefined]>([
   [[unit], [leftover], 'local (/var/lib/wiki)'],
-  [[unit], [], 'none (no data found)'],
+  [[unit], [], 'unknown (no data found)'],
   [[`${unit} meta data-storage=none`], [leftover], 'none (declared)'],
   [[unit, 'group all wiki meta data-storage=shared'], [leftover], 'shared (declared)'],
   [[`${unit} meta allow-duplicates=true`], [leftover], undefined],
@@ -43,6 +44,17 @@ test.for<readonly [readonly string[], readonly DataDirectory[], string | undefin
   [[unit], [written('/opt/wiki'), written('/mnt/nfs', 'shared')], 'local (/opt/wiki)'],
   [[unit, ...mount('/dev/sdb')], [leftover, written('/srv/wiki')], 'shared (/srv/)'],
   [[unit, ...mount('/dev/drbd0')], [leftover], 'replicated (/srv/, DRBD)'],
+  [
+    [
+      unit,
+      mount('/dev/sdb')[0] ?? '',
+      'primitive server systemd:db',
+      'group db disk server',
+      'order needs Mandatory: db wiki',
+    ],
+    [leftover],
+    'local (/var/lib/wiki)',
+  ],
   [[unit, 'clone all wiki'], [leftover], 'unknown'],
   [
     ['primitive wiki ocf:heartbeat:Stateful', 'clone all wiki meta promotable=true'],
@@ -61,7 +73,38 @@ test('what another node has found counts only until the active node has looked',
   expect(dataOf(running)).toBe('unknown');
   const moved = found(running, [leftover], 'n2');
   expect(dataOf(moved)).toBe('local (/var/lib/wiki)');
-  expect(dataOf(found(moved, []))).toBe('none (no data found)');
+  expect(dataOf(found(moved, []))).toBe('unknown (no data found)');
+});
+
+const serviceIn = (cib: Cib): ServiceRow => {
+  const { data } = servicesWithData(cib, factsOf(cib).report.resources)[0] ?? {};
+  return {
+    name: 'wiki',
+    state: 'healthy',
+    isCloned: false,
+    resources: [],
+    addresses: [],
+    instances: [],
+    ...(data && { data }),
+  };
+};
+
+test('the analysis says that it assumes a service to have no data, until that has been declared', () => {
+  const assumption = {
+    text: 'wiki keeps no data on a local disk',
+    fix: expect.stringContaining('set wiki --no-data') as string,
+  };
+  const inspected = serviceIn(found(running, []));
+  // Scripts and metrics keep the value of release 0.7.0.
+  expect(inspected.data).toMatchObject({ storage: 'none', isInferred: true });
+  expect(dataAssumption([inspected])).toEqual(assumption);
+  expect(dataAssumption([serviceIn(running)])).toEqual(assumption);
+  expect(dataAssumption([serviceIn(cluster([fence, `${unit} meta data-storage=none`]))])).toBeUndefined();
+});
+
+test('replicating an anonymous volume is not advised, because its name differs on each node', () => {
+  const { data } = serviceIn(found(running, [written(`/var/lib/docker/volumes/${'a'.repeat(64)}/_data`)]));
+  expect(data?.fix).toMatch(/mount that in the Compose file, .* --data DIRECTORY /);
 });
 
 test('the loss of the node that has local data is not survived, and the fix is a command', async () => {
@@ -71,7 +114,7 @@ test('the loss of the node that has local data is not survived, and the fix is a
     state: 'degraded',
     summary:
       'Would not survive the loss of n1: wiki keeps data in /var/lib/wiki on a local disk, so another node would start it without that data',
-    fix: 'replicate it to a spare disk: systole service set wiki --data /var/lib/wiki --disk DEVICE; if a failover does not need it: systole service set wiki --no-data',
+    fix: 'replicate it to a spare disk, with any other data that was not found: systole service set wiki --data /var/lib/wiki --disk DEVICE; if a failover does not need it: systole service set wiki --no-data',
   });
 });
 

@@ -20,7 +20,8 @@ export async function resilience(context: Context): Promise<void> {
 
 const nameOf = ({ kind, name }: Loss): string => (kind === 'arbiter' ? name : `${kind.replace('-', ' ')} ${name}`);
 
-function render({ summary, fix: firstFix, otherWeakPoints = [], recentDifferences = [], losses }: Resilience): string {
+function render(result: Resilience): string {
+  const { summary, fix: firstFix, assumption, otherWeakPoints = [], recentDifferences = [], losses } = result;
   if (losses.length === 0) return `${summary}.`;
   const rows = losses.flatMap((loss) => {
     const [first = '', ...more] = loss.problems.flatMap(({ text, fix }) => [text, `→ ${fix}`]);
@@ -30,6 +31,7 @@ function render({ summary, fix: firstFix, otherWeakPoints = [], recentDifference
     `${summary}.`,
     ...(firstFix === undefined ? [] : [`  → ${firstFix}`]),
     ...otherWeakPoints.flatMap(({ text, fix }) => [`Also: ${text}.`, `  → ${fix}`]),
+    ...(assumption === undefined ? [] : [`The analysis assumes that ${assumption.text}.`, `  → ${assumption.fix}`]),
     ...recentDifferences.map(
       ({ text }) => `Note: ${text}; tolerated for now, because a deployment may be in progress.`,
     ),

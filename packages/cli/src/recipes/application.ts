@@ -37,6 +37,7 @@ export const engine: Parameter = {
 export const supervisionParameters = (project = ''): readonly Parameter[] => [
   healthCheck,
   { name: 'files', meaning: 'the files that must be the same on all nodes', kind: 'words', isOptional: true },
+  { name: 'except', meaning: 'those of the files that may differ', kind: 'words', isOptional: true },
   {
     name: 'check',
     meaning: `a command that checks a standby${project === '' ? '' : ' (default for Compose: a test of the project)'}`,
@@ -58,8 +59,8 @@ export const supervisionParameters = (project = ''): readonly Parameter[] => [
 ];
 
 export const supervision =
-  '{url? meta health-check={url}}{files? meta standby-files={files}}{check? meta standby-check={check}}' +
-  ' op start timeout={start_timeout} interval=0 op stop timeout={stop_timeout} interval=0';
+  '{url? meta health-check={url}}{files? meta standby-files={files}}{except? meta standby-files-exclude={except}}' +
+  '{check? meta standby-check={check}} op start timeout={start_timeout} interval=0 op stop timeout={stop_timeout} interval=0';
 
 export const optionalAddress: readonly Parameter[] = [
   { ...address, meaning: `${address.meaning}; a worker needs none`, isOptional: true },

@@ -120,8 +120,12 @@ const weakPointsMax = 7;
 /** Nothing while the cluster is busy or has no quorum, which the headline reports. */
 function resilienceLines(report: StatusReport, resilience: Resilience | undefined, paint: Paint): readonly string[] {
   if (resilience === undefined || !report.quorate || !isSteady(report)) return [];
-  const { state, summary, fix, otherWeakPoints: others = [] } = printableValues(resilience);
-  if (fix === undefined) return [paint(state === 'unknown' ? 'dim' : 'green', `${summary}.`)];
+  const { state, summary, fix, assumption, otherWeakPoints: others = [] } = printableValues(resilience);
+  const assumed =
+    assumption === undefined
+      ? []
+      : [`The analysis assumes that ${assumption.text}.`, `        ${paint('dim', `→ ${assumption.fix}`)}`];
+  if (fix === undefined) return [paint(state === 'unknown' ? 'dim' : 'green', `${summary}.`), ...assumed];
   const shown = [
     { text: summary, fix },
     ...others.slice(0, weakPointsMax).map((one) => ({ ...one, text: `Also: ${one.text}` })),
@@ -131,6 +135,7 @@ function resilienceLines(report: StatusReport, resilience: Resilience | undefine
     ...(others.length > weakPointsMax
       ? [`${counted(others.length - weakPointsMax, 'more weak point')}: systole resilience`]
       : []),
+    ...assumed,
   ];
 }
 

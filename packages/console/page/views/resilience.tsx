@@ -30,7 +30,7 @@ export function Resilience(): JSX.Element {
   const { quorate } = useCluster().status;
   const version = `${useStateVersion()} ${quorate} ${useClock(pollMs)}`;
   const query = useQuery<Analysis>(urlOf(consoleRoutes.resilience, { wait: 'false' }), version);
-  const { state = 'unknown', summary, fix, otherWeakPoints = [], losses = [], fencing } = query.data ?? {};
+  const { state = 'unknown', summary, fix, assumption, otherWeakPoints = [], losses = [], fencing } = query.data ?? {};
   const tone = fix === undefined ? tones[state] : 'warning';
   const sorted = losses.toSorted((a, b) => Number(a.isSurvived) - Number(b.isSurvived));
   const weak = sorted.filter(({ problems }) => problems.length > 0);
@@ -46,6 +46,11 @@ export function Resilience(): JSX.Element {
             {fix !== undefined && (
               <p>
                 <Message text={fix} />
+              </p>
+            )}
+            {assumption !== undefined && (
+              <p>
+                <Message text={`The analysis assumes that ${assumption.text}; ${assumption.fix}`} />
               </p>
             )}
           </StatusLine>

@@ -163,9 +163,12 @@ const Failover = ({ failover: { waitsFor, reason } }: { readonly failover: Failo
   </Card>
 );
 
-const Data = ({ data: { description, fix } }: { readonly data: ServiceData }): JSX.Element => (
+const Data = ({ data: { description, isInferred, fix } }: { readonly data: ServiceData }): JSX.Element => (
   <Card title="Data">
-    <StatusLine tone={fix === undefined ? 'ok' : 'warning'}>Storage: {description}</StatusLine>
+    <StatusLine tone={fix === undefined ? (isInferred === true ? 'neutral' : 'ok') : 'warning'}>
+      Storage: {description}
+    </StatusLine>
+    {isInferred === true && <p class="muted">This is the result of an inspection, which can miss data.</p>}
     {fix !== undefined && <p class="muted">A failover would leave this data behind. To fix that, {fix}</p>}
   </Card>
 );

@@ -12,7 +12,7 @@ import {
   templatesIn,
   unconditionalValues,
 } from '@systole/cib';
-import { printable, sh } from '@systole/kernel';
+import { defined, printable, sh } from '@systole/kernel';
 import { listed } from '../text/listed.ts';
 
 export interface DataDirectory {
@@ -36,6 +36,7 @@ interface Place {
   readonly directories: readonly string[];
   /** How the data gets to the other nodes, or why that is not needed. */
   readonly note?: string;
+  readonly isInferred?: true;
 }
 
 interface Configured {
@@ -46,14 +47,20 @@ interface Configured {
   readonly isInspected: boolean;
 }
 
+interface Agent {
+  readonly type: string | undefined;
+  readonly values: ReadonlyMap<string, string>;
+}
+
+const isMount = ({ type }: Agent): boolean => type === 'Filesystem' || type === 'ZFS';
+
+/** A service that starts a program after its file system has mounted it for that program, and not for its clients. */
+const providesStorage = (agents: readonly Agent[]): boolean =>
+  agents.slice(-1).some((last) => isMount(last) || last.type === 'drbd');
+
 /** The storage that the Filesystem and ZFS resources among these provide. */
-function mountedStorage(resources: readonly Resource[], { resources: all }: Configuration): Place | undefined {
-  const templates = templatesIn(all);
-  const agents = allPrimitives(resources).map(({ agent, template = '', parameters }) => ({
-    type: (agent ?? templates.get(template)?.agent)?.type,
-    values: unconditionalValues([...parameters, ...(templates.get(template)?.parameters ?? [])]),
-  }));
-  const mounts = agents.filter(({ type }) => type === 'Filesystem' || type === 'ZFS');
+function mountedStorage(agents: readonly Agent[]): Place | undefined {
+  const mounts = agents.filter(isMount);
   if (mounts.length === 0) return undefined;
   const directories = mounts.flatMap(
     ({ values }) => values.get('directory') ?? values.get('pool')?.replace(/^/u, '/') ?? [],
@@ -68,6 +75,14 @@ function configure(configuration: Configuration): ReadonlyMap<string, Configured
   const services = new Map(servicesOfConfiguration(configuration).map((one) => [one.name, one]));
   const topsOf = (name: string): readonly Resource[] =>
     services.get(name)?.tops.flatMap((id) => byId.get(id) ?? []) ?? [];
+  const templates = templatesIn(configuration.resources);
+  const agentsOf = (name: string): readonly Agent[] =>
+    allPrimitives(topsOf(name))
+      .filter(({ id }) => services.get(name)?.servers.includes(id))
+      .map(({ agent, template = '', parameters }) => ({
+        type: (agent ?? templates.get(template)?.agent)?.type,
+        values: unconditionalValues([...parameters, ...(templates.get(template)?.parameters ?? [])]),
+      }));
   const classify = (service: ServiceParts): Omit<Configured, 'service'> => {
     const { name, volume, needs, isCloned, servers } = service;
     const metas = topsOf(name)
@@ -85,7 +100,8 @@ function configure(configuration: Configuration): ReadonlyMap<string, Configured
     if (servers.length === 0) return { place: { storage: 'none', directories: [] }, isInspected: false };
     if (isCloned && metas.some((meta) => metaAttribute(meta, 'promotable')))
       return { place: { storage: 'replicated', directories: [], note: 'by the service' }, isInspected: false };
-    const place = mountedStorage([name, ...needs.map((need) => need.service)].flatMap(topsOf), configuration);
+    const needed = needs.map((need) => agentsOf(need.service)).filter(providesStorage);
+    const place = mountedStorage([agentsOf(name), ...needed].flat());
     // A failover moves no instance of a clone, and a bundle names its own storage.
     return { place, isInspected: !isCloned && byId.get(name)?.kind !== 'bundle' };
   };
@@ -119,11 +135,12 @@ const pathsOf = (directories: readonly DataDirectory[]): readonly string[] => [
 function placeOf({ place: configured, isInspected }: Configured, observed: readonly ObservedData[]): Place {
   const found = isInspected ? observed.flatMap(({ directories = [] }) => directories) : [];
   const [remote] = found.filter(({ storage }) => storage !== 'local');
-  const place =
+  const place: Place | undefined =
     configured ??
     (remote && {
       storage: remote.storage,
       directories: pathsOf(found.filter(({ storage }) => storage === remote.storage)),
+      isInferred: true,
     });
   // A package creates its default directory even if the data has been put elsewhere.
   const local = found.filter(
@@ -131,10 +148,10 @@ function placeOf({ place: configured, isInspected }: Configured, observed: reado
       storage === 'local' &&
       (place === undefined || (isInUse && !place.directories.some((directory) => isWithin(path, directory)))),
   );
-  if (local.length > 0) return { storage: 'local', directories: pathsOf(local) };
+  if (local.length > 0) return { storage: 'local', directories: pathsOf(local), isInferred: true };
   if (place !== undefined) return place;
   return isInspected && observed.length > 0
-    ? { storage: 'none', directories: [], note: 'no data found' }
+    ? { storage: 'none', directories: [], note: 'no data found', isInferred: true }
     : { storage: 'unknown', directories: [] };
 }
 
@@ -159,14 +176,29 @@ export function hasLocalData(
   return verdicts;
 }
 
-function fixFor({ name, volume }: ServiceParts, directories: readonly string[]): string {
+/** Docker and Podman give such a volume a random name, so no other node would use a replica of its directory. */
+export const isAnonymousVolume = (path: string): boolean => /\/volumes\/[\da-f]{64}\/_data$/u.test(path);
+
+/** How to make these local directories follow a service. `replicated` are the directories of its volume. */
+export function replicationAdvice(name: string, directories: readonly string[], replicated: readonly string[]): string {
+  if (replicated.length > 0) return `configure ${name} to keep that data in ${listed(replicated)}, and restart it`;
+  const command = (options: string): string => `${sh`systole service set ${name}`} ${options} --disk DEVICE`;
+  if (directories.some(isAnonymousVolume))
+    return `move the data of each anonymous volume to a directory, mount that in the Compose file, and replicate it: ${command('--data DIRECTORY')}`;
   const options = directories.map((directory) => sh`--data ${directory}`).join(' ');
-  const replicate =
-    volume === undefined
-      ? `replicate it to a spare disk: ${sh`systole service set ${name}`} ${options} --disk DEVICE`
-      : `configure ${name} to keep that data in ${listed(volume.directories)}, and restart it`;
-  return `${replicate}; if a failover does not need it: ${sh`systole service set ${name} --no-data`}`;
+  return `replicate it to a spare disk, with any other data that was not found: ${command(options)}`;
 }
+
+const fixFor = ({ name, volume }: ServiceParts, directories: readonly string[]): string =>
+  `${replicationAdvice(name, directories, volume?.directories ?? [])}; if a failover does not need it: ${sh`systole service set ${name} --no-data`}`;
+
+/** Whether the service's data has been neither found nor declared. */
+export const isUnknown = ({ storage, isInferred }: Pick<ServiceData, 'storage' | 'isInferred'>): boolean =>
+  storage === 'unknown' || (storage === 'none' && isInferred === true);
+
+/** How to settle whether a service has data. */
+export const declarationAdvice = (name: string): string =>
+  `if ${name} has data, replicate it: ${sh`systole service set ${name}`} --data DIRECTORY --disk DEVICE; if not: ${sh`systole service set ${name} --no-data`}`;
 
 /** Undefined for a service that allows duplicates, which by definition has no data of its own. */
 export function serviceData(
@@ -176,13 +208,17 @@ export function serviceData(
 ): ServiceData | undefined {
   const configured = configuredIn(configuration).get(name);
   if (configured === undefined) return undefined;
-  const { storage, directories: paths, note } = placeOf(configured, observed);
+  const place = placeOf(configured, observed);
+  const { storage, directories: paths, note, isInferred } = place;
+  // Release 0.7.0 reported `none` if no data was found, so JSON and the metrics keep that value.
+  const word = isUnknown(place) ? 'unknown' : storage;
   const directories = paths.map((path) => printable(path));
   const details = [listed(directories), note ?? ''].filter((part) => part !== '').join(', ');
   return {
     storage,
     directories,
-    description: details === '' ? storage : `${storage} (${details})`,
+    description: details === '' ? word : `${word} (${details})`,
+    ...defined({ isInferred }),
     ...(storage === 'local' && { fix: fixFor(configured.service, directories) }),
   };
 }

@@ -150,3 +150,25 @@ runs_other_release() {
 		exit 1
 	}
 }
+
+# Prints "volume PATH" for each writable, local directory that the containers mount. For a volume that the engine has named, as for an
+# image's VOLUME line, it prints "anonymous-volume PATH", a tab, and the mount point in the container.
+mounted_volumes() {
+	ids=$(printf '%s\n' "$containers" | cut -d ' ' -f 1)
+	[ -n "$ids" ] || return 0
+	format='{{range .Mounts}}{{if .RW}}{{.Type}}	{{or .Name "-"}}	{{or .Source "-"}}	{{.Destination}}{{"\n"}}{{end}}{{end}}'
+	# shellcheck disable=SC2086 # a list of IDs
+	"$engine" inspect --type container --format "$format" $ids | while IFS='	' read -r type name source target; do
+		case $type in
+		bind) [ ! -d "$source" ] || printf 'volume %s\n' "$source" ;;
+		volume)
+			if printf '%s\n' "$name" | grep -qxE '[0-9a-f]{64}'; then
+				printf 'anonymous-volume %s\t%s\n' "$source" "$target"
+			# A volume with options is stored elsewhere, such as on an NFS server.
+			elif [ "$("$engine" volume inspect --format '{{.Driver}} {{len .Options}}' "$name" </dev/null)" = 'local 0' ]; then
+				printf 'volume %s\n' "$source"
+			fi
+			;;
+		esac
+	done
+}

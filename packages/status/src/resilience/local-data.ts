@@ -1,8 +1,8 @@
 /** Services that a failover would separate from their data. */
-import type { Loss, LossProblem, ServiceData, WeakPoint } from '@systole/api';
+import type { Loss, LossProblem, ServiceData, ServiceRow, WeakPoint } from '@systole/api';
 import { type Cib, resourceIdOf } from '@systole/cib';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
-import { hasLocalData, serviceData } from '@systole/diagnostics/services/service-data';
+import { declarationAdvice, hasLocalData, isUnknown, serviceData } from '@systole/diagnostics/services/service-data';
 import { type ServiceDefinition, serviceDefinitions } from '@systole/diagnostics/services/service-rows';
 import { defined, sh } from '@systole/kernel';
 import { listed, type LossFacts } from './loss-facts.ts';
@@ -53,6 +53,16 @@ export function withLocalData(losses: readonly Loss[], facts: LossFacts): readon
       }));
     return problems.length === 0 ? loss : { ...loss, isSurvived: false, problems: [...loss.problems, ...problems] };
   });
+}
+
+/** The analysis treats a service as having no data until some is found. A failover moves no instance of a clone. */
+export function dataAssumption(services: readonly ServiceRow[]): WeakPoint | undefined {
+  const names = services.flatMap(({ name, state, isCloned, data }) =>
+    data !== undefined && isUnknown(data) && !isCloned && state !== 'stopped' ? name : [],
+  );
+  if (names[0] === undefined) return undefined;
+  const text = `${listed(names)} ${names.length === 1 ? 'keeps' : 'keep'} no data on a local disk`;
+  return { text, fix: declarationAdvice(names[0]) };
 }
 
 /** The services that a planned operation would move or start away from their data. */

@@ -87,6 +87,7 @@ function resilienceNotes({
   summary,
   fencing,
   recentDifferences = [],
+  assumption,
   suggestion,
 }: Resilience): readonly string[] {
   const untested = (fencing?.nodes ?? []).flatMap(({ node, provenAt, testCommand }) =>
@@ -94,6 +95,7 @@ function resilienceNotes({
   );
   return [
     ...(state === 'unknown' ? [uncapitalized(summary)] : []),
+    ...(assumption === undefined ? [] : [`the resilience analysis assumes that ${assumption.text}; ${assumption.fix}`]),
     ...recentDifferences.map(({ text }) => `${text}; tolerated for now, because a deployment may be in progress`),
     ...(untested.length === 0
       ? []

@@ -1,5 +1,5 @@
 /** `systole service add`: checks the nodes, creates a service from a recipe, and rolls back if it does not start. */
-import type { StatusReport } from '@systole/api';
+import type { ServiceSurvey, StatusReport } from '@systole/api';
 import { type Configuration, diff, recoveryClass, resourceIdOf, servicesOfConfiguration } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
@@ -21,7 +21,7 @@ import { definitionOf } from './definition.ts';
 import { assign, edited } from './draft-edits.ts';
 import { withSettings } from './edit.ts';
 import { describeService, serviceRow } from './list.ts';
-import { askAboutLocalData, warnOfLocalData } from './local-data.ts';
+import { askAboutLocalData, noteUnknownData, warnOfLocalData } from './local-data.ts';
 import { survey, surveyNodes, targetOf } from './nodes.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
@@ -267,6 +267,7 @@ async function warnAfterStart(
   replicated: readonly string[] | undefined,
 ): Promise<void> {
   const { name, settings } = request;
+  const surveys: (readonly ServiceSurvey[])[] = [];
   for (const { program, nodes } of programs) {
     const { skipped } = nodesToDisable(nodes);
     if (program.kind === 'unit' && skipped.length > 0)
@@ -277,5 +278,7 @@ async function warnAfterStart(
     if (settings.isStateless) continue;
     const found = await survey(context, { ...targetOf(name, settings, program), isFull: true });
     warnOfLocalData(context, request, found.nodes, replicated);
+    surveys.push(found.nodes);
   }
+  noteUnknownData(context, request, surveys);
 }

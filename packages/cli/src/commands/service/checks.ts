@@ -2,15 +2,16 @@
 import { allPrimitives, type Cib, clusterOption, type Configuration } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { slowStop, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
-import { formatDiagnostic } from '@systole/kernel';
+import { formatDiagnostic, printable, sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
-import { differingConfiguration } from './definition.ts';
+import { comparedFiles } from './compared-files.ts';
+import { knownChecks } from './definition.ts';
 import { warnOfLocalData } from './local-data.ts';
-import { preflight, type Surveys } from './preflight.ts';
+import { preflight, type SurveyedProgram, type Surveys } from './preflight.ts';
 import { indented } from './report.ts';
 import { isSameIp, type ServiceRequest } from './request.ts';
 import { parameterOf } from './settings.ts';
@@ -62,9 +63,7 @@ export async function checkService(
     else warnings.push(`fencing is disabled, so ${name} can run twice if a node hangs or is cut off`);
   }
   const programs = named.has('programs') ? surveys.programs : [];
-  const differing = named.has('standbyFiles') ? [] : programs.flatMap((one) => differingConfiguration(one.nodes));
-  if (differing.length > 0)
-    warnings.push(`these files differ between the nodes: ${[...new Set(differing)].join(', ')}`);
+  if (!named.has('standbyFiles')) warnings.push(...programs.flatMap((one) => comparisonWarnings(name, one)));
   if (problems.length > 0 && !context.options.isForced)
     throw refused(`cannot ${existing ? 'change' : 'add'} ${name}; nothing was changed:${indented(problems)}`, {
       problems,
@@ -80,6 +79,22 @@ export async function checkService(
   // It would also judge a new volume before its first synchronization.
   if (request.storage === undefined && (existing === undefined || !settings.isStateless || !named.has('programs')))
     await warnOfRiskyChange(context, before, after);
+}
+
+/** Names the configuration files that differ now, and says whether they will be compared. */
+export function comparisonWarnings(name: string, { program, nodes }: SurveyedProgram): readonly string[] {
+  const { differing, excluded } = comparedFiles(nodes);
+  if (differing.length === 0) return [];
+  const files = printable(differing.join(', '));
+  if (knownChecks(program) !== undefined) return [`these files differ between the nodes: ${files}`];
+  const settings = [
+    ...(excluded.length > 0 ? ['remove them from the meta attribute standby-files-exclude'] : []),
+    ...(excluded.length < differing.length ? ['add them to standby-files'] : []),
+  ];
+  return [
+    `these files differ between the nodes, and will not be compared: ${files}. ` +
+      `If they should be the same, copy them, and ${settings.join(' or ')} (${sh`systole configure edit ${name}`})`,
+  ];
 }
 
 /** An explicit `--stop-timeout` is evidence that the service needs that long. A unit's timeout is usually systemd's default. */

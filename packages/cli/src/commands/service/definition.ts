@@ -3,6 +3,7 @@ import { fill, readParameters } from '../../recipes/recipe.ts';
 import { application, compose } from '../../recipes/application.ts';
 import { hotStandby } from '../../recipes/hot-standby.ts';
 import { standbyChecks } from '../../recipes/recipes.ts';
+import { comparedFiles } from './compared-files.ts';
 import type { SurveyedNode } from './preflight.ts';
 import { type Address, type Program, type Settings, stopFactor, unitMarginMs } from './settings.ts';
 
@@ -28,6 +29,8 @@ export function definitionOf(
   const fromUnit = (key: 'startTimeoutMs' | 'stopTimeoutMs'): number =>
     Math.max(defaultTimeoutMs, ...installations.map((one) => Math.min(one[key] ?? 0, unitTimeoutMaxMs) + unitMarginMs));
   const known = knownChecks(program);
+  const files = settings.standbyFiles ?? known?.files;
+  const { compared, excluded } = comparedFiles(nodes);
   const stopMs = stopTimeoutMs && (kind === 'unit' ? stopTimeoutMs + unitMarginMs : stopTimeoutMs * stopFactor);
   const values = {
     id: name,
@@ -43,7 +46,8 @@ export function definitionOf(
       kill_after: stopTimeoutMs && seconds(stopTimeoutMs),
     }),
     url: settings.check,
-    files: settings.standbyFiles ?? known?.files ?? sharedConfiguration(nodes).join(' '),
+    files: files ?? compared.join(' '),
+    except: files === undefined ? excluded.join(' ') : undefined,
     check: settings.standbyCheck ?? known?.check,
     start_timeout: `${seconds(startTimeoutMs ?? fromUnit('startTimeoutMs'))}s`,
     stop_timeout: `${seconds(stopMs === undefined ? fromUnit('stopTimeoutMs') : Math.max(stopMs, defaultTimeoutMs))}s`,
@@ -54,17 +58,3 @@ export function definitionOf(
   const words = Object.entries(values).flatMap(([key, text]) => (text === undefined ? [] : `${key}=${text}`));
   return fill(recipe, readParameters(recipe, words));
 }
-
-const configurationPaths = (nodes: readonly SurveyedNode[]): readonly string[] => [
-  ...new Set(nodes.flatMap(({ installation }) => Object.keys(installation.configuration))),
-];
-
-const isShared = (nodes: readonly SurveyedNode[], path: string): boolean =>
-  new Set(nodes.map(({ installation }) => installation.configuration[path])).size === 1;
-
-const sharedConfiguration = (nodes: readonly SurveyedNode[]): readonly string[] =>
-  configurationPaths(nodes).filter((path) => isShared(nodes, path));
-
-/** A file that differs from the start may be meant to, so it is not compared later. */
-export const differingConfiguration = (nodes: readonly SurveyedNode[]): readonly string[] =>
-  configurationPaths(nodes).filter((path) => !isShared(nodes, path));

@@ -115,7 +115,6 @@ function withPrograms(
   });
 }
 
-/** The default standby checks describe the previous program, so they change with it. */
 /** The new program's files take the place of the old unit's file. The others may be the operator's, so they stay. */
 function replaceUnitFile(draft: Draft, old: Primitive, unit: string, fresh: Primitive): void {
   const [before = [], added = []] = [old, fresh].map((one) => metaOf(one, 'standby-files')?.split(' '));
@@ -124,6 +123,7 @@ function replaceUnitFile(draft: Draft, old: Primitive, unit: string, fresh: Prim
     assign(draft, old.id, 'meta', 'standby-files', [...new Set([...added, ...kept])].join(' ') || undefined);
 }
 
+/** The default standby checks describe the previous program, so they change with it. */
 function replaceProgram(draft: Draft, old: Primitive, fresh: Primitive): void {
   const [before, after] = [programOf(old), programOf(fresh)];
   const parameter = after?.kind === 'compose' ? 'directory' : 'command';
@@ -136,6 +136,9 @@ function replaceProgram(draft: Draft, old: Primitive, fresh: Primitive): void {
   if (known !== undefined && metaOf(old, 'standby-files') === known.files)
     assign(draft, old.id, 'meta', 'standby-files', metaOf(fresh, 'standby-files'));
   else if (before?.kind === 'unit') replaceUnitFile(draft, old, before.value, fresh);
+  const excluded = [old, fresh].flatMap((one) => metaOf(one, 'standby-files-exclude') ?? []);
+  if (metaOf(fresh, 'standby-files-exclude') !== undefined)
+    assign(draft, old.id, 'meta', 'standby-files-exclude', [...new Set(excluded)].join(' '));
   if (hasDefaultCheck(old)) assign(draft, old.id, 'meta', 'standby-check', metaOf(fresh, 'standby-check'));
 }
 

@@ -1,6 +1,11 @@
 /** Warns, or asks on a terminal, if a service that runs on one node at a time keeps data that a failover would leave behind. */
 import type { ServiceSurvey } from '@systole/api';
-import { isWithin } from '@systole/diagnostics/services/service-data';
+import {
+  declarationAdvice,
+  isAnonymousVolume,
+  isWithin,
+  replicationAdvice,
+} from '@systole/diagnostics/services/service-data';
 import { printable, sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import type { Context } from '../../shell/context.ts';
@@ -10,8 +15,11 @@ import type { ServiceRequest } from './request.ts';
 import { formatSize } from './volume-checks.ts';
 import { surveyStorage } from './volume-survey.ts';
 
-function localDirectories({ settings }: ServiceRequest, nodes: readonly ServiceSurvey[]): readonly string[] {
-  if (settings.isStateless || settings.hasNoData === true || nodes.length < 2) return [];
+const mayLeaveData = ({ settings }: ServiceRequest, nodes: readonly ServiceSurvey[]): boolean =>
+  !settings.isStateless && settings.hasNoData !== true && nodes.length > 1;
+
+function localDirectories(request: ServiceRequest, nodes: readonly ServiceSurvey[]): readonly string[] {
+  if (!mayLeaveData(request, nodes)) return [];
   return [...new Set(nodes.flatMap(({ installation }) => installation?.stateDirectories ?? []))];
 }
 
@@ -33,13 +41,24 @@ export function warnOfLocalData(
     const fact = printable(
       `warning: ${name} keeps data in ${directory} on a local disk, and Systole does not copy it.`,
     );
-    const remedy =
-      replicated.length === 0
-        ? `To replicate it, run: ${sh`systole service set ${name}`} ${dataOptions(all)} --disk DEVICE (docs/how-to/replicated-data.md)`
-        : 'Move it into a replicated directory';
+    const remedy = `To keep it, ${replicationAdvice(name, all, replicated)} (docs/how-to/replicated-data.md)`;
     if (!context.remarks.some((remark) => remark.startsWith(fact)))
       context.remark(`${fact} After a failover or a move, it runs without that data. ${printable(remedy)}`);
   }
+}
+
+/** `surveys` has the nodes' results for each program, after the start. */
+export function noteUnknownData(
+  context: Context,
+  request: ServiceRequest,
+  surveys: readonly (readonly ServiceSurvey[])[],
+): void {
+  const isUnknown = (nodes: readonly ServiceSurvey[]): boolean =>
+    mayLeaveData(request, nodes) && localDirectories(request, nodes).length === 0;
+  if (request.storage === undefined && surveys.length > 0 && surveys.every(isUnknown))
+    context.remark(
+      `note: no local data of ${request.name} was found, but the search can miss some; ${declarationAdvice(request.name)}`,
+    );
 }
 
 /** Returns the request with the operator's answer. @throws SystoleError `refused` if they cancel. */
@@ -66,8 +85,11 @@ export async function askAboutLocalData(
     ({ path }) => path,
   );
   const [[disk] = [], second] = [...spares.values()].filter((all) => all.length >= 2);
-  const offer = second === undefined ? disk : undefined;
-  const manual = `${dataOptions(directories)} --disk DEVICE`;
+  const hasAnonymous = directories.some(isAnonymousVolume);
+  const offer = second === undefined && !hasAnonymous ? disk : undefined;
+  const manual = hasAnonymous
+    ? '--data DIRECTORY --disk DEVICE, after you have replaced each anonymous volume with a directory'
+    : `${dataOptions(directories)} --disk DEVICE`;
   const answers = [
     [
       'cancel',
@@ -87,7 +109,7 @@ export async function askAboutLocalData(
     ['no-data', 'declare that the service does not need these files after a failover'],
   ];
   const text =
-    `${name} keeps data in ${directories.join(', ')}. After a failover, it would run without that data.\n` +
+    `${name} keeps data in ${directories.join(', ')}, and possibly elsewhere. After a failover, it would run without that data.\n` +
     `${answers.map(([word = '', meaning]) => `  ${word.padEnd(9)}  ${meaning}\n`).join('')}What should happen to the data?`;
   const answer = await terminal.ask(
     text,

@@ -1,18 +1,43 @@
 /** `systole service show`: the settings of one service, under the names of their options. */
 import type { ServiceData } from '@systole/api';
+import type { Configuration, ServiceParts } from '@systole/cib';
+import { declarationAdvice, isUnknown } from '@systole/diagnostics/services/service-data';
 import { defined } from '@systole/kernel';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
-import { formatAddress, optionsOf, readSettings, withoutSecretSettings } from './settings.ts';
+import {
+  formatAddress,
+  layoutOf,
+  metaOf,
+  optionsOf,
+  readSettings,
+  type Settings,
+  withoutSecretSettings,
+} from './settings.ts';
 
-const storageRows = (data: ServiceData | undefined): readonly (readonly string[])[] =>
-  data === undefined || data.storage === 'unknown'
-    ? []
-    : [
-        ['storage', data.description],
-        ...(data.fix === undefined ? [] : [['warning', `a failover leaves this data behind; ${data.fix}`]]),
-      ];
+type Rows = readonly (readonly string[])[];
+
+function storageRows({ name, isCloned }: ServiceParts, data: ServiceData | undefined): Rows {
+  if (data === undefined || (isCloned && isUnknown(data))) return [];
+  if (isUnknown(data))
+    return [
+      ['storage', data.description],
+      ['note', declarationAdvice(name)],
+    ];
+  return [
+    ['storage', `${data.description}${data.isInferred === true ? '; found by inspection, so there may be more' : ''}`],
+    ...(data.fix === undefined ? [] : [['warning', `a failover leaves this data behind; ${data.fix}`]]),
+  ];
+}
+
+/** What the standby checks leave out. */
+function comparisonRows(configuration: Configuration, service: ServiceParts, { standbyFiles }: Settings): Rows {
+  const { own, containers } = layoutOf(configuration, service);
+  if (standbyFiles === undefined) return own.length === 0 ? [] : [['not compared', 'all files; see --standby-files']];
+  const excluded = new Set([...own, ...containers].flatMap((one) => metaOf(one, 'standby-files-exclude') ?? []));
+  return excluded.size === 0 ? [] : [['not compared', `${[...excluded].join(' ')} (standby-files-exclude)`]];
+}
 
 export async function show(context: Context, name: string): Promise<void> {
   const { configuration } = await context.client.cib();
@@ -40,8 +65,9 @@ export async function show(context: Context, name: string): Promise<void> {
   const rows = [
     ['service', name],
     ...optionsOf(settings),
+    ...comparisonRows(configuration, service, settings),
     ...ofVolume,
-    ...storageRows(data),
+    ...storageRows(service, data),
     ['resources', service.ids.join(', ')],
   ];
   context.answer(facts, table(rows.map(([option = '', value = '']) => [`${option}:`, value])));

@@ -3,7 +3,8 @@ import { recoveryClass } from '@systole/cib';
 import { lint } from '@systole/diagnostics/lint/lint';
 import { describe, expect, test } from 'vitest';
 import { isDefinedAs } from '../../../src/commands/service/add.ts';
-import { differingConfiguration } from '../../../src/commands/service/definition.ts';
+import { comparisonWarnings } from '../../../src/commands/service/checks.ts';
+import { comparedFiles } from '../../../src/commands/service/compared-files.ts';
 import { preflight, type SurveyedNode } from '../../../src/commands/service/preflight.ts';
 import type { ServiceRequest } from '../../../src/commands/service/request.ts';
 import { aliasedUnit, nodesToDisable, nodesWithData } from '../../../src/commands/service/unit-installation.ts';
@@ -178,7 +179,39 @@ describe('the generated configuration', () => {
   test('compares only the configuration files that are the same now', () => {
     const nodes = ['n1', 'n2'].map((name) => node(name, { configuration: { '/etc/a': 'same', '/etc/b': name } }));
     expect(definitionOf(shop, nodes)).toContain('standby-files="/etc/a" ');
-    expect(differingConfiguration(nodes)).toEqual(['/etc/b']);
+    expect(comparedFiles(nodes).differing).toEqual(['/etc/b']);
     expect(definitionOf(service('a --unit a --standby-files', ''), nodes)).not.toContain('standby-files');
+  });
+
+  /** Each node has these files in /etc/a, with its name as their content. */
+  const withOwnFiles = (...names: readonly string[]) =>
+    ['n1', 'n2'].map((name) => {
+      const own = Object.fromEntries(names.map((one) => [`/etc/a/${one}`, name]));
+      const configurationFiles = { '/etc/a': 'same', '/etc/a/master.cf': 'same', ...own };
+      return node(name, { configuration: { '/etc/a': name }, configurationFiles });
+    });
+
+  test('excludes only the file that differs, and says so', () => {
+    const nodes = withOwnFiles('main.cf');
+    expect(definitionOf(shop, nodes)).toMatch(/standby-files="\/etc\/a" .*standby-files-exclude="\/etc\/a\/main.cf" /);
+    expect(comparisonWarnings('shop', { program: { kind: 'unit', value: 'a.service' }, nodes })).toEqual([
+      expect.stringMatching(/will not be compared: \/etc\/a\/main.cf\. .*standby-files-exclude/),
+    ]);
+  });
+
+  test.for([
+    [['sub', 'sub/one', 'sub/two'], ['/etc/a/sub']],
+    [['sub/a,b'], ['/etc/a/sub']],
+    [['a,b'], ['/etc/a']],
+    [Array.from({ length: 11 }, (_, index) => `file${index}`), ['/etc/a']],
+  ] as const)('if %j differ, leaves out %j', ([names, differing]) => {
+    expect(comparedFiles(withOwnFiles(...names)).differing).toEqual(differing);
+  });
+
+  test('does not report a directory that an earlier release does not look for as a difference', () => {
+    const found = { '/etc/default/named': 'same' };
+    const all = { ...found, '/etc/bind': 'x' };
+    const nodes = [node('n1', { configuration: found }), node('n2', { configuration: all, configurationFiles: all })];
+    expect(comparedFiles(nodes)).toEqual({ compared: ['/etc/default/named'], excluded: [], differing: [] });
   });
 });

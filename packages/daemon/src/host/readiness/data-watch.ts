@@ -6,8 +6,9 @@ import { type DataDirectory, inspectedPrimitives, type ObservedData } from '@sys
 import { type AgentPlaces, exitCode } from '@systole/ra';
 import { runFile } from '../runtime/run-file.ts';
 import { type ConfiguredService, lastAction } from './configured-services.ts';
-import { composeSurveyMs, likelyState, stateCluesOf, volumesInSurvey } from './installation.ts';
+import { composeSurveyMs, stateCluesOf, volumesInSurvey } from './installation.ts';
 import {
+  likelyState,
   mayBeState,
   outermost,
   processesByGroup,
@@ -18,6 +19,7 @@ import {
   type StateClues,
   stateDirectories,
 } from './local-state.ts';
+import { withProcessClues } from './process-clues.ts';
 
 /** A service often creates its files soon after it has started, so the interval doubles from the first value to the second. */
 const rescanMs = { first: 5000, max: 300_000 };
@@ -113,7 +115,7 @@ export class DataWatch {
       if (clues === undefined) continue;
       const pids = await processesOf(service, clues);
       const search = { counts: mayBeState, mounts: await readMounts(), managed, since: run.startedAt };
-      const found = await stateDirectories({ ...clues, pids }, search);
+      const found = await stateDirectories(await withProcessClues({ ...clues, pids }), search);
       // After a stop, a shared or replicated directory is only a local mount point.
       if (this.#runs.get(service.id) !== run || !sameMounts(search.mounts, await readMounts())) continue;
       run.directories = outermost([...run.directories, ...found]).slice(0, directoriesMax);
@@ -131,13 +133,13 @@ export class DataWatch {
     if (unit !== undefined) return await stateCluesOf(unit);
     const valuesOf = (...names: readonly string[]): readonly string[] =>
       names.flatMap((name) => parameters.get(name) ?? []);
-    if (isComposeAgent(agent)) return { certain: await this.#composeVolumes(id, parameters), declared: [], likely: [] };
+    if (isComposeAgent(agent)) return await this.#composeClues(id, parameters);
     if (!isCommandAgent(agent)) return { certain: valuesOf(...dataParameters), declared: [], likely: [] };
     const likely = likelyState(id.replace(/-server$/, ''), parameters.get('user'));
     return { declared: [], likely, searched: valuesOf('directory') };
   }
 
-  async #composeVolumes(id: string, parameters: ConfiguredService['parameters']): Promise<readonly string[]> {
+  async #composeClues(id: string, parameters: ConfiguredService['parameters']): Promise<Clues> {
     const env = {
       PATH: process.env['PATH'],
       HOME: process.env['HOME'],
@@ -147,7 +149,9 @@ export class DataWatch {
       ...Object.fromEntries([...parameters].map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
     };
     const agent = `${this.#parts.places.own}/compose/compose`;
-    return volumesInSurvey((await runFile(agent, ['survey'], { env, timeout: composeSurveyMs })).stdout);
+    const { stdout } = await runFile(agent, ['survey'], { env, timeout: composeSurveyMs });
+    const { named, anonymous } = volumesInSurvey(stdout);
+    return { certain: named, declared: [], likely: anonymous };
   }
 
   /** Reads the process table once for all services. */

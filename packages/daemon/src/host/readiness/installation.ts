@@ -1,5 +1,4 @@
 /** Inspects how a unit, command or Compose project that is about to become a service is installed on this machine. */
-import { createHash, subtle } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -14,14 +13,17 @@ import { separateStorageOf } from '@systole/linux/system/separate-storage';
 import { runFile } from '../runtime/run-file.ts';
 import { type Interface, listOf } from '../takeover/network-state.ts';
 import { inspectionMs, systemctlOutput } from '../takeover/systemctl.ts';
-import { FileScan } from './file-facts.ts';
+import { digestConfiguration, usualConfiguration } from './configuration-files.ts';
 import {
+  likelyState,
   localStateDirectories,
   mayBeState,
   processesOfSession,
   processesOfUnits,
   type StateClues,
 } from './local-state.ts';
+import { configurationOfPackage, packageOfUnit } from './package-files.ts';
+import { withProcessClues } from './process-clues.ts';
 import { isLinked } from './unit-links.ts';
 import { queryUnits } from './units.ts';
 
@@ -68,6 +70,7 @@ const nothing: Software = {
   isSetUp: false,
   namedFiles: [],
   configuration: {},
+  configurationFiles: {},
 };
 
 /** The unit, its parts, and the service that a timer, socket or path starts. */
@@ -107,6 +110,7 @@ async function installedUnit(unit: string): Promise<Software> {
       const state = value('LoadState');
       if (state === 'loaded') return await unmet(needs);
       if (state === 'not-found') return [`the unit ${name} is not installed`];
+      if (state === 'masked') return [`the unit ${name} is masked; run: systemctl unmask ${name}`];
       return [`the unit ${name} cannot be loaded (${state}); see: systemctl status ${name}`];
     }),
   );
@@ -120,8 +124,14 @@ async function installedUnit(unit: string): Promise<Software> {
     const spans = timed.flatMap(({ value }) => value(key) ?? []).map(timeSpanMs);
     return spans.length > 0 && spans.every(Number.isFinite) ? Math.max(...spans) : undefined;
   };
-  const paths = all.flatMap(({ value, needs }) => [value('FragmentPath') ?? '', ...needs.environmentFiles]);
-  const state = { ...cluesOfUnits(all), pids: await processesOfUnits(all.map(({ name }) => name)) };
+  const baseName = unit.replace(/(?:@.*)?\.\w+$/, '');
+  const packaged = await packageOfUnit(own.value('FragmentPath') ?? unit);
+  const paths = [
+    ...all.flatMap(({ value, needs }) => [value('FragmentPath') ?? '', ...needs.environmentFiles]),
+    ...(packaged === undefined ? [] : configurationOfPackage(packaged, baseName)),
+  ];
+  const pids = await processesOfUnits(all.map(({ name }) => name));
+  const state = await withProcessClues({ ...cluesOfUnits(all), pids });
   return {
     ...nothing,
     stateDirectories: await localStateDirectories(state, mayBeState),
@@ -135,7 +145,7 @@ async function installedUnit(unit: string): Promise<Software> {
     isSetUp: own.value('UnitFileState') === 'enabled',
     ...defined({ startTimeoutMs: longest('TimeoutStartUSec'), stopTimeoutMs: longest('TimeoutStopUSec') }),
     ...(await filesOf(
-      unit.replace(/(?:@.*)?\.\w+$/, ''),
+      baseName,
       all.map(({ needs }) => needs),
       paths,
     )),
@@ -162,10 +172,6 @@ export async function stateCluesOf(unit: string): Promise<Omit<StateClues, 'pids
   return { ...cluesOfUnits(await Promise.all(units.map(showUnit))), units };
 }
 
-/** Packages name a service's directory after the service or its user. */
-export const likelyState = (name: string, user = name): readonly string[] =>
-  [name, name.replace(/-server$/, ''), user].map((one) => `/var/lib/${one}`);
-
 async function installedCommand(command: string, request: ServiceSurveyRequest, agentState: string): Promise<Software> {
   const { name, user, directory, environmentFile } = request;
   const [first = '', ...args] = command.split(/\s+/);
@@ -175,7 +181,12 @@ async function installedCommand(command: string, request: ServiceSurveyRequest, 
   const needs = { program: isKnown ? first : undefined, user, directory, environmentFiles, args };
   const pids = await processesOfSession(`${agentState}/command-${name}-server/pid`);
   const stateDirectories = await localStateDirectories(
-    { declared: [], likely: likelyState(name, user), searched: directory === undefined ? [] : [directory], pids },
+    await withProcessClues({
+      declared: [],
+      likely: likelyState(name, user),
+      searched: directory === undefined ? [] : [directory],
+      pids,
+    }),
     mayBeState,
   );
   return {
@@ -186,17 +197,22 @@ async function installedCommand(command: string, request: ServiceSurveyRequest, 
   };
 }
 
-export const volumesInSurvey = (report: string): readonly string[] =>
-  [...report.matchAll(/^volume (.+)$/gm)].map(([, path = '']) => path);
+/** Images also declare volumes for caches and sockets, so an anonymous volume counts by its mount point and its content. */
+export const volumesInSurvey = (report: string): Readonly<Record<'named' | 'anonymous', readonly string[]>> => ({
+  named: [...report.matchAll(/^volume (.+)$/gm)].map(([, path = '']) => path),
+  anonymous: [...report.matchAll(/^anonymous-volume (.+)\t(.+)$/gm)].flatMap(([, path = '', target = '']) =>
+    mayBeState(target) ? path : [],
+  ),
+});
 
 async function installedProject(compose: ComposeAgent): Promise<Software> {
   try {
     const report = await compose('survey');
     const images = [...report.matchAll(/^missing-image (\S+)$/gm)].map(([, image]) => image);
-    const declared = volumesInSurvey(report);
+    const { named: declared, anonymous: likely } = volumesInSurvey(report);
     return {
       ...nothing,
-      stateDirectories: await localStateDirectories({ declared, likely: [], pids: [] }, mayBeState),
+      stateDirectories: await localStateDirectories({ declared, likely, pids: [] }, mayBeState),
       warnings: images.map((image) => `the image ${image} is missing, so a failover would have to pull or build it`),
       isRunning: /^running$/m.test(report),
       isSetUp: /^created$/m.test(report),
@@ -234,32 +250,17 @@ async function unmet({ program, user, directory = '/', environmentFiles }: Needs
 /** A service creates such files itself, so they exist only where it has run. */
 const generated = /^\/(?:run|tmp|dev|proc|sys|var\/(?:run|tmp|lib|log|cache|spool))\/|\.(?:log|pid|db|sqlite3?)$/;
 
-/** Only /etc counts as configuration. Programs differ between nodes during every rolling update. */
 async function filesOf(
   name: string,
   all: readonly Needs[],
   known: readonly string[],
-): Promise<Pick<Software, 'namedFiles' | 'configuration'>> {
+): Promise<Pick<Software, 'namedFiles' | 'configuration' | 'configurationFiles'>> {
   const named = all.flatMap(({ args, directory = '/' }) =>
     args.map((arg) => resolve(directory, arg.replace(/^-[\w-]+=/, ''))).filter((path) => !generated.test(path)),
   );
   const namedFiles: string[] = [];
   for (const path of named) if ((await statOf(path))?.isFile() === true) namedFiles.push(path);
-  const usual = ['', '.conf', '.cfg', '.ini', '.env', '.json', '.toml', '.yaml', '.yml'].map(
-    (end) => `/etc/${name}${end}`,
-  );
-  const paths = [...new Set([...known, ...namedFiles, ...usual, `/etc/default/${name}`, `/etc/sysconfig/${name}`])];
-  const key = await subtle.importKey('raw', Buffer.from(name), { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
-  const configuration: Record<string, string> = {};
-  for (const path of paths) {
-    if (!/^\/etc\/[^,*?]+$/.test(path) || paths.some((other) => other !== '' && path.startsWith(`${other}/`))) continue;
-    // What a standby check could not read, such as a very large directory, is not proposed for one.
-    const facts = await new FileScan({ key, volumes: [], previous: new Map() }).read([path]).catch(() => []);
-    if ((facts[0]?.type ?? 'missing') === 'missing') continue;
-    const version = facts.map((one) => [one.path, one.content, one.mode, one.owner].join()).toSorted();
-    configuration[path] = createHash('sha256').update(version.join('\n')).digest('hex');
-  }
-  return { namedFiles, configuration };
+  return { namedFiles, ...(await digestConfiguration(name, [...known, ...namedFiles, ...usualConfiguration(name)])) };
 }
 
 /** A datagram makes the kernel resolve the address, which works for both families and through any firewall. */

@@ -1,6 +1,6 @@
 /** Finds the directories in which a service keeps state, and the storage that they are on. A failover leaves local ones behind. */
 import { lstat, opendir, readdir, readFile, readlink, realpath, stat } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type DataDirectory, isWithin } from '@systole/diagnostics/services/service-data';
 import { ignoreCodes } from '@systole/kernel';
@@ -17,8 +17,14 @@ export interface StateClues {
   readonly likely: readonly string[];
   /** Directories that hold its program. Only those with a database file count. */
   readonly searched?: readonly string[];
+  /** The home directories of its users. Only a database file counts, or a file of that user that has changed since the start. */
+  readonly homes?: readonly { readonly path: string; readonly uid: number }[];
   readonly pids: readonly number[];
 }
+
+/** Packages name a service's directory after the service or its user. */
+export const likelyState = (name: string, user = name): readonly string[] =>
+  [name, name.replace(/-server$/, ''), user].flatMap((one) => [`/var/lib/${one}`, `/var/spool/${one}`]);
 
 export interface Search {
   readonly counts: (path: string) => boolean;
@@ -29,13 +35,16 @@ export interface Search {
   readonly since: number;
 }
 
-/** Configuration, logs, caches, and whatever does not outlive a boot. */
+/** Configuration, logs, caches, PID and lock files, and whatever does not outlive a boot. */
 const notState =
-  /^\/(?:$|(?:run|tmp|dev|proc|sys|etc|var\/(?:run|lock|tmp|log|cache))(?:\/|$)|memfd:)|\/(?:logs?|\.?cache|tmp)(?:\/|$)|\.(?:log|out|pid|lock)$| \(deleted\)$/u;
+  /^\/(?:$|(?:run|tmp|dev|proc|sys|etc|var\/(?:run|lock|tmp|log|cache))(?:\/|$)|memfd:)|\/(?:logs?|\.?cache|tmp|pids?|locks?)(?:\/|$)|\.(?:log|out|pid|lock)$| \(deleted\)$/u;
 
 export const mayBeState = (path: string): boolean => !notState.test(path);
 
 const isDatabase = (path: string): boolean => /\.(?:db3?|sqlite3?)$/u.test(path);
+
+/** What a login, a deployment or an interpreter writes to a home directory. */
+const tooling = /\/(?:\.(?:ssh|gnupg|git|npm|ansible|config)|node_modules|__pycache__)(?:\/|$)/u;
 
 /** Other machines can mount these file systems. */
 const sharedTypes = /^(?:nfs4?|cifs|smb3|ceph|gfs2|ocfs2|lustre|gpfs|9p|virtiofs|fuse(?:\..*)?)$/u;
@@ -99,6 +108,15 @@ export async function stateDirectories(clues: StateClues, search: Search): Promi
   for (const clue of (clues.searched ?? []).filter(counts))
     for (const file of await filesIn(await resolved(clue), search, (path) => counts(path) && isDatabase(path)))
       add(dirname(file.path), file.modifiedAt >= since);
+  for (const { path, uid } of (clues.homes ?? []).filter((home) => counts(home.path))) {
+    const home = await resolved(path);
+    const narrowed = { ...search, counts: (one: string) => counts(one) && !tooling.test(one) };
+    for (const file of await filesIn(home, narrowed, (one) => counts(one) && !basename(one).startsWith('.'))) {
+      const isInUse = file.modifiedAt >= since;
+      const [top = ''] = relative(home, dirname(file.path)).split('/');
+      if (file.uid === uid && (isInUse || isDatabase(file.path))) add(join(home, top), isInUse);
+    }
+  }
   for (const pid of clues.pids) for (const file of await filesOpenForWriting(pid, search)) add(dirname(file), true);
   return outermost(found);
 }
@@ -122,7 +140,7 @@ export async function localStateDirectories(clues: StateClues, counts: typeof ma
 
 /** The first files below a directory, nearest first. Only local storage is read. */
 async function filesIn(root: string, search: Search, counts: Search['counts']) {
-  const files: { readonly path: string; readonly modifiedAt: number }[] = [];
+  const files: { readonly path: string; readonly modifiedAt: number; readonly uid: number }[] = [];
   const directories = [root];
   let remaining = entriesMax;
   for (const directory of directories) {
@@ -130,9 +148,9 @@ async function filesIn(root: string, search: Search, counts: Search['counts']) {
     for await (const entry of (await ifPresent(opendir(directory))) ?? []) {
       if (remaining-- === 0) return files;
       const path = join(directory, entry.name);
-      if (entry.isDirectory()) directories.push(path);
-      else if (entry.isFile() && counts(path))
-        files.push({ path, modifiedAt: (await ifPresent(lstat(path)))?.mtimeMs ?? 0 });
+      if (entry.isDirectory() && search.counts(path)) directories.push(path);
+      const stats = entry.isFile() && counts(path) ? await ifPresent(lstat(path)) : undefined;
+      if (stats !== undefined) files.push({ path, modifiedAt: stats.mtimeMs, uid: stats.uid });
     }
   }
   return files;

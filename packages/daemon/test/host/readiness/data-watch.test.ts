@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { cluster } from '../../../../status/test/resilience-support.ts';
 import { configuredServices } from '../../../src/host/readiness/configured-services.ts';
 import { DataWatch } from '../../../src/host/readiness/data-watch.ts';
+import { volumesInSurvey } from '../../../src/host/readiness/installation.ts';
 
 /** Stands for a survey that takes 30 s, and so fails with a shorter timeout. */
 const slowAgent = '#!/bin/sh\n[ "$OCF_RESKEY_CRM_meta_timeout" -gt 30000 ] && echo volume /srv/shop/www\n';
@@ -30,4 +31,10 @@ test('the volumes of a Compose project are found on a busy node', async () => {
   expect(check()).toEqual([]);
   await scan.promise;
   expect(check()).toMatchObject([{ resource: 'shop', directories: [{ path: '/srv/shop/www', storage: 'local' }] }]);
+});
+
+test('an anonymous volume is searched for data, unless the container uses it as a cache', () => {
+  const survey =
+    'running\nanonymous-volume /v/a/_data\t/data\nanonymous-volume /v/b/_data\t/var/cache/nginx\nvolume /srv/www\n';
+  expect(volumesInSurvey(survey)).toEqual({ named: ['/srv/www'], anonymous: ['/v/a/_data'] });
 });

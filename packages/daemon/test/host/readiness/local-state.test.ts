@@ -1,4 +1,14 @@
-import { closeSync, mkdirSync, mkdtempSync, openSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import {
@@ -25,6 +35,7 @@ test.for([
   ['/srv/wiki/logs/access', false],
   ['/home/shop/.cache/index', false],
   ['/srv/wiki/wiki.pid', false],
+  ['/var/spool/postfix/pid/unix.cleanup', false],
   ['/srv/wiki/upload (deleted)', false],
 ] as const)('%s may be state: %s', ([path, isState]) => {
   expect(mayBeState(path)).toBe(isState);
@@ -64,6 +75,18 @@ test('a file that is open for writing counts, but not one that is only read, nor
   const found = await localStateDirectories({ declared: [], likely: [], pids: [process.pid] }, isData);
   for (const file of files) closeSync(file);
   expect(found.filter((path) => path.startsWith(root))).toEqual([`${root}/db`]);
+});
+
+test("in a home directory, only the user's databases and changed files count", async () => {
+  const root = tree('uploads/2027/photo', 'app/shop.db', '.bash_history', '.ssh/known_hosts', 'lib/__pycache__/a.pyc');
+  const find = async (since: number, uid = statSync(root).uid): Promise<readonly string[]> => {
+    const clues = { declared: [], likely: [], homes: [{ path: root, uid }], pids: [] };
+    const found = await stateDirectories(clues, { counts: isData, mounts: [], managed: [], since });
+    return found.map(({ path }) => path.slice(root.length));
+  };
+  expect(await find(0)).toEqual(['/app', '/uploads']);
+  expect(await find(Infinity)).toEqual(['/app']);
+  expect(await find(0, statSync(root).uid + 1)).toEqual([]);
 });
 
 test('a directory is classified by its mount, and is in use if a file has changed since the start', async () => {
