@@ -42,9 +42,14 @@ export function servicesOfConfiguration({ resources, constraints }: Configuratio
   );
   const primariesOf = ({ id }: Resource): readonly string[] =>
     (colocations.get(id) ?? []).flatMap(({ primary }) => primary ?? []);
+  // A volume has its service's name. If that was renamed, only a sole user can be the owner.
+  const ownerOf = ({ name, clone }: Volume): string | undefined => {
+    const users = resources.filter((one) => primariesOf(one).includes(clone)).map(({ id }) => id);
+    return users.find((id) => id === name || users.length === 1);
+  };
   const leaderOf = (resource: Resource): string => {
-    if (volumes.has(resource.id))
-      return resources.find((one) => primariesOf(one).includes(resource.id))?.id ?? resource.id;
+    const volume = volumeOf(resource);
+    if (volume !== undefined) return ownerOf(volume) ?? resource.id;
     const primaries = primariesOf(resource);
     const [only = ''] = primaries;
     const followsClone = primaries.length === 1 && clones.has(only) && !volumes.has(only);

@@ -211,17 +211,26 @@ function setTimeoutOf(draft: Draft, id: string, action: 'start' | 'stop', wanted
  * the other service fails over.
  */
 function withNeeds(configuration: Configuration, name: string, wanted: readonly string[]): Configuration {
-  const needs = ownNeeds(configuration, serviceNamed(configuration, name));
   const services = servicesOfConfiguration(configuration);
+  // Release 0.7.0 ordered a service after the volume of the one that it needs, which has no effect.
+  const isAfterVolume = (order: string): boolean =>
+    configuration.constraints.some(
+      (one) =>
+        one.id === order &&
+        one.kind === 'order' &&
+        services.some(({ volume }) => volume !== undefined && volume.clone === one.first),
+    );
+  const current = ownNeeds(configuration, serviceNamed(configuration, name));
+  const needs = current.filter(({ service, order }) => wanted.includes(service) && !isAfterVolume(order));
   return edited(configuration, (draft) => {
-    draft.remove(needs.filter(({ service }) => !wanted.includes(service)).map(({ order }) => order));
+    draft.remove(current.filter((one) => !needs.includes(one)).map(({ order }) => order));
     for (const other of wanted.filter((one) => !needs.some(({ service }) => service === one))) {
       if (other === name) throw refused(`${name} cannot need itself`);
       const needed = serviceNamed(configuration, other);
       if (prerequisitesOf(other, services).has(name))
         throw refused(`${name} cannot need ${other}, which needs ${name}`);
       // Clients reach a clone at its address, which follows a healthy instance or the primary.
-      const first = needed.tops.at(-1) ?? other;
+      const first = needed.isCloned ? (needed.tops.findLast((id) => id !== needed.volume?.clone) ?? other) : other;
       const isPromotable = first === other && needed.isCloned && !readSettings(configuration, needed).isStateless;
       const id = freeId(draft, `${name}-after-${other}`);
       const actions = isPromotable ? ({ firstAction: 'promote', thenAction: 'start' } as const) : {};

@@ -1,4 +1,4 @@
-import { type Configuration, recoveryOf } from '@systole/cib';
+import { type Configuration, recoveryOf, servicesOfConfiguration } from '@systole/cib';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 import { endpointsOf } from '@systole/procedures/service/clients';
@@ -132,6 +132,26 @@ describe('service set', () => {
     [web, 'web --needs nothing', 'nothing'],
     [create('web --unit a --ip 10.0.0.9 --check http://10.0.0.9/'), 'web --ip 10.0.0.8', 'also specify --check'],
   ])('refuses %#', (before, line, message) => expect(() => set(before, line)).toThrow(message));
+});
+
+describe('a service with a volume', () => {
+  const volume = `primitive db-volume ocf:systole:volume params name=db
+clone db-data db-volume meta promotable=true
+colocation db-with-data inf: db db-data:Promoted`;
+  const both = fitted(create('db --unit db', web), 'test', volume);
+
+  test('is awaited itself by a service that needs it', () => {
+    const expected = 'order web-after-db Mandatory: db web symmetrical=false';
+    expect(printed(set(both, 'web --needs db'))).toContain(expected);
+    const released = fitted(both, 'test', 'order web-after-db Mandatory: db-data web symmetrical=false');
+    expect(printed(set(released, 'web --needs db'))).toContain(expected);
+  });
+
+  test('keeps it if an older service is colocated with it too', () => {
+    const shared = fitted(both, 'test', 'colocation backup inf: web db-data:Promoted');
+    const owners = servicesOfConfiguration(shared).filter((one) => one.volume !== undefined);
+    expect(owners.map(({ name }) => name)).toEqual(['db']);
+  });
 });
 
 describe("a value under a service's name", () => {
