@@ -3,12 +3,15 @@ import { type Cib, describeProcedure, diff, type Procedure, withProcedure } from
 import { SystoleError } from '@systole/kernel';
 import {
   type DrivenClaim,
+  inputOf,
   newProcedure,
   type Progress,
   progressOf,
   startTimeoutS,
   withProgress,
 } from './driven-record.ts';
+import { lifting } from './driven-steps.ts';
+import { stepsOf } from './driven/kinds.ts';
 import { call, type Steps } from './host.ts';
 import { turnObstacle } from './obstacles.ts';
 import { type Claim, isOnline, refused, retrying, type Run, turnIsTaken } from './run.ts';
@@ -87,13 +90,22 @@ export function* watchOrCancel(run: Run, runId: string): Steps<Progress> {
   }
 }
 
+/** Releases the turn without a rollback. Nothing else would lift the procedure's bans, which could block a failover. */
+export function abandoned(cib: Cib, procedure: Procedure): Cib {
+  const bans = stepsOf(procedure.kind, inputOf(procedure))?.flatMap(({ ban }) => ban ?? []) ?? [];
+  return withProcedure(
+    bans.reduce((rest, ban) => lifting(ban)(rest), cib),
+    undefined,
+  );
+}
+
 /** Rolls a procedure back. Returns sentences about what remains to be done. */
 export function* cancelDriven(run: Run, procedure: Procedure): Steps<readonly string[]> {
   const { runId, node, step, failure, deadline = Infinity } = procedure;
   const seen = yield* run.observe();
   const isStuck = failure !== undefined || seen.wall > deadline * 1000 || !isOnline(seen, node);
   if (isStuck && run.options.isForced) {
-    yield* release(run, runId, 'abandoned');
+    yield* commit(run, runId, 'abandoned', abandoned);
     return [`It was abandoned while ${step}, and its changes on ${node} were not rolled back.`];
   }
   yield* requestRollback(run, runId);

@@ -75,6 +75,8 @@ export type Step<Memory = object> = Action<Memory> & {
   readonly undo?: readonly Action<Memory>[];
   /** Collects evidence if this step has failed, before the rollback destroys it. */
   readonly explain?: Action<Memory>;
+  /** The constraint that the step adds for the duration of the procedure. Abandoning the procedure removes it. */
+  readonly ban?: string;
   /** From this step on, a failure stops the procedure instead of rolling it back. The sentence says what is left to do. */
   readonly remains?: string;
 };
@@ -86,6 +88,9 @@ export const editing =
     edit(draft);
     return { ...cib, configuration: draft.finish() };
   };
+
+/** Removes a constraint, unless it is already gone. */
+export const lifting = (ban: string) => editing((draft) => draft.remove(draft.find(ban) ? [ban] : []));
 
 export const applying =
   (change: Change) =>

@@ -65,8 +65,7 @@ export function advance(situation: Situation, { self, report, lasted }: Local): 
   const action = steps && actionAt(steps, progress);
   if (steps === undefined || action === undefined || failure !== undefined) return undefined;
   if ((action.node ?? node) !== self) {
-    // Only tasks tie a procedure to its machine.
-    const takesOver = steps.every((step) => !('task' in step)) && successorOf(node, stateOf(cib, present)) === self;
+    const takesOver = !isTiedToItsNode(steps) && successorOf(node, stateOf(cib, present)) === self;
     return takesOver ? { key, cib: withProcedure(cib, { ...procedure, node: self }) } : undefined;
   }
 
@@ -128,6 +127,10 @@ function decide(action: Exclude<Action, { readonly task: Task }>, round: Round<o
     return { cause: (error as Error).message, ...(error instanceof SystoleError && { code: error.code }) };
   }
 }
+
+/** A task that names no node runs on the procedure's, which must therefore stay the same. */
+const isTiedToItsNode = (steps: readonly Step[]): boolean =>
+  steps.flatMap((step) => [step, ...(step.undo ?? [])]).some((action) => 'task' in action && action.node === undefined);
 
 /** The member that continues the work of a node which is offline. */
 function successorOf(node: string, { nodes, nodeByName }: ClusterState): string | undefined {

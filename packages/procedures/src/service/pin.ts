@@ -1,9 +1,9 @@
 /**
  * Keeps a service that runs on one node at a time on that node while it is changed. A failed start would otherwise move it away
- * from its data. The ban of the other nodes also expires, in case the procedure is abandoned.
+ * from its data. The ban of the other nodes also expires, in case an earlier release abandons the procedure.
  */
 import type { Change } from '@systole/cib';
-import { applying, editing } from '../driven-steps.ts';
+import { applying, lifting } from '../driven-steps.ts';
 import type { ServiceAction, ServiceStep } from './memory.ts';
 
 export interface Pin {
@@ -19,7 +19,7 @@ export function pinned(
   text: string,
   steps: readonly ServiceStep[],
 ): readonly ServiceStep[] {
-  const unpin = { text, edit: editing((draft) => draft.remove(draft.find(constraint) ? [constraint] : [])) };
+  const unpin = { text, edit: lifting(constraint) };
   const watching =
     (action: ServiceAction): ServiceAction['decide'] =>
     (round) => {
@@ -32,7 +32,7 @@ export function pinned(
   const watched = <Each extends ServiceStep>(one: Each): Each =>
     'decide' in one ? { ...one, decide: watching(one) } : one;
   return [
-    { text, edit: applying(change), undo: [unpin] },
+    { text, edit: applying(change), ban: constraint, undo: [unpin] },
     ...steps.map((step) => ({ ...watched(step), ...(step.undo && { undo: step.undo.map(watched) }) })),
     unpin,
   ];

@@ -1,12 +1,12 @@
 /** The steps that replace one copy of a volume with an empty disk, on the same node or on another. */
 import type { Ownership } from '@systole/api';
 import { type Change, soleCopyOf, type Volume, type VolumeCopy } from '@systole/cib';
-import { applying, done, isSettled } from '../driven-steps.ts';
+import { applying, done, isSettled, lifting } from '../driven-steps.ts';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
 import { readingLog, recordingProblems, type Startup, starting } from './health.ts';
 import type { ServiceAction, ServiceStep } from './memory.ts';
 import { checkingChange } from './steps.ts';
-import { awaitingReplication, unpinning } from './volume-setup.ts';
+import { awaitingReplication } from './volume-setup.ts';
 import { ending, initializing, primaryOf, puttingBack, settingAside, type VolumeFiles } from './volume-tasks.ts';
 
 export interface CopyReplacement extends VolumeFiles {
@@ -38,7 +38,7 @@ export function replacementSteps(replacement: CopyReplacement): readonly Service
   const { volume, copy, keeper, former, parents, outside, pin, change, startup, timeoutMs } = replacement;
   const remains = 'The copy has been replaced. To follow its synchronization, run: systole status';
   const text = `checking that ${volume.name} runs on ${keeper}`;
-  const unpin = unpinning(pin.id);
+  const unpin = lifting(pin.id);
   const replace: ServiceAction['decide'] = (round) => {
     const { cib, state } = round;
     const sole = soleCopyOf(cib.configuration, volume) ?? keeper;
@@ -57,7 +57,7 @@ export function replacementSteps(replacement: CopyReplacement): readonly Service
     ...outside.toReversed().flatMap((copies) => stopping(copies, timeoutMs)),
     ...(replacement.hasMountPoints ? [] : [settingAside(replacement, copy.node, parents)]),
     ...(startup === undefined ? [] : [recordingProblems(startup.name, startup.primitives)]),
-    { text, edit: applying(pin.change), undo: [{ text, edit: unpin }] },
+    { text, edit: applying(pin.change), ban: pin.id, undo: [{ text, edit: unpin }] },
     { text, decide: replace, timeoutMs, ...(startup && { explain: readingLog(startup.name) }) },
     { ...awaitingReplication(volume, copy.node, switchMs), remains },
     ...(former === undefined ? [] : [{ ...puttingBack(replacement, former), remains: `${remains}. ${ending}` }]),

@@ -9,7 +9,7 @@ import type { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { setRole } from '@systole/language/edits/resource-meta';
 import { observedRows } from '@systole/pe';
-import { applying, areStopped, done, editing, stopAndRemove } from '../driven-steps.ts';
+import { applying, areStopped, done, editing, lifting, stopAndRemove } from '../driven-steps.ts';
 import { type Endpoints, recordingListeners, verifyingNewService } from './clients.ts';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
 import { nodesOf } from './copies.ts';
@@ -55,8 +55,6 @@ export interface VolumeSetup extends VolumeFiles {
 
 const connectTimeoutMs = 60_000;
 
-export const unpinning = (pin: string) => editing((draft) => draft.remove(draft.find(pin) ? [pin] : []));
-
 /**
  * The synchronization itself can take hours, so it is left to the agent.
  *
@@ -90,7 +88,7 @@ const failingOver = (copies: Copies, action: ServiceAction): ServiceAction => ({
   ...action,
   decide: (round) =>
     round.cib.configuration.constraints.some(({ id }) => id === copies.pin) && hasLostSource(copies, round)
-      ? { isDone: false, cib: unpinning(copies.pin)(round.cib) }
+      ? { isDone: false, cib: lifting(copies.pin)(round.cib) }
       : action.decide(round),
 });
 
@@ -171,6 +169,7 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     {
       text: `starting ${name}`,
       edit: applying(change),
+      ban: pin,
       undo: [
         needingSource(setup),
         ...removal.toSpliced(2, 0, confirmingNewest({ volume, newest: source })),
@@ -181,6 +180,6 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     { ...failingOver(setup, starting(isStarted ? startup : { ...startup, primitives: [volume.primitive] })), explain },
     ...(existing === undefined ? [{ ...failingOver(setup, verifyingNewService(endpoints)), explain }] : []),
     awaitingReplication(volume, peer.node),
-    { text: `starting ${name}`, edit: unpinning(pin) },
+    { text: `starting ${name}`, edit: lifting(pin) },
   ];
 }
