@@ -1,6 +1,6 @@
 /** The simulator's model of the volume agent decides exactly as the agent does. */
 import { execFileSync } from 'node:child_process';
-import { type VolumeFacts, VolumeRules } from '@systole/simulator';
+import { type ProofFacts, type VolumeFacts, VolumeRules } from '@systole/simulator';
 import { expect, test } from 'vitest';
 
 const values = {
@@ -14,17 +14,52 @@ const values = {
   holder: ['self', 'peer', 'none'],
   isForced: [false, true],
   isReplaced: [false, true],
-} satisfies { readonly [Name in keyof VolumeFacts]: readonly VolumeFacts[Name][] };
+  verdict: ['connect'],
+} satisfies Values<VolumeFacts>;
 
-const combinations = Object.entries(values).reduce<readonly object[]>(
-  (partial, [name, options]) => partial.flatMap((facts) => options.map((value) => ({ ...facts, [name]: value }))),
-  [{}],
-) as readonly VolumeFacts[];
+/** The facts of the proof and of comparisons, in the states in which they can occur. */
+const proofValues = {
+  ...values,
+  connection: ['StandAlone', 'Connected'],
+  replication: ['Established'],
+  peerDisk: ['DUnknown', 'UpToDate'],
+  isSuspended: [false],
+  isReplaced: [false],
+} satisfies Values<VolumeFacts>;
+
+const proofFacts: readonly Partial<VolumeFacts>[] = [
+  ...([undefined, 'connect', 'wait', 'reset', 'yield'] as const).flatMap((verdict) => [
+    { verdict },
+    { verdict, isUnproven: true },
+  ]),
+  { hasContinuedAlone: true },
+  { hasContinuedAlone: true, isUnproven: true },
+  ...combinationsOf<Partial<VolumeFacts>>({
+    hasSharedPosition: [false, true],
+    isUnconfirmed: [false, true],
+    isComparing: [false, true],
+    hasDifferences: [false, true],
+  }),
+];
+
+type Values<Facts> = { readonly [Name in keyof Facts]: readonly Facts[Name][] };
+
+function combinationsOf<Facts>(choices: Values<Facts>): readonly Facts[] {
+  return Object.entries<readonly unknown[]>(choices).reduce<readonly object[]>(
+    (partial, [name, options]) => partial.flatMap((facts) => options.map((value) => ({ ...facts, [name]: value }))),
+    [{}],
+  ) as readonly Facts[];
+}
+
+const flag = (isSet = false): string => (isSet ? 'yes' : '');
 
 const assignments = (facts: VolumeFacts): string =>
   `role=${facts.role} disk=${facts.disk} connection=${facts.connection} replication=${facts.replication} ` +
   `peer_disk=${facts.peerDisk} suspended=${facts.isSuspended ? 'fencing' : 'no'} holder=${facts.holder} ` +
-  `forced=${facts.isForced ? 'yes' : ''} replaced=${facts.isReplaced ? 'yes' : ''}`;
+  `forced=${flag(facts.isForced)} replaced=${flag(facts.isReplaced)} verdict=${facts.verdict ?? ''} ` +
+  `unproven=${flag(facts.isUnproven)} continued_alone=${flag(facts.hasContinuedAlone)} ` +
+  `shared_position=${flag(facts.hasSharedPosition)} unconfirmed=${flag(facts.isUnconfirmed)} ` +
+  `comparing=${flag(facts.isComparing)} unsynced_kib=${facts.hasDifferences === true ? 4 : 0}`;
 
 const script = `. "$1"
 decide() {
@@ -35,23 +70,93 @@ decide() {
   choose_step
   echo "$verdicts $step"
 }
+judge() {
+  judge_copy
+  echo " $verdict"
+}
 `;
 
-test('for every combination of facts', () => {
-  const rules = new VolumeRules();
+/** The first few states in which the model's answer is not that of the shell function. */
+function differences(labels: readonly string[], question: string, answers: readonly string[]): readonly string[] {
   const decisions = `${import.meta.dirname}/../../packages/ra/agents/volume/decisions.sh`;
-  const labels = combinations.map(assignments);
-  const input = script + labels.map((label) => `${label}; decide\n`).join('');
-  const agent = execFileSync('sh', ['-s', decisions], { input, encoding: 'utf8' });
-  const model = combinations.map((facts) => {
-    const verdicts = [
+  const input = script + labels.map((label) => `${label}; ${question}\n`).join('');
+  const lines = execFileSync('sh', ['-s', decisions], { input, encoding: 'utf8' }).split('\n');
+  return answers
+    .flatMap((answer, index) => (` ${answer}` === lines[index] ? [] : `${labels[index]}: ${answer}`))
+    .slice(0, 5);
+}
+
+const rules = new VolumeRules();
+
+test('for every combination of facts', () => {
+  const combinations = [
+    ...combinationsOf<VolumeFacts>(values),
+    ...combinationsOf<VolumeFacts>(proofValues).flatMap((facts) => proofFacts.map((more) => ({ ...facts, ...more }))),
+  ];
+  const model = combinations.map((facts) =>
+    [
       rules.hasCurrentData(facts),
       rules.mayBePrimary(facts),
       rules.mustClaimForPromotion(facts),
       rules.mayRelease(facts),
-    ];
-    return `${assignments(facts)}: ${verdicts.join(' ')} ${rules.chooseStep(facts) ?? ''}`;
+      rules.chooseStep(facts) ?? '',
+    ].join(' '),
+  );
+  expect(differences(combinations.map(assignments), 'decide', model)).toEqual([]);
+});
+
+const identifiers = (generations: readonly number[] = []): string =>
+  generations.map((one) => String(one).repeat(16)).join(':');
+
+const evidence = ({ peer, ...own }: ProofFacts): string =>
+  `disk=${own.disk} holder=${own.holder} forced=${flag(own.isForced)} unproven=${flag(own.isUnproven)} ` +
+  `continued_alone=${flag(own.hasContinuedAlone)} own_index=${Number(own.isSecond)} witness=${own.witness ?? ''} ` +
+  `position=${own.position ?? ''} generations=${identifiers(own.generations)} peer_state=${peer?.state ?? ''} ` +
+  `peer_position=${peer?.position ?? ''} peer_generations=${identifiers(peer?.generations)}`;
+
+test('for the evidence of a copy that returns', () => {
+  const reports = combinationsOf<NonNullable<ProofFacts['peer']>>({
+    state: ['primary', 'proven', 'unproven'],
+    position: [undefined, 8, 11, 12],
+    generations: [
+      [2, 0, 1, 0],
+      [4, 2, 1, 0],
+      [7, 0, 8, 9],
+    ],
   });
-  const lines = agent.split('\n').map((line, index) => `${labels[index]}:${line}`);
-  expect(model.filter((line, index) => line !== lines[index]).slice(0, 5)).toEqual([]);
+  const silent = (['incomplete', 'diskless', 'legacy'] as const).map((state) => ({
+    state,
+    position: undefined,
+    generations: [],
+  }));
+  const combinations = combinationsOf<ProofFacts>({
+    disk: ['Inconsistent', 'Consistent', 'UpToDate'],
+    holder: ['self', 'peer', 'none'],
+    isForced: [false],
+    isUnproven: [true],
+    hasContinuedAlone: [false],
+    isSecond: [false],
+    witness: [undefined, 11, 12],
+    position: [undefined, 10],
+    generations: [
+      [2, 0, 1, 0],
+      [3, 2, 1, 0],
+    ],
+    peer: [undefined, ...silent, ...reports],
+  }).flatMap((facts) =>
+    [
+      facts,
+      facts.holder === 'self'
+        ? [
+            { ...facts, isForced: true },
+            { ...facts, hasContinuedAlone: true },
+          ]
+        : [
+            { ...facts, isSecond: true },
+            { ...facts, isUnproven: false },
+          ],
+    ].flat(),
+  );
+  const model = combinations.map((facts) => rules.judgeCopy(facts));
+  expect(differences(combinations.map(evidence), 'judge', model)).toEqual([]);
 });

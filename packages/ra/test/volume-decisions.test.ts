@@ -6,8 +6,13 @@ import { expect, test } from 'vitest';
 
 const source = readFileSync(join(import.meta.dirname, '../agents/volume/decisions.sh'), 'utf8');
 
+/** DRBD's current generation, the base of its bitmap, and its history. */
+const ids = (...numbers: readonly number[]): string => numbers.map((one) => String(one).repeat(16)).join(':');
+
 const inSync = `role=Secondary disk=UpToDate connection=Connected replication=Established peer_disk=UpToDate suspended=no
-holder=none forced= replaced= peer=n2 peer_endpoint=there size_kib=1000 unsynced_kib=0`;
+holder=none forced= replaced= peer=n2 peer_endpoint=there size_kib=1000 unsynced_kib=0 verdict=connect
+unproven= continued_alone= shared_position= unconfirmed= comparing= own_index=0 witness= position=10 generations=${ids(2, 0, 1, 0)}
+peer_state=proven peer_position=10 peer_generations=${ids(2, 0, 1, 0)}`;
 const alone = 'connection=Connecting replication=Off peer_disk=DUnknown';
 const splitBrain = `${alone} connection=StandAlone`;
 
@@ -18,6 +23,8 @@ const questions = {
   readable: 'is_complete $generation && echo yes || echo no',
   bypasses: 'is_bypassing_disk && echo yes || echo no',
   caughtUp: 'has_caught_up && echo yes || echo no',
+  verdict: 'judge_copy; echo $verdict',
+  verifies: 'may_verify && echo yes || echo no',
   step: 'choose_step; echo "${step:-none}"',
   report: 'describe_copy; echo "$state${lag:+ $lag}${cause:+: $cause}"',
 };
@@ -86,7 +93,7 @@ const rules: readonly { rule: string; row: Row; defect: readonly [string, string
   {
     rule: 'a primary is recorded when the disk of its peer fails',
     row: ['role=Primary peer_disk=Diskless', 'step', 'claim'],
-    defect: ['[ "$holder" = none ] && ! peer_is_current', '[ "$holder" = none ] && ! is_connected'],
+    defect: ['"$shared_position" ]; } && ! peer_is_current', '"$shared_position" ]; } && ! is_connected'],
   },
   {
     rule: 'writes stay suspended if the record names the peer',
@@ -136,7 +143,76 @@ const rules: readonly { rule: string; row: Row; defect: readonly [string, string
   {
     rule: 'a copy is not reported as in sync while the record forbids its promotion',
     row: ['holder=peer', 'report', 'catching-up: waiting for n2 to confirm the resynchronization'],
-    defect: ['elif [ "$holder" = peer ]; then', 'elif false; then'],
+    defect: ['elif [ "$holder" = peer ] || [ -n "$unproven" ]; then', 'elif false; then'],
+  },
+  {
+    rule: 'a copy that calls itself UpToDate is not promoted before it has been judged',
+    row: [`${alone} unproven=yes`, 'promotable', 'no'],
+    defect: ['*:UpToDate:*) [ -z "$unproven" ] ;;', '*:UpToDate:*) ;;'],
+  },
+  {
+    rule: 'it does not connect either, because DRBD could make it the source',
+    row: [`${splitBrain} unproven=yes verdict=wait`, 'step', 'none'],
+    defect: [`"$connection $verdict" = 'StandAlone connect'`, '"$connection" = StandAlone'],
+  },
+  {
+    rule: 'a copy that lacks a witnessed transaction is overwritten',
+    row: ['holder=peer witness=12', 'verdict', 'reset'],
+    defect: ['-ge 2 ]', '-gt 2 ]'],
+  },
+  {
+    rule: 'a write that was in flight at a power cut costs no full resynchronization',
+    row: ['holder=peer witness=11', 'verdict', 'connect'],
+    defect: ['-ge 2 ]', '-ge 1 ]'],
+  },
+  {
+    rule: 'the counter of the journal may wrap around',
+    row: [`holder=peer witness=${2 ** 33 - 4}`, 'verdict', 'connect'],
+    defect: [' && [ $((($2 - $1) & 0x100000000)) = 0 ]', ''],
+  },
+  {
+    rule: 'an old copy is kept until its peer has proved itself',
+    row: ['holder=peer witness=12 peer_state=unproven', 'verdict', 'wait'],
+    defect: ['if is_peer_proven; then verdict=reset', 'if true; then verdict=reset'],
+  },
+  {
+    rule: 'a copy is overwritten if DRBD would refuse it as unrelated',
+    row: [`holder=peer peer_generations=${ids(7, 6, 5, 4)}`, 'verdict', 'reset'],
+    defect: [' || is_unrelated || return 0', ' || return 0'],
+  },
+  {
+    rule: "a resynchronization that began after the peer's report does not make it unrelated",
+    row: [
+      `holder=peer generations=2223222222222222:${ids(0, 0, 0)} peer_generations=${ids(3, 2, 0, 0)}`,
+      'verdict',
+      'connect',
+    ],
+    defect: ['current=${current#????}', ''],
+  },
+  {
+    rule: 'the record does not vouch for a snapshot of the copy that it names',
+    row: ['holder=self witness=12 peer_position=12', 'verdict', 'yield'],
+    defect: ['[ "$holder" = none ] || is_behind "$position" "$witness" ||', '[ "$holder" = none ] ||'],
+  },
+  {
+    rule: 'a copy that has continued from the generation of its peer is never discarded for its position',
+    row: [`generations=${ids(3, 2, 1, 0)} peer_position=50`, 'verdict', 'connect'],
+    defect: [' && ! has_moved_on "$generations" "$peer_generations"', ''],
+  },
+  {
+    rule: 'the record stays until the last writes before the peer left have been compared',
+    row: ['role=Primary holder=self unconfirmed=yes', 'step', 'confirm'],
+    defect: ['! must_confirm_peer || return 1', ''],
+  },
+  {
+    rule: 'a standby that differs is banned before it is repaired',
+    row: ['role=Primary unsynced_kib=4', 'step', 'claim'],
+    defect: [' && [ "$unsynced_kib" = 0 ]', ''],
+  },
+  {
+    rule: 'only a primary compares the copies',
+    row: ['', 'verifies', 'no'],
+    defect: [`"$role $disk $holder $comparing" = 'Primary UpToDate none '`, `"$disk $holder" = 'UpToDate none'`],
   },
 ];
 
@@ -170,6 +246,14 @@ test('every state that needs no operator has a way forward', () => {
     ['role=Primary replaced=yes', 'promotable', 'no'],
     [`role=Primary replaced=yes ${alone} holder=self`, 'promotable', 'yes'],
     ['replaced=yes', 'step', 'reattach'],
+    [`${alone} disk=Consistent holder=self continued_alone=yes`, 'promotable', 'yes'],
+    ['role=Primary disk=Diskless holder=self unconfirmed=yes', 'step', 'release'],
+    ['holder=self unconfirmed=yes', 'step', 'confirm'],
+    ['role=Primary holder=self unsynced_kib=4', 'step', 'repair'],
+    ['role=Primary', 'verifies', 'yes'],
+    ['holder=self forced=yes witness=50 peer_position=50', 'verdict', 'connect'],
+    ['unproven=yes peer_state=incomplete', 'verdict', 'connect'],
+    [`unproven=yes peer_generations=${ids(7, 0, 5, 4)}`, 'verdict', 'reset'],
     [`replaced=yes ${alone} holder=peer`, 'step', 'reattach'],
   ];
   expect(answers(source, rows).map((answer, index) => rows[index]?.with(2, answer))).toEqual(rows);

@@ -22,4 +22,5 @@ export { failingApplicationsPlan, failingChecksPlan } from './plan/failing-appli
 export { rebootPlan } from './plan/reboots.ts';
 export { watchdogFaultPlan } from './plan/watchdog-faults.ts';
 export { localDataSettings, volumePlan, volumeSettings } from './plan/volumes.ts';
+export type { ProofFacts } from './world/volumes/volume-proof.ts';
 export { type VolumeFacts, VolumeRules } from './world/volumes/volume-rules.ts';

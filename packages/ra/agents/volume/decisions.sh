@@ -6,13 +6,25 @@
 #   holder     who has the only current copy according to the cluster's record: self, peer or none
 #   forced     set if a command has written that record, for a new volume or to promote an outdated copy
 #   replaced   set if the parameters name another disk than the attached one
+#   unsynced_kib      how much DRBD knows to differ from the peer
+#   unproven          set from attaching a disk until judge_copy has accepted it
+#   continued_alone   set if the metadata of a Consistent copy shows that it has written without its peer
+#   shared_position   a position that both copies had, until a claim has stored it in the record
+#   unconfirmed       set until the last writes before the peer left have been compared with its copy
+#   comparing         set while a comparison is running
+#   verdict           what judge_copy has decided, or empty
 
 is_connected() {
 	[ "$connection" = Connected ]
 }
 
 peer_is_current() {
-	[ "$replication $peer_disk" = 'Established UpToDate' ]
+	[ "$replication $peer_disk" = 'Established UpToDate' ] && [ "$unsynced_kib" = 0 ]
+}
+
+# A comparison has found blocks that differ.
+peer_differs() {
+	[ "$disk $replication $peer_disk" = 'UpToDate Established UpToDate' ] && [ "$unsynced_kib" != 0 ]
 }
 
 peer_is_behind() {
@@ -24,8 +36,9 @@ peer_is_behind() {
 has_current_data() {
 	case $holder:$disk:$forced in
 	peer:*) return 1 ;;
-	*:UpToDate:*) return 0 ;;
 	self:Consistent:yes | self:Outdated:yes) return 0 ;;
+	*:UpToDate:*) [ -z "$unproven" ] ;;
+	self:Consistent:) [ "$continued_alone:$unproven" = yes: ] ;;
 	*) return 1 ;;
 	esac
 }
@@ -42,10 +55,20 @@ must_claim_for_promotion() {
 	[ "$peer_disk" != DUnknown ] && ! peer_is_current
 }
 
+# A primary without a disk has nothing to compare, and must be able to hand over.
+must_confirm_peer() {
+	[ -n "$unconfirmed" ] && [ "$holder $disk" = 'self UpToDate' ]
+}
+
+may_verify() {
+	[ "$role $disk $holder $comparing" = 'Primary UpToDate none ' ] && peer_is_current
+}
+
 may_release() {
 	[ "$holder" = self ] || return 1
 	# DRBD has compared the copies, and the peer has everything: this node never wrote without it.
 	if [ "$role $disk $forced" = 'Secondary Outdated ' ]; then return 0; fi
+	! must_confirm_peer || return 1
 	# DRBD calls any copy UpToDate that is connected to a diskless secondary.
 	peer_is_current && { [ "$disk" = UpToDate ] || [ "$role" = Primary ]; }
 }
@@ -78,6 +101,8 @@ choose_step() {
 	step=''
 	if may_release; then
 		step=release
+	elif must_confirm_peer && peer_is_current; then
+		[ -n "$comparing" ] || step=confirm
 	elif [ "$role" = Primary ]; then
 		choose_primary_step
 	else
@@ -89,8 +114,10 @@ choose_primary_step() {
 	has_current_data || return 0
 	if [ "$suspended" != no ] && ! is_connected; then
 		step=claim_and_resume
-	elif [ "$holder" = none ] && ! peer_is_current; then
+	elif { [ "$holder" = none ] || [ -n "$shared_position" ]; } && ! peer_is_current; then
 		step=claim
+	elif peer_differs; then
+		[ -n "$comparing" ] || step=repair
 	elif [ "$connection" = StandAlone ]; then
 		step=connect
 	elif peer_is_current; then
@@ -103,15 +130,152 @@ choose_secondary_step() {
 		step=reattach
 	elif [ -n "$replaced" ] && [ "$holder" != self ] && { [ "$peer_disk" = UpToDate ] || ! has_current_data; }; then
 		step=reattach
+	elif [ -n "$unproven" ] && [ "$connection" != StandAlone ]; then
+		step=disconnect
+	elif [ "$verdict" = reset ] || [ "$verdict" = yield ]; then
+		step=$verdict
 	elif [ "$holder" = peer ] && ! is_connected && { [ "$disk" = UpToDate ] || [ "$disk" = Consistent ]; }; then
 		step=outdate
-	elif [ "$connection" = StandAlone ]; then
+	elif [ "$connection $verdict" = 'StandAlone connect' ]; then
 		step=connect
 		[ "$holder" != peer ] || step=connect_discarding
 	fi
 }
 
-# Sets `state`, `lag` and `cause` for the replication attribute. It also uses `peer`, `peer_endpoint`, `size_kib` and `unsynced_kib`.
+# The functions from here to describe_copy decide whether a copy is the one that left. They also use these facts:
+#   position, generations   the copy's position in the journal, which may be unknown, and DRBD's four identifiers
+#   witness                 the position that both copies had when the record was claimed, if the record has one
+#   peer_state, peer_position, peer_generations   the peer's report. The state is legacy for release 0.7.0, and empty without a report
+#   cloned                  set if the configured disk has the ID of the peer's copy
+
+# Sets `copy_state` for this copy's report.
+name_copy_state() {
+	if is_connected; then copy_state=connected; else
+		case $role:$disk:$unproven in
+		Primary:UpToDate:*) copy_state=primary ;;
+		Primary:* | *:Inconsistent:*) copy_state=incomplete ;;
+		*:UpToDate: | *:Consistent: | *:Outdated:) copy_state=proven ;;
+		*:UpToDate:* | *:Consistent:* | *:Outdated:*) copy_state=unproven ;;
+		*) copy_state=${cloned:+cloned} copy_state=${copy_state:-diskless} ;;
+		esac
+	fi
+}
+
+# is_behind POSITION OTHER: a write that was in flight at a power cut explains a difference of one. The journal's counter wraps around.
+is_behind() {
+	[ -n "$1" ] && [ -n "$2" ] && [ $((($2 - $1) & 0x1ffffffff)) -ge 2 ] && [ $((($2 - $1) & 0x100000000)) = 0 ]
+}
+
+# has_generation GENERATIONS ID: zero and the blank generation identify nothing, and the last bit of an ID is the node's role.
+has_generation() {
+	case ${2%?} in '' | 000000000000000) return 1 ;; esac
+	case :$1 in *":${2%?}"*) return 0 ;; *) return 1 ;; esac
+}
+
+# has_diverged GENERATIONS: whether DRBD is tracking writes that the peer lacks. The second identifier is then their base.
+has_diverged() {
+	case ${1#*:} in '' | 0000000000000000:*) return 1 ;; *) return 0 ;; esac
+}
+
+# has_never_replicated GENERATIONS: whether a copy has data, but no history. The first synchronization adds one.
+has_never_replicated() {
+	case $1 in 0000000000000004:*) return 1 ;; esac
+	case ${1#*:*:} in 0000000000000000:0000000000000000:*) return 0 ;; *) return 1 ;; esac
+}
+
+# has_moved_on GENERATIONS OTHER: whether the first copy has a generation that began after the copies were last together.
+has_moved_on() {
+	base=${1#*:}
+	! has_generation "$2" "${1%%:*}" && { has_generation "$1" "${2%%:*}" || has_generation "$2" "${base%%:*}"; }
+}
+
+# Whether DRBD would refuse the connection with "Unrelated data". It remembers only the last few generations.
+is_unrelated() {
+	current=${generations%%:*} remaining=$generations:
+	has_generation "$generations" "$current" && has_generation "$peer_generations" "${peer_generations%%:*}" || return 1
+	# A resynchronization that began after the peer's report has changed the first four digits.
+	current=${current#????}
+	case ${peer_generations%:*:*} in *"${current%?}"*) return 1 ;; esac
+	while [ -n "$remaining" ]; do
+		! has_generation "$peer_generations" "${remaining%%:*}" || return 1
+		remaining=${remaining#*:}
+	done
+}
+
+is_peer_proven() {
+	[ "$peer_state" = primary ] || [ "$peer_state" = proven ]
+}
+
+is_abandoned_clone() {
+	[ "$holder $peer_state" = 'peer primary' ] && is_behind "$position" "$peer_position"
+}
+
+# Sets `verdict` for a secondary that has a disk and is not connected:
+#   connect   DRBD's own metadata can be trusted
+#   wait      the peer's report is needed
+#   reset     the copy must be overwritten completely
+#   yield     the record names this copy, but the peer's is newer
+judge_copy() {
+	verdict=connect
+	if [ "$peer_state" = legacy ] || [ "$holder $forced" = 'self yes' ]; then
+		return
+	elif [ "$disk" = Inconsistent ]; then
+		! { is_peer_proven && is_unrelated; } || verdict=reset
+	elif [ "$holder" = peer ]; then
+		judge_by_witness
+	elif [ "$holder" = none ] || is_behind "$position" "$witness" || { [ "$disk" != UpToDate ] && [ -z "$continued_alone" ]; }; then
+		judge_by_peer
+	fi
+}
+
+# An old copy is kept until there is a better one, because an operator may have to promote it.
+judge_by_witness() {
+	is_behind "$position" "$witness" || { [ -n "$witness" ] && [ -z "$position" ]; } || is_unrelated || return 0
+	if is_peer_proven; then verdict=reset; else verdict='wait'; fi
+}
+
+# A copy that has moved on is never discarded for its position: its history has forked, or its journal has been recreated.
+judge_by_peer() {
+	case $peer_state in
+	incomplete) return ;;
+	proven | unproven) ;;
+	*) verdict='wait' && return ;;
+	esac
+	if is_behind "$position" "$peer_position" && ! has_moved_on "$generations" "$peer_generations"; then
+		if [ "$holder" = self ]; then verdict=yield; else verdict=reset; fi
+	elif [ "$holder" = self ] || [ -z "$position" ] || [ -z "$peer_position" ]; then
+		return
+	elif is_behind "$peer_position" "$position"; then
+		has_moved_on "$peer_generations" "$generations" || verdict='wait'
+	elif [ -n "$unproven" ] && is_unrelated && { is_peer_proven || [ "$own_index" = 1 ]; }; then
+		# The copies have the same contents, so either may be overwritten.
+		verdict=reset
+	fi
+}
+
+# Sets `cause` for a secondary that has a disk and is not connected.
+describe_disconnection() {
+	cause="not connected to $peer ($peer_endpoint)"
+	if [ -n "$handler_problem" ]; then
+		cause="cannot replicate: $handler_problem"
+	elif [ -n "$connect_problem" ]; then
+		cause="cannot connect to $peer: $connect_problem"
+	elif [ -n "$peer_problem" ]; then
+		cause="cannot connect, because of an error on $peer: $peer_problem"
+	elif [ "$verdict" = wait ] && is_behind "$position" "$witness"; then
+		cause="rolled back to an older state, and waiting for $peer"
+		return
+	elif [ "$holder" != peer ] && ! has_current_data && { [ "$disk" = Consistent ] || [ "$verdict" = wait ]; }; then
+		cause="waiting for $peer ($peer_endpoint), which may have newer data"
+		return
+	fi
+	case $disk:$holder in
+	Inconsistent:*) cause="incomplete, and $cause" ;;
+	Outdated:* | *:peer) cause="outdated, and $cause" ;;
+	esac
+}
+
+# Sets `state`, `lag` and `cause` for the replication attribute. It also uses `peer`, `peer_endpoint`, `size_kib` and the problems.
 describe_copy() {
 	state=broken lag='' cause=''
 	if ! has_disk; then
@@ -119,18 +283,15 @@ describe_copy() {
 	elif [ "$role" = Primary ]; then
 		state=''
 	elif ! is_connected; then
-		cause="not connected to $peer ($peer_endpoint)"
-		case $disk:$holder in
-		Inconsistent:*) cause="incomplete, and $cause" ;;
-		Outdated:* | *:peer) cause="outdated, and $cause" ;;
-		Consistent:*) cause="waiting for $peer ($peer_endpoint), which may have newer data" ;;
-		esac
+		describe_disconnection
 	elif [ "$disk $replication" = 'Inconsistent Established' ]; then
 		cause="incomplete, and $peer has no complete copy either"
 	elif [ "$disk" != UpToDate ]; then
 		state=catching-up lag=$((unsynced_kib * 1024))B
 		cause="resynchronizing, $((size_kib > unsynced_kib ? 100 * (size_kib - unsynced_kib) / size_kib : 0))% done"
-	elif [ "$holder" = peer ]; then
+	elif [ -n "$handler_problem" ]; then
+		cause="cannot take over: $handler_problem"
+	elif [ "$holder" = peer ] || [ -n "$unproven" ]; then
 		state=catching-up cause="waiting for $peer to confirm the resynchronization"
 	else
 		state=in-sync

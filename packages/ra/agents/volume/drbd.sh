@@ -14,15 +14,35 @@ attempt() {
 	refuse $OCF_ERR_GENERIC "cannot $description: ${output%%"$newline"*}"
 }
 
+# Sets `summary` to the cause in the `output` of drbdadm. That may follow a line about the file, and precedes the failed command.
+summarize_failure() {
+	summary=$(printf '%s\n' "$output" | awk '
+		/^Command .* terminated with exit code|shared-secret|^[^ ]*:[0-9]+: in resource .*:$|^[[:space:]]*$/ { next }
+		{ $1 = $1; text = text (text ? " " : "") $0 }
+		END { print text ? substr(text, 1, 200) : "drbdadm has failed" }')
+}
+
+# Only a loaded module has a version. Without one, this assumes the version that the kernel includes.
 is_drbd8() {
-	read -r _ module_version _ </proc/drbd
+	read -r _ module_version _ 2>/dev/null </proc/drbd || return 0
 	[ "${module_version%%.*}" = 8 ]
+}
+
+# "systemctl stop drbd" unloads the module.
+load_module() {
+	[ -e /proc/drbd ] || attempt 'load the kernel module drbd' modprobe drbd
+}
+
+# Reports to the system log. Neither a handler nor a successful monitor has another way to reach the operator.
+warn() {
+	logger -t systole-volume -p daemon.warning "$resource: $1" || log "$1"
 }
 
 # Sets DRBD's facts for decisions.sh, and `is_up`. Fails if the state cannot be read.
 read_state() {
 	is_up='' role=Secondary disk=Diskless connection=StandAlone replication=Off peer_role=Unknown peer_disk=DUnknown
-	suspended=no size_kib=0 unsynced_kib=0
+	suspended=no size_kib=0 unsynced_kib=0 written_kib=0 verifying=''
+	recall_proof
 	[ -e /proc/drbd ] || return 0
 	[ -d "$runtime" ] || command -v drbdsetup >/dev/null || return 0
 	events=$(drbdsetup events2 --now --statistics "$resource" </dev/null)
@@ -36,6 +56,8 @@ read_state() {
 		connection/role:*) peer_role=${word#*:} ;;
 		device/disk:*) disk=${word#*:} ;;
 		device/size:*) size_kib=${word#*:} ;;
+		device/written:*) written_kib=${word#*:} ;;
+		peer-device/replication:Verify?) replication=Established verifying=yes ;;
 		peer-device/replication:*) replication=${word#*:} ;;
 		peer-device/peer-disk:*) peer_disk=${word#*:} ;;
 		peer-device/out-of-sync:*) unsynced_kib=${word#*:} ;;
@@ -53,6 +75,49 @@ change_state() {
 	if is_drbd8; then drbdsetup "$1" "$minor" $2; else drbdsetup "$1" "$resource" $2; fi
 }
 
+# peer_command COMMAND [OPTION...]: calls drbdsetup for the device and its peer.
+peer_command() {
+	verb=$1
+	shift
+	if is_drbd8; then drbdsetup "$verb" "$minor" "$@"; else drbdsetup "$verb" "$resource" $((1 - own_index)) 0 "$@"; fi
+}
+
+# Sets `generations` to the four identifiers of the attached disk, or to nothing.
+read_generations() {
+	IFS=: read -r current base younger older _ <<END
+$(peer_command get-gi </dev/null)
+END
+	generations=${older:+$current:$base:$younger:$older}
+}
+
+# Does what "drbdadm up" does, except for everything that needs an IP address.
+bring_up() {
+	administer new-resource && administer new-minor || return
+	is_drbd8 || { administer new-peer && administer peer-device-options; } || return
+	administer attach
+}
+
+# connect_peer [OPTION]
+connect_peer() {
+	is_drbd8 || [ -e "$runtime/has-path" ] || { administer new-path && : >"$runtime/has-path"; } || return
+	administer connect "$@"
+}
+
+# DRBD refuses a peer whose configuration has another algorithm, or none. It is therefore set only on an established connection,
+# which passes it on to the peer, and both sides clear it when that connection has ended.
+set_verify_algorithm() {
+	attempt "prepare the verification of $resource" administer net-options --verify-alg=sha256
+}
+
+clear_verify_algorithm() {
+	{ is_drbd8 && [ "$connection" = StandAlone ]; } || administer net-options --verify-alg=
+}
+
+# start_verification FIRST_MIB END_MIB
+start_verification() {
+	peer_command verify --start="$(($1 * 2048))s" --stop="$(($2 * 2048))s"
+}
+
 # host_section HOST ADDRESS INDEX DISK
 host_section() {
 	family=ipv4 address=$2 node_id=''
@@ -67,9 +132,10 @@ host_section() {
 configuration_for() {
 	fencing=' fencing resource-and-stonith;'
 	if is_drbd8; then
-		disk_fencing=$fencing net_fencing='' options=''
+		disk_fencing=$fencing net_fencing='' options='' first_size=''
 	else
-		disk_fencing='' net_fencing=$fencing options=' auto-promote no;'
+		disk_fencing='' net_fencing=$fencing options=' auto-promote no;' first_size=''
+		[ ! -e "$runtime/first-size" ] || first_size=" size ${size_mib}M;"
 	fi
 	read -r host_name </proc/sys/kernel/hostname
 	host_section "$host_name" "$own_address" "$own_index" "$1"
@@ -80,7 +146,7 @@ resource $resource {
   device minor $minor;
   meta-disk internal;
   options { on-no-data-accessible io-error;$options }
-  disk { on-io-error detach; c-plan-ahead 10; c-fill-target 1M; c-min-rate 10M; c-max-rate 400M;$disk_fencing }
+  disk { on-io-error detach; c-plan-ahead 10; c-fill-target 1M; c-min-rate 10M; c-max-rate 400M;$disk_fencing$first_size }
   net {
     protocol C; cram-hmac-alg sha256; shared-secret \"$OCF_RESKEY_secret\";$net_fencing
     timeout 20; ping-int 3; ping-timeout 20; connect-int 3; ko-count 5; max-buffers 8000;
@@ -89,6 +155,7 @@ resource $resource {
   handlers {
     fence-peer \". $runtime/environment; $agent_directory/volume fence-peer\";
     before-resync-source \". $runtime/environment; $agent_directory/volume resync-source\";
+    before-resync-target \". $runtime/environment; $agent_directory/volume resync-target\";
   }
   $own_section
   $section
@@ -125,8 +192,15 @@ remove_stale_configurations() {
 	done
 }
 
-# The kernel calls the handlers through drbdadm, which reads all of these files.
-check_system_configuration() {
-	output=$(drbdadm sh-nop 2>&1 </dev/null) ||
-		refuse $OCF_ERR_INSTALLED "DRBD cannot call its handlers until /etc/drbd.conf and /etc/drbd.d are valid: ${output%%"$newline"*}"
+# Sets `handler_problem` if the kernel would not call the handlers. It starts no process.
+find_handler_problem() {
+	handler_problem='' helper_setting=/sys/module/drbd/parameters/usermode_helper
+	read -r helper 2>/dev/null <$helper_setting || return 0
+	[ "${helper##*/}" = drbdadm ] && [ -x "$helper" ] && return
+	handler_problem="the kernel does not call DRBD's handlers, because $helper_setting is \"$helper\" instead of the path of drbdadm"
+}
+
+check_handlers() {
+	find_handler_problem
+	[ -z "$handler_problem" ] || refuse $OCF_ERR_INSTALLED "$handler_problem"
 }

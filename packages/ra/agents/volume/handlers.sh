@@ -8,7 +8,7 @@ claim_wait_ms=30000
 refused=3
 
 decline() {
-	logger -t systole-volume -p daemon.warning "$resource: $1"
+	warn "$1"
 	exit 1
 }
 
@@ -20,8 +20,10 @@ claim_for_writes() {
 }
 
 claim_for_resync() {
+	forget undisturbed
+	read_record && read_state && [ -z "$unproven" ] || return
 	disk=UpToDate
-	read_record && write_claim
+	write_claim
 }
 
 # Runs before a primary writes without its peer. Writes stay suspended unless it succeeds.
@@ -41,4 +43,12 @@ agent_fence_peer() {
 # fence-peer, so the record must exist beforehand.
 agent_resync_source() {
 	with_record_lock claim_for_resync || decline "resynchronization postponed: the cluster has not recorded this copy as the current one"
+}
+
+# Runs before the peer overwrites parts of this copy. DRBD reconnects by itself, also in a machine that has been restored with its
+# memory, so each resynchronization needs a monitor's verdict.
+agent_resync_target() {
+	[ ! -e "$runtime/resync-allowed" ] || { forget resync-allowed && return; }
+	read_state && [ "$disk" = Inconsistent ] && return
+	decline "resynchronization postponed until the next monitor has checked this copy"
 }

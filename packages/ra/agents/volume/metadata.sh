@@ -49,6 +49,12 @@ Replication is not encrypted.</longdesc>
 <shortdesc lang="en">shared secret</shortdesc>
 <content type="string"/>
 </parameter>
+<parameter name="verify_interval" reloadable="1">
+<longdesc lang="en">The number of days after which the copies are compared in the background, and the standby is repaired if they
+differ. 0 disables this.</longdesc>
+<shortdesc lang="en">days between comparisons of the copies</shortdesc>
+<content type="integer" default="7"/>
+</parameter>
 </parameters>
 <actions>
 <action name="start" timeout="60s"/>

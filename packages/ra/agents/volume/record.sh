@@ -11,13 +11,15 @@ cib() {
 	OCF_RESOURCE_INSTANCE='' cibadmin "$@" 9>&-
 }
 
-# Sets `holder`, `forced` and `rule_id`. Fails if the daemon does not respond.
+# Sets `holder`, `forced`, `witness` and `rule_id`. Fails if the daemon does not respond.
 read_record() {
-	holder=none forced='' rule_id=''
+	holder=none forced='' witness='' rule_id=''
 	record=$(cib --query --xpath "//rsc_location[@id='$record_id']/rule" 2>/dev/null) || { [ $? = 105 ] && return; } || return 1
 	rule_id=${record#* id=\"} rule_id=${rule_id%%\"*} holder=peer
 	case $record in *" value=\"$self\""*) holder=self ;; esac
 	case $rule_id in "$record_id"-forced* | "$record_id-created") forced=yes ;; esac
+	case $record in *"$record_id-node-at-"*) witness=${record#*"$record_id-node-at-"} witness=${witness%%\"*} ;; esac
+	is_number "$witness" || witness=''
 }
 
 own_rule() {
@@ -47,7 +49,11 @@ is_peer_bound() {
 
 # Records this node, on condition that the record is still what read_record has found.
 write_claim() {
-	is_peer_bound && write_rule && is_peer_bound
+	choose_witness
+	is_peer_bound && write_rule && is_peer_bound || return
+	# The witness is a few seconds old, and the activity log has the writes since then.
+	if [ -n "$shared_position" ] && [ "$peer_disk" != UpToDate ]; then save_recent_writes 9>&- || log "cannot write $recent_writes_file"; fi
+	forget shared-position
 }
 
 write_rule() {
@@ -55,7 +61,7 @@ write_rule() {
 	# An operator's decision must survive until DRBD considers the copy UpToDate.
 	[ -z "$forced" ] || [ "$disk" = UpToDate ] || nonce=forced$nonce
 	rule="<rule id=\"$record_id-${nonce%%-*}\" role=\"Promoted\" score=\"-INFINITY\">"
-	rule="$rule<expression id=\"$record_id-node\" attribute=\"#uname\" operation=\"ne\" value=\"$self\"/></rule>"
+	rule="$rule<expression id=\"$record_id-node${witness:+-at-$witness}\" attribute=\"#uname\" operation=\"ne\" value=\"$self\"/></rule>"
 	case $holder in
 	self) own_rule && cib --replace --xpath "$rule_path" --xml-text "$rule" ;;
 	none) create_record "$name-data" 2>/dev/null || { find_clone && create_record "$clone"; } ;;

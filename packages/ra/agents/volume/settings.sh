@@ -33,7 +33,7 @@ END
 		if [ "$copy_node" = "$self" ]; then
 			own_address=$copy_address own_id=$copy_id own_disk=$copy_disk own_index=$copy_count
 		else
-			peer=$copy_node peer_address=$copy_address
+			peer=$copy_node peer_address=$copy_address peer_id=$copy_id
 		fi
 		copy_count=$((copy_count + 1))
 	done

@@ -5,6 +5,8 @@ promotable_score=100
 # A disk that keeps failing interrupts the primary's writes each time that it reconnects.
 reattach_interval_ms=20000
 quorum_mode_interval_ms=30000
+# Enough to reset a copy, or to outdate it, and then to connect it.
+steps_per_monitor=3
 
 # Sets `attached_id`, `backing` and `replaced` from what the last attach has noted.
 recall_disk() {
@@ -15,9 +17,18 @@ recall_disk() {
 
 observe() {
 	recall_disk
-	disk_problem=''
+	disk_problem='' connect_problem='' cloned=''
 	[ ! -e "$runtime/disk-problem" ] || read -r disk_problem <"$runtime/disk-problem"
+	[ ! -e "$runtime/connect-problem" ] || read -r connect_problem <"$runtime/connect-problem"
+	[ ! -e "$runtime/cloned" ] || cloned=yes
 	read_state && note_bypass
+}
+
+# is_due NAME MILLISECONDS: succeeds at most once in this interval.
+is_due() {
+	read_clock
+	read -r noted_at 2>/dev/null <"$runtime/$1-noted-at" && [ $((now_ms - noted_at)) -lt "$2" ] && return 1
+	echo "$now_ms" >"$runtime/$1-noted-at"
 }
 
 # Remembers that the disk has missed writes, until it has been resynchronized. It may work again, and then looks current.
@@ -30,21 +41,31 @@ note_bypass() {
 	return 0
 }
 
-# Never leaves DRBD connected without a disk: that would make an outdated peer UpToDate.
+# Does not connect: the copy has to prove itself first, and must be usable even if it cannot connect.
 attach() {
 	read_clock
 	echo "$now_ms" >"$runtime/attached-at"
-	rm -f "$runtime/disk" "$runtime/disk-problem"
-	if ! find_disk; then
-		echo "no disk has the copy $own_id: $own_disk is missing, unreadable or erased" >"$runtime/disk-problem"
+	forget disk disk-problem connect-problem has-path first-size
+	distrust_disk
+	if ! load_module; then
+		echo "cannot attach the disk without the kernel module drbd: ${output%%"$newline"*}" >"$runtime/disk-problem"
+		return
+	elif ! find_disk && ! adopt_clone; then
+		problem='is missing, unreadable or erased'
+		[ ! -e "$runtime/cloned" ] || problem="has the copy of $peer, and is overwritten once $peer has shown that it uses another disk"
+		echo "no disk has the copy $own_id: $own_disk $problem" >"$runtime/disk-problem"
 		return
 	fi
+	forget cloned
 	echo "$own_id $backing" >"$runtime/disk"
+	# DRBD 9 would use this whole disk until it has seen the peer's, and then refuse a smaller one.
+	is_drbd8 || ! has_never_replicated "$(metadata "$backing" get-gi)" || : >"$runtime/first-size"
 	configuration_for "$backing" && write_configuration || return
 	remember_disk_size
-	output=$(administer up 2>&1 </dev/null) && return
+	output=$(bring_up 2>&1 </dev/null) && return
 	log "$output"
-	echo "the disk $backing cannot be used: ${output%%"$newline"*}" >"$runtime/disk-problem"
+	summarize_failure
+	echo "cannot attach $backing: $summary" >"$runtime/disk-problem"
 	take_down
 }
 
@@ -80,13 +101,22 @@ step_outdate() {
 	administer outdate
 }
 
+step_disconnect() {
+	administer disconnect --force
+}
+
+# step_connect [OPTION]
 step_connect() {
-	administer connect
+	output=$(connect_peer "$@" 2>&1 </dev/null) && forget connect-problem && return
+	log "$output"
+	summarize_failure
+	echo "$summary" >"$runtime/connect-problem"
+	return 1
 }
 
 # The option takes effect only if DRBD detects a split brain.
 step_connect_discarding() {
-	administer connect --discard-my-data
+	step_connect --discard-my-data
 }
 
 # The file system is resized in the background, because that can take longer than a monitor may. It never shrinks.
@@ -113,10 +143,12 @@ update_configuration() {
 	read -r known_kib 2>/dev/null <"$runtime/device-size" || known_kib=$size_kib
 	[ "$known_kib" = "$size_kib" ] || remember_disk_size
 	echo "$size_kib" >"$runtime/device-size"
+	! peer_is_current || forget first-size
 	configuration_for "$backing"
-	! is_configuration_written || [ -e "$runtime/adjust" ] || return 0
-	: >"$runtime/adjust"
-	write_configuration && attempt "apply $resource_file" administer adjust && rm "$runtime/adjust" && read_state
+	is_configuration_written || { : >"$runtime/adjust" && write_configuration; } || return
+	# Adjusting also connects, which is left to the steps.
+	[ -e "$runtime/adjust" ] && [ "$connection" != StandAlone ] || return 0
+	attempt "apply $resource_file" administer adjust && rm "$runtime/adjust" && read_state
 }
 
 # The daemon forgets a node's attributes when it restarts, and then probes. Otherwise an unchanged score is sent rarely.
@@ -130,28 +162,55 @@ publish_score() {
 	crm_attribute --promotion="$instance" -v $score && echo "$now_ms $score" >"$runtime/score"
 }
 
+# publish_attribute NAME VALUE: sets an attribute of this node, under the same conditions as the score.
+publish_attribute() {
+	read_clock
+	read -r sent_at sent_value 2>/dev/null <"$runtime/sent-$1" && [ "$sent_value" = "$2" ] &&
+		[ $((now_ms - sent_at)) -lt "$replication_repeat_ms" ] && return
+	: >"$runtime/sent-$1"
+	attrd_updater -n "$1" -U "$2" >&2 && echo "$now_ms $2" >"$runtime/sent-$1"
+}
+
+withdraw_attributes() {
+	for attribute in "$copy_attribute" "$verify_attribute" "$verified_attribute"; do
+		attrd_updater -n "$attribute" -D >&2 || log "cannot delete the node attribute $attribute"
+	done
+	return 0
+}
+
 publish() {
 	publish_score || log "cannot set the promotion score"
+	publish_verification
+	find_handler_problem
 	describe_copy
 	report_replication "$state" "$lag" "$cause"
 }
 
 refresh_quorum_mode() {
-	read_clock
-	read -r noted_at 2>/dev/null <"$runtime/quorum-noted-at" && [ $((now_ms - noted_at)) -lt $quorum_mode_interval_ms ] && return
-	note_quorum_mode
-	echo "$now_ms" >"$runtime/quorum-noted-at"
+	! is_due quorum $quorum_mode_interval_ms || note_quorum_mode
 }
 
-# Takes the next step towards two current copies. A step that fails is repeated by the next monitor.
+# Takes the next steps towards two current copies. A step that fails is repeated by the next monitor.
+advance() {
+	taken=' ' step_count=0
+	while :; do
+		read_record || { log "cannot read the record of the current copy" && return 1; }
+		assess_copy || log "cannot exchange the reports on the copies with $peer"
+		choose_step
+		case $taken in *" $step "*) return 0 ;; esac
+		[ -n "$step" ] && [ $step_count -lt $steps_per_monitor ] || return 0
+		taken="$taken$step " step_count=$((step_count + 1))
+		"step_$step" >&2 || log "the step $step has failed, and will be repeated"
+		[ "$step" != grow ] || return 0
+		observe || return
+	done
+}
+
 converge() {
 	update_configuration
 	refresh_quorum_mode
-	read_record || { log "cannot read the record of the current copy" && return; }
-	choose_step
-	if [ -n "$step" ]; then
-		"step_$step" >&2 || log "the step $step has failed, and will be repeated"
-		[ "$step" = grow ] || { observe && read_record; } || return
-	fi
+	note_shared_position
+	advance || return 0
+	schedule_comparison
 	publish
 }

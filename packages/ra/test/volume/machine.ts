@@ -36,11 +36,17 @@ const down = {
   suspended: 'no',
   sizeKib: '0',
   unsyncedKib: '0',
+  writtenKib: '0',
+  verifyAlgorithm: '',
+  /** Where a verification finds a block that differs. */
+  differenceAtMib: '',
 };
 export type DrbdState = typeof down;
 
 export const inSync = { disk: 'UpToDate', connection: 'Connected', replication: 'Established', peerDisk: 'UpToDate' };
 export const disconnected = { connection: 'Connecting', replication: 'Off', peerRole: 'Unknown', peerDisk: 'DUnknown' };
+
+export const generation = '5D3A0C1E9B7F2468:0000000000000000:1F2E3D4C5B6A7000:1F2D3D4C5B6A7000';
 
 /** An empty string means no. */
 const healthyCluster = {
@@ -48,12 +54,17 @@ const healthyCluster = {
   /** The node that the record names. */
   holder: '',
   ruleId: '',
+  witness: '',
   clone: 'wiki-data',
   quorum: 'yes',
   twoNode: '',
   noQuorumPolicy: 'stop',
   /** `member`, `offline`, `pending` or `unclean`. */
   peer: 'member',
+  /** The peer's node attributes. */
+  peerReport: `proven 201 ${generation}`,
+  peerScore: '',
+  peerVerified: '',
 };
 export type ClusterState = typeof healthyCluster;
 
@@ -74,6 +85,8 @@ export const emptyDisk = {
   enlarged: '',
   fileSystem: '',
   fileSystemMib: '0',
+  /** Twice the number of the journal's last transaction, plus one if that is committed. */
+  position: '',
   /** Something else, such as LVM, has opened it exclusively. */
   held: '',
 };
@@ -83,7 +96,8 @@ const replicatedDisk: DiskState = {
   ...emptyDisk,
   id: ownId,
   state: 'Consistent',
-  generation: '5D3A0C1E9B7F2468:0000000000000000:1F2E3D4C5B6A7000:1F2D3D4C5B6A7000',
+  generation,
+  position: '201',
   sectors: String(64 * 2048),
   fileSystem: 'ext4',
   fileSystemMib: '64',
@@ -173,7 +187,7 @@ export class Machine {
   }
 
   /** Runs a handler as the kernel does: the command in DRBD's configuration, without the resource's environment. */
-  handler(name: 'fence-peer' | 'before-resync-source'): Outcome {
+  handler(name: 'fence-peer' | 'before-resync-source' | 'before-resync-target'): Outcome {
     return this.#execute(join(this.#programs, 'drbdadm'), [name, 'minor-100'], {});
   }
 
@@ -379,7 +393,7 @@ export function useMachines(): Machines {
   };
   const stopped = (): Machine => empty().install();
   const secondary = copiesOf(() =>
-    succeed(stopped().after('drbdadm up *', { drbd: { ...inSync, peerRole: 'Secondary' } }), 'start'),
+    succeed(stopped().after('drbdadm connect *', { drbd: { ...inSync, peerRole: 'Secondary' } }), 'start'),
   );
   return { stopped, secondary, primary: copiesOf(() => succeed(secondary(), 'promote')) };
 }

@@ -21,7 +21,9 @@ need_quorum() {
 store_rule() {
 	case $1 in *' role="Promoted" score="-INFINITY">'*' attribute="#uname" operation="ne" value="'*) ;; *) unsupported ;; esac
 	new_id=${1#*<rule id=\"} new_holder=${1##* value=\"}
-	store cluster ruleId="${new_id%%\"*}" holder="${new_holder%%\"*}"
+	new_witness=''
+	case $1 in *-node-at-*) new_witness=${1#*-node-at-} ;; esac
+	store cluster witness="${new_witness%%\"*}" ruleId="${new_id%%\"*}" holder="${new_holder%%\"*}"
 }
 
 create_record() {
@@ -37,12 +39,12 @@ tool_cibadmin() {
 	'--query --xpath '*)
 		selects_rule "$3" || not_found
 		echo "<rule id=\"$ruleId\" role=\"Promoted\" score=\"-INFINITY\">"
-		echo "  <expression id=\"$recordId-node\" attribute=\"#uname\" operation=\"ne\" value=\"$holder\"/>"
+		echo "  <expression id=\"$recordId-node${witness:+-at-$witness}\" attribute=\"#uname\" operation=\"ne\" value=\"$holder\"/>"
 		echo '</rule>'
 		;;
 	'--create --scope constraints --xml-text '*) create_record "$5" ;;
 	'--replace --xpath '*) need_quorum && { selects_rule "$3" || not_found; } && store_rule "$5" ;;
-	'--delete --xpath '*/..) need_quorum && { ! selects_rule "$3" || store cluster holder= ruleId=; } ;;
+	'--delete --xpath '*/..) need_quorum && { ! selects_rule "$3" || store cluster holder= ruleId= witness=; } ;;
 	*) unsupported ;;
 	esac
 }
@@ -51,6 +53,7 @@ tool_crm_attribute() {
 	case $* in
 	'-t crm_config -n no-quorum-policy -G -q -d stop') echo "$noQuorumPolicy" ;;
 	--promotion=*' -v '*) printf %s "$3" >stand-ins/attributes/promotion ;;
+	--promotion=*' -N n2 -G -q') [ -n "$peerScore" ] || not_found; echo "$peerScore" ;;
 	--promotion=*' -D') rm -f stand-ins/attributes/promotion ;;
 	*) unsupported ;;
 	esac
@@ -60,7 +63,12 @@ tool_attrd_updater() {
 	case $* in
 	"-n $2 -U $4") printf %s "$4" >"stand-ins/attributes/$2" ;;
 	"-n $2 -D") rm -f "stand-ins/attributes/$2" ;;
-	"-Q -n $3")
+	"-Q -n $3 -N n2")
+		case $3 in volume-copy-*) value=$peerReport ;; volume-verified-*) value=$peerVerified ;; *) unsupported ;; esac
+		[ -n "$value" ] || die 105 "attrd_updater: attribute $3 does not exist"
+		echo "name=\"$3\" host=\"n2\" value=\"$value\""
+		;;
+	"-Q -n $3" | "-Q -n $3 -N n1")
 		[ -e "stand-ins/attributes/$3" ] || die 105 "Could not query value of $3: attribute does not exist"
 		echo "name=\"$3\" host=\"n1\" value=\"$(cat "stand-ins/attributes/$3")\""
 		;;

@@ -24,7 +24,17 @@ tool_losetup() {
 	[ "$1" = --list ] || unsupported
 }
 
+tool_debugfs() {
+	[ "$1 $2 $3" = '-c -R logdump' ] || unsupported
+	load_disk "$4" && [ -n "$position" ] || die 0 'logdump: Filesystem not open'
+	echo "Journal starts at block 1, transaction $((position / 2))"
+	echo "Found expected sequence $((position / 2)), type 1 (descriptor block) at block 1"
+	[ $((position % 2)) = 0 ] || echo "Found expected sequence $((position / 2)), type 2 (commit block) at block 5"
+	echo 'No magic number at block 6: end of journal.'
+}
+
 tool_blockdev() {
+	[ "$1" != --flushbufs ] || return 0
 	[ "$1" = --getsize64 ] || unsupported
 	wc -c <"$2"
 }

@@ -12,7 +12,7 @@ print_state() {
 	if [ -n "$up" ]; then
 		echo "exists resource name:$1 role:$role suspended:$suspended write-ordering:flush"
 		echo "exists connection name:$1 conn-name:peer connection:$connection role:$peerRole congested:no"
-		echo "exists device name:$1 volume:0 minor:$minor disk:$disk size:$sizeKib read:0 written:0 al-writes:0 bm-writes:0"
+		echo "exists device name:$1 volume:0 minor:$minor disk:$disk size:$sizeKib read:0 written:$writtenKib al-writes:0 bm-writes:0"
 		echo "exists peer-device name:$1 conn-name:peer volume:0 replication:$replication peer-disk:$peerDisk resync-suspended:no" \
 			"received:0 sent:0 out-of-sync:$unsyncedKib pending:0 unacked:0"
 	fi
@@ -24,9 +24,8 @@ refuse_change() {
 	die "$1" "$minor: State change failed: $2"
 }
 
-# run_handler NAME: runs the command from the system's configuration, with the kernel's empty environment.
+# run_handler NAME: runs the command from the resource's configuration, with the kernel's empty environment.
 run_handler() {
-	[ ! -e etc/drbd.d/invalid.res ] || return 10
 	handler=$(sed -n "s/^ *$1 \"\(.*\)\";\$/\1/p" etc/drbd.d/systole-*.res)
 	[ -n "$handler" ] || return 0
 	env -i PATH=/nonexistent /bin/sh -c "$handler"
@@ -65,6 +64,14 @@ take_down() {
 	store drbd up= disk=Diskless connection=StandAlone replication=Off peerRole=Unknown peerDisk=DUnknown suspended=no
 }
 
+# verify START STOP: finishes immediately. The arguments are in sectors.
+verify() {
+	[ "$replication" = Established ] || refuse_change 11 '(-15) Need a connection to start verify or resync'
+	[ -n "$verifyAlgorithm" ] || refuse_change 11 '(-14) Need a verify algorithm to start online verify'
+	[ -z "$differenceAtMib" ] || [ $((differenceAtMib * 2048)) -lt "${1%s}" ] || [ $((differenceAtMib * 2048)) -ge "${2%s}" ] ||
+		store drbd unsyncedKib=4
+}
+
 tool_drbdsetup() {
 	case $1 in
 	events2) [ "$2 $3" = '--now --statistics' ] || unsupported; print_state "$4" ;;
@@ -73,6 +80,9 @@ tool_drbdsetup() {
 		[ "$up $2" = "yes $minor" ] || die 10 "$2: Failure: (127) Device minor not allocated"
 		if [ "$1" = primary ]; then promote "$3"; else demote; fi
 		;;
+	get-gi) [ "$disk" != Diskless ] && load_disk "$backing" && print_generation ;;
+	verify) verify "${3#--start=}" "${4#--stop=}" ;;
+	invalidate-remote) run_handler before-resync-source && store drbd replication=SyncSource peerDisk=Inconsistent ;;
 	*) unsupported ;;
 	esac
 }
@@ -105,18 +115,15 @@ disconnect() {
 
 tool_drbdadm() {
 	case $1 in
-	sh-nop) [ ! -e etc/drbd.d/invalid.res ] || die 10 "drbd.d/invalid.res:1: Parse error: 'global | common | resource | skip | include' expected"; return ;;
-	fence-peer | before-resync-source) run_handler "$1"; return ;;
+	fence-peer | before-resync-source | before-resync-target) run_handler "$1"; return ;;
 	esac
 	read_configuration
-	[ -n "$up" ] || [ "$1" = up ] || die 10 "$minor: Failure: (127) Device minor not allocated"
+	[ -n "$up" ] || [ "$1" = new-resource ] || die 10 "$minor: Failure: (127) Device minor not allocated"
 	case $1 in
-	up)
-		[ -z "$up" ] || die 10 "$minor: Failure: (161) Minor or volume exists already (delete it first)"
-		store drbd up=yes minor="$minor" role=Secondary
-		attach
-		store drbd connection=Connecting
-		;;
+	new-resource) store drbd up=yes role=Secondary ;;
+	new-minor) store drbd minor="$minor" ;;
+	attach) attach ;;
+	net-options) store drbd verifyAlgorithm="${2#--verify-alg=}" ;;
 	connect)
 		[ "$connection" = StandAlone ] || die 10 'Failure: (102) Local address(port) already in use.'
 		store drbd connection=Connecting
@@ -150,6 +157,7 @@ print_generation() {
 set_generation() {
 	case $1 in
 	*:0:0:0:1:1) store "$disk_file" state=Consistent generation="$(echo "${1%%:*}" | tr a-f A-F):$zero:$zero:$zero" ;;
+	"${zero%0}4:0:0:0:0:0:0:0:0:0:0") store "$disk_file" state=Inconsistent generation="${zero%0}4:$zero:$zero:$zero" ;;
 	*) unsupported ;;
 	esac
 }

@@ -189,7 +189,14 @@ export class VolumeAgent {
     const holder = sole === undefined ? 'none' : sole === node ? 'self' : 'peer';
     const record = recordIn(cib);
     const isForced = record?.kind === 'location' && /-(?:created$|forced)/u.test(record.rules[0]?.id ?? '');
-    return { ...state, holder, record, isForced, isReplaced: (this.#attached?.id ?? this.copyId) !== this.copyId };
+    return {
+      ...state,
+      verdict: 'connect',
+      holder,
+      record,
+      isForced,
+      isReplaced: (this.#attached?.id ?? this.copyId) !== this.copyId,
+    };
   }
 
   *#publish(facts: VolumeFacts): Procedure {

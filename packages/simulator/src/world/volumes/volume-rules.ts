@@ -1,5 +1,6 @@
 /** The decisions of `ocf:systole:volume`. `test/simulation/volume-rules.test.ts` compares them with the agent's `decisions.sh`. */
 import type { DeviceState } from './drbd.ts';
+import { judgeCopy, type ProofFacts, type Verdict } from './volume-proof.ts';
 
 export interface VolumeFacts extends Readonly<DeviceState> {
   /** Who has the only current copy, according to the cluster's record. */
@@ -8,6 +9,19 @@ export interface VolumeFacts extends Readonly<DeviceState> {
   readonly isForced: boolean;
   /** The parameters name another disk than the attached one. */
   readonly isReplaced: boolean;
+  /** What `judgeCopy` has decided, for a secondary that has a disk and is not connected. */
+  readonly verdict: Verdict | undefined;
+  /** The disk has been attached, and `judgeCopy` has not accepted it yet. */
+  readonly isUnproven?: boolean;
+  /** The metadata of a Consistent copy shows that it has written without its peer. */
+  readonly hasContinuedAlone?: boolean;
+  /** A position that both copies had is waiting to be stored in the record. */
+  readonly hasSharedPosition?: boolean;
+  /** The last writes before the peer left have not been compared with its copy yet. */
+  readonly isUnconfirmed?: boolean;
+  readonly isComparing?: boolean;
+  /** DRBD knows of blocks that differ from the peer's. */
+  readonly hasDifferences?: boolean;
 }
 
 export type VolumeStep =
@@ -18,15 +32,37 @@ export type VolumeStep =
   | 'connect_discarding'
   | 'grow'
   | 'reattach'
-  | 'outdate';
+  | 'outdate'
+  | 'disconnect'
+  | 'reset'
+  | 'yield'
+  | 'confirm'
+  | 'repair';
 
-export const isPeerCurrent = ({ replication, peerDisk }: DeviceState): boolean =>
-  replication === 'Established' && peerDisk === 'UpToDate';
+export const isPeerCurrent = ({
+  replication,
+  peerDisk,
+  hasDifferences,
+}: DeviceState & Pick<VolumeFacts, 'hasDifferences'>): boolean =>
+  replication === 'Established' && peerDisk === 'UpToDate' && hasDifferences !== true;
+
+const peerDiffers = (facts: VolumeFacts): boolean =>
+  facts.disk === 'UpToDate' && facts.hasDifferences === true && isPeerCurrent({ ...facts, hasDifferences: false });
+
+const mustConfirmPeer = ({ isUnconfirmed = false, holder, disk }: VolumeFacts): boolean =>
+  isUnconfirmed && holder === 'self' && disk === 'UpToDate';
 
 export class VolumeRules {
-  hasCurrentData({ holder, disk, isForced }: VolumeFacts): boolean {
-    if (disk === 'UpToDate') return holder !== 'peer';
-    return holder === 'self' && isForced && (disk === 'Consistent' || disk === 'Outdated');
+  judgeCopy(facts: ProofFacts): Verdict {
+    return judgeCopy(facts);
+  }
+
+  hasCurrentData({ holder, disk, isForced, isUnproven = false, hasContinuedAlone = false }: VolumeFacts): boolean {
+    if (disk === 'UpToDate') return holder !== 'peer' && !isUnproven;
+    if (holder !== 'self') return false;
+    return isForced
+      ? disk === 'Consistent' || disk === 'Outdated'
+      : disk === 'Consistent' && hasContinuedAlone && !isUnproven;
   }
 
   mayBePrimary(facts: VolumeFacts): boolean {
@@ -43,12 +79,13 @@ export class VolumeRules {
     const { holder, role, disk, isForced } = facts;
     if (holder !== 'self') return false;
     if (role === 'Secondary' && disk === 'Outdated' && !isForced) return true;
-    return isPeerCurrent(facts) && (disk === 'UpToDate' || role === 'Primary');
+    return !mustConfirmPeer(facts) && isPeerCurrent(facts) && (disk === 'UpToDate' || role === 'Primary');
   }
 
   /** What the monitor does next. */
   chooseStep(facts: VolumeFacts): VolumeStep | undefined {
     if (this.mayRelease(facts)) return 'release';
+    if (mustConfirmPeer(facts) && isPeerCurrent(facts)) return facts.isComparing === true ? undefined : 'confirm';
     return facts.role === 'Primary' ? this.#primaryStep(facts) : this.#secondaryStep(facts);
   }
 
@@ -56,18 +93,21 @@ export class VolumeRules {
     const { isSuspended, connection, holder } = facts;
     if (!this.hasCurrentData(facts)) return undefined;
     if (isSuspended && connection !== 'Connected') return 'claim_and_resume';
-    if (holder === 'none' && !isPeerCurrent(facts)) return 'claim';
+    if ((holder === 'none' || facts.hasSharedPosition === true) && !isPeerCurrent(facts)) return 'claim';
+    if (peerDiffers(facts)) return facts.isComparing === true ? undefined : 'repair';
     if (connection === 'StandAlone') return 'connect';
     return isPeerCurrent(facts) ? 'grow' : undefined;
   }
 
   #secondaryStep(facts: VolumeFacts): VolumeStep | undefined {
-    const { disk, peerDisk, holder, connection, isReplaced } = facts;
+    const { disk, peerDisk, holder, connection, isReplaced, verdict } = facts;
     if (disk === 'Diskless') return 'reattach';
     if (isReplaced && holder !== 'self' && (peerDisk === 'UpToDate' || !this.hasCurrentData(facts))) return 'reattach';
+    if (facts.isUnproven === true && connection !== 'StandAlone') return 'disconnect';
+    if (verdict === 'reset' || verdict === 'yield') return verdict;
     if (holder === 'peer' && connection !== 'Connected' && (disk === 'UpToDate' || disk === 'Consistent'))
       return 'outdate';
-    if (connection !== 'StandAlone') return undefined;
+    if (connection !== 'StandAlone' || verdict !== 'connect') return undefined;
     return holder === 'peer' ? 'connect_discarding' : 'connect';
   }
 }

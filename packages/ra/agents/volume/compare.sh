@@ -1,0 +1,204 @@
+# shellcheck shell=sh disable=SC2034,SC2154,SC2086 # the variables are shared, and the exit codes are numbers
+# Compares the two copies with DRBD's online verification, in a background process: after the peer has returned, on request, and regularly.
+
+# The activity logs from the moments at which the peer was lost. It exists until their extents have been compared.
+recent_writes_file=/var/lib/drbd/systole-$name.recent
+# The copy's ID, when the schedule began, and the time and the repaired KiB of the last complete comparison.
+verified_file=/var/lib/drbd/systole-$name.verified
+# A command sets it to "requested". It then becomes "running PERCENT", and "finished REPAIRED_KIB" or "failed REASON".
+verify_attribute=volume-verify-$primitive
+verified_attribute=volume-verified-$primitive
+
+verify_interval_days=${OCF_RESKEY_verify_interval:-7}
+request_interval_ms=7000
+schedule_interval_ms=600000
+extent_mib=4
+# Each range costs a few processes, which take as long as comparing this many extents.
+extent_gap=4
+chunk_mib=256
+# The pause after each chunk limits a scheduled comparison to about 50 MiB/s.
+chunk_pause_s=5
+verify_attempts=3
+
+# DRBD's activity log names the extents that the primary has written most recently. It is in the 32 KiB before the last block.
+save_recent_writes() {
+	forget undisturbed
+	recall_disk
+	log_block=$(($(blockdev --getsize64 "$backing") / 4096 - 9))
+	dd if="$backing" bs=4096 skip=$log_block count=8 iflag=direct status=none >>"$recent_writes_file"
+}
+
+# Prints the ranges of the saved activity logs as "FIRST_MIB END_MIB". It prints the whole volume if a log is not readable.
+#
+# A block of the log begins with a magic number. From its 42nd word on, it has extent numbers, and 0xffffffff in unused slots.
+list_recent_ranges() {
+	od -An -v -tu4 --endian=big -w4096 "$recent_writes_file" | awk -v size="$1" -v unit=$extent_mib -v gap=$extent_gap '
+		$1 != 1774937506 || NF != 1024 { is_damaged = 1 }
+		{ for (field = 42; field <= NF; field++) written[$field] }
+		END {
+			if (is_damaged || NR == 0) { print 0, size; exit }
+			for (extent = 0; extent * unit < size; extent++) {
+				if (!(extent in written)) continue
+				if (end && extent - end > gap) { print first * unit, end * unit; end = 0 }
+				if (!end) first = extent
+				end = extent + 1
+			}
+			if (end) print first * unit, end * unit
+		}'
+}
+
+# Whether the copies have stayed connected and complete since the comparison began.
+is_undisturbed() {
+	read_state && [ -e "$runtime/undisturbed" ] && [ "$disk $replication $peer_disk" = 'UpToDate Established UpToDate' ]
+}
+
+await_verification() {
+	pause=0.05
+	while is_undisturbed; do
+		[ -n "$verifying" ] || return 0
+		sleep $pause
+		pause=0.5
+	done
+	return 1
+}
+
+# compare_range FIRST_MIB END_MIB: DRBD counts the blocks that differ in `unsynced_kib`.
+compare_range() {
+	attempts=0
+	# DRBD would take the request for a change to a verification that is still running.
+	while await_verification; do
+		if attempt "verify $resource" start_verification "$1" "$2"; then
+			await_verification
+			return
+		fi
+		attempts=$((attempts + 1))
+		[ $attempts -lt $verify_attempts ] || return
+		sleep 1
+	done
+	return 1
+}
+
+# Release 0.7.0 would keep the verification's algorithm, and then refuse to reconnect.
+can_peer_compare() {
+	[ "$peer_state" != legacy ]
+}
+
+compare_ranges() {
+	while read -r first_mib end_mib; do
+		compare_range "$first_mib" "$end_mib" && [ "$unsynced_kib" = 0 ] || return
+	done
+}
+
+confirm_peer() {
+	[ ! -e "$runtime/undisturbed" ] || rm -f "$recent_writes_file"
+}
+
+# A copy that lacks one of the last writes before it left may lack any of them.
+compare_recent_writes() {
+	if can_peer_compare && ! { set_verify_algorithm && list_recent_ranges "$device_mib" | compare_ranges; }; then
+		is_undisturbed || return
+		warn "the copy on $peer could not be confirmed to have the last writes before it left, as after restoring a snapshot; it will be copied again"
+		attempt "resynchronize $peer" peer_command invalidate-remote || return
+		rm -f "$recent_writes_file"
+	fi
+	with_record_lock confirm_peer
+}
+
+report_verification() {
+	attrd_updater -n "$verify_attribute" -U "$*"
+}
+
+compare_chunks() {
+	first_mib=0 reported_percent=''
+	while [ $first_mib -lt $device_mib ]; do
+		percent=$((100 * first_mib / device_mib))
+		[ $percent = "$reported_percent" ] || { report_verification running $percent && reported_percent=$percent; }
+		[ $first_mib = 0 ] || [ "$comparison" = requested ] || [ "$unsynced_kib" != 0 ] || sleep $chunk_pause_s
+		compare_range $first_mib $((first_mib + chunk_mib)) || return
+		first_mib=$((first_mib + chunk_mib))
+	done
+}
+
+# The monitor repairs the differences when this process has exited.
+compare_volume() {
+	if ! can_peer_compare; then
+		report_verification "failed $peer has not been upgraded yet"
+	elif set_verify_algorithm && compare_chunks; then
+		[ "$unsynced_kib" = 0 ] || { warn "$unsynced_kib KiB differ on $peer, and will be copied again" && step_claim; }
+		now_s=$(date +%s)
+		echo "$own_id $now_s $now_s $unsynced_kib" >"$verified_file" && sync "$verified_file"
+		publish_verification
+		report_verification finished "$unsynced_kib"
+	elif is_undisturbed; then
+		report_verification "failed ${output%%"$newline"*}"
+	else
+		report_verification "failed the replication was interrupted"
+	fi
+}
+
+agent_compare() {
+	comparison=$VOLUME_COMPARISON
+	: >"$runtime/undisturbed"
+	read_state && read_peer_report || return
+	device_mib=$(((size_kib + 1023) / 1024))
+	if [ "$comparison" = recent ]; then compare_recent_writes; else compare_volume; fi
+}
+
+# start_comparison recent|requested|scheduled
+start_comparison() {
+	: >"$runtime/compare.log"
+	start_background "$runtime/compare.pid" "$runtime/compare.log" env VOLUME_COMPARISON="$1" "$agent_directory/volume" compare
+}
+
+# Only a primary may decide that its peer is the one that differs.
+stop_comparison() {
+	[ -n "$comparing" ] || return 0
+	comparing=''
+	stop_background "$runtime/compare.pid"
+	! query_attribute "$verify_attribute" "$self" || [ "${value%% *}" != running ] || report_verification "failed $self is no longer the primary"
+}
+
+step_confirm() {
+	start_comparison recent
+}
+
+# DRBD copies the blocks that differ when it connects again.
+step_repair() {
+	administer disconnect
+}
+
+# Sets `scheduled_s`, `verified_s` and `repaired_kib`. They are empty if the file is from another disk.
+recall_verification() {
+	read -r verified_id scheduled_s verified_s repaired_kib 2>/dev/null <"$verified_file" && [ "$verified_id" = "$own_id" ] && return
+	scheduled_s='' verified_s='' repaired_kib=''
+}
+
+publish_verification() {
+	recall_verification
+	[ -z "$verified_s" ] || publish_attribute "$verified_attribute" "$verified_s $repaired_kib"
+}
+
+# The schedule begins when a volume is first seen, so that neither a new volume nor an upgrade starts a comparison.
+is_comparison_due() {
+	is_number "$verify_interval_days" && [ "$verify_interval_days" -gt 0 ] && is_due schedule $schedule_interval_ms || return
+	now_s=$(date +%s)
+	recall_verification
+	if ! is_number "$scheduled_s" || [ "$scheduled_s" -gt "$now_s" ]; then
+		echo "$own_id $now_s $verified_s $repaired_kib" >"$verified_file"
+		return 1
+	fi
+	# The peer has the time of a comparison that it ran as the primary.
+	query_attribute "$verified_attribute" "$peer" || return
+	! is_number "${value%% *}" || [ "${value%% *}" -lt "$scheduled_s" ] || [ "${value%% *}" -gt "$now_s" ] || scheduled_s=${value%% *}
+	[ $((now_s - scheduled_s)) -ge $((verify_interval_days * 86400)) ]
+}
+
+# Starts a complete comparison if one has been requested or is due.
+schedule_comparison() {
+	may_verify && is_due request $request_interval_ms && query_attribute "$verify_attribute" "$self" || return 0
+	case $value in
+	requested) start_comparison requested ;;
+	running*) report_verification "failed the comparison was interrupted" ;;
+	*) ! is_comparison_due || start_comparison scheduled ;;
+	esac
+}

@@ -1,0 +1,170 @@
+# shellcheck shell=sh disable=SC2034,SC2154,SC2086 # the variables are shared, and the exit codes are numbers
+# Gathers the evidence on whether a copy is the one that left, and acts on the verdict. The copies exchange it in a node attribute,
+# before DRBD connects them: STATE POSITION GENERATIONS [PROBLEM].
+
+copy_attribute=volume-copy-$primitive
+
+# Sets the facts that the monitors keep in files, where the handlers can read them too.
+recall_proof() {
+	unproven='' continued_alone='' shared_position='' unconfirmed='' comparing=''
+	[ ! -e "$runtime/unproven" ] || unproven=yes
+	[ ! -e "$runtime/continued-alone" ] || continued_alone=yes
+	read -r shared_position 2>/dev/null <"$runtime/shared-position"
+	[ ! -e "$recent_writes_file" ] || unconfirmed=yes
+	! is_alive "$runtime/compare.pid" || comparing=yes
+}
+
+# forget FILE...: removes files from the runtime directory. It starts no process unless one exists.
+forget() {
+	for file; do
+		[ ! -e "$runtime/$file" ] || rm -f "$runtime/$file"
+	done
+}
+
+# Whatever is attached next may be another disk, or an older state of the same one.
+distrust_disk() {
+	: >"$runtime/unproven"
+	forget continued-alone resync-allowed position shared-position
+}
+
+# Notes a position that both copies have. `completed` must have been read before DRBD's state.
+note_shared_position() {
+	peer_is_current || return 0
+	if [ "$role" != Primary ]; then
+		forget shared-position
+	elif [ -n "$completed" ] && [ "$completed" != "$shared_position" ]; then
+		shared_position=$completed
+		echo "$completed" >"$runtime/shared-position"
+	fi
+}
+
+# The former primary may leave before the next monitor, as it does for a reboot.
+note_position_before_promotion() {
+	peer_is_current || return 0
+	read_position
+	[ -z "$position" ] || echo "$position" >"$runtime/shared-position"
+}
+
+# Sets `witness` for a claim: a position that both copies have reached.
+choose_witness() {
+	if [ "$role $holder $peer_disk" = 'Secondary none DUnknown' ] || [ "$holder $suspended $shared_position" = 'none fencing ' ]; then
+		# Nothing has been written since the peer was lost.
+		recall_disk && read_position
+		witness=$position
+	elif [ -n "$shared_position" ]; then
+		witness=$shared_position
+	fi
+}
+
+# query_attribute NAME NODE: sets `value`, which is empty if the attribute is not defined. Fails if the daemon does not respond.
+query_attribute() {
+	value=$(attrd_updater -Q -n "$1" -N "$2" 2>/dev/null 9>&-) || [ $? = 105 ] || return
+	value=${value#*value=\"} value=${value%\"*}
+}
+
+# Sets `peer_state`, `peer_position`, `peer_generations` and `peer_problem`. This agent publishes its report before its promotion
+# score, and withdraws it afterwards. A score without a report therefore comes from release 0.7.0, which has none.
+read_peer_report() {
+	peer_state='' peer_position='' peer_generations='' peer_problem=''
+	query_attribute "$copy_attribute" "$peer" || return
+	if [ -z "$value" ] && crm_attribute --promotion="$instance" -N "$peer" -G -q >/dev/null 2>&1; then
+		query_attribute "$copy_attribute" "$peer" || return
+		value=${value:-legacy}
+	fi
+	read -r peer_state peer_position peer_generations peer_problem <<END
+$value
+END
+	is_number "$peer_position" || peer_position=''
+}
+
+publish_report() {
+	name_copy_state
+	publish_attribute "$copy_attribute" "$copy_state ${position:--} ${generations:--}${connect_problem:+ $connect_problem}"
+}
+
+# Sets `verdict`, which is empty for a primary and for a connected copy, and publishes this copy's report.
+assess_copy() {
+	verdict='' position='' generations='' peer_problem=''
+	if is_connected; then
+		[ "$replication" != Established ] || forget resync-allowed continued-alone connect-problem
+		[ -e "$runtime/was-connected" ] || : >"$runtime/was-connected"
+		publish_report
+		return
+	fi
+	[ ! -e "$runtime/was-connected" ] || { clear_verify_algorithm; forget was-connected; }
+	! has_disk || read_generations
+	if ! has_disk; then
+		publish_report
+	elif [ "$role" = Primary ]; then
+		answer_clone
+		publish_report
+	else
+		assess_secondary
+	fi
+}
+
+assess_secondary() {
+	[ "$disk" = Inconsistent ] || read_position
+	if [ "$disk" = Consistent ] && has_diverged "$generations"; then
+		continued_alone=yes
+		: >"$runtime/continued-alone"
+	fi
+	publish_report && read_peer_report || return
+	judge_copy
+	if [ "$verdict" != connect ]; then
+		forget resync-allowed
+		return
+	fi
+	: >"$runtime/resync-allowed"
+	[ -z "$unproven" ] || { unproven='' && forget unproven && publish_report; }
+}
+
+# DRBD overwrites a blank copy completely, whatever its history was.
+blank_copy() {
+	attempt "reset DRBD's metadata on $backing" metadata "$backing" apply-al &&
+		attempt "reset DRBD's metadata on $backing" metadata "$backing" set-gi "$blank_generation:0:0:0:0:0:0:0:0:0:0" && sync "$backing"
+}
+
+step_reset() {
+	# DRBD may have reconnected since the journal was read.
+	read_state && ! is_connected || return
+	warn "the copy on $backing is older than the one that was last in use, as after restoring a snapshot; it will be copied again from $peer"
+	take_down && blank_copy && attach
+}
+
+step_yield() {
+	warn "the only current copy has been rolled back, and $peer has newer data; what $self wrote without $peer is lost"
+	step_outdate
+}
+
+# Whether the configured disk has the ID of the peer's copy.
+has_peer_id() {
+	lowercase_id=$(echo "$peer_id" | tr A-F a-f)
+	has_own_id "$own_disk"
+}
+
+# A disk with the peer's ID is either a clone, or the peer's own disk, attached to both machines. Only a clone falls behind.
+adopt_clone() {
+	if ! has_peer_id; then
+		forget cloned
+		return 1
+	fi
+	: >"$runtime/cloned"
+	backing=$own_disk
+	read_peer_report && scan_journal "$backing" && is_abandoned_clone || return
+	# A journal that is being written can end early for one reader, but not at the same place for two.
+	first_position=$position
+	scan_journal "$backing"
+	[ "$position" = "$first_position" ] && check_unused "$backing" || return
+	warn "$backing is a clone of the disk of $peer; it becomes the copy of $self, and will be copied again"
+	blank_copy && attempt "label $backing" metadata "$backing" write-dev-uuid "$own_id" && sync "$backing" && forget cloned
+}
+
+# The primary advances its journal, and reports its position, while the peer has a disk with this copy's ID.
+answer_clone() {
+	[ "$holder $suspended" = 'self no' ] && [ -n "$completed" ] || return 0
+	query_attribute "$copy_attribute" "$peer" && [ "${value%% *}" = cloned ] || return 0
+	position=$completed
+	# shellcheck disable=SC2016 # the inner shell expands it
+	is_alive "$runtime/touch.pid" || start_background "$runtime/touch.pid" /dev/null sh -c 'touch -c "$0" && sync "$0"' "$root"
+}
