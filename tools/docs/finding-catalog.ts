@@ -95,6 +95,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
     'A Redis server has kept a data set that replication would have replaced. It stays until you delete it.',
   'replica.broken': 'A replica does not receive the changes of its primary, and cannot be promoted.',
   'replica.catchingUp': 'A replica is behind its primary. It is only a note while another replica is in sync.',
+  'replica.differed':
+    "The last comparison of a replicated volume's copies found differences, which are repaired automatically.",
   'replica.invalid': "An agent's replication report is malformed, so the replica counts as out of sync.",
   'replica.pending': 'A transition is in progress, and a replica of a promotable clone has not started.',
   'replica.stopped':

@@ -24,8 +24,12 @@ const replicationLabels: Readonly<Record<Replication['state'], string>> = {
   invalid: 'replication unknown',
 };
 
-/** For lists of resources: `catching up, 45 s behind`. */
+const formatMinute = (at: number): string => `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+
+/** For lists of resources: `catching up, 45 s behind`, or `in sync, verified 2027-01-05 09:30 UTC`. */
 export function replicationLabel(replication: Replication): string {
   if (replication.state === 'in-sync' && replication.volume?.soleCopy === 'self') return 'only current copy';
-  return [replicationLabels[replication.state], describeLag(replication) ?? []].flat().join(', ');
+  const verified = replication.state === 'in-sync' ? replication.volume?.verified : undefined;
+  const detail = verified === undefined ? describeLag(replication) : `verified ${formatMinute(verified.at)}`;
+  return [replicationLabels[replication.state], detail ?? []].flat().join(', ');
 }

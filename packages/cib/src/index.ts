@@ -174,6 +174,7 @@ export * from './configuration/service-sockets.ts';
 export * from './configuration/services.ts';
 export * from './configuration/volumes.ts';
 export * from './model/replication.ts';
+export * from './model/volume-verification.ts';
 export { healthCheckMeta, healthChecks } from './configuration/health-checks.ts';
 export { standbyMeta, checkSettings } from './configuration/check-settings.ts';
 export { withClusterOptions } from './options/override.ts';

@@ -3,7 +3,12 @@ import type { StatusReport } from '@systole/api';
 import { replicationLabel } from '@systole/api/resource-rows';
 import { type Cib, soleCopyRecord } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
-import { replicaFindings, resynchronizingOn, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
+import {
+  repairedCopyNotes,
+  replicaFindings,
+  resynchronizingOn,
+  soleCopiesOn,
+} from '@systole/diagnostics/findings/replicas';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { lint } from '@systole/diagnostics/lint/lint';
 import { refusalOfBrokenPromotion, rowsIn, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
@@ -132,8 +137,43 @@ test.for([
   ['broken: outdated, and not connected to n1', 'n1', /bring back n1.*systole service promote wiki n2/i],
   ['broken: incomplete, and not connected to n1', 'n1', /bring back n1.*cannot be promoted/i],
 ] as const)('without its peer, a copy that reports %j is an outage with one next step', ([report, holder, next]) => {
-  const [incident] = incidentsOf(statusOf(copies(undefined, report, holder)), present.now);
+  const status = statusOf(copies(undefined, report, holder));
+  const nodes = status.nodes.map((one) => (one.name === 'n1' ? { ...one, state: 'offline' as const } : one));
+  const [incident] = incidentsOf({ ...status, nodes }, present.now);
   expect(incident).toMatchObject({ level: 'down', next: expect.stringMatching(next) as string });
+});
+
+test.for([
+  [undefined, /start the volume on n1/i],
+  ['broken: cannot attach /dev/vdb: Device or resource busy', /fix the reported error on n1/i],
+  [
+    'broken: no disk has the copy 1A: /dev/vdb is missing, unreadable or erased',
+    /check that the disk on n1 is attached/i,
+  ],
+] as const)('no destructive command is advised while the current copy may be intact: %s', ([report, next]) => {
+  const cib = copies(report, 'broken: outdated, and not connected to n1', 'n1');
+  const incidents = incidentsOf(
+    statusOf(settled(withAttributeUpdate(cib, { node: 'n1', values: { 'master-wiki-volume': null } }), present)),
+    present.now,
+  );
+  expect(incidents[0]?.next).toMatch(next);
+  expect(JSON.stringify(incidents)).not.toMatch(/service (?:promote|replace-disk)/);
+});
+
+test('the status shows the latest comparison of the copies, whichever node has run it', () => {
+  const older = withAttributeUpdate(copies('in-sync', 'in-sync'), {
+    node: 'n1',
+    values: { 'volume-verified-wiki-volume': '1000 0' },
+  });
+  expect(repairedCopyNotes(statusOf(older))).toEqual([]);
+  const status = statusOf(
+    withAttributeUpdate(older, { node: 'n2', values: { 'volume-verified-wiki-volume': '86460 8' } }),
+  );
+  expect(status.resources.flatMap(({ replication }) => (replication ? [replicationLabel(replication)] : []))).toEqual([
+    'in sync, verified 1970-01-02 00:01 UTC',
+    'in sync, verified 1970-01-02 00:01 UTC',
+  ]);
+  expect(repairedCopyNotes(status)).toMatchObject([{ text: expect.stringContaining('found 8 KiB') as string }]);
 });
 
 test('a volume in a cluster that has two votes and no fencing is a weak point', () => {

@@ -1,6 +1,7 @@
 /** The node attribute `replication-PRIMITIVE`, in which a promotable agent reports a replica: `STATE[ lag=NUMBER(s|B)][: CAUSE]`. */
 import { printable } from '@systole/kernel';
 import type { Status } from './status.ts';
+import type { Verification } from './volume-verification.ts';
 
 export const replicationStates = ['in-sync', 'catching-up', 'broken', 'invalid'] as const;
 
@@ -11,7 +12,13 @@ export interface Replication {
   readonly lagBytes?: number;
   readonly cause?: string;
   /** For a copy of a replicated volume: its service, the node that has the other copy, and which is current if only one is. */
-  readonly volume?: { readonly service: string; readonly peer: string; readonly soleCopy?: 'self' | 'peer' };
+  readonly volume?: {
+    readonly service: string;
+    readonly peer: string;
+    readonly soleCopy?: 'self' | 'peer';
+    /** The last complete comparison of the two copies. */
+    readonly verified?: Verification;
+  };
 }
 
 export const replicationAttribute = (primitive: string): string => `replication-${primitive}`;
@@ -35,8 +42,13 @@ export function parseReplication(value: string | undefined): Replication | undef
   };
 }
 
-/** What the disk of a replicated volume's copy holds. This is the only code that interprets the causes of `ocf:systole:volume`. */
-export function copyContents({ cause = '', lagBytes }: Partial<Replication> = {}): 'nothing' | 'part' | 'all' {
+/** What the disk of a replicated volume's copy holds, according to the cause that `ocf:systole:volume` reports. */
+export function copyContents({ cause = '', lagBytes }: Partial<Replication> = {}):
+  | 'nothing'
+  | 'part'
+  | 'all'
+  | 'unknown' {
+  if (cause.startsWith('cannot attach')) return 'unknown';
   if (/^(?:the disk|no disk)/u.test(cause)) return 'nothing';
   return /^(?:incomplete|resynchronizing)/u.test(cause) || lagBytes !== undefined ? 'part' : 'all';
 }

@@ -107,6 +107,19 @@ export const service: Level = {
       run: async (context, args) => (await import('../commands/service/reload.ts')).reload(context, args),
     },
     {
+      word: 'verify',
+      summary: "compare the two copies of a service's replicated volume, and repair the standby's",
+      safety: 'harmless',
+      needsCluster: true,
+      details:
+        'The service keeps running. Both disks are read completely, and only checksums cross the network. Blocks that differ are ' +
+        'copied from the primary, and the service cannot fail over until that has finished. The same comparison runs by itself ' +
+        'once a week, at a lower speed.',
+      examples: ['systole service verify wiki'],
+      arguments: [one('NAME', 'resource')],
+      run: async (context, [name = '']) => (await import('../commands/service/volume-verify.ts')).verify(context, name),
+    },
+    {
       word: 'replace-disk',
       summary: "replace a failed or small disk of a service's replicated volume",
       safety: { simulatedAs: 'import' },

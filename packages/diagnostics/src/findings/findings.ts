@@ -26,7 +26,7 @@ import {
   watchdogFindings,
 } from './nodes.ts';
 import { procedureFindings } from './procedure.ts';
-import { pendingReplicaNotes, replicaFindings, stoppedCopyFindings } from './replicas.ts';
+import { pendingReplicaNotes, repairedCopyNotes, replicaFindings, stoppedCopyFindings } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
 import { rollingRestartFindings } from './rolling-restarts.ts';
@@ -69,6 +69,7 @@ export function collectFindings(
     ...impairedStandbyFindings(report),
     ...interruptionFindings(report, now, facts),
     ...replicaFindings(report),
+    ...repairedCopyNotes(report),
     ...stoppedCopyFindings(report),
     ...pendingReplicaNotes(report),
     ...(facts.databases ?? []),

@@ -117,8 +117,15 @@ export function replicaAdvice(replica: Replica): string {
 }
 
 /** What to do about a clone that has no primary, because no replica is in sync. */
-export const stalePromotionAdvice = (clone: string, replicas: readonly Replica[]): string =>
-  volumePromotionAdvice(replicas.filter(isVolumeCopy)) ??
+export const stalePromotionAdvice = (
+  clone: string,
+  replicas: readonly Replica[],
+  { nodes }: Pick<StatusReport, 'nodes'>,
+): string =>
+  volumePromotionAdvice(
+    replicas.filter(isVolumeCopy),
+    nodes.filter(({ state }) => state === 'online').map(({ name }) => name),
+  ) ??
   `bring back the former primary, which has the newest data; to see why it does not run: ${sh`systole explain ${clone}`}. If it is lost permanently, promote a replica manually, which loses the writes that it has missed (docs/how-to/troubleshooting.md)`;
 
 /** A replica that is catching up needs no attention while another one could take over. */
@@ -172,6 +179,21 @@ export const stoppedCopyFindings = ({
         };
       },
     );
+
+/** The note stays until a later comparison finds no difference. */
+export const repairedCopyNotes = ({ resources }: Pick<StatusReport, 'resources'>): readonly StatusFinding[] =>
+  resources.flatMap((row) => {
+    const { service, verified } = row.replication?.volume ?? {};
+    if (row.role !== 'Promoted' || service === undefined || !verified?.repairedBytes) return [];
+    return {
+      code: 'replica.differed',
+      level: 'note',
+      text: `the last comparison of ${service}'s copies found ${verified.repairedBytes / 1024} KiB that differed`,
+      advice: `the standby is repaired automatically. Check both disks for errors (journalctl -k), and then run: ${sh`systole service verify ${service}`}`,
+      about: { resource: serviceNameOf(row) },
+      cures: [],
+    };
+  });
 
 /** A replica reports its state only once it runs, so after its node has returned, nothing else shows that it may be behind. */
 export function pendingReplicaNotes(report: Pick<StatusReport, 'resources' | 'transition'>): readonly StatusFinding[] {

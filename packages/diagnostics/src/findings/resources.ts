@@ -277,7 +277,7 @@ function unpromotedFindings(report: StatusReport): readonly StatusFinding[] {
       level: 'error',
       text: `${clone} is running but has no promoted instance`,
       ...(stale.length > 0
-        ? { cause: 'no replica is in sync', advice: stalePromotionAdvice(clone, stale) }
+        ? { cause: 'no replica is in sync', advice: stalePromotionAdvice(clone, stale, report) }
         : { advice: `for details: ${sh`systole explain ${clone}`}` }),
       about: { resource: clone },
       cures: [],

@@ -7,23 +7,48 @@ export interface VolumeCopy {
   readonly replication: Replication & Required<Pick<Replication, 'volume'>>;
 }
 
+/** DRBD has seen I/O errors. A disk that is merely not found may be intact. */
+const hasDiskFailed = ({ cause }: Replication): boolean => cause === 'the disk has failed';
+
 export function volumeCopyAdvice({ node, replication }: VolumeCopy): string {
-  const { service, peer } = replication.volume;
+  const { service, peer, soleCopy } = replication.volume;
   if (replication.state === 'catching-up') return `wait until the data of ${service} on ${node} is in sync`;
-  if (copyContents(replication) === 'nothing')
-    return `check the disk on ${node} (journalctl -k), or replace it: ${sh`systole service replace-disk ${service} ${node}`} DEVICE`;
+  const { cause = '' } = replication;
+  if (copyContents(replication) === 'nothing') {
+    const check = `check that the disk on ${node} is attached and readable (lsblk, journalctl -k)`;
+    return soleCopy === 'peer' || hasDiskFailed(replication)
+      ? `${check}. If it has failed, replace it: ${sh`systole service replace-disk ${service} ${node}`} DEVICE`
+      : check;
+  }
+  if (/\bcannot (?:attach|connect|replicate|take over)\b/u.test(cause))
+    return `fix the reported error on ${cause.includes(`error on ${peer}:`) ? peer : node}; the volume then recovers by itself`;
   return `check that ${peer} is online, and that the network and the firewalls allow the replication port between ${node} and ${peer}; the copies then reconnect by themselves`;
 }
 
-/** For a volume without a primary. `copies` are those that are running. */
-export function volumePromotionAdvice(copies: readonly VolumeCopy[]): string | undefined {
+/**
+ * For a volume without a primary. A forced promotion loses data, so it is offered only if the peer is offline or its disk has failed.
+ *
+ * @param copies Those that are running.
+ */
+export function volumePromotionAdvice(
+  copies: readonly VolumeCopy[],
+  onlineNodes: readonly string[],
+): string | undefined {
   const complete = copies.find(({ replication }) => copyContents(replication) === 'all');
   const { node, replication } = complete ?? copies[0] ?? {};
   if (node === undefined || replication === undefined) return undefined;
   const { service, peer } = replication.volume;
   const other = copies.find((one) => one.node === peer);
-  const restore = other === undefined ? `bring back ${peer}, which may have newer data` : volumeCopyAdvice(other);
-  return complete === undefined
-    ? `${restore}. The copy on ${node} is incomplete, and cannot be promoted`
-    : `${restore}. If the data on ${peer} is lost permanently, continue with the copy on ${node}, without the writes that it has missed: ${sh`systole service promote ${service} ${node}`}`;
+  const isOnline = onlineNodes.includes(peer);
+  const start = isOnline
+    ? `start the volume on ${peer}, which may have newer data; to see why it does not run: ${sh`systole explain ${service}`}`
+    : `bring back ${peer}, which may have newer data`;
+  const restore = other === undefined ? start : volumeCopyAdvice(other);
+  if (complete === undefined)
+    return copyContents(replication) === 'part'
+      ? `${restore}. The copy on ${node} is incomplete, and cannot be promoted`
+      : `${restore}. Also ${volumeCopyAdvice({ node, replication })}`;
+  if (isOnline && (other === undefined || !hasDiskFailed(other.replication)))
+    return `${restore}. If the data on ${peer} turns out to be lost, see docs/how-to/replicated-data.md`;
+  return `${restore}. If the data on ${peer} is lost permanently, continue with the copy on ${node}, without the writes that it has missed: ${sh`systole service promote ${service} ${node}`}`;
 }

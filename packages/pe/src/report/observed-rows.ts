@@ -20,7 +20,7 @@ import { cloneOf, type ClusterState, type History, isPrimitive } from '../observ
 import { isKnownToRun, type Service, servicesOf } from './services.ts';
 import { resourceRows, type ResourceStatusRow } from './status-rows.ts';
 import { outsideTimeRules } from './time-rules.ts';
-import { serviceVolumes, volumeCopyState } from './volume-copies.ts';
+import { lastVerification, serviceVolumes, volumeCopyState } from './volume-copies.ts';
 
 export interface ObservedRow extends Omit<ResourceStatusRow, 'flags'> {
   readonly flags: readonly string[];
@@ -49,7 +49,14 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
     if (row.managed && historiesOf(state, row).some((history) => isLooping(history, state.now)))
       return { ...row, flags: [...row.flags, 'crash-loop'] };
     const volume = isKnownToRun(row) ? volumes.get(name) : undefined;
-    const copy = volume && volumeCopyState(volume, row.nodes[0] ?? '', replicationOf(state, row, name));
+    const copy =
+      volume &&
+      volumeCopyState(
+        volume,
+        row.nodes[0] ?? '',
+        lastVerification(volume, state.nodes),
+        replicationOf(state, row, name),
+      );
     if (row.role === 'Promoted') return { ...row, ...defined({ replication: copy }) };
     if (row.role === 'Unpromoted')
       return {

@@ -1,12 +1,16 @@
 /** The state of the copies of replicated volumes. An agent's report can be a monitor interval old, but the record never is. */
 import {
   type Configuration,
+  parseVerification,
   type Replication,
   servicesOfConfiguration,
   soleCopyOf,
+  type Verification,
+  verifiedAttribute,
   type Volume,
   volumesOf,
 } from '@systole/cib';
+import { defined } from '@systole/kernel';
 
 export interface ServiceVolume extends Volume {
   readonly service: string;
@@ -23,10 +27,20 @@ export const serviceVolumes = (configuration: Configuration): ReadonlyMap<string
     ),
   );
 
+/** Each node knows only the comparisons that it has run as the primary. */
+export const lastVerification = (
+  { primitive }: Volume,
+  nodes: readonly { readonly attributes: ReadonlyMap<string, string> }[],
+): Verification | undefined =>
+  nodes
+    .flatMap(({ attributes }) => parseVerification(attributes.get(verifiedAttribute(primitive))) ?? [])
+    .toSorted((one, other) => other.at - one.at)[0];
+
 /** A primary can be out of sync too: without a current disk of its own, it reads and writes through its peer. */
 export function volumeCopyState(
   { service, copies, soleCopy }: ServiceVolume,
   node: string,
+  verified: Verification | undefined,
   reported: Replication = { state: 'in-sync' },
 ): Replication {
   const peer = copies.find((copy) => copy.node !== node)?.node ?? '';
@@ -34,6 +48,7 @@ export function volumeCopyState(
     service,
     peer,
     ...(soleCopy !== undefined && { soleCopy: soleCopy === node ? 'self' : 'peer' }),
+    ...defined({ verified }),
   };
   return reported.state === 'in-sync' && (soleCopy ?? node) !== node
     ? { state: 'catching-up', cause: `outdated until ${soleCopy} has resynchronized it`, volume }

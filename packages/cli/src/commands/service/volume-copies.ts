@@ -58,7 +58,7 @@ export function replacementObstacle(name: string, old: CopyState, keeper: CopySt
   if (isCurrent && !old.isSole && !isUnusable(keeper)) return undefined;
   const state = keeper.replication?.cause ?? keeper.replication?.state ?? 'it is stopped';
   const obstacle = `the copy on ${keeper.node} is not known to be current (${state}). Wait until it is in sync`;
-  if (isUnusable(keeper) || (old.isPrimary && !isUnusable(old))) return obstacle;
+  if (isUnusable(keeper) || (old.isOnline && copyContents(old.replication) !== 'nothing')) return obstacle;
   return `${obstacle}. If the data on ${old.node} is lost permanently, run: ${sh`systole service promote ${name} ${keeper.node}`}`;
 }
 
@@ -74,6 +74,14 @@ export function promotionObstacle(name: string, own: CopyState, other: CopyState
   if (other.isOnline && other.isSole && other.replication !== undefined && !isUnusable(other))
     return `${other.node} is online, and has the current data. To find out why ${name} does not run there, run: systole status`;
   return undefined;
+}
+
+/** Why the copies cannot be compared now. */
+export function verificationObstacle(copies: readonly CopyState[]): string | undefined {
+  const behind = copies.find(({ replication }) => replication?.state !== 'in-sync');
+  if (behind !== undefined)
+    return `the copy on ${behind.node} is not in sync (${behind.replication?.cause ?? 'it is not running'})`;
+  return copies.some(({ isPrimary }) => isPrimary) ? undefined : 'the volume has no primary';
 }
 
 /** The copy that certainly has every acknowledged write. Without a record, a copy may have missed writes while it was stopped. */

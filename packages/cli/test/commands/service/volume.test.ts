@@ -18,6 +18,7 @@ import {
   newestCopy,
   promotionObstacle,
   replacementObstacle,
+  verificationObstacle,
 } from '../../../src/commands/service/volume-copies.ts';
 import { recordSoleCopy, withCopies, withPin, withVolume } from '../../../src/commands/service/volume-definition.ts';
 import { directoriesOf, type StorageRequest } from '../../../src/commands/service/volume-request.ts';
@@ -203,6 +204,8 @@ describe('the copies', () => {
   test('are replaced only while the other one is current', () => {
     expect(replacementObstacle('wiki', lost, copy('n2', broken('incomplete')))).toMatch(/until it is in sync$/);
     expect(replacementObstacle('wiki', lost, outdated)).toMatch(/service promote wiki n2/);
+    const unattached = copy('n1', { isSole: true, ...broken('cannot attach /dev/vdb: busy') });
+    expect(replacementObstacle('wiki', unattached, outdated)).not.toMatch(/promote/);
     expect(
       replacementObstacle('wiki', copy('n1'), copy('n2', { isPrimary: true, ...broken('the disk has failed') })),
     ).toBeDefined();
@@ -214,6 +217,14 @@ describe('the copies', () => {
     expect(promotionObstacle('wiki', outdated, { ...lost, isUnclean: true })).toMatch(/not been fenced/);
     expect(promotionObstacle('wiki', outdated, copy('n1', { isPrimary: true }))).toMatch(/n1 is the primary/);
     expect(promotionObstacle('wiki', copy('n2', broken('incomplete')), lost)).toMatch(/no usable file system/);
+  });
+
+  test('are compared only while they are in sync, and one is the primary', () => {
+    const inSync = { replication: { state: 'in-sync' } } as const;
+    const [primary, standby] = [copy('n1', { ...inSync, isPrimary: true }), copy('n2', inSync)];
+    expect(verificationObstacle([primary, standby])).toBeUndefined();
+    expect(verificationObstacle([primary, outdated])).toMatch(/n2 is not in sync \(outdated\)/);
+    expect(verificationObstacle([copy('n1', inSync), standby])).toMatch(/no primary/);
   });
 
   test('are read from the node that certainly has the newest data', () => {
