@@ -28,7 +28,13 @@ save_recent_writes() {
 	dd if="$backing" bs=4096 skip=$log_block count=8 iflag=direct status=none >>"$recent_writes_file"
 }
 
-# Prints the ranges of the saved activity logs as "FIRST_MIB END_MIB". It prints the whole volume if a log is not readable.
+# An operator may have promoted a restored snapshot. DRBD's bitmaps then lack what was written between the snapshot and the disconnect.
+distrust_peer_if_forced() {
+	[ "$rule_id" = "$record_id-forced" ] || return 0
+	dd if=/dev/zero bs=4096 count=1 status=none >>"$recent_writes_file" && sync "$recent_writes_file" "${recent_writes_file%/*}"
+}
+
+# Prints the ranges of the saved activity logs as "FIRST_MIB END_MIB". It prints the whole volume if a log is blank or damaged.
 #
 # A block of the log begins with a magic number. From its 42nd word on, it has extent numbers, and 0xffffffff in unused slots.
 list_recent_ranges() {

@@ -206,6 +206,11 @@ is_peer_proven() {
 	[ "$peer_state" = primary ] || [ "$peer_state" = proven ]
 }
 
+# A complete resynchronization makes any copy current, and an interrupted one has already been allowed.
+needs_proof_for_resync() {
+	[ "$disk" != Inconsistent ] && [ "$unsynced_kib" -lt "$size_kib" ]
+}
+
 is_abandoned_clone() {
 	[ "$holder $peer_state" = 'peer primary' ] && is_behind "$position" "$peer_position"
 }

@@ -49,6 +49,6 @@ agent_resync_source() {
 # memory, so each resynchronization needs a monitor's verdict.
 agent_resync_target() {
 	[ ! -e "$runtime/resync-allowed" ] || { forget resync-allowed && return; }
-	read_state && [ "$disk" = Inconsistent ] && return
+	read_state && ! needs_proof_for_resync && return
 	decline "resynchronization postponed until the next monitor has checked this copy"
 }

@@ -50,6 +50,7 @@ is_peer_bound() {
 # Records this node, on condition that the record is still what read_record has found.
 write_claim() {
 	choose_witness
+	distrust_peer_if_forced 9>&- || log "cannot write $recent_writes_file"
 	is_peer_bound && write_rule && is_peer_bound || return
 	# The witness is a few seconds old, and the activity log has the writes since then.
 	if [ -n "$shared_position" ] && [ "$peer_disk" != UpToDate ]; then save_recent_writes 9>&- || log "cannot write $recent_writes_file"; fi

@@ -2,9 +2,9 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { disconnected, inSync, type Machine, ownId, useMachines } from './machine.ts';
+import { disconnected, inSync, type Machine, ownId, recordFor, useMachines } from './machine.ts';
 
-const { primary } = useMachines();
+const { primary, secondary } = useMachines();
 
 const mib = 1024 * 1024;
 const request = 'volume-verify-wiki-volume';
@@ -49,6 +49,13 @@ describe('when the peer has returned', () => {
 
   test('everything is compared if the activity log is unreadable', () => {
     expect(verified(returned().run('monitor').calls)).toEqual(['0-64']);
+  });
+
+  test('everything is compared after a forced promotion, whose copy may be a snapshot', () => {
+    const node = secondary().set({ drbd: { ...disconnected, disk: 'Outdated' }, cluster: recordFor('n1', 'forced') });
+    writeActivityLog(node, [0]);
+    node.run('promote');
+    expect(verified(node.set({ drbd: inSync }).run('monitor').calls)).toEqual(['0-64']);
   });
 
   test('an interrupted comparison confirms nothing, and is repeated', () => {

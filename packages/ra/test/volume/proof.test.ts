@@ -116,6 +116,12 @@ test('a secondary that DRBD reconnects by itself, as after a snapshot with memor
   expect([node.disk().state, node.handler('before-resync-target').code]).toEqual(['Inconsistent', 0]);
 });
 
+test('a complete resynchronization needs no proof', () => {
+  const node = secondary();
+  node.set({ drbd: { disk: 'Outdated', replication: 'WFSyncUUID', unsyncedKib: node.drbd.sizeKib } });
+  expect(node.handler('before-resync-target').code).toBe(0);
+});
+
 test("a disk with the peer's ID is taken over only when the primary has left it behind", () => {
   const node = stopped().setDisk('sdb', { id: 'FEDCBA9876543210' });
   started(node.set(peerAlone(201, `primary 201 ${later}`)))
