@@ -218,6 +218,48 @@ describe('automatic fencing of a lost node', () => {
   });
 });
 
+describe('manual fencing of a lost node that rejoins and falls silent again', () => {
+  const manual = { ...order, requestId: 'x', client: 'root', isManual: true } as const;
+
+  function crashAfterRejoining(fencers: VirtualFencers, memberForMs: number): void {
+    fencers.runFor(6000);
+    meet(fencers, 2);
+    fencers.runFor(memberForMs);
+    fencers.members(['alpha', 'beta']);
+    fencers.runFor(30_000);
+  }
+
+  test.for([
+    ['before', 1000],
+    ['after', 3000],
+  ] as const)('is not confirmed by a disk message if it falls silent %s the wait ends', ([, memberForMs]) => {
+    const fencers = split('fence_disk');
+    fencers.give('alpha', manual);
+    crashAfterRejoining(fencers, memberForMs);
+    expect(fencers.answer('x')).toMatchObject({
+      outcome: 'failed',
+      reason: expect.stringContaining('gamma rejoined while its reset was pending'),
+    });
+  });
+
+  test('is confirmed by a power switch', () => {
+    const fencers = split('fence_slow');
+    fencers.give('alpha', manual);
+    crashAfterRejoining(fencers, 1000);
+    expect(fencers.answer('x').outcome).toBe('ok');
+  });
+
+  test('is confirmed by a disk message if it was a member when the message was written', () => {
+    const fencers = split('fence_disk');
+    meet(fencers);
+    fencers.give('alpha', manual);
+    fencers.runFor(1000);
+    fencers.members(['alpha', 'beta']);
+    crashAfterRejoining(fencers, 500);
+    expect(fencers.answer('x').outcome).toBe('ok');
+  });
+});
+
 describe('a fence agent that outlives its daemon', () => {
   /** Restarts alpha's daemon while its agent is fencing gamma. */
   const restarted = (): { readonly fencers: VirtualFencers; readonly killed: () => readonly string[] } => {

@@ -41,6 +41,9 @@ interface Performing {
   readonly from: string;
   readonly message: Perform;
   readonly before: TargetBefore;
+  /** Whether the target was lost when its disk message was requested. */
+  readonly isUnannounced: boolean;
+  hasRejoined?: true;
 }
 
 export class Provider {
@@ -137,7 +140,9 @@ export class Provider {
     const rest = `${from}/${operation}/${step}`;
     const job = action === 'on' ? `on/${rest}` : fencingJob(target, rest);
     const incarnation = this.#context.nodes.find(({ name }) => sameName(name, target))?.incarnation ?? 0;
-    this.#performing.set(job, { from, message, before: { incarnation, ...this.trust.snapshot(target) } });
+    const before = { incarnation, ...this.trust.snapshot(target) };
+    const isUnannounced = needsReader(device.config) && !this.#context.isMember(target);
+    this.#performing.set(job, { from, message, before, isUnannounced });
     this.#freeDevice(id);
     this.#jobs.start(
       {
@@ -247,6 +252,8 @@ export class Provider {
   }
 
   membersChanged(): void {
+    for (const performing of this.#performing.values())
+      if (this.#context.isMember(performing.message.target)) performing.hasRejoined = true;
     this.#proxyReports.membersChanged();
   }
 
@@ -344,12 +351,14 @@ export class Provider {
     const performing = this.#performing.get(result.id);
     if (performing !== undefined) {
       this.#performing.delete(result.id);
-      const { from, message, before } = performing;
+      const { from, message, before, isUnannounced, hasRejoined = false } = performing;
       this.powerOns.offEnded(message, result.outcome === 'ok');
       const doubt = result.outcome === 'ok' ? this.#doubt(message) : undefined; // the target may have shut down in the meantime
       if (doubt === undefined) this.#performed(from, message, result.outcome, result.reason);
       else this.#performed(from, message, 'failed', doubt);
-      if (result.outcome === 'ok' && doubt === undefined && from !== this.#context.self)
+      // A target that has returned may outlive its disk message. The originator checks that, but may have been lost.
+      const isOutlived = isUnannounced && (hasRejoined || this.#context.isAlive(message.target));
+      if (result.outcome === 'ok' && doubt === undefined && !isOutlived && from !== this.#context.self)
         this.#proxyReports.done(from, message, result.reason, before);
     }
     const asked = this.#asked.get(result.id);

@@ -64,6 +64,8 @@ export interface FencingContext {
   readonly failedBefore: readonly string[];
   /** Why devices that are configured for the target are not used. */
   readonly objections: readonly string[];
+  /** Whether a device only leaves a disk message, and waits for the target's watchdog in case it is not read. */
+  readonly isDiskMessage: (device: string) => boolean;
 }
 
 export interface FencingResult {
@@ -110,6 +112,10 @@ export class FencingOperation {
   #wasAlive: boolean;
   /** Whether the target has fallen silent since the latest attempt to fence it began. */
   #hasGone = false;
+  /** Devices that were used while the target was not a member, so that it did not know of the operation. */
+  readonly #unannounced = new Set<string>();
+  /** Those of them whose disk message proves nothing, because the target has rejoined since. */
+  #outlived: readonly string[] = [];
   #usedUnfencing = false;
   #hadTimeout = false;
   /** The reason for cancellation, set once the target has rejoined. No further device is then used against it. */
@@ -167,6 +173,7 @@ export class FencingOperation {
     const isBack = has(members, this.request.target) && !has(this.#members, this.request.target);
     this.#members = members;
     this.#watchSilence(isBack);
+    if (isBack) this.#outlived = [...this.#unannounced].filter(this.#around().isDiskMessage);
     for (const peer of left) {
       if (sameName(peer, this.request.target)) this.#targetLeft();
       this.#peerLeft(peer);
@@ -174,7 +181,7 @@ export class FencingOperation {
     const { isTargetAlive } = this.#around();
     if (this.#wasAlive && !isTargetAlive) {
       this.#hasGone = true;
-      if (this.#phase === 'awaitingGone') this.#end('ok', '');
+      if (this.#phase === 'awaitingGone') this.#gone();
     }
     this.#wasAlive = isTargetAlive;
   }
@@ -315,7 +322,7 @@ export class FencingOperation {
     this.#stepNumber += 1;
     const { id, target } = this.request;
     const { device, action, timeoutMs, delayMs, ownDelayMs, peer } = step;
-    if (action !== 'on') this.#hasGone = false;
+    if (action !== 'on') this.#attemptBegins(device);
     const completes = this.#plan !== undefined && isLast(this.#plan, this.#progress, device);
     this.#timer('step', withAllowance(timeoutMs + ownDelayMs + Math.max(0, delayMs)));
     this.#emit({
@@ -333,6 +340,13 @@ export class FencingOperation {
         completes,
       },
     });
+  }
+
+  #attemptBegins(device: string): void {
+    this.#hasGone = false;
+    this.#outlived = this.#outlived.filter((one) => one !== device);
+    if (this.#members.some((name) => sameName(name, this.request.target))) this.#unannounced.delete(device);
+    else this.#unannounced.add(device);
   }
 
   #succeeded(step: FencingStep): void {
@@ -386,7 +400,7 @@ export class FencingOperation {
     invariant(done.length > 0 || this.request.levels.length > 0, 'a fencing succeeds only if a device has');
     const { goneTimeoutMs, isTargetAlive } = this.#around();
     if (action === 'on' || goneTimeoutMs === 0 || !isTargetAlive || this.#hasGone) {
-      this.#end('ok', '');
+      this.#gone();
       return;
     }
     this.#phase = 'awaitingGone';
@@ -395,8 +409,21 @@ export class FencingOperation {
     this.#timer('gone', goneTimeoutMs);
   }
 
+  /**
+   * The devices have succeeded, and the target is silent. A target that rejoined after a disk message was written may
+   * have armed or fed its watchdog since, so the wait was too short: it may have crashed with its resources running.
+   */
+  #gone(): void {
+    if (!this.#progress.done.some((device) => this.#outlived.includes(device))) {
+      this.#end('ok', '');
+      return;
+    }
+    this.#stop('gone');
+    this.#tryNextDevice(`${this.request.target} rejoined while its reset was pending, so the reset is not confirmed`);
+  }
+
   #notGone(): void {
-    if (this.#phase !== 'awaitingGone' || this.#plan === undefined) return;
+    if (this.#phase !== 'awaitingGone') return;
     const { target } = this.request;
     if (this.#usedUnfencing && !sameName(target, this.#around().self)) {
       this.#end('ok', `cut off by ${this.#claims}, but the node is still responding`);
@@ -406,9 +433,15 @@ export class FencingOperation {
       this.#end('refused', this.#cancelReason);
       return;
     }
-    this.#failures.push(failedAttempt(this.#claims, `reported success, but ${target} is still responding`));
-    this.#rejected.push(...this.#progress.done);
     this.#emit({ type: 'successRejected', devices: this.#progress.done });
+    this.#tryNextDevice(`reported success, but ${target} is still responding`);
+  }
+
+  /** Rejects the success that the devices have reported. */
+  #tryNextDevice(reason: string): void {
+    if (this.#plan === undefined) return;
+    this.#failures.push(failedAttempt(this.#claims, reason));
+    this.#rejected.push(...this.#progress.done);
     this.#progress = { ...afterFailure(this.#plan, { ...this.#progress, phase: 'whole' }, true), done: [] };
     this.#timer('total', this.totalTimeoutMs ?? this.request.timeoutMs);
     this.#next();

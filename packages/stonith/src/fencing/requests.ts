@@ -13,6 +13,7 @@ import type { ConfirmDown, Fence } from '../contract/contract.ts';
 import { type FenceAction, type FencingEvent, withoutDelay } from '../contract/fencing-event.ts';
 import type { OfferedDevice } from '../contract/message.ts';
 import { type FencingResult, FencingOperation, type OperationEffect, operationTimers, timerOf } from './operation.ts';
+import { needsReader } from '../devices/device.ts';
 import type { Provider } from '../devices/provider.ts';
 import type { Snapshot } from '../devices/device-trust.ts';
 import { levelsFor } from '../devices/topology.ts';
@@ -165,7 +166,7 @@ export class Requests {
     const { target, action, timeoutMs } = input;
     const startedAt = this.#context.options.wallClock();
     const client = input.client ?? '';
-    const { trust } = this.#provider();
+    const { trust, catalog } = this.#provider();
     const before = trust.snapshot(target);
     const operation = new FencingOperation(
       {
@@ -192,6 +193,10 @@ export class Requests {
         endsWhenOff: this.#context.sharesRecords,
         failedBefore: this.#failedAttempts.against(target, this.#context.now),
         objections: trust.unusableFor(target).map(({ reason }) => reason),
+        isDiskMessage: (device) => {
+          const config = catalog.get(device)?.config;
+          return config !== undefined && needsReader(config);
+        },
       }),
       (effect) => this.#carryOut({ id, target, action, before }, effect),
     );
