@@ -325,6 +325,19 @@ describe('a group', () => {
     expect(stopsOf(other, run(later(cluster, 30).configure(`set ${other}.v 2`)))).toBe(inTurn);
   });
 
+  test.for([
+    ['monitor', 'a'],
+    ['monitor', 'b'],
+    ['start', 'a'],
+    ['start', 'b'],
+  ])('is not reported as changed during the %s of %s on a node that has rejoined', ([operation, resource]) => {
+    const cluster = established(group('a', 'b')).erase('n3');
+    const actions = cluster.nextActions();
+    const index = actions.findIndex((one) => one.operation === operation && one.resource === resource);
+    for (const action of actions.slice(0, index)) cluster.complete(action);
+    expect(rollOf(cluster.begin(actions[index] ?? expect.unreachable()))).toBeUndefined();
+  });
+
   test('rolls when a member is renamed', () => {
     const cluster = established(group('a')).replace(basics + group('b').replace('id=b', 'id=a'));
     expect(stopsOf('a', run(cluster))).toBe(inTurn);

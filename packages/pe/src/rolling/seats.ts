@@ -103,10 +103,10 @@ function addedMembers(parts: readonly Part[]): ReadonlySet<string> {
   for (const [clone, own] of Map.groupBy(parts, (part) => part.clone)) {
     const histories = own.map(({ history }) => history);
     const active = own.filter(isRunning);
-    // Without a recorded revision, a member is new if a probe is all that is known about it.
+    // Without a recorded revision, a member is new if a probe is all that is known about it. A pending start has yet to record one.
     const isUnrecorded =
       active.length > 0 &&
-      active.every(({ history }) => runningRevision(history) === undefined) &&
+      active.every(({ history }) => originOf(history) !== undefined && runningRevision(history) === undefined) &&
       !own.some(({ instance }) => instance.isDisabled);
     for (const id of new Set(primitivesOf(clone).map(({ configId }) => configId))) {
       const history = own.find(({ instance }) => instance.configId === id)?.history;
