@@ -68,8 +68,25 @@ export function describeFailure(error: unknown): Failure | undefined {
     const text = `error: ${error.message}${advice(error)}`;
     return { status: statusOf[error.code], code: error.code, message: error.message, details: error.details, text };
   }
-  return undefined;
+  return describeFileError(error);
 }
+
+/** A file that this user cannot use, such as one in an unreadable home directory, is no bug. */
+function describeFileError(error: unknown): Failure | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const { code = '', path } = error as NodeJS.ErrnoException;
+  const cause = fileErrors[code];
+  if (cause === undefined || path === undefined) return undefined;
+  const message = `cannot use ${path}: ${cause}`;
+  return { status: exitStatus.failed, code: 'failed', message, text: `error: ${message}` };
+}
+
+const fileErrors: Readonly<Record<string, string>> = {
+  EACCES: 'permission denied; check its permissions, and that HOME is your own directory',
+  ENOTDIR: 'a part of the path is not a directory',
+  EROFS: 'the file system is read-only',
+  ENOSPC: 'the file system is full',
+};
 
 /** Like `describeFailure`, but rethrows an internal error. */
 export function expectedFailure(error: unknown): Failure {

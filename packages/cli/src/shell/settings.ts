@@ -19,13 +19,13 @@ export const settingNames: readonly string[] = Object.keys(defaultSettings);
 const file = (): string =>
   join(process.env['XDG_CONFIG_HOME'] ?? join(homedir(), '.config'), 'systole', 'settings.json');
 
-/** Uses defaults for settings that are missing or unparsable. */
+/** Uses defaults for settings that are missing, unreadable or unparsable. After `su` or `sudo`, HOME may be another user's. */
 export function readSettings(): Settings & Readonly<Record<string, string>> {
   let saved: unknown;
   try {
     saved = JSON.parse(readFileSync(file(), 'utf8'));
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT' && !(error instanceof SyntaxError)) throw error;
+    if ((error as NodeJS.ErrnoException).syscall === undefined && !(error instanceof SyntaxError)) throw error;
     saved = {};
   }
   const values: Record<string, string> = { ...defaultSettings };
