@@ -1,3 +1,6 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import process from 'node:process';
 import { expect, test } from 'vitest';
 import {
   checkedEnvironment,
@@ -87,4 +90,12 @@ test.for([
   ['db.password = "secret"', ['secret']],
 ] as const)('masking covers every reading of %j', ([text, values]) => {
   expect(possibleValues(text).map(({ value }) => value)).toEqual(expect.arrayContaining([...values]));
+});
+
+test('the command agent warns of a comment after a value, and keeps it as systemd does', () => {
+  const reader = join(import.meta.dirname, '../agents/command/read-environment.ts');
+  const input = 'A=b # note\nB=x#y\nC="a # b"\n';
+  const { stdout, stderr } = spawnSync(process.execPath, [reader], { input, encoding: 'utf8' });
+  expect(stdout).toContain("export A='b # note'");
+  expect(stderr.match(/line \d+ .* has a #/g)).toEqual(['line 1 of the environment file has a #']);
 });

@@ -19,6 +19,11 @@ const commands = assignments.map((assignment) => {
       line,
       'has a backslash that systemd would remove, but Systole keeps; put the value in single quotes, without escapes',
     );
+  if (quoting === 'none' && /[ \t]#/.test(assignment.source))
+    warn(
+      line,
+      'has a # after its value, which is kept, as by systemd; put a comment on its own line, or the value in quotes',
+    );
   return `export ${name}='${value.replaceAll("'", String.raw`'\''`)}'\n`;
 });
 process.stdout.write(commands.join(''), 'latin1');
