@@ -115,6 +115,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'resource.several': 'A resource is active on several nodes.',
   'resource.stray':
     'The health check of a resource passes on a node where it is stopped, so a second copy may be running.',
+  'resource.slowStart': 'A service that is new, or was stopped on request, has not started within 30 s.',
   'resource.starting': 'Resources have been starting for more than a second, and are not available yet.',
   'resource.twice': 'A resource ran on several nodes at the same time. Check its data.',
   'resource.unavailable':

@@ -95,3 +95,13 @@ export const describeAddresses = ({ addresses }: Pick<ServiceRow, 'addresses'>):
   [...Map.groupBy(addresses, ({ node = 'no node' }) => node)]
     .map(([node, own]) => `${own.map(({ ip }) => ip).join(', ')} on ${node}`)
     .join('; ');
+
+/** While the cluster is starting, moving or probing a service, no finding may report yet that it is unavailable. */
+export const unavailableServices = (services: readonly ServiceRow[] = []): readonly ServiceRow[] =>
+  services.filter(({ state }) => ['changing', 'down', 'unknown'].includes(state));
+
+/** What to say instead of "Cluster is healthy" if there is no finding, but a service is not available. */
+export function describeWait(services: readonly ServiceRow[] | undefined): string | undefined {
+  const [first, ...others] = unavailableServices(services);
+  return first && `Waiting for ${first.name}${others.length === 0 ? '' : ` and ${others.length} more`}`;
+}

@@ -15,6 +15,8 @@ export interface StandbyResult {
   readonly isRunning: boolean;
   /** The command failed, or the files could not be read. */
   readonly failure?: { readonly kind: 'command' | 'unreadable'; readonly text: string };
+  /** The command failed beside a running instance of a hot standby. Releases before 0.8.0 ignore this. */
+  readonly restartFailure?: string;
   readonly files?: readonly FileFacts[];
   /** The other files that `files` refer to, such as certificates. Release 0.6.0 does not report them. */
   readonly referencedFiles?: readonly FileFacts[];
@@ -35,7 +37,8 @@ export interface FileFacts {
 
 /** Why a resource might not start on a node, or would behave differently there. */
 export interface StandbyProblem {
-  readonly kind: 'command' | 'unreadable' | 'files';
+  /** `restart`: the command fails on a node where a hot standby is running, so that instance could not start again. */
+  readonly kind: 'command' | 'unreadable' | 'files' | 'restart';
   readonly resource: string;
   readonly primitives: readonly string[];
   readonly node: string;

@@ -32,7 +32,7 @@ export { whyNotRunning } from './explain/explain-placement.ts';
 export { type Decision, schedule } from './schedule.ts';
 export { type Change, summarize } from './explain/summarize.ts';
 export { executorMeta, type Transition, type TransitionAction, transitionDigest } from './graph/transition.ts';
-export { passesCheck } from './observe/hot-standby.ts';
+export { isHotStandby, passesCheck } from './observe/hot-standby.ts';
 export { hotStandbysIn, laterChanges, reportRolls } from './explain/roll-report.ts';
 export { impairedStandbysIn, startBlockers } from './explain/standby-report.ts';
 export { readClusterState } from './observe/read-cluster-state.ts';

@@ -78,11 +78,15 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
     ...when((isNeededForQuorum ?? loss) === undefined, 'quorum', `without ${node}, the cluster may lose quorum`),
     ...when(lost.length > 0, 'outage', describeOutage(lost)),
     ...when(offline.length > 0, 'offline', absence),
-    ...standbyProblems.flatMap(({ kind, text, isUnlisted }) =>
-      when(kind !== 'unreadable' && isUnlisted !== true, 'standbyCheck', text),
+    ...standbyProblems.flatMap((one) =>
+      when(one.kind !== 'unreadable' && !isOnlyWarning(one), 'standbyCheck', one.text),
     ),
   ];
 }
+
+/** Neither a file that nobody has listed, nor a check that fails beside a running instance, stops a rolling operation. */
+export const isOnlyWarning = ({ kind, isUnlisted }: StandbyProblem): boolean =>
+  kind === 'restart' || isUnlisted === true;
 
 /** The text of the first obstacle that has one of these codes. */
 export const firstOf = (obstacles: readonly Obstacle[], ...codes: readonly ObstacleCode[]): string | undefined =>

@@ -264,9 +264,12 @@ describe('a reboot', () => {
     expect([changed.boot().wait(20).procedure?.failure, changed.isStandby]).toEqual(['differs', false]);
   });
 
-  test('is never stopped by a file that nobody has listed', () => {
+  test.for<readonly [string, StandbyProblem]>([
+    ['a file that nobody has listed', { ...drift, isUnlisted: true }],
+    ['a check that fails beside a running instance', { ...failedCheck, kind: 'restart' }],
+  ])('is never stopped by %s', ([, problem]) => {
     const rollout = new Rollout();
-    const standbyProblems = [{ ...drift, isUnlisted: true } as const];
+    const standbyProblems = [problem];
     expect(obstacleTo(requestOf('n1'), { ...rollout.facts, standbyProblems })).toBeUndefined();
     rollout.update().more = { standbyProblems };
     expect(rollout.boot().wait(20).procedure).toBeUndefined();

@@ -120,11 +120,11 @@ export class SharedStatus {
     services: readonly ServiceDefinition[],
   ): StatusReport {
     const report = choose(this.#bare());
-    const { departures, leftovers, interruptions } = this.#facts();
+    const { departures, leftovers, interruptions, waits } = this.#facts();
     const facts = {
       ...noFacts,
       departures,
-      ...defined({ interruptions }),
+      ...defined({ interruptions, waits }),
       leftRunning: this.#leftRunning(),
       leftovers: leftovers.filter(({ resource }) => isKnown(resource)),
     };
@@ -183,7 +183,11 @@ export class SharedStatus {
       ...this.#configuration.read(this.#sources),
       leftRunning: this.#leftRunning(),
       fencing: node.fencingAssessment,
-      ...defined({ certificateProblem, interruptions: this.#sources.interruptions?.() }),
+      ...defined({
+        certificateProblem,
+        interruptions: this.#sources.interruptions?.(),
+        waits: this.#sources.waits?.(),
+      }),
       networkProblems: networkProblemsOf(this.#sources),
       settingsProblems: settingsProblems(node.memberSettings),
       ...promotionFacts(node.cib),

@@ -31,6 +31,8 @@ export interface StatusSources {
   readonly deviceProblem?: () => string | undefined;
   /** Since when each service that had been up is unavailable. */
   readonly interruptions?: () => ReadonlyMap<string, number>;
+  /** The same for all services, including those that are waiting for their first start. */
+  readonly waits?: () => ReadonlyMap<string, number>;
   /** Whether Corosync is the transport. */
   readonly isOverCorosync?: boolean;
   /** This node's address on a link, or undefined while it has none. */

@@ -229,6 +229,13 @@ describe('in a pair', () => {
     ]);
   });
 
+  test('a masked unit is not called missing', async () => {
+    const n2: Readiness = { missing: [{ what: 'nginx.service', isMasked: true, resource: 'web' }] };
+    expect(await pair([delayed, ...site], [], reporting({ n2 }))).toEqual([
+      expect.stringMatching(/nginx.service is masked on n2.*systemctl unmask nginx.service$/),
+    ]);
+  });
+
   test('each of several weak points is listed', async () => {
     const mail = ['primitive mail ocf:heartbeat:mail', 'location only mail -inf: n2'];
     const n2: Readiness = {

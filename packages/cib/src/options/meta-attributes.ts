@@ -155,7 +155,7 @@ export const resourceMeta = {
   },
   'standby-check': {
     type: text,
-    help: 'Shell command that tests whether the resource could start, run periodically on the nodes where it is stopped',
+    help: 'Shell command that tests whether the resource could start, run periodically where it is stopped, and on all nodes of a hot standby',
   },
   'standby-files': {
     type: absolutePaths,

@@ -4,7 +4,7 @@
  */
 import type { Incident, NodeRow, Resilience, ResourceRow, ServiceRow, StatusReport, StatusFinding } from '@systole/api';
 import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
-import { describeAddresses, isRunning } from '@systole/api/service-rows';
+import { describeAddresses, describeWait, isRunning } from '@systole/api/service-rows';
 import { counted, diagnosticText, printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { isSteady } from '@systole/diagnostics/findings/running';
@@ -45,10 +45,9 @@ export function renderStatus(rawReport: StatusReport, view: StatusView, resilien
       : incidentLines(incidents, paint, view);
   // During an outage, what else could go wrong is a distraction.
   const isDown = view.showsFindings !== true && incidents[0]?.level === 'down';
-  const health = [
-    problems === '' ? paint('green', 'Cluster is healthy.') : problems,
-    ...(isDown ? [] : resilienceLines(report, resilience, paint)),
-  ];
+  const wait = describeWait(report.services);
+  const verdict = wait === undefined ? paint('green', 'Cluster is healthy.') : paint('yellow', `${wait}.`);
+  const health = [problems === '' ? verdict : problems, ...(isDown ? [] : resilienceLines(report, resilience, paint))];
   const parts = [
     headline(report, paint),
     health.join('\n'),

@@ -29,6 +29,7 @@ describe('the status', () => {
     expect(simpleStatus(report({ services, transition }), now)).toMatch(
       new RegExp(`^${word}: waiting for shop \\(.*0 of 1 services healthy`),
     );
+    expect(renderStatus(report({ services, transition }), view)).not.toContain('Cluster is healthy');
   });
 
   test.for(['Stopped', 'Starting'])('is not healthy while the replica of a returning node is %s', (role) => {

@@ -1,5 +1,6 @@
 /** The wall display: shows from across the room whether anything is wrong, and the most severe problem. */
 import type { ConsoleStatus } from '@systole/api/console';
+import { describeWait } from '@systole/api/service-rows';
 import type { JSX } from 'preact';
 import { useCluster } from '../cluster.ts';
 import { Logo } from '../components/icon.tsx';
@@ -32,7 +33,7 @@ export function Wall({ staleSince }: { readonly staleSince: number | undefined }
 }
 
 function summaryOf(
-  { node, incidents, nodes }: ConsoleStatus,
+  { node, incidents, nodes, services }: ConsoleStatus,
   staleSince: number | undefined,
 ): { readonly tone: Tone; readonly text: string; readonly detail: string } {
   if (staleSince !== undefined) {
@@ -41,6 +42,8 @@ function summaryOf(
   }
   const online = `${nodes.filter(({ state }) => state === 'online').length} of ${nodes.length} nodes online`;
   const [worst, ...others] = incidents.filter(({ level }) => level !== 'note');
+  const wait = describeWait(services);
+  if (worst === undefined && wait !== undefined) return { tone: 'busy', text: wait, detail: online };
   if (worst === undefined) return { tone: 'ok', text: 'Cluster is healthy', detail: online };
   const detail = others.length === 0 ? online : `${online} · ${others.length} more`;
   return { tone: worst.level === 'warning' ? 'warning' : 'error', text: worst.title, detail };

@@ -59,6 +59,10 @@ export class AvailabilityRecorder {
     return this.#file.ledger.interruptions;
   }
 
+  get waits(): ReadonlyMap<string, number> {
+    return this.#file.ledger.waits;
+  }
+
   /** Called after every turn. */
   update(): void {
     const [before, cib] = [this.#cib, this.#knownCib()];

@@ -146,6 +146,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     deviceProblem: () => messaging.deviceProblem,
     certificateProblem: () => consoleHost.certificateProblem,
     interruptions: () => started.availability.interruptions,
+    waits: () => started.availability.waits,
     sessions: consolePeers,
     signIn: new SignIn({
       keys: () => readKeys(configuration.key),

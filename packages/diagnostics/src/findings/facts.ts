@@ -22,6 +22,8 @@ export interface FindingFacts {
   readonly endings: ReadonlyMap<string, number>;
   /** Since when each service that had been up is unavailable, as Unix time in milliseconds. */
   readonly interruptions?: ReadonlyMap<string, number>;
+  /** The same for all services, including those that are waiting for their first start. */
+  readonly waits?: ReadonlyMap<string, number>;
   /** The agent's output at the most recent failure of an operation, if this node has recorded it. */
   readonly outputOf?: (failure: FailureRow) => string | undefined;
   /** The result of that failure. The CIB keeps only the last failed operation of a resource on each node. */

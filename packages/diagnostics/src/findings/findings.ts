@@ -9,7 +9,7 @@ import { noFacts, type FindingFacts } from './facts.ts';
 import { fenceDeviceFindings } from './fence-devices.ts';
 import { fencingFindings } from './fencing.ts';
 import { impairedStandbyFindings } from './impaired-standbys.ts';
-import { interruptionFindings } from './interruptions.ts';
+import { interruptionFindings, slowStartFindings } from './interruptions.ts';
 import { localDataNotes } from './local-data.ts';
 import { configurationFindings } from './invalid-configuration.ts';
 import { lockWaits } from './lock-waits.ts';
@@ -68,6 +68,7 @@ export function collectFindings(
     ...resourceFindings(report, facts),
     ...impairedStandbyFindings(report),
     ...interruptionFindings(report, now, facts),
+    ...slowStartFindings(report, now, facts),
     ...replicaFindings(report),
     ...repairedCopyNotes(report),
     ...stoppedCopyFindings(report),

@@ -1,8 +1,10 @@
-/** Reports an outage when a move, a recovery or a tolerated check failure takes too long. */
+/** Reports a move, a recovery, a start or a tolerated check failure that takes too long. */
 import type { StatusFinding, StatusReport } from '@systole/api';
 import { sh } from '@systole/kernel';
 import { failingChecks, isUnavailable, type Service, servicesOf, toleratedInterruptionMs } from '@systole/pe/services';
+import { listed } from '../text/listed.ts';
 import type { FindingFacts } from './facts.ts';
+import { isSteady } from './running.ts';
 
 export function interruptionFindings(
   report: StatusReport,
@@ -30,6 +32,34 @@ export function interruptionFindings(
       },
     ];
   });
+}
+
+/**
+ * A service that was not running before has not been interrupted, so its slow start is only a warning. In a steady cluster, other
+ * findings explain why it is down.
+ */
+export function slowStartFindings(
+  report: StatusReport,
+  now: number,
+  { waits, interruptions }: FindingFacts,
+): readonly StatusFinding[] {
+  if (!report.quorate || isSteady(report) || waits === undefined || waits.size === 0) return [];
+  const late = [...servicesOf(report).values()]
+    .filter((service) => isUnavailable(service) && !service.isFenceDevice && interruptions?.has(service.name) !== true)
+    .filter(({ name }) => now - (waits.get(name) ?? now) >= toleratedInterruptionMs)
+    .map(({ name }) => name);
+  const [first, second] = late;
+  if (first === undefined) return [];
+  return [
+    {
+      code: 'resource.slowStart',
+      level: 'warning',
+      text: `${listed(late)} ${second === undefined ? 'has' : 'have'} not started within ${toleratedInterruptionMs / 1000} s`,
+      advice: `for details: ${sh`systole history resource ${first}`}`,
+      about: second === undefined ? { resource: first } : {},
+      cures: [],
+    },
+  ];
 }
 
 /** Since when a check failure has been tolerated on every node that serves clients. */

@@ -342,7 +342,8 @@ const degradedFindings = ({ degraded = [], resources }: StatusReport): readonly 
           code: 'resource.degraded',
           level: 'warning',
           text: `${resource} is degraded on ${node}: ${reason}`,
-          advice: 'the cluster takes no action; the warning clears with the next monitor that finds no problem',
+          advice:
+            'the cluster does not restart it for this; the warning clears with the next monitor that finds no problem',
           about,
           cures: [],
         }

@@ -36,6 +36,7 @@ export class OutageLedger {
   /** For each service whose current outage includes a crash loop, when it was last started. */
   readonly #loops = new Map<string, number | undefined>();
   readonly #interruptions = new Map<string, number>();
+  readonly #waits = new Map<string, number>();
   #revision = 0;
 
   constructor(record?: AvailabilityRecord) {
@@ -56,6 +57,11 @@ export class OutageLedger {
    */
   get interruptions(): ReadonlyMap<string, number> {
     return this.#interruptions;
+  }
+
+  /** Since when each service has been meant to run without being up, even if it is new or was stopped on purpose before. */
+  get waits(): ReadonlyMap<string, number> {
+    return this.#waits;
   }
 
   get record(): AvailabilityRecord {
@@ -102,6 +108,7 @@ export class OutageLedger {
         rolledBackSince !== undefined && entry.deletedAt === undefined && (entry.firstUp ?? at) >= rolledBackSince;
       entry.deletedAt ??= at;
       this.#interruptions.delete(entry.name);
+      this.#waits.delete(entry.name);
       if (isRolledBack) this.#forget(entry);
       else this.#begin(entry, at, `${entry.name} was deleted`);
     }
@@ -132,6 +139,8 @@ export class OutageLedger {
     if (!isUnavailable({ state })) this.#interruptions.delete(name);
     else if (before === undefined ? entry.firstUp !== undefined : before.state === 'up')
       this.#interruptions.set(name, this.#interruptions.get(name) ?? at);
+    if (isUnavailable({ state })) this.#waits.set(name, this.#waits.get(name) ?? at);
+    else this.#waits.delete(name);
     const startedAt = events.findLast(isStart)?.at ?? this.#loops.get(name);
     if (state === 'up') {
       // A crash loop is known to be over only some time after the start that ended it.

@@ -127,7 +127,10 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
   // A failed probe has no fail count, so only its finding names the node.
   const uncounted = blocked.length > 0 || nodes.length === 0 ? undefined : `it failed on ${inWords(nodes)}`;
   const reason = first === undefined ? uncounted : `${they(names)} ${whatFailed(first, failures)}`;
-  const step = nextStep(service, { failures, nodes, isBlocked: blocked.length > 0, isOver }, remedies);
+  const isEverywhere = situation.report.nodes.every(
+    ({ name, state, standby }) => state !== 'online' || standby === true || nodes.includes(name),
+  );
+  const step = nextStep(service, { failures, nodes, isEverywhere, isBlocked: blocked.length > 0, isOver }, remedies);
   return {
     ...summary,
     key: `resource ${service.name}`,
@@ -274,13 +277,15 @@ const isUnmanaged = (rows: Service['rows']): boolean => rows.every(({ flags }) =
 interface Circumstances {
   readonly failures: readonly Failure[];
   readonly nodes: readonly string[];
+  /** It has failed on every node that is available. */
+  readonly isEverywhere: boolean;
   readonly isBlocked: boolean;
   readonly isOver: boolean;
 }
 
 function nextStep(
   { name, top, state, isFenceDevice, rows, runsOn }: Service,
-  { failures, nodes, isBlocked, isOver }: Circumstances,
+  { failures, nodes, isEverywhere, isBlocked, isOver }: Circumstances,
   [remedy, ...others]: Incident['remedies'],
 ): string {
   const isRetry = failures.some(
@@ -289,7 +294,9 @@ function nextStep(
   if (state === 'changing' && !isBlocked && !isFenceDevice) {
     const isStarting = rows.some(({ role }) => role === 'Starting');
     if (isStarting && failures.some(({ result }) => isCheckFailure(result?.exitReason)))
-      return `The start waits until its health check passes. To move it now, run: ${sh`systole resource move ${top}`} NODE`;
+      return isEverywhere
+        ? `The start waits until its health check passes. It has failed on every node, so a move would not help; check its dependencies and the check itself: ${sh`systole configure show ${name}`}`
+        : `The start waits until its health check passes. To move it now, run: ${sh`systole resource move ${top}`} NODE`;
     if (!isRetry) return recovering;
   }
   const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;

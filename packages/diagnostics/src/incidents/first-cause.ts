@@ -6,6 +6,8 @@ import { executionStatus } from '@systole/ra/exit-code';
 /** The summary line of a stack trace. In a chain of exceptions, the last one counts. */
 const exception = /^(?:Caused by: |Exception in thread \S+ )?[\w.$]*\w(?:Error|Exception)(?::| \[|$)/u;
 const fatal = /\b(?:emerg|fatal|panic(?:ked)?|crit(?:ical)?)\b/iu;
+/** A program's last word, which only refers to the errors before it. */
+const verdict = /\b(?:due to|because of) (?:an? )?fatal error|\bfatal errors found\b/iu;
 const error =
   /\b(?:alert|err(?:or|no)?|denied|cannot|can't|could ?n[o']t|unable|no such|not (?:found|exist)|doesn't exist|invalid|unknown|unexpected|refused|in use|fail(?:ed|ure)|killed)\b/iu;
 /** It explains every error around it. */
@@ -67,7 +69,7 @@ function errorIn(lines: readonly string[]): string | undefined {
   return (
     lines.find((line) => fullDisk.test(line)) ??
     lines.findLast((line) => exception.test(line)) ??
-    lines.find((line) => fatal.test(line)) ??
+    lines.find((line) => fatal.test(line) && !verdict.test(line)) ??
     upToLast[upToLast.findLastIndex((line) => !error.test(line)) + 1]
   );
 }

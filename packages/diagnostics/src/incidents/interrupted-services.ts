@@ -1,5 +1,5 @@
 /** The incident for services whose move, start or tolerated check failure has lasted so long that it is an outage. */
-import type { Incident } from '@systole/api';
+import type { Incident, StatusReport } from '@systole/api';
 import { diagnosticText, sh } from '@systole/kernel';
 import { are } from './phrases.ts';
 import { type Situation, summaryOf } from './situation.ts';
@@ -19,6 +19,7 @@ export function interruptedServices(situation: Situation, earlier: readonly Inci
       code === 'action.waiting' ||
       (code === 'resource.checkFailing' && summary.resources.includes(resource)),
   );
+  const isCheckFailing = progress.some(({ code }) => code === 'resource.checkFailing');
   return [
     {
       ...summaryOf([...findings, ...progress]),
@@ -26,11 +27,19 @@ export function interruptedServices(situation: Situation, earlier: readonly Inci
       key: `resource ${first}`,
       level: 'down',
       title: `${are(summary.resources)} unavailable`,
-      reason: progress.some(({ code }) => code === 'resource.checkFailing')
-        ? 'a health check keeps failing'
-        : 'a move, restart or failover is taking long',
+      reason: isCheckFailing ? 'a health check keeps failing' : 'a move, restart or failover is taking long',
       details: progress.map(diagnosticText),
-      next: `The cluster is still working on it. To follow its steps, run: ${sh`systole history resource ${first}`}`,
+      next: nextStep(first, situation.report, isCheckFailing),
     },
   ];
+}
+
+function nextStep(name: string, { transition }: StatusReport, isCheckFailing: boolean): string {
+  const { running = [], remaining = [] } = transition;
+  const history = sh`systole history resource ${name}`;
+  if (isCheckFailing)
+    return `The cluster waits for health-check-tolerance to expire before it recovers it. For details, run: ${history}`;
+  return running.length + remaining.length > 0
+    ? `The cluster is still working on it. To follow its steps, run: ${history}`
+    : `No action is in progress at the moment. To see why, run: ${sh`systole explain ${name}`}`;
 }

@@ -147,5 +147,5 @@ function automaticStep(
   if (graceLeftMs !== undefined && fence !== undefined) return `Wait, or fence it now: ${fence.command}`;
   return down.length === 0
     ? 'No action is needed unless fencing fails.'
-    : `No action is needed: ${they(down)} will start on another node as soon as ${name} is off.`;
+    : `No action is needed: ${they(down)} will start on another node as soon as ${name} is off, if one is eligible.`;
 }

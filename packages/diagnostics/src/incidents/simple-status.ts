@@ -1,15 +1,11 @@
 /** The status as one line for monitoring plugins: `OK: …`, `WARNING: …` or `CRITICAL: …`. */
-import type { ServiceRow, StatusReport } from '@systole/api';
-import { healthyShare } from '@systole/api/service-rows';
+import type { StatusReport } from '@systole/api';
+import { healthyShare, unavailableServices } from '@systole/api/service-rows';
 import { diagnosticText, printableValues } from '@systole/kernel';
 import { isFailureIgnored } from '../findings/running.ts';
 import { statusFindings } from '../findings/findings.ts';
 import { listed } from '../text/listed.ts';
 import { statusIncidents } from './incidents.ts';
-
-/** While the cluster is starting, moving or probing a service, no finding may report yet that it is unavailable. */
-const unavailableServices = ({ services = [] }: StatusReport): readonly ServiceRow[] =>
-  services.filter(({ state }) => ['changing', 'down', 'unknown'].includes(state));
 
 /** Whether the cluster is changing services, as opposed to electing a DC, waiting for nodes, or probing. */
 function isActing({ dc, transition: { state, waitsFor, running = [] } }: StatusReport): boolean {
@@ -21,7 +17,7 @@ export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 
   const levels = new Set([...statusFindings(report, now), ...statusIncidents(report, now)].map(({ level }) => level));
   if (levels.has('down') || levels.has('error')) return 'CRITICAL';
   // An ordinary move must not page anyone. One that takes too long has a finding.
-  const isWaiting = unavailableServices(report).some(({ state }) => state === 'unknown' || !isActing(report));
+  const isWaiting = unavailableServices(report.services).some(({ state }) => state === 'unknown' || !isActing(report));
   return levels.has('warning') || isWaiting ? 'WARNING' : 'OK';
 }
 
@@ -37,6 +33,6 @@ export function simpleStatus(rawReport: StatusReport, now: number): string {
   const counts = `${online} of ${report.nodes.length} nodes online, ${running} resource instances running${services}`;
   const word = healthOf(report, now);
   if (found.length > 0) return `${word}: ${found.map(diagnosticText).join('; ')} (${counts})`;
-  const unavailable = unavailableServices(report).map(({ name }) => name);
+  const unavailable = unavailableServices(report.services).map(({ name }) => name);
   return unavailable.length === 0 ? `${word}: ${counts}` : `${word}: waiting for ${listed(unavailable)} (${counts})`;
 }

@@ -216,3 +216,13 @@ test.each([
   rebooted.observe(90_000, new Map([['web', { name: 'web', state: 'changing', servers: [] }]]), []);
   expect(rebooted.interruptions.get('web')).toBe(seconds * 1000);
 });
+
+test('the wait for a service that was stopped on request begins when it is meant to run, and ends when it is up', () => {
+  const started = [
+    [0, 'unwanted'],
+    [10, 'down'],
+    [20, 'changing'],
+  ] as const;
+  expect(ledger(...started).waits.get('web')).toBe(10_000);
+  expect(ledger(...started, [30, 'up']).waits.size).toBe(0);
+});

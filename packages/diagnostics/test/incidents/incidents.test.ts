@@ -53,6 +53,7 @@ describe('a failing health check', () => {
       expect(incidents({ resources: on('n1'), degraded: failing(31_000) })).toMatchObject([
         { level: 'down', title: 'www is unavailable', reason: 'a health check keeps failing' },
       ]);
+      expect(incidents({ resources: on('n1'), degraded: failing(31_000) })[0]?.next).not.toContain('working on it');
     });
 
     test('remains a warning while another instance passes', () => {
@@ -68,8 +69,14 @@ describe('a failing health check', () => {
   });
 
   test('that delays a start is named, with the way to end the wait', () => {
-    const [incident] = incidents({ resources: [resource('www', { role: 'Starting', nodes: ['n2'] })], failures });
+    const resources = [resource('www', { role: 'Starting', nodes: ['n2'] })];
+    const [incident] = incidents({ resources, failures: failures.slice(1) });
     expect(incident?.next).toContain('until its health check passes. To move it now');
+  });
+
+  test('on every node is no reason to move the service', () => {
+    const [incident] = incidents({ resources: [resource('www', { role: 'Starting', nodes: ['n2'] })], failures });
+    expect(incident?.next).toContain('a move would not help');
   });
 });
 
@@ -112,6 +119,23 @@ describe('failed resources', () => {
       expect(incidents(starting, since(31_000))).toMatchObject([
         { level: 'down', title: 'www is unavailable', since: now - 31_000, details: ['still starting: www on n2'] },
       ]);
+    });
+
+    test('the cluster is said to be working on it only while it has an action', () => {
+      const nextOf = (status: Partial<StatusReport>) => incidents(status, since(31_000))[0]?.next;
+      expect(nextOf(starting)).toMatch(/^The cluster is still working on it/u);
+      const planning = { state: 'busy', controller: 'dc.scheduling' } as const;
+      expect(nextOf({ ...starting, transition: planning })).toMatch(/^No action is in progress/u);
+    });
+
+    test('the start of a service that was not running before becomes a warning after 30 s', () => {
+      const waiting = (ms: number) => ({ waits: since(ms).interruptions });
+      expect(incidents(starting, waiting(29_000))).toMatchObject([{ level: 'note' }]);
+      expect(incidents(starting, waiting(31_000))[0]).toMatchObject({
+        level: 'warning',
+        title: 'www has not started within 30 s',
+      });
+      expect(incidents(starting, { ...waiting(31_000), ...since(31_000) })).toMatchObject([{ level: 'down' }]);
     });
 
     test('a service that has come back is no outage, even if the record lags behind', () => {
@@ -261,6 +285,17 @@ test.for([
   ['', ['WARNING: cannot read the cache'], undefined],
   ['no socket', ['connecting', 'FATAL: access denied'], 'no socket: FATAL: access denied'],
   ['', ['still waiting'], undefined],
+  [
+    '',
+    [
+      'loading zones',
+      "named.conf:3: unknown option 'x'",
+      'loading configuration: failure',
+      'exiting (due to fatal error)',
+    ],
+    "named.conf:3: unknown option 'x'",
+  ],
+  ['', ['loading zones', 'exiting (due to fatal error)'], 'exiting (due to fatal error)'],
   [
     '',
     ['x[1]: old error', 'systemd[1]: Failed to start x.', 'x[2]: new error', 'systemd[1]: Failed to start x.'],

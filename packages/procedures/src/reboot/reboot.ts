@@ -9,7 +9,7 @@ import type { StandbyProblem } from '@systole/api';
 import { type Cib, type Procedure, withProcedure } from '@systole/cib';
 import { formatDuration } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
-import { type ClusterFacts, firstOf, obstaclesTo } from '../obstacles.ts';
+import { type ClusterFacts, firstOf, isOnlyWarning, obstaclesTo } from '../obstacles.ts';
 import type { Predicting } from '../prediction.ts';
 import { beginStandby, endStandby, failProcedure, mayEndStandby, withData } from '../record.ts';
 import {
@@ -73,10 +73,9 @@ export function* advanceReboot(facts: ClusterFacts, machine?: MachineFacts): Pre
   return next ?? (isOverdue ? failProcedure(cib, procedure, describeTimeout(facts, procedure)) : undefined);
 }
 
-/** A difference in a file that nobody has listed is only a warning. */
 const blockingOnly = (machine: MachineFacts): MachineFacts => ({
   ...machine,
-  problems: machine.problems?.filter(({ isUnlisted }) => isUnlisted !== true),
+  problems: machine.problems?.filter((problem) => !isOnlyWarning(problem)),
 });
 
 function describeTimeout({ cib, present }: ClusterFacts, procedure: Procedure): string {

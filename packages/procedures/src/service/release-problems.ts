@@ -12,5 +12,8 @@ export function releaseProblems(
   // A node on which an earlier release has failed is restarted first, which decides better than its check.
   const isBroken = (node: string): boolean =>
     failures.some((one) => one.node === node && servers.includes(resourceIdOf(one.resource)));
-  return { all, blocking: all.filter(({ kind, node }) => kind === 'command' && !isBroken(node)) };
+  return {
+    all,
+    blocking: all.filter(({ kind, node }) => (kind === 'command' || kind === 'restart') && !isBroken(node)),
+  };
 }

@@ -13,7 +13,7 @@ export interface Missing {
   readonly what?: string;
   /** The probe has failed, so the resource stays banned from the node until it is probed again. */
   readonly isProbed?: true;
-  /** A standby check fails, a port is in use, a bundle could not start, or a failed start is being repeated. */
+  /** A standby check fails, a unit is masked, a port is in use, a bundle could not start, or a failed start is being repeated. */
   readonly failedCheck?: WeakPoint;
   /** The bundle that the resource is a part of. */
   readonly bundle?: string;
@@ -23,11 +23,20 @@ const [exitNotInstalled, statusNotInstalled] = [5, 7];
 
 export function missingSoftware({ cib, report, readiness }: LossFacts): readonly Missing[] {
   const reported = [...readiness].flatMap(([node, { missing = [] }]) =>
-    missing.flatMap(({ what, agent, resource }) => {
+    missing.flatMap(({ what, isMasked, agent, resource }) => {
       const rows = report.resources.filter((row) =>
         agent === undefined ? resourceIdOf(row.rsc) === resource : row.agent === agent,
       );
-      return rows.map(({ rsc }) => ({ resource: resourceIdOf(rsc), node, what }));
+      const failedCheck = {
+        text: `${what} is masked on ${node}`,
+        fix: `on ${node}, run: ${sh`systemctl unmask ${what}`}`,
+      };
+      return rows.map(({ rsc }) => ({
+        resource: resourceIdOf(rsc),
+        node,
+        what,
+        ...(isMasked === true && { failedCheck }),
+      }));
     }),
   );
   const failed = standbyProblems(cib, report.nodes)

@@ -45,6 +45,8 @@ export type FenceCheckResult = 'ok' | 'unlisted' | 'failed' | 'off' | 'skipped';
 export interface MissingSoftware {
   /** An agent's name, a unit or a path. */
   readonly what: string;
+  /** The unit is installed, but masked. */
+  readonly isMasked?: true;
   /** The agent that needs it, which affects all of its resources. */
   readonly agent?: string;
   /** The only resource that needs it. */

@@ -30,6 +30,7 @@ export function compareReports(
   );
   return [
     ...results.flatMap(failureOf),
+    ...results.flatMap(restartFailureOf),
     ...(keys.size > 1
       ? earlier.filter(({ kind, node }) => kind === 'files' && reports.get(node) !== undefined)
       : [...withFiles.values()].flatMap((nodes) => fileProblems(nodes, earlier, now))),
@@ -45,6 +46,16 @@ function failureOf({ resource, primitives, node, failure }: NodeResult): readonl
       ? [`the standby check of ${resource} fails on ${node}`, `repair ${resource} on ${node}`]
       : [`the files of ${resource} cannot be compared on ${node}`, `correct standby-files of ${resource}`];
   return [{ kind, resource, primitives, node, text: printable(`${text}: ${failure.text}`), fix: `${fix}, ${recheck}` }];
+}
+
+/** The fix names no node, so that a configuration that is broken everywhere is one weak point. */
+function restartFailureOf({ resource, primitives, node, restartFailure }: NodeResult): readonly StandbyProblem[] {
+  if (restartFailure === undefined) return [];
+  const text = printable(
+    `the standby check of ${resource} fails on ${node}, so the instance that runs there may not start again: ${restartFailure}`,
+  );
+  const fix = `repair the configuration of ${resource} on each node where the check fails, ${recheck}`;
+  return [{ kind: 'restart', resource, primitives, node, text, fix }];
 }
 
 /**

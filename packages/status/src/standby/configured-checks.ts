@@ -11,7 +11,15 @@ import {
 } from '@systole/cib';
 import { mayRun, nodeState } from '@systole/crm';
 import type { Present } from '@systole/diagnostics/decision/plan';
-import { type ClusterState, type Instance, isPrimitive, readClusterState, readConstraints, topOf } from '@systole/pe';
+import {
+  type ClusterState,
+  type Instance,
+  isHotStandby,
+  isPrimitive,
+  readClusterState,
+  readConstraints,
+  topOf,
+} from '@systole/pe';
 
 export interface ConfiguredCheck {
   readonly resource: string;
@@ -19,6 +27,8 @@ export interface ConfiguredCheck {
   /** On this node. A resource whose state is uncertain counts as running. */
   readonly isRunning: boolean;
   readonly command?: string;
+  /** A hot standby is never stopped on a standby, so its command runs beside the instance. */
+  readonly isHotStandby?: boolean;
   readonly paths?: readonly string[];
   readonly excluded?: readonly string[];
 }
@@ -50,7 +60,7 @@ export function checksOn(node: string, cib: Cib, present: Present): readonly Con
         primitives,
         isRunning: primitives.some((id) => running.has(id)),
         ...(name === 'standby-check'
-          ? { command: meta.get(name) ?? '' }
+          ? { command: meta.get(name) ?? '', isHotStandby: instances.some(isInHotStandby) }
           : {
               paths: metaAttribute(meta, name) ?? [],
               excluded: instances.flatMap((one) => metaAttribute(one.meta, 'standby-files-exclude') ?? []),
@@ -59,6 +69,8 @@ export function checksOn(node: string, cib: Cib, present: Present): readonly Con
     });
   });
 }
+
+const isInHotStandby = (instance: Instance): boolean => isHotStandby(topOf(instance, true));
 
 /** The outermost resource with the same value. */
 const ownerOf = (instance: Instance, name: string): Instance =>

@@ -3,12 +3,13 @@
  * configuration affect the exit status. A cluster may have weak points by design, and nodes differ during an upgrade.
  */
 import type { Finding, Resilience } from '@systole/api';
+import { describeWait } from '@systole/api/service-rows';
 import { type Configuration, fenceDevicesIn } from '@systole/cib';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { isInformational } from '@systole/diagnostics/findings/unit-hazards';
 import { listed } from '@systole/diagnostics/text/listed';
-import { formatDiagnostic, sh, SystoleError } from '@systole/kernel';
+import { formatDiagnostic, printable, sh, SystoleError } from '@systole/kernel';
 import { configurationFindings } from '../../editing/verify-findings.ts';
 import { clusterHazards } from '../../host/unit-hazards.ts';
 import type { Context } from '../../shell/context.ts';
@@ -26,8 +27,10 @@ export async function health(context: Context): Promise<number> {
   const units = hazards.filter((hazard) => !isInformational(hazard)).map(({ text, advice }) => `${text}; ${advice}`);
   const machine = [...(await bootConflicts(report.resources)), ...preflight()];
   const setup = await setupChecks(context, cib.configuration);
+  const wait = troubles.length === 0 ? describeWait(report.services) : undefined;
   const lines = [
     ...troubles.map(formatStatusFinding),
+    ...(wait === undefined ? [] : [`note: ${printable(uncapitalized(wait))}`]),
     ...without(findings, troubles).map(formatDiagnostic),
     ...units.map((text) => `warning: ${text}`),
     ...without(Object.values(setup).flat(), [...troubles, ...findings, ...hazards]).map(formatDiagnostic),

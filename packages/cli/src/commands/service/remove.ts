@@ -10,7 +10,7 @@ import {
   resourceIdOf,
   servicesOfConfiguration,
 } from '@systole/cib';
-import { defined, SystoleError } from '@systole/kernel';
+import { defined, sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { setRole } from '@systole/language/edits/resource-meta';
 import { progressOf } from '@systole/procedures/driven-record';
@@ -23,6 +23,7 @@ import { warnOfRiskyChange } from '../../shell/resilience.ts';
 import { edited } from './draft-edits.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { needSuccess } from './report.ts';
+import { readSettings } from './settings.ts';
 import { describeRelease, planRelease } from './volume-removal.ts';
 
 const clusterMarginMs = 60_000;
@@ -117,6 +118,11 @@ export async function remove(context: Context, name: string): Promise<void> {
     );
     await needSuccess(context, name, progress, { verb: 'removed' });
     for (const remark of rest.remarks) context.remark(remark);
+    const units = readSettings(cib.configuration, service).programs.filter((program) => program.kind === 'unit');
+    for (const { value } of units)
+      context.remark(
+        `note: ${value} stays disabled if "service add" disabled it; to run it outside the cluster: ${sh`systemctl enable --now ${value}`}`,
+      );
     const data = volume && (await describeRelease(context, volume));
     context.answer(
       { service: name, removed: ids, ...defined({ data }) },

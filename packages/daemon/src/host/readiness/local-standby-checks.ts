@@ -92,13 +92,15 @@ export class LocalStandbyChecks {
     const failures = new Map<string, string | undefined>();
     const results: StandbyResult[] = [];
     for (const check of checksOn(self, cib(), present())) {
-      const { command, paths, excluded = [], ...result } = check;
+      const { command, isHotStandby = false, paths, excluded = [], ...result } = check;
       this.#current = { check, since: performance.now() };
       if (paths !== undefined) results.push({ ...result, ...(await filesOf(scan, paths, excluded)) });
-      if (command === undefined || result.isRunning) continue;
+      if (command === undefined || (result.isRunning && !isHotStandby)) continue;
       if (!failures.has(command)) failures.set(command, await this.#failureOf(command));
       const text = failures.get(command);
-      results.push(text === undefined ? result : { ...result, failure: { kind: 'command', text } });
+      if (text === undefined) results.push(result);
+      else if (result.isRunning) results.push({ ...result, restartFailure: text });
+      else results.push({ ...result, failure: { kind: 'command', text } });
     }
     this.#current = undefined;
     this.#digests = scan.digests;

@@ -60,7 +60,11 @@ export class SoftwareWatch {
       else if (unit?.program !== undefined && isLocal(unit.program) && !(await exists(unit.program)))
         what = unit.program;
       if (what !== undefined) {
-        missing.set(agentName, { what, agent: agentName });
+        missing.set(agentName, {
+          what,
+          agent: agentName,
+          ...(unit?.fileState.startsWith('masked') === true && { isMasked: true }),
+        });
         continue;
       }
       const named = located?.kind === 'ocf' || located?.kind === 'lsb' ? await this.#programsOf(located.path) : [];

@@ -178,6 +178,19 @@ describe('standby-check', () => {
     expect(await failureOn('n1', 'false')).toBeUndefined();
   });
 
+  test('also runs beside each instance of a hot standby, where its failure is a problem of another kind', async () => {
+    const clone = [
+      'primitive app ocf:heartbeat:Dummy meta standby-check=false',
+      'clone all app meta hot-standby=true allow-duplicates=true',
+    ];
+    const n1 = await check('n1', 'priority=0', clone);
+    // An earlier release would take `failure` as a reason to stop a rolling reboot.
+    expect(n1.results).toEqual([
+      { resource: 'app', primitives: ['app'], isRunning: true, restartFailure: 'exit status 1' },
+    ]);
+    expect(compareReports(new Map([['n1', n1]]), [], 0)).toMatchObject([{ kind: 'restart', node: 'n1' }]);
+  });
+
   test('a command that hangs is killed', async () => {
     expect(await failureOn('n2', 'sleep 60')).toBe('timed out after 1 s');
   });
