@@ -6,9 +6,11 @@
  * address works.
  */
 import type { NetworkChange } from '@systole/api';
+import { volumesOf } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import type { ClusterSettings, Steps } from './host.ts';
 import { type Claim, refused, type Run } from './run.ts';
+import { addressMoves, addressOn, movedVolumes, moveVolumeAddresses } from './volume-addresses.ts';
 
 export interface AddressRequest {
   readonly node: string;
@@ -22,6 +24,10 @@ export interface AddressPlan {
   /** The first change, which the members have checked. */
   readonly change: NetworkChange;
   readonly usesTemporaryLink: boolean;
+  /** The node's address before the first attempt of this procedure, if it is known. */
+  readonly previous: string | undefined;
+  /** The volumes that replicate over that address, and move with it. */
+  readonly volumes: readonly string[];
 }
 
 /** The temporary link has a fixed number and priority, so that a repeated command recognizes and removes it. */
@@ -49,13 +55,20 @@ const updateOf = ({ node, address, link }: AddressRequest): NetworkChange => ({
 /** @throws SystoleError if the address cannot be changed now. */
 export function* planAddressChange(run: Run, request: AddressRequest): Steps<AddressPlan> {
   const { node, address, link, port } = request;
-  const { settings } = yield* run.begin(claimOf(request));
+  const { settings, cib } = yield* run.begin(claimOf(request));
   const { members, links } = settings;
   if (!members.some(({ name }) => name === node)) throw new SystoleError('notFound', `there is no node "${node}"`);
   // A temporary link could be added without them, but the real one could then not be changed.
   const offline = members.filter(({ isOnline }) => !isOnline).map(({ name }) => name);
   if (offline.length > 0)
     throw refused(`changing an address requires all nodes to be online; start or remove ${offline.join(', ')} first`);
+  const previous = cib.status.procedure?.data?.['previousAddress'] ?? addressOn(settings, node, link);
+  const exposed = volumesOf(cib.configuration).find(({ copies }) => copies.some((copy) => copy.node === node));
+  if (previous === undefined && exposed !== undefined)
+    throw refused(
+      `the volume ${exposed.name} may replicate over the current address of ${node}, which this node does not know; run the command on another node`,
+    );
+  const volumes = movedVolumes(cib.configuration, addressMoves(node, previous, address)).map(({ name }) => name);
   const known = members.flatMap(({ name, addresses }) => (link in addresses ? [[name, addresses[link]]] : []));
   // An interrupted run may have left the temporary link. It stays until the real one is known to work.
   const change: NetworkChange =
@@ -69,24 +82,32 @@ export function* planAddressChange(run: Run, request: AddressRequest): Steps<Add
           options: { port, priority: temporaryPriority },
         };
   yield* run.changeSettings(change, true);
-  return { change, usesTemporaryLink: permanentLinks(settings).length === 1 };
+  return { change, usesTemporaryLink: permanentLinks(settings).length === 1, previous, volumes };
 }
 
 export const changeAddress = (run: Run, request: AddressRequest): Steps =>
   run.exclusively(claimOf(request), steps(run, request));
 
 function* steps(run: Run, request: AddressRequest): Steps {
-  const { node, link, port } = request;
-  const { change, usesTemporaryLink } = yield* planAddressChange(run, request);
+  const { node, address, link, port } = request;
+  const { change, usesTemporaryLink, previous, volumes } = yield* planAddressChange(run, request);
   if (change.type === 'setLink' && change.isNew) {
     yield* run.step('adding a temporary link');
     const advice = `nothing was changed; check that the nodes can reach each other on UDP port ${port}, or choose another with --port`;
     yield* withAdvice(run.changeSettings(change), advice);
   }
   const remains = `A temporary link may remain. To remove it: systole net link remove ${temporaryLink}`;
-  yield* run.step(`changing link ${link}`, usesTemporaryLink ? { remains } : {});
+  yield* run.step(`changing link ${link}`, {
+    ...(usesTemporaryLink && { remains }),
+    // A repeated run finds only the new address in the settings.
+    ...(volumes.length > 0 && { data: { previousAddress: previous } }),
+  });
   const advice = `${node} keeps its old address; check the firewall rules for the new one`;
   yield* withAdvice(run.changeSettings(updateOf(request)), advice);
+  if (volumes.length > 0)
+    yield* run.step(`changing the replication address of ${volumes.join(', ')}`, {
+      edit: (draft) => moveVolumeAddresses(draft, addressMoves(node, previous, address)),
+    });
   if (usesTemporaryLink) yield* run.changeSettings({ type: 'removeLink', link: temporaryLink });
 }
 

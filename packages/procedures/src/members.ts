@@ -9,6 +9,7 @@ import { didYouMean } from '@systole/language/text/suggest';
 import { drain, type DrainPlan, lacksTieRule, planDrain } from './drain.ts';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
 import { type Claim, isOnline, refused, type Run } from './run.ts';
+import { addressMoves, addressOn, moveVolumeAddresses } from './volume-addresses.ts';
 
 export interface MemberRequest {
   readonly kind: 'add' | 'replace' | 'remove';
@@ -136,12 +137,18 @@ function heldLocksWarning(seen: Observation, node: string): string | undefined {
 }
 
 /** Lists the node with its addresses, in standby, so that a machine can join under its name. */
-function* prepareJoin(run: Run, { node }: MemberRequest, plan: MemberPlan): Steps<MemberPlan> {
+function* prepareJoin(run: Run, { node, addresses }: MemberRequest, plan: MemberPlan): Steps<MemberPlan> {
   // The quorum settings can be changed only while all nodes are online, so before the new one is listed.
   if (plan.enablesTwoNode) yield* run.changeSettings(twoNodeMode);
+  const { settings } = yield* run.observe();
+  const moves = settings.links.flatMap(({ id }, index) => {
+    const address = addresses[index];
+    return address === undefined ? [] : addressMoves(node, addressOn(settings, node, id), address);
+  });
   // The CIB comes first. A node that the DC finds only in the configuration file may be running, and would be fenced.
   yield* run.step(`adding ${node} to the configuration files`, {
     beginsStandby: true,
+    edit: (draft) => moveVolumeAddresses(draft, moves),
     remains: sh`${node} stays in standby, and may be missing from the configuration files. Add it (systole cluster add ${node}), or remove it (systole cluster remove ${node}).`,
   });
   yield* run.changeSettings(plan.change);

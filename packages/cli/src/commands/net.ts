@@ -1,9 +1,13 @@
 /** `systole net`: shows members and links, and changes the network settings of all nodes without downtime. */
 import { copyFileSync } from 'node:fs';
+import { volumesOf } from '@systole/cib';
 import { SystoleError, withErrorContext } from '@systole/kernel';
+import { addressMoves, addressOn, movedVolumes, moveVolumeAddresses } from '@systole/procedures/volume-addresses';
 import { table } from '../render/table.ts';
+import { changeConfiguration } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 import { UsageError } from '../shell/failure.ts';
+import { clusterSettings } from '../shell/procedure.ts';
 import { changeOnAllNodes } from './cluster/cluster-settings.ts';
 
 export async function showNetwork(context: Context): Promise<void> {
@@ -56,14 +60,38 @@ export async function updateLink(context: Context, [word = '', ...args]: readonl
   const link = readLink(word);
   const { addresses, options } = readPairs(args);
   const change = { type: 'setLink', link, isNew: false, addresses, options } as const;
+  const moves = await volumeMoves(context, link, addresses);
   if (!(await changeOnAllNodes(context, change, `update link ${link}`))) return;
+  if (moves.length > 0)
+    await changeConfiguration(context, `net link update ${link}`, (draft) => moveVolumeAddresses(draft, moves));
   context.answer({ link }, `link ${link} was updated and is up on all members`);
+}
+
+/** The address changes that replicated volumes must follow. */
+async function volumeMoves(context: Context, link: number, addresses: Readonly<Record<string, string>>) {
+  const { configuration } = await context.client.cib();
+  if (volumesOf(configuration).length === 0) return [];
+  const settings = await clusterSettings(context);
+  const moves = Object.entries(addresses).flatMap(([node, to]) =>
+    addressMoves(node, addressOn(settings, node, link), to),
+  );
+  const volumes = movedVolumes(configuration, moves);
+  for (const { name } of volumes) context.remark(`note: the replication of ${name} moves to the new addresses too`);
+  return volumes.length === 0 ? [] : moves;
 }
 
 export async function removeLink(context: Context, [word = '']: readonly string[]): Promise<void> {
   const link = readLink(word);
-  const ids = (await context.client.getNetwork()).links.map(({ id }) => id);
+  const { links, members = [] } = await context.client.getNetwork();
+  const ids = links.map(({ id }) => id);
   if (!ids.includes(link)) throw noLink(link, ids);
+  const isOnlyOnLink = (address: string): boolean =>
+    members.some(({ addresses }) => ids.every((id) => (addresses[id] === address) === (id === link)));
+  for (const { name, primitive, copies } of volumesOf((await context.client.cib()).configuration))
+    if (copies.some(({ address }) => isOnlyOnLink(address)))
+      context.remark(
+        `warning: ${name} still replicates over the addresses of link ${link}. Keep them, or change the parameter copies: systole configure edit ${primitive}`,
+      );
   if (!(await changeOnAllNodes(context, { type: 'removeLink', link }, `remove link ${link}`))) return;
   context.answer({ link }, `link ${link} was removed from all nodes`);
 }

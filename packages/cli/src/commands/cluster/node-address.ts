@@ -7,6 +7,7 @@ import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { clusterSettings, execute, startRun } from '../../shell/procedure.ts';
+import { stepsForAddressUsers } from './address-users.ts';
 import { remainingSteps } from './cluster-settings.ts';
 
 export async function changeAddress(context: Context, args: readonly string[]): Promise<void> {
@@ -25,23 +26,31 @@ export async function changeAddress(context: Context, args: readonly string[]): 
     throw new UsageError(`specify which link to change, with --link: ${links.join(', ')}`);
 
   const [run, request] = [startRun(context), { node, address, link, port }];
-  const { change, usesTemporaryLink } = await execute(context, procedure.planAddressChange(run, request));
+  const { change, usesTemporaryLink, previous, volumes } = await execute(
+    context,
+    procedure.planAddressChange(run, request),
+  );
+  const also = volumes.length === 0 ? '' : `, also for the replication of ${volumes.join(', ')}`;
   if (context.options.isDryRun) {
     const how = usesTemporaryLink ? `, using a temporary link on UDP port ${port}` : '';
-    const text = `would change the address of ${node} on link ${link} to ${address}${how}; all members have checked the change`;
+    const text = `would change the address of ${node} on link ${link} to ${address}${also}${how}; all members have checked the change`;
     return context.answer({ change, isDryRun: true }, text);
   }
   await execute(context, procedure.changeAddress(run, request));
-  const before = settings.members.find(({ name }) => name === node)?.addresses[link];
-  const old = before === undefined || before === address ? 'any previous address' : before;
+  const old = previous === address ? undefined : previous;
   const steps = [
     `Update DNS, /etc/hosts, firewall rules, and the network configuration that ${node} boots with`,
+    ...stepsForAddressUsers((await context.client.cib()).configuration, node, old),
+    ...(volumes.length === 0 ? [] : [`Check that ${volumes.join(', ')} can fail over again: systole status`]),
     ...(isIP(address) === 4
       ? [
           `On ${node}, keep Linux from removing the new address together with the old one: sysctl -w net.ipv4.conf.all.promote_secondaries=1`,
         ]
       : []),
-    `On ${node}, remove ${old} with ip address del. Do not restart the interface`,
+    `On ${node}, remove ${old ?? 'any previous address'} with ip address del. Do not restart the interface`,
   ];
-  context.answer({ node, link, address, nextSteps: steps }, `${node} now uses ${address}${remainingSteps(steps)}`);
+  context.answer(
+    { node, link, address, nextSteps: steps },
+    `${node} now uses ${address}${also}${remainingSteps(steps)}`,
+  );
 }
