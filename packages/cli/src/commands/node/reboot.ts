@@ -27,6 +27,7 @@ import {
   takeWorkerArguments,
 } from './reboot-session.ts';
 import { downloadUpdates, runScript } from './reboot-update.ts';
+import { replicatedDirectories, withScratchDirectories } from './scratch-directories.ts';
 
 const COMMAND_CHARACTERS_MAX = 2000;
 
@@ -42,6 +43,8 @@ interface Reboot extends Options {
   readonly context: Context;
   readonly session: Session;
   readonly request: RebootRequest;
+  /** The replicated directories, which the update sees as empty and writable. */
+  readonly directories: readonly string[];
   /** Prints a line of progress, unless it is the same as the last. */
   readonly say: (text: string) => void;
 }
@@ -89,7 +92,8 @@ async function perform(context: Context, options: Options, session: Session): Pr
   const { node } = report;
   const finish = (result: string, text: string): void =>
     session.send({ type: 'result', facts: { node, result }, text });
-  const starters = await otherStarters(await context.client.cib(), report);
+  const cib = await context.client.cib();
+  const starters = await otherStarters(cib, report);
   const problem = machineProblem() ?? starters.problem;
   const downloads = isUpgrade && !isDryRun && problem === undefined;
   const update = downloads ? await downloadUpdates((text) => session.send({ type: 'output', text })) : options.update;
@@ -114,7 +118,8 @@ async function perform(context: Context, options: Options, session: Session): Pr
   const say = (text: string): void => {
     if (text !== last) session.send({ type: 'progress', text: printable((last = text)) });
   };
-  const run = { ...options, update, context, session, request, say };
+  const directories = replicatedDirectories(cib.configuration, node);
+  const run = { ...options, update, directories, context, session, request, say };
   warnOfLockFile(run, report);
   const warnings = [...starters.warnings, ...(isResuming ? [] : await drainWarnings(context, node))];
   for (const warning of warnings) say(`warning: ${warning}`);
@@ -142,7 +147,14 @@ const isRestartPending = async ({ node, nodes }: StatusReport): Promise<boolean>
     ({ name, outdatedUnits, pendingRestart }) => name === node && (outdatedUnits ?? pendingRestart) !== undefined,
   ) || (await neededRestart()) !== 'nothing';
 
-function rebootHost({ context, session, update = '', isIfNeeded, say }: Reboot): Host<Omit<Calls, 'request'>> {
+function rebootHost({
+  context,
+  session,
+  update = '',
+  directories,
+  isIfNeeded,
+  say,
+}: Reboot): Host<Omit<Calls, 'request'>> {
   const { client } = context;
   return {
     ...hostOf(context),
@@ -152,7 +164,9 @@ function rebootHost({ context, session, update = '', isIfNeeded, say }: Reboot):
     remark: (text) => say(text),
     checkStandbys: async (stoppedNode) => (await client.previewResilience({ stoppedNode })).standbyProblems ?? [],
     isAbandoned: session.isAbandoned,
-    update: async () => (await runScript(update, (text) => session.send({ type: 'output', text }))).failure,
+    update: async () =>
+      (await runScript(withScratchDirectories(update, directories), (text) => session.send({ type: 'output', text })))
+        .failure,
     probe: async (node) => void (await client.cleanUp({ node, isWhole: true })),
     inspectMachine: async () => {
       const failure = machineProblem() ?? (await otherStarters(await client.cib(), await client.status())).problem;
