@@ -96,6 +96,8 @@ export interface ServiceListener {
 export interface Installation {
   /** Why the service cannot start on this node. */
   readonly problems: readonly string[];
+  /** The path that each problem is about, if it is about a missing file. Release 0.7.0 does not report them. */
+  readonly missingPaths?: Readonly<Record<string, string>>;
   readonly warnings: readonly string[];
   readonly isRunning: boolean;
   /** The unit is enabled, or the Compose project has containers. */

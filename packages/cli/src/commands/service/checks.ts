@@ -1,5 +1,5 @@
 /** The checks that `service add` and `service set` run before they change anything. */
-import { allPrimitives, type Cib, clusterOption, type Configuration } from '@systole/cib';
+import { allPrimitives, type Cib, clusterOption, type Configuration, soleCopyOf } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { slowStop, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
 import { formatDiagnostic, printable, sh } from '@systole/kernel';
@@ -12,6 +12,7 @@ import { comparedFiles } from './compared-files.ts';
 import { knownChecks } from './definition.ts';
 import { warnOfLocalData } from './local-data.ts';
 import { preflight, type SurveyedProgram, type Surveys } from './preflight.ts';
+import { allowingReplicatedFiles } from './replicated-files.ts';
 import { indented } from './report.ts';
 import { isSameIp, type ServiceRequest } from './request.ts';
 import { parameterOf } from './settings.ts';
@@ -52,7 +53,12 @@ export async function checkService(
   const { configuration } = before;
   if (clusterOption(configuration, 'maintenance-mode'))
     throw refused('the cluster is in maintenance mode, and starts nothing; run: systole maintenance off');
-  const found = preflight(settings, surveys, existing?.activeNodes);
+  const { volume } = serviceNamed(after.configuration, name);
+  // A new volume is recorded as being on the node that has the data.
+  const source = request.storage && volume && soleCopyOf(after.configuration, volume);
+  const holders = source === undefined ? (existing?.activeNodes ?? []) : [source];
+  const expected = allowingReplicatedFiles(surveys, volume?.directories ?? [], holders);
+  const found = preflight(settings, expected, existing?.activeNodes);
   const warnings = [...found.warnings];
   const problems = [...surveys.unchecked, ...found.problems];
   const nodes = (surveys.programs[0]?.nodes ?? []).map(({ node }) => node);
@@ -69,8 +75,7 @@ export async function checkService(
       problems,
     });
   for (const text of [...problems, ...warnings]) context.remark(`warning: ${text}`);
-  const replicated = serviceNamed(after.configuration, name).volume?.directories;
-  for (const one of programs) warnOfLocalData(context, request, one.nodes, replicated);
+  for (const one of programs) warnOfLocalData(context, request, one.nodes, volume?.directories);
   if (existing === undefined || named.has('stopTimeoutMs'))
     await remarkOnStopLimit(context, request, after.configuration);
   // The daemon would refuse the same, but only after the running copies have been stopped.

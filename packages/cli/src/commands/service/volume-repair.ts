@@ -14,6 +14,7 @@ import { fencingProblem } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { survey, targetOf } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
+import { withoutReplicatedFiles } from './replicated-files.ts';
 import { announce, indented, needSuccess } from './report.ts';
 import { readSettings } from './settings.ts';
 import { outsideCopies } from './unit-installation.ts';
@@ -91,7 +92,7 @@ async function planReplacement(context: Context, { name, from, to, device }: Rep
         installation && rest.node === to ? { ...rest, installation } : [],
       );
       return {
-        problems: byText(own, ({ installation }) => installation.problems),
+        problems: byText(own, ({ installation }) => withoutReplicatedFiles(installation, before.directories).problems),
         outside: outsideCopies(question, own),
       };
     }),

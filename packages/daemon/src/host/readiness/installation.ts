@@ -41,6 +41,11 @@ interface Needs {
   readonly args: readonly string[];
 }
 
+interface Problem {
+  readonly text: string;
+  readonly missingPath?: string;
+}
+
 type Software = Omit<Installation, 'networks' | 'addressOwner'>;
 
 /** Runs an action of the Compose agent, and returns its output. @throws Error with the agent's reason. */
@@ -106,17 +111,19 @@ async function installedUnit(unit: string): Promise<Software> {
   if (own?.value('LoadState') === undefined) return { ...nothing, problems: [`systemd cannot describe ${unit}`] };
   const all = [own, ...others];
   const problems = await Promise.all(
-    all.map(async ({ name, value, needs }) => {
+    all.map(async ({ name, value, needs }): Promise<readonly Problem[]> => {
       const state = value('LoadState');
       if (state === 'loaded') return await unmet(needs);
-      if (state === 'not-found') return [`the unit ${name} is not installed`];
-      if (state === 'masked') return [`the unit ${name} is masked; run: systemctl unmask ${name}`];
-      return [`the unit ${name} cannot be loaded (${state}); see: systemctl status ${name}`];
+      if (state === 'not-found') return [{ text: `the unit ${name} is not installed` }];
+      if (state === 'masked') return [{ text: `the unit ${name} is masked; run: systemctl unmask ${name}` }];
+      return [{ text: `the unit ${name} cannot be loaded (${state}); see: systemctl status ${name}` }];
     }),
   );
   if (own.value('Type') === 'oneshot' && own.value('RemainAfterExit') !== 'yes')
     problems.push([
-      `${unit} runs once and exits; add its timer instead, with --unit ${own.value('TriggeredBy') ?? unit.replace(/service$/, 'timer')}`,
+      {
+        text: `${unit} runs once and exits; add its timer instead, with --unit ${own.value('TriggeredBy') ?? unit.replace(/service$/, 'timer')}`,
+      },
     ]);
   // A timer's start and stop do not wait for its service.
   const timed = unit.endsWith('.timer') ? [own] : all;
@@ -135,7 +142,7 @@ async function installedUnit(unit: string): Promise<Software> {
   return {
     ...nothing,
     stateDirectories: await localStateDirectories(state, mayBeState),
-    problems: problems.flat(),
+    ...describeProblems(problems.flat()),
     warnings: all
       .filter(({ value }) => value('Persistent') === 'yes')
       .map(({ name }) => `${persistentTimerWarning(name)}; set Persistent=false, unless the job is safe to repeat`),
@@ -191,7 +198,7 @@ async function installedCommand(command: string, request: ServiceSurveyRequest, 
   );
   return {
     ...nothing,
-    problems: await unmet(needs),
+    ...describeProblems(await unmet(needs)),
     stateDirectories,
     ...(await filesOf(name, [needs], environmentFiles)),
   };
@@ -231,20 +238,32 @@ const succeeds = (program: string, ...args: readonly string[]): Promise<boolean>
 
 const statOf = (path: string) => stat(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'ENAMETOOLONG', 'ELOOP'));
 
-async function unmet({ program, user, directory = '/', environmentFiles }: Needs): Promise<readonly string[]> {
-  const problems: string[] = [];
+async function unmet({ program, user, directory = '/', environmentFiles }: Needs): Promise<readonly Problem[]> {
+  const problems: Problem[] = [];
+  const addMissing = (what: string, path: string): void =>
+    void problems.push({ text: `the ${what} ${path} does not exist`, missingPath: resolve(directory, path) });
   if (user !== undefined && !/^\d+$/.test(user) && !(await succeeds('id', '--', user)))
-    problems.push(`the user ${user} does not exist`);
-  if ((await statOf(directory))?.isDirectory() !== true) problems.push(`the directory ${directory} does not exist`);
-  else if (program?.includes('/') === true) {
+    problems.push({ text: `the user ${user} does not exist` });
+  if ((await statOf(directory))?.isDirectory() !== true) addMissing('directory', directory);
+  if (program?.includes('/') === true) {
     const found = await statOf(resolve(directory, program));
-    if (found === undefined) problems.push(`the program ${program} does not exist`);
-    else if (!found.isFile() || (found.mode & 0o111) === 0) problems.push(`the program ${program} is not executable`);
+    if (found === undefined) addMissing('program', program);
+    else if (!found.isFile() || (found.mode & 0o111) === 0)
+      problems.push({ text: `the program ${program} is not executable` });
   } else if (program !== undefined && !(await succeeds('sh', '-c', 'command -v -- "$0"', program)))
-    problems.push(`the program ${program} is not in the daemon's PATH; install it, or specify its full path`);
-  for (const path of environmentFiles)
-    if ((await statOf(path)) === undefined) problems.push(`the environment file ${path} does not exist`);
+    problems.push({ text: `the program ${program} is not in the daemon's PATH; install it, or specify its full path` });
+  for (const path of environmentFiles) if ((await statOf(path)) === undefined) addMissing('environment file', path);
   return problems;
+}
+
+function describeProblems(problems: readonly Problem[]): Pick<Software, 'problems' | 'missingPaths'> {
+  const paths = problems.flatMap(({ text, missingPath }) =>
+    missingPath === undefined ? [] : [[text, missingPath] as const],
+  );
+  return {
+    problems: problems.map(({ text }) => text),
+    ...(paths.length > 0 && { missingPaths: Object.fromEntries(paths) }),
+  };
 }
 
 /** A service creates such files itself, so they exist only where it has run. */

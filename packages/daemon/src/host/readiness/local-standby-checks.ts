@@ -8,7 +8,7 @@ import type { ProcessEnded } from '@systole/kernel';
 import type { Launch } from '@systole/linux/processes/launch';
 import { ProcessRunner } from '@systole/linux/processes/process-runner';
 import { checksOn, type ConfiguredCheck } from '@systole/status/standby/configured-checks';
-import { configuredServices } from './configured-services.ts';
+import { configuredServices, mountedDirectories } from './configured-services.ts';
 import { type DigestCache, FileScan } from './file-facts.ts';
 
 /** The default timeout of a resource operation. */
@@ -83,9 +83,7 @@ export class LocalStandbyChecks {
     const key = await this.#parts.key();
     const scan = new FileScan({
       key: await subtle.importKey('raw', key.secret, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']),
-      volumes: configuredServices(cib().configuration).flatMap(({ agent, parameters }) =>
-        agent.type === 'Filesystem' ? (parameters.get('directory')?.replace(/\/+$/, '') ?? []) : [],
-      ),
+      volumes: mountedDirectories(configuredServices(cib().configuration)),
       nodeNames: cib().configuration.nodes.map(({ name }) => name),
       previous: key.id === this.#latest?.keyId ? this.#digests : new Map(),
     });

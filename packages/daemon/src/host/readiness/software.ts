@@ -9,7 +9,7 @@ import type { ResourceHistory } from '@systole/cib';
 import type { Units } from '@systole/diagnostics/findings/unit-facts';
 import { type AgentName, type AgentPlaces, locateAgent, type LocatedAgent, unitName } from '@systole/ra';
 import type { MissingSoftware } from '@systole/status/resilience/readiness';
-import { type ConfiguredService, lastAction } from './configured-services.ts';
+import { type ConfiguredService, lastAction, mountedDirectories } from './configured-services.ts';
 
 const programsPerAgentMax = 100;
 const searchPath = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin'];
@@ -35,11 +35,9 @@ export class SoftwareWatch {
     history: readonly ResourceHistory[],
     units: Units,
   ): Promise<readonly MissingSoftware[]> {
-    const volumes = services.flatMap(({ agent, parameters }) =>
-      agent.type === 'Filesystem' ? (parameters.get('directory') ?? []) : [],
-    );
+    const volumes = mountedDirectories(services);
     // A cluster volume is mounted on one node only, and a look at it could hang or make its unmount fail.
-    const isLocal = (path: string): boolean => !volumes.some((volume) => path.startsWith(volume.replace(/\/*$/, '/')));
+    const isLocal = (path: string): boolean => !volumes.some((volume) => path.startsWith(`${volume}/`));
     const results = new Map<string, Promise<boolean>>();
     const exists = (path: string): Promise<boolean> => {
       const result = results.get(path) ?? isAccessible(path, constants.X_OK);

@@ -67,6 +67,14 @@ describe('the software check', () => {
     expect(await check(probed(1), [web, volume])).toEqual([]);
   });
 
+  test('ignores programs on a replicated volume', async () => {
+    const directories = `/srv/other:${dirname(program)}`;
+    const volume = service('data', { class: 'ocf', provider: 'systole', type: 'volume' }, { directories });
+    await check(probed(1), [web, volume]);
+    rmSync(program);
+    expect(await check(probed(1), [web, volume])).not.toContainEqual(expect.objectContaining({ what: program }));
+  });
+
   test('reports a unit that is missing, masked or without its program', async () => {
     const names = ['a.service', 'b.service', 'c.service', 'd.service'];
     const start = (path: string): string =>
