@@ -1,6 +1,6 @@
 /** The commands `resource move` and `resource ban`: their arguments, defaults and refusals. */
 import type { ResourceRow } from '@systole/api';
-import { optionValue, resourceMeta } from '@systole/cib';
+import { optionValue, resourceMeta, servicesOfConfiguration, volumesOf } from '@systole/cib';
 import { parseDuration, SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft/draft.ts';
 import { readValue } from '../model/values.ts';
@@ -64,7 +64,21 @@ export function move(draft: Draft, target: Target): readonly string[] {
   if (isThereAlready(target)) return [];
   if (target.node === undefined && target.at.length === 0)
     throw new SystoleError('refused', `${id} is not running or not promoted on any node; specify the target node`);
+  if (target.node !== undefined) needCopyOn(draft, id, target.node);
   return moveResource(draft, id, placement);
+}
+
+/** A service can run only where its replicated volume has a copy. */
+function needCopyOn(draft: Draft, id: string, node: string): void {
+  const configuration = draft.finish();
+  if (volumesOf(configuration).length === 0) return;
+  const { name = id, volume } = servicesOfConfiguration(configuration).find(({ ids }) => ids.includes(id)) ?? {};
+  const nodes = volume?.copies.map((copy) => copy.node) ?? [node];
+  if (!nodes.includes(node))
+    throw new SystoleError(
+      'refused',
+      `${name} cannot run on ${node}, because its data is only on ${nodes.join(' and ')}. To move a copy there, see: systole service replace-node --help`,
+    );
 }
 
 /** The node that a ban applies to. */
