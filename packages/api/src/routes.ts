@@ -481,7 +481,7 @@ export const routes = {
     path: '/v1/features',
     summary: 'Get the features that work only once all members have been upgraded',
     permission: 'read',
-    response: json<{ runsTasks: boolean }>(),
+    response: json<{ runsTasks: boolean; derivesVolumeSecrets?: boolean }>(),
   },
   fetchReplicationLogin: {
     method: 'POST',

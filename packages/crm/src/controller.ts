@@ -27,24 +27,25 @@ import {
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
 import {
+  changesQuorumOnline,
   checksFenceDevices,
   checksStandbys,
+  derivesVolumeSecrets,
+  holdsAddresses,
   knowsBundles,
   knowsStatelessChecks,
   knowsStatelessOnly,
-  changesQuorumOnline,
   reloadsServices,
   reportsDirectors,
   reportsOutages,
-  runsHealthChecks,
   rollsStandbys,
+  runsHealthChecks,
   runsTasks,
   sendsFailureOutput,
   sendsResultView,
   sharesAlerts,
   sharesFencingRecords,
   supportsFencingGrace,
-  holdsAddresses,
   tracksLinks,
 } from './contract/feature-set.ts';
 import type { ControllerMessage, WaitingActions } from './contract/messages.ts';
@@ -344,6 +345,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get runsTasks(): boolean {
     return this.#agreement.commonFeatureSet >= runsTasks;
+  }
+
+  get derivesVolumeSecrets(): boolean {
+    return this.#agreement.commonFeatureSet >= derivesVolumeSecrets;
   }
 
   get rollsStandbys(): boolean {

@@ -15,7 +15,7 @@ const tools = needs('root', '/dev/loop-control', 'busybox', 'drbdmeta', 'mkfs.ex
 /** Like DRBD, this `change_state` refuses while the device is mounted anywhere, or is open. */
 const prelude = String.raw`
   agent_directory=${agent}
-  for file in ../ocf settings drbd disk mounts release; do . $agent_directory/$file.sh; done
+  for file in ../ocf settings drbd disk promotion file-system mounts release; do . $agent_directory/$file.sh; done
   mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /var/lib && mkdir /run/lock /var/lib/drbd && mkdir -p $runtime
   device=$LOOP drbd_major=7 minor=$(($(stat -c 0x%T $LOOP)))
   change_state() { wipefs --all --no-act $device >/dev/null && ! ls -l /proc/[0-9]*/fd 2>/dev/null | grep "$device$"; }
@@ -118,6 +118,28 @@ describe('a volume on a loop device', skipIf(tools.unmet), () => {
     test('by a mounted image file', async () => {
       const script = 'mkfs.ext4 -q data/image 4M >/dev/null && mkdir image && mount -o loop data/image image || exit';
       expect(await releaseAfter(script)).toBe('released');
+    });
+  });
+
+  describe('with file system errors', () => {
+    const monitor = 'check_mounts && report_file_system; echo $?';
+    const addError = 'echo test >/sys/fs/ext4/${device##*/}/trigger_fs_error';
+
+    test('fails its monitor, whatever the mount table shows, and is repaired before the next mount', async () => {
+      const { stdout } = await shell(`format && mount_volume; ${monitor}
+        table=$(grep " 7:$minor " /proc/self/mountinfo); ${addError}; until has_new_errors; do sleep 0.05; done
+        (read_mounts() { mounts=$table; }; ${monitor})
+        release_device && mount_volume; ${monitor}; has_recorded_errors || echo repaired`);
+      expect(stdout).toBe('8\n9\n8\nrepaired\n');
+    });
+
+    test('that e2fsck cannot repair by itself is mounted, and reported as degraded', async () => {
+      const { stdout, stderr } =
+        await shell(`format && mount_volume && echo intact >data/a && mkdir data/b && release_device
+        debugfs -w -f - $device >/dev/null 2>&1 <<END\nunlink $directories/b\nssv state 3\nEND
+        mount_volume; cat data/a; ${monitor}`);
+      expect(stdout).toBe('intact\n191\n');
+      expect(stderr).toContain('ocf-exit-reason:the file system has errors that have not been repaired');
     });
   });
 

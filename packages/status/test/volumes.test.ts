@@ -82,6 +82,33 @@ test.for([
   );
 });
 
+test('a secondary that could not mount the volume is not counted on, although it keeps its promotion score', async () => {
+  const obstacle = '/var/lib/wiki is not empty; move its files away';
+  const cib = withAttributeUpdate(copies('in-sync', 'in-sync'), {
+    node: 'n2',
+    values: { 'replication-wiki-volume': `broken: cannot be promoted: ${obstacle}` },
+  });
+  expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n1/);
+  expect(replicaFindings(statusOf(cib))).toMatchObject([{ advice: `fix this on n2: ${obstacle}` }]);
+  expect(unfitTarget(rowsIn(cib, present), ['wiki'], 'n2')).toMatchObject({ resource: 'wiki-volume' });
+});
+
+test('a degraded volume makes its service degraded', () => {
+  const cib = copies('in-sync', 'in-sync');
+  const degraded = [{ resource: 'wiki-volume', node: 'n1', reason: 'the volume is running out of space' }];
+  expect(serviceRows(serviceDefinitions(cib.configuration), { ...statusOf(cib), degraded }, present.now)).toMatchObject(
+    [{ state: 'degraded', reason: 'the volume is running out of space' }],
+  );
+});
+
+test('a service cannot be moved to a node that has no copy of its data', () => {
+  expect(() => edited(base, ['resource move wiki n3'])).toThrow(
+    'wiki cannot run on n3, because its data is only on n1 and n2',
+  );
+  expect(() => edited(base, ['resource move wiki-data n3'])).toThrow('cannot run on n3');
+  expect(() => edited(base, ['resource move wiki n2'])).not.toThrow();
+});
+
 test('a copy that is not running leaves no redundancy', async () => {
   const cib = copies('in-sync', undefined, 'n1');
   expect(servicesOf(cib)).toMatchObject([{ state: 'degraded', reason: 'no redundancy (n2: not running)' }]);

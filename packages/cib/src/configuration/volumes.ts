@@ -1,4 +1,5 @@
 /** Replicated volumes: the parameters of `ocf:systole:volume`, and the record of which node has the only current copy. */
+import { defined } from '@systole/kernel';
 import type { Configuration } from '../model/configuration.ts';
 import type { Location } from '../model/constraints.ts';
 import type { Resource } from '../model/resources.ts';
@@ -23,7 +24,8 @@ export interface VolumeSettings {
   readonly sizeMib: number;
   readonly minor: number;
   readonly port: number;
-  readonly secret: string;
+  /** Without it, the nodes derive the secret from the cluster key. */
+  readonly secret?: string;
   readonly copies: readonly VolumeCopy[];
 }
 
@@ -54,7 +56,7 @@ export const volumeParameters = (volume: VolumeSettings): Readonly<Record<string
   size: String(volume.sizeMib),
   minor: String(volume.minor),
   port: String(volume.port),
-  secret: volume.secret,
+  ...defined({ secret: volume.secret }),
   copies: volume.copies.map(({ node, address, id, disk }) => [node, address, id, disk].join(',')).join(' '),
 });
 
@@ -77,7 +79,7 @@ export function volumeOf(resource: Resource): Volume | undefined {
     sizeMib: Number(values.get('size')),
     minor: Number(values.get('minor')),
     port: Number(values.get('port')),
-    secret: values.get('secret') ?? '',
+    ...defined({ secret: values.get('secret') }),
     copies: list('copies', ' ').map(parseCopy),
   };
 }

@@ -53,6 +53,10 @@ export function copyContents({ cause = '', lagBytes }: Partial<Replication> = {}
   return /^(?:incomplete|resynchronizing)/u.test(cause) || lagBytes !== undefined ? 'part' : 'all';
 }
 
+/** What keeps a volume's copy from being mounted although its data is current, with the remedy. */
+export const promotionObstacleOf = ({ cause = '' }: Replication): string | undefined =>
+  /^cannot be promoted: (.+)/u.exec(cause)?.[1];
+
 /** Whether any node reports a replica that is not in sync. The report may be left over from an instance that no longer runs. */
 export const hasStaleReplica = ({ nodes }: Status): boolean =>
   nodes.some(({ transientAttributes }) =>

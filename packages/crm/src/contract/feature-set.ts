@@ -4,7 +4,7 @@
  * Each constant below is the first feature set with a given behaviour. All members must apply a message identically, so
  * a behaviour takes effect only when every member supports it.
  */
-export const featureSet = 14;
+export const featureSet = 15;
 
 /** Losing a migration's record also clears the resource's history on its target (`status/open-migrations.ts`). */
 export const keepsMigrationsOpen = 2;
@@ -136,3 +136,6 @@ export const rollsStandbys = 14;
 
 /** The DC keeps other resources off a member that may run only stateless ones (`statelessOnlyAttribute`). */
 export const knowsStatelessOnly = 14;
+
+/** Members derive the secret of a replicated volume from the cluster key, unless it is a parameter. */
+export const derivesVolumeSecrets = 15;

@@ -23,6 +23,7 @@ import { collect } from '../host/cluster-query/collector.ts';
 import { inputDirectory } from '../host/policy/policy-inputs.ts';
 import { fileDigestKey } from '../host/console/derived-secrets.ts';
 import { LocalStandbyChecks } from '../host/readiness/local-standby-checks.ts';
+import { publishVolumeSecret } from '../host/volume-secret.ts';
 import { TaskRunner } from '../host/tasks/task-runner.ts';
 import { ServiceReloader } from '../host/readiness/service-reloader.ts';
 import { ServiceSurveyor } from '../host/readiness/service-surveyor.ts';
@@ -118,6 +119,7 @@ export async function startNode(
   const replicas = replicaPlaces(configuration, packages);
   const announcer = await startAnnouncer(log);
   const places = { ...agentPlaces(configuration, packages, announcer), replicas };
+  publishVolumeSecret(configuration.socket, keys, log);
   const timeZone = localTimeZone(readlinkSync, process.env['TZ']);
   const { sockets, links } = preparedLinks(configuration);
   const nodeConfiguration = nodeConfigurationOf(configuration, { keys, rotation, links, places });
@@ -264,7 +266,10 @@ export async function startNode(
     note,
     messaging,
     previousRun,
-    saveKeys: (ring) => writeKeyRing(configuration.key, ring),
+    saveKeys: async (ring) => {
+      await writeKeyRing(configuration.key, ring);
+      publishVolumeSecret(configuration.socket, ring.keys, log);
+    },
     networkFile,
     dialer,
     readSecrets,

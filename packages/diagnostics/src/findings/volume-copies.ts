@@ -1,5 +1,5 @@
 /** What to do about a copy of a replicated volume that is not in sync. */
-import { copyContents, type Replication } from '@systole/cib';
+import { copyContents, promotionObstacleOf, type Replication } from '@systole/cib';
 import { sh } from '@systole/kernel';
 
 export interface VolumeCopy {
@@ -13,6 +13,8 @@ const hasDiskFailed = ({ cause }: Replication): boolean => cause === 'the disk h
 export function volumeCopyAdvice({ node, replication }: VolumeCopy): string {
   const { service, peer, soleCopy } = replication.volume;
   if (replication.state === 'catching-up') return `wait until the data of ${service} on ${node} is in sync`;
+  const obstacle = promotionObstacleOf(replication);
+  if (obstacle !== undefined) return `fix this on ${node}: ${obstacle}`;
   const { cause = '' } = replication;
   if (copyContents(replication) === 'nothing') {
     const check = `check that the disk on ${node} is attached and readable (lsblk, journalctl -k)`;

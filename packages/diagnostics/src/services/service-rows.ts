@@ -110,7 +110,10 @@ export function serviceRows(
       ? { state: 'stopped' }
       : (outage([...new Set([...(volume ? [volume] : []), ...servers.primitives, ...own])], report.quorate) ??
         failingCheck(servers, now) ??
-        impairment(row, about(own), missingOn(row.instances, impaired, report), lostRedundancy(service, volume)));
+        impairment(row, about(own), missingOn(row.instances, impaired, report), [
+          ...lostRedundancy(service, volume),
+          ...about(volume ? [volume] : []).degraded.map(({ reason }) => reason),
+        ]));
     return [{ ...row, ...verdict }];
   });
 }
@@ -163,7 +166,7 @@ function impairment(
   { instances, addresses }: Pick<ServiceRow, 'instances' | 'addresses'>,
   { primitives, degraded }: Servers,
   missing: readonly string[],
-  redundancy: readonly string[],
+  storage: readonly string[],
 ): Verdict {
   const isFaulty = ({ state }: ServiceInstance): boolean => state !== 'healthy' && state !== 'changing';
   const reasons = [
@@ -171,7 +174,7 @@ function impairment(
       ([state, own]) => `${state} on ${listed(own.map(({ node }) => node))}`,
     ),
     ...(missing.length === 0 ? [] : [`not running on ${listed(missing)}`]),
-    ...redundancy,
+    ...storage,
     // Each replica of a bundle can have an address of its own.
     ...primitives
       .flatMap(({ rows }) => rows)

@@ -148,7 +148,7 @@ resource $resource {
   options { on-no-data-accessible io-error;$options }
   disk { on-io-error detach; c-plan-ahead 10; c-fill-target 1M; c-min-rate 10M; c-max-rate 400M;$disk_fencing$first_size }
   net {
-    protocol C; cram-hmac-alg sha256; shared-secret \"$OCF_RESKEY_secret\";$net_fencing
+    protocol C; cram-hmac-alg sha256; shared-secret \"$secret\";$net_fencing
     timeout 20; ping-int 3; ping-timeout 20; connect-int 3; ko-count 5; max-buffers 8000;
     after-sb-0pri disconnect; after-sb-1pri disconnect; after-sb-2pri disconnect;
   }
@@ -170,6 +170,7 @@ is_configuration_written() {
 }
 
 write_configuration() {
+	check_secret || return
 	(
 		umask 077
 		printf %s "$configuration" >"$resource_file.new" && mv "$resource_file.new" "$resource_file" &&

@@ -43,9 +43,9 @@ DISK does not have it, the node's other disks are searched.</longdesc>
 <shortdesc lang="en">TCP port</shortdesc>
 <content type="integer"/>
 </parameter>
-<parameter name="secret" required="1" reloadable="1">
+<parameter name="secret" reloadable="1">
 <longdesc lang="en">The shared secret with which the nodes authenticate each other: up to 63 letters, digits and the characters +/=_-.
-Replication is not encrypted.</longdesc>
+By default, it is derived from the cluster key, and is not in the configuration. Replication is not encrypted.</longdesc>
 <shortdesc lang="en">shared secret</shortdesc>
 <content type="string"/>
 </parameter>

@@ -25,8 +25,10 @@ check_mounts() {
 	case $mounts in
 	*" - ext4 $device ro"* | *,emergency_ro* | *,shutdown*)
 		refuse $OCF_FAILED_PROMOTED "the file system on $device has become read-only; see: journalctl -k"
+		return
 		;;
 	esac
+	! has_new_errors || refuse $OCF_FAILED_PROMOTED "the file system on $device has failed with an error; see: journalctl -k"
 }
 
 # The parent directory hides the data from users whom the original parent directories would keep out.
@@ -37,14 +39,20 @@ make_root() {
 mount_directory() {
 	! is_mounted "$1" || return 0
 	[ -d "$root$1" ] || refuse $OCF_ERR_GENERIC "the volume $name does not contain $1" || return
+	check_mount_point "$1" || refuse $OCF_ERR_GENERIC "$obstacle" || return
 	[ -d "$1" ] || (umask 022 && mkdir -p "$1")
-	[ -z "$(ls -A "$1")" ] || refuse $OCF_ERR_GENERIC "$1 is not empty, and the volume $name would hide its files; move them away" || return
 	attempt "mount $1" mount --bind "$root$1" "$1"
 }
 
 # SQLite commits by deleting its journal, and by default does not sync the directory. Without dirsync, a failover would undo that commit.
+mount_root() {
+	repair_file_system
+	make_root && attempt "mount $device" mount -t ext4 -o dirsync,errors=remount-ro "$device" "$root" || return
+	note_error_count || log "cannot note the error count of $device"
+}
+
 mount_volume() {
 	read_mounts
-	is_mounted / || { make_root && attempt "mount $device" mount -t ext4 -o dirsync,errors=remount-ro "$device" "$root"; } || return
+	is_mounted / || mount_root || return
 	each_directory mount_directory
 }

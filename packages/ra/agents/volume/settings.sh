@@ -15,6 +15,12 @@ root=/run/systole-volumes/$name
 # It exists while the instance is started, even if no disk could be attached.
 runtime=$state_dir/volume-$name
 
+# The daemon derives this file from the cluster key. With the device number, one volume cannot connect to another.
+secret_file=${SYSTOLE_SOCKET:-/run/systole/systole.sock}
+secret_file=${secret_file%/*}/volume-secret
+secret=$OCF_RESKEY_secret
+if [ -z "$secret" ] && read -r secret 2>/dev/null <"$secret_file"; then secret=$secret-$minor; fi
+
 # refuse CODE REASON
 refuse() {
 	reason "$2"
@@ -67,11 +73,20 @@ check_word() {
 
 check_parameters() {
 	check_word name "$name" 'A-Za-z0-9_.-' && check_word size "$size_mib" 0-9 && check_word minor "$minor" 0-9 &&
-		check_word port "$port" 0-9 && check_word secret "$OCF_RESKEY_secret" 'A-Za-z0-9+/=_-' &&
-		check_word copies "$OCF_RESKEY_copies" 'A-Za-z0-9 ,#+.:=@_/-' && each_directory check_directory || return
-	[ ${#OCF_RESKEY_secret} -le 63 ] || refuse $OCF_ERR_CONFIGURED "the secret must not be longer than 63 characters" || return
+		check_word port "$port" 0-9 && check_word copies "$OCF_RESKEY_copies" 'A-Za-z0-9 ,#+.:=@_/-' &&
+		each_directory check_directory || return
 	{ [ "$copy_count" = 2 ] && [ -n "$peer" ]; } ||
 		refuse $OCF_ERR_CONFIGURED "copies must list two different nodes, each as NODE,ADDRESS,ID,DISK"
+}
+
+# Only the actions that configure DRBD need it. The set-up runs without the daemon, which would substitute a stored secret.
+check_secret() {
+	if [ -n "$OCF_RESKEY_secret" ]; then
+		check_word secret "$secret" 'A-Za-z0-9+/=_-' || return
+		[ ${#secret} -le 63 ] || refuse $OCF_ERR_CONFIGURED "the secret must not be longer than 63 characters"
+	elif [ -z "$secret" ] && [ "$action" != validate-all ]; then
+		refuse $OCF_ERR_GENERIC "cannot read the replication secret from $secret_file; restart the daemon, which writes it"
+	fi
 }
 
 check_own_copy() {

@@ -183,6 +183,7 @@ publish() {
 	publish_verification
 	find_handler_problem
 	describe_copy
+	describe_readiness
 	report_replication "$state" "$lag" "$cause"
 }
 

@@ -87,6 +87,10 @@ export const emptyDisk = {
   fileSystemMib: '0',
   /** Twice the number of the journal's last transaction, plus one if that is committed. */
   position: '',
+  /** Where ext4 has recorded an error: `superblock` or `journal`. */
+  errors: '',
+  usedSpacePercent: '10',
+  usedInodesPercent: '10',
   /** Something else, such as LVM, has opened it exclusively. */
   held: '',
 };
@@ -170,6 +174,7 @@ export class Machine {
     for (const path of ['dev', 'etc/drbd.d', 'var/lib/drbd', 'stand-ins/attributes'])
       mkdirSync(join(this.root, path), { recursive: true });
     for (const path of ['proc/self/mountinfo', 'run/systole/systole.sock']) this.write(path, '');
+    this.write('proc/filesystems', '\text4\n');
     this.write('proc/uptime', '1000.00 0.00\n').write('proc/sys/kernel/hostname', 'n1\n');
     return this.clearHooks().set({ drbd: down, cluster: healthyCluster }).addDisk('sdb', replicatedDisk);
   }

@@ -13,7 +13,7 @@ const standIns = join(import.meta.dirname, 'stand-ins');
 
 const harmless =
   `awk basename cat chmod cmp cp cut date dd dirname env find grep head id ln ls mkdir mv od readlink rm rmdir sed
-  sha256sum sort stat tail timeout touch tr true wc`.split(/\s+/u);
+  sha256sum sort tail timeout touch tr true wc`.split(/\s+/u);
 
 const systemPath = /(?<![\w.*/})\]])\/(?:proc|sys|etc|run|var|dev)\/(?!null|zero|urandom|std)/gu;
 

@@ -23,6 +23,7 @@ import { clusterSettings } from '../../shell/procedure.ts';
 import { startupOf } from './change-plan.ts';
 import { fencingProblem } from './checks.ts';
 import type { Surveys } from './preflight.ts';
+import { withoutReplicatedFiles } from './replicated-files.ts';
 import { indented } from './report.ts';
 import type { ServiceRequest } from './request.ts';
 import {
@@ -136,7 +137,7 @@ export async function planVolume(
   const candidates = found.map((one): Candidate => {
     const installations = surveys.programs
       .flatMap(({ nodes }) => nodes.filter(({ node }) => node === one.node))
-      .map(({ installation }) => installation);
+      .map(({ installation }) => withoutReplicatedFiles(installation, directories));
     const isStandby = members.some((row) => row.name === one.node && row.standby === true);
     return {
       ...one,
@@ -174,7 +175,8 @@ export async function planVolume(
 
   const [source, peer] = [newCopy(from, diskOf(storage, from)), newCopy(to, diskOf(storage, to))];
   const sizeMib = sizeOf(pair.map((one) => diskOf(storage, one)));
-  const secret = randomBytes(24).toString('hex');
+  // The agent of an earlier release needs the secret as a parameter.
+  const { derivesVolumeSecrets } = await context.client.getFeatures();
   const volume = {
     name,
     clone: `${name}-data`,
@@ -182,7 +184,7 @@ export async function planVolume(
     directories,
     sizeMib,
     ...numbers,
-    secret,
+    ...(derivesVolumeSecrets !== true && { secret: randomBytes(24).toString('hex') }),
     copies: [source, peer],
   };
   const suffix = newSuffix();

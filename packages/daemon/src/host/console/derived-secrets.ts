@@ -19,6 +19,9 @@ export const fileDigestKey = (key: ClusterKey): { readonly id: number; readonly 
   secret: new Uint8Array(derive(key, 'file digests')),
 });
 
+/** DRBD accepts at most 63 characters, and the agent appends the number of the volume's device. */
+export const volumeSecret = (key: ClusterKey): string => derive(key, 'volume replication').toString('hex', 0, 24);
+
 /** Tokens are stored and compared as hexadecimal SHA-256 digests. */
 export const tokenDigest = (token: string): string => createHash('sha256').update(token).digest('hex');
 

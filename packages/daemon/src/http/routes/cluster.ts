@@ -39,7 +39,8 @@ export function clusterHandlers(backend: Backend) {
     proceedWithoutNodes: { forward: () => ({ type: 'quorumProceed' }) },
     forceQuorum: { forward: () => ({ type: 'quorumForce' }) },
 
-    getFeatures: () => ok({ runsTasks: node.controller.runsTasks }),
+    getFeatures: () =>
+      ok({ runsTasks: node.controller.runsTasks, derivesVolumeSecrets: node.controller.derivesVolumeSecrets }),
     readmitNode: { forward: ({ body }) => ({ type: 'readmit', node: body.target }) },
     takeOver: async ({ body: { orders }, access }) => {
       const answer = await access.request({ type: 'gather', question: { what: 'takeover', orders } });

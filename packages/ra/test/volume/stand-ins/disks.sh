@@ -67,6 +67,26 @@ tool_dumpe2fs() {
 	[ "$1" = -h ] || unsupported
 	{ load_disk "$2" && [ "$fileSystem" = ext4 ]; } || die 1 "dumpe2fs: Bad magic number in super-block while trying to open $2"
 	printf 'Block count:              %s\nBlock size:               4096\n' $((fileSystemMib * 256))
+	case $errors in
+	superblock) echo 'Filesystem state:         clean with errors' ;;
+	journal) echo 'Journal errno:            -5' ;;
+	esac
+}
+
+tool_e2fsck() {
+	[ "$#:$1" = 2:-p ] || unsupported
+	[ ! -s proc/self/mountinfo ] || die 8 "$2 is mounted."
+	load_disk "$2" || die 8 "e2fsck: No such file or directory while trying to open $2"
+	[ -n "$errors" ] || return 0
+	store "$disk_file" errors=
+	return 1
+}
+
+# The usage of the mounted volume. Other questions go to the real program.
+tool_stat() {
+	[ "$1" = -f ] || { command -p stat "$@"; return; }
+	[ "$2 $3" = '-c %b %a %c %d' ] || unsupported
+	load_disk "$backing" && echo "100 $((100 - usedSpacePercent)) 100 $((100 - usedInodesPercent))"
 }
 
 tool_resize2fs() {

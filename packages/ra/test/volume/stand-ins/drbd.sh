@@ -4,6 +4,7 @@
 zero=0000000000000000
 
 tool_modprobe() {
+	[ "$*" != ext4 ] || { printf '\text4\n' >proc/filesystems && return; }
 	[ "$*" = drbd ] || unsupported
 	echo 'version: 8.4.11 (api:1/proto:86-101)' >proc/drbd
 }
