@@ -86,6 +86,11 @@ export class KernelMachine extends Machine {
     throw new Error(`${this.name} has its own kernel, so its processes are not visible from the host`);
   }
 
+  /** The file on the host that holds its second disk. */
+  get disk(): string | undefined {
+    return this.#options.disk;
+  }
+
   override get apiSocket(): string {
     return this.#options.forwardsApi === true ? join(this.#options.folder, 'api.sock') : super.apiSocket;
   }

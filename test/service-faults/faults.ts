@@ -1,5 +1,6 @@
 /** The rows of the service fault table, in the order in which they run on one cluster. */
-import { sleep, until } from '../lab/command.ts';
+import { run, sleep, until } from '../lab/command.ts';
+import { KernelMachine } from '../lab/kernel-machine.ts';
 import type { SystemdCluster } from '../lab/systemd-cluster.ts';
 import type { Expectation } from './judge.ts';
 import type { Observer } from './observer.ts';
@@ -127,6 +128,26 @@ async function longAbsence({ cluster, setup, standby, serviceWorks, reportsLostR
   await cluster.lab.switchOn(standby);
 }
 
+/** The snapshot lacks only the last few writes. The move shows whether the standby has got them back before it counts again. */
+async function restoreStandbyDisk(scene: Scene): Promise<void> {
+  const { cluster, setup, observer, active, standby, impose, reportsLostRedundancy } = scene;
+  const [machine, { pausedDisk }] = [cluster.lab.machine(standby), replicationOf(setup)];
+  const disk = machine instanceof KernelMachine ? machine.disk : undefined;
+  if (disk === undefined || pausedDisk === undefined) throw new Error(`${standby} has no disk to take a snapshot of`);
+  const resume = await impose([standby], pausedDisk);
+  await run(['cp', '--sparse=always', disk, `${disk}.snapshot`]);
+  await resume();
+  const enough = observer.acknowledged().length + 3;
+  await until('the snapshot lacks acknowledged writes', () => observer.acknowledged().length >= enough, 120_000, 100);
+  await cluster.lab.powerOff(standby);
+  await run(['mv', `${disk}.snapshot`, disk]);
+  await reportsLostRedundancy();
+  const survives = async (): Promise<boolean> =>
+    /^Survives/mu.test((await cluster.trySh(active, 'systole resilience')).stdout);
+  await until(`${standby} counts again`, survives, 900_000, 3000);
+  await move(scene);
+}
+
 const isStateless = ({ standby }: Setup): boolean => standby?.overlapMsMax !== undefined;
 
 /** A fault of the standby may cost the clients no more than a failover on a busy host. */
@@ -223,6 +244,11 @@ export const faults: readonly Fault[] = [
   { name: "then the other node's power cut", inject: cutPower },
   { name: 'replication breaks, then a power cut', appliesTo: isReplicated, inject: breakReplicationAndCutPower },
   { name: 'long absence of the replica', appliesTo: isReplicated, startsMax: 0, inject: longAbsence },
+  {
+    name: "the standby's disk is restored from a snapshot, then a move",
+    appliesTo: ({ standby }) => standby?.replication?.pausedDisk !== undefined,
+    inject: restoreStandbyDisk,
+  },
   {
     name: 'errors on all nodes for 5 s',
     appliesTo: canFail,

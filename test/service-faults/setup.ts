@@ -29,6 +29,8 @@ export interface Replication {
   readonly broken: Condition;
   /** Writes more than the primary keeps for an absent replica, on the client. */
   readonly bulkWrite: string;
+  /** For a copy on the second disk of a guest kernel: suspends that disk, so that the host can take a snapshot of it. */
+  readonly pausedDisk?: Condition;
   /** If replication is asynchronous: how many acknowledged writes one fault may lose. About four are made per second. */
   readonly lostWritesMax?: number;
   /** How long the replica may be silent before it counts as lost, if that is not 10 s. */

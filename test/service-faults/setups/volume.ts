@@ -58,6 +58,11 @@ export const dataDisk = '/dev/mapper/data';
 /** Every request to the disk fails. */
 export const failedDisk: Condition = { begin: useTable('error'), end: useTable(workingDisk) };
 
+const pausedDisk: Condition = {
+  begin: 'dmsetup suspend --nolockfs --noudevsync data',
+  end: 'dmsetup resume --noudevsync data',
+};
+
 export const brokenLink = droppedPort(7800);
 
 export const bulkWrite = 'curl -fsm 120 -X POST http://$host:8080/';
@@ -109,6 +114,6 @@ echo 8080 >/etc/wiki.conf; mkdir /var/lib/wiki`);
   dataDirectory: '/var/lib/wiki',
   standby: {
     isReady: `${kernelState} | grep 'cs:Connected ro:Secondary/Primary ds:UpToDate/UpToDate'`,
-    replication: { broken: brokenLink, bulkWrite },
+    replication: { broken: brokenLink, bulkWrite, pausedDisk },
   },
 };
