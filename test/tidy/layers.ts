@@ -93,7 +93,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'wire',
     'view',
   ],
-  node: ['.', 'routing', 'network', 'messaging names quorum sites', 'storage', 'context', 'addresses'],
+  node: ['.', 'routing', 'network', 'messaging names quorum sites', 'storage', 'context', 'addresses probes'],
   pe: [
     'simulate',
     'explain report',

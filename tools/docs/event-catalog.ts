@@ -147,6 +147,9 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'run.failed': 'A file in the run directory could not be written.',
   'schedule.failed': 'The policy engine crashed or exceeded its deadline.',
   'schedule.outdated': 'The cluster state keeps changing faster than the policy engine runs, which delays recovery.',
+  'service.reachable': 'Other nodes can connect to an instance of a service again.',
+  'service.unreachable':
+    'An instance has stopped answering the client probes, or does not listen on the floating address.',
   'settings.outdated': 'This node cannot save the newer cluster settings of another member in its configuration file.',
   'settings.updated': 'This node missed a change of the cluster settings, and has updated its configuration file.',
   'supervisor.failed': 'The daemon could not notify systemd.',

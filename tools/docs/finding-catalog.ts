@@ -36,6 +36,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'fencing.sharedOutlet':
     'Two nodes would be fenced through the same address and plug. The device is not used for either.',
   'fencing.staysOff': 'A fenced node could not be powered on again.',
+  'instance.unreachable':
+    'Clients could not connect to an instance of a service, or to some of its ports or addresses.',
   'link.addressMissing': 'This node has lost the IP address that it uses for heartbeats, for example to DHCP.',
   'link.down': 'One of several links to a peer is down, or works in one direction only.',
   'link.mtu': 'The path to a peer drops large packets, so the cluster uses smaller ones.',
@@ -129,6 +131,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'roll.running': 'A hot standby is being restarted or changed, one node at a time.',
   'roll.stalled': 'A change of a hot standby has failed on one node, so the other nodes keep the old definition.',
   'run.full': "The file system for a node's runtime files, usually `/run`, is full.",
+  'service.unreachable': 'A service is running, but other nodes can no longer connect to its floating address.',
+  'service.unverified': 'No other node has ever connected to a service, so client access is not verified.',
   'settings.differ':
     'A cluster-wide setting is not the same on all nodes, usually after a configuration file was edited.',
   'settings.outdated': 'A node cannot save a change of the cluster settings in its configuration file.',

@@ -7,7 +7,7 @@ import {
   resilienceAttribute,
 } from '@systole/crm';
 import { declaredDown, describeOutcome, isOnlyByWatchdog } from '@systole/kernel';
-import { maskValue, parseReplication } from '@systole/cib';
+import { maskValue, parseReplication, unreachableAlertPrefix } from '@systole/cib';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** Defined if the event reports that a replica is broken, or in sync again. */
@@ -25,6 +25,16 @@ export function replicaChange(
     isOver,
     text: `the replica of ${resource} on ${event.node} ${isOver ? 'is in sync again' : problem}`,
   };
+}
+
+/** Defined if the event reports that clients cannot reach an instance, or that this has ended. The instance may have been stopped. */
+export function reachabilityChange(
+  event: NotifiableEvent,
+): { readonly resource: string; readonly text: string; readonly isOver: boolean } | undefined {
+  if (event.kind !== 'attribute' || !event.name.startsWith(unreachableAlertPrefix)) return undefined;
+  const resource = event.name.slice(unreachableAlertPrefix.length);
+  const text = event.value ?? `${resource} is no longer reported as unreachable on ${event.node}`;
+  return { resource, text, isOver: event.value === null };
 }
 
 export function describeEvent(event: NotifiableEvent): string {
@@ -57,7 +67,7 @@ export function describeEvent(event: NotifiableEvent): string {
         return health === undefined ? `the state disk of ${node} has recovered` : `${node}: ${health.description}`;
       }
       return (
-        replicaChange(event)?.text ??
+        (replicaChange(event) ?? reachabilityChange(event))?.text ??
         (event.value === null
           ? `attribute ${event.name} of ${node} was removed`
           : `attribute ${event.name} of ${node} is ${maskValue(event.name, event.value)}`)

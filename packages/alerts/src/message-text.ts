@@ -3,7 +3,7 @@
  * operations are grouped into one line per node, so that a failover of many resources stays readable.
  */
 import { diskHealthAttribute, leadsToFencing, notedCause, procedureAttribute, resilienceAttribute } from '@systole/crm';
-import { type Cib, fencingFailures, whyNotFenced } from '@systole/cib';
+import { type Cib, fencingFailures, reachabilityIn, whyNotFenced } from '@systole/cib';
 import {
   confirmedManually,
   declaredDown,
@@ -15,7 +15,7 @@ import {
   withAdvice,
 } from '@systole/kernel';
 import type { AlertsOptions } from './context.ts';
-import { describeEvent, replicaChange } from './describe-event.ts';
+import { describeEvent, reachabilityChange, replicaChange } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** A notification. JSON webhooks receive this object unchanged, so fields may be added but never removed. */
@@ -143,7 +143,9 @@ const listed = (names: readonly string[]): string =>
 function describe(event: NotifiableEvent, context: MessageContext): AlertMessageEvent {
   const { id, at, kind, node } = event;
   const { text, ...more } = lineOf(event, context);
-  const resource = defined({ resource: 'resource' in event ? event.resource : replicaChange(event)?.resource });
+  const resource = defined({
+    resource: 'resource' in event ? event.resource : (replicaChange(event) ?? reachabilityChange(event))?.resource,
+  });
   return { id, at, kind, node, ...resource, text: printable(text), ...more, ...problemsOf(event) };
 }
 
@@ -152,6 +154,8 @@ function problemsOf(event: NotifiableEvent): Pick<AlertMessageEvent, 'problem' |
   const lasting = (key: string, isOver: boolean) => (isOver ? { resolves: [key] } : { problem: key });
   const replica = replicaChange(event);
   if (replica !== undefined) return lasting(`replica/${replica.resource}/${event.node}`, replica.isOver);
+  const access = reachabilityChange(event);
+  if (access !== undefined) return lasting(`unreachable/${access.resource}/${event.node}`, access.isOver);
   switch (event.kind) {
     case 'node':
       if (event.state === 'left') return {};
@@ -172,6 +176,12 @@ function problemsOf(event: NotifiableEvent): Pick<AlertMessageEvent, 'problem' |
 
 function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf }: MessageContext): Line {
   const { node } = event;
+  const access = reachabilityChange(event);
+  if (access?.isOver === false) {
+    const verdict = reachabilityIn(cib).find((one) => one.service === access.resource && one.node === node);
+    const isOutage = verdict?.state === 'unreachable' && verdict.isOutage === true;
+    return { level: isOutage ? 'error' : 'warning', text: access.text, advice: 'for details: systole status' };
+  }
   switch (event.kind) {
     case 'node': {
       if (event.state !== 'lost') return { level: 'info', text: describeEvent(event) };

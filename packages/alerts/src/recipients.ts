@@ -8,6 +8,7 @@ import {
   optionValue,
   references,
   type RuleContext,
+  unreachableAlertPrefix,
   valuesOf,
 } from '@systole/cib';
 import type { Epoch } from '@systole/kernel';
@@ -76,7 +77,8 @@ function isSelected({ select }: Alert, event: NotifiableEvent): boolean {
       return resources || !isAny;
     case 'attribute':
       if ([diskHealthAttribute, procedureAttribute, resilienceAttribute].includes(event.name)) return nodes || !isAny;
-      if (replicaOfAlert(event.name) !== undefined) return resources || !isAny;
+      if (replicaOfAlert(event.name) !== undefined || event.name.startsWith(unreachableAlertPrefix))
+        return resources || !isAny;
       return attributes?.length === 0 || attributes?.some(({ name }) => name === event.name) === true;
   }
 }

@@ -16,7 +16,7 @@ export * from './errors.ts';
 export type { Permission, Route } from './route.ts';
 export type { JsonRouteId, ParametersOf, RequestOf, ResponseOf, RouteId, Versioned } from './routes.ts';
 export * from './shared-settings.ts';
-export type { FailoverRequirements, ServiceData, ServiceInstance, ServiceRow } from './service-rows.ts';
+export type { FailoverRequirements, ServiceClients, ServiceData, ServiceInstance, ServiceRow } from './service-rows.ts';
 export * from './service-reload.ts';
 export * from './service-survey.ts';
 export * from './status.ts';

@@ -4,7 +4,7 @@ import type { RecoveryClass } from '@systole/cib';
 /**
  * Most urgent first.
  *
- * - `down`: a part of it is stopped, has failed, has no primary, or keeps failing its health check.
+ * - `down`: a part of it is stopped, has failed, has no primary, or keeps failing its health check; or clients can no longer connect.
  * - `unknown`: it may be running on a node that cannot be reached, or its stop has failed.
  * - `degraded`: it is running, but an instance or address has a problem.
  * - `changing`: it is unavailable while it is being started, stopped, moved or promoted.
@@ -13,8 +13,19 @@ import type { RecoveryClass } from '@systole/cib';
  */
 export const serviceStates = ['down', 'unknown', 'degraded', 'changing', 'healthy', 'stopped'] as const;
 
-/** An `unhealthy` instance fails its health check. A `degraded` one works, but its agent reports a problem. */
-export const instanceStates = ['failed', 'unknown', 'unhealthy', 'degraded', 'changing', 'healthy'] as const;
+/**
+ * An `unhealthy` instance fails its health check. An `unreachable` one passes it, but clients could not connect. A `degraded` one
+ * works, but its agent reports a problem.
+ */
+export const instanceStates = [
+  'failed',
+  'unknown',
+  'unhealthy',
+  'unreachable',
+  'degraded',
+  'changing',
+  'healthy',
+] as const;
 
 export interface ServiceRow {
   readonly name: string;
@@ -29,6 +40,8 @@ export interface ServiceRow {
   readonly addresses: readonly { readonly resource: string; readonly ip: string; readonly node?: string }[];
   /** Sorted by node. A cloned service also lists the nodes on which it is stopped because of a failure. */
   readonly instances: readonly ServiceInstance[];
+  /** Absent unless it is running with a floating address, and is probed. */
+  readonly clients?: ServiceClients;
   /** Absent if the caller may read only part of the configuration. */
   readonly failover?: FailoverRequirements;
   /** Absent for a stateless service, and if the caller may read only part of the configuration. */
@@ -57,6 +70,15 @@ export interface ServiceData {
   readonly fix?: string;
 }
 
+export const clientStates = ['reachable', 'unreachable', 'unverified'] as const;
+
+/** Whether other nodes can connect to a service through its floating address. */
+export interface ServiceClients {
+  readonly state: (typeof clientStates)[number];
+  /** Why it is unreachable, or not verified. */
+  readonly detail?: string;
+}
+
 /** The resources of a service on one node, without its addresses. */
 export interface ServiceInstance {
   readonly node: string;
@@ -74,7 +96,8 @@ export interface FailoverRequirements {
   readonly reason: string;
 }
 
-export const isRunning = ({ state }: ServiceInstance): boolean => ['healthy', 'degraded', 'unhealthy'].includes(state);
+export const isRunning = ({ state }: ServiceInstance): boolean =>
+  ['healthy', 'degraded', 'unreachable', 'unhealthy'].includes(state);
 
 /** The states that occur, most urgent first. */
 export function countServices(services: readonly ServiceRow[]): readonly (readonly [ServiceRow['state'], number])[] {
@@ -105,3 +128,7 @@ export function describeWait(services: readonly ServiceRow[] | undefined): strin
   const [first, ...others] = unavailableServices(services);
   return first && `Waiting for ${first.name}${others.length === 0 ? '' : ` and ${others.length} more`}`;
 }
+
+/** Why it is not healthy, or that it is healthy only as far as its own nodes can tell. */
+export const serviceRemark = ({ reason, clients }: Pick<ServiceRow, 'reason' | 'clients'>): string | undefined =>
+  reason ?? (clients?.state === 'unverified' ? 'client access not verified' : undefined);

@@ -1,4 +1,5 @@
 /** What the `service` commands need to know about each member, and the steps that they run there outside the cluster's control. */
+import type { ServiceSocket } from '@systole/cib';
 import { Type } from 'typebox';
 import { type StorageSurvey, type StorageSurveyRequest, storageSurveySchema } from './storage-survey.ts';
 import { strictObject } from './strict-object.ts';
@@ -71,6 +72,8 @@ export interface ServiceSurvey {
   readonly actionProblem?: string;
   /** Listening TCP sockets. */
   readonly listeners: readonly ServiceListener[];
+  /** With `connect`: the TCP and UDP sockets of the service's own processes. Absent if they are unknown, and before release 0.8.0. */
+  readonly sockets?: readonly ServiceSocket[];
   /** Why the request to `url` has failed. */
   readonly checkProblem?: string;
   /** The results of `connect`. */

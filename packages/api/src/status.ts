@@ -1,5 +1,5 @@
 /** The response to `GET /v1/status`, in the format `systole-status/1`. Fields may be added but never removed. */
-import type { Procedure, Replication } from '@systole/cib';
+import type { InstanceReachability, Procedure, Replication } from '@systole/cib';
 import type { AvailabilityRecord, Period } from './availability.ts';
 import type { ConsoleNotice } from './console-notice.ts';
 import type { Incident } from './incident.ts';
@@ -105,6 +105,8 @@ export interface StatusReport {
   readonly rollingRestarts?: readonly RollingRestart[];
   /** The hot standbys that are missing an instance, or could not start one. Absent if there are none. */
   readonly impairedStandbys?: readonly ImpairedStandby[];
+  /** The verdicts of the client probes. Absent if there are none. */
+  readonly reachability?: readonly ReachabilityRow[];
   /** The disruptive procedure that has the cluster-wide turn, such as the removal of a node. */
   readonly procedure?: Procedure;
   /** Why configuration changes cannot be committed at the moment. Absent if they can. */
@@ -192,6 +194,9 @@ export interface RollingRestart {
   readonly outdated: readonly string[];
   readonly failed: readonly string[];
 }
+
+/** `hasAddress`: the node has one of the service's floating addresses. */
+export type ReachabilityRow = InstanceReachability & { readonly hasAddress?: true };
 
 export interface ImpairedStandby {
   readonly resource: string;

@@ -170,6 +170,7 @@ export {
 export { fromDefaults } from './configuration/duplicates.ts';
 export * from './configuration/floating-addresses.ts';
 export * from './configuration/local-data.ts';
+export * from './configuration/reachability.ts';
 export * from './configuration/service-sockets.ts';
 export * from './configuration/services.ts';
 export * from './configuration/volumes.ts';

@@ -27,6 +27,7 @@ import {
 import type { CrmEffect, CrmInput, CrmOptions, LastCommit, ViewMember } from './contract/contract.ts';
 import type { CrmContext, QuorumState } from './contract/crm-context.ts';
 import {
+  alertsUnreachable,
   changesQuorumOnline,
   checksFenceDevices,
   checksStandbys,
@@ -349,6 +350,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get derivesVolumeSecrets(): boolean {
     return this.#agreement.commonFeatureSet >= derivesVolumeSecrets;
+  }
+
+  get alertsUnreachable(): boolean {
+    return this.#agreement.commonFeatureSet >= alertsUnreachable;
   }
 
   get rollsStandbys(): boolean {

@@ -39,3 +39,5 @@ export { type DiskProbe, DiskVerdict } from './storage/disk-verdict.ts';
 export { isNeededForQuorum, witnessHolder } from './quorum/departure.ts';
 export type { AddressClaim } from './addresses/address-guard.ts';
 export type { AddressEffect, AddressInput, GuardedAddress } from './addresses/contract.ts';
+export type { ProbeEffect, ProbeInput, ProbeOutcome, ProbeTarget } from './probes/contract.ts';
+export { probeTimeoutMs } from './probes/timing.ts';

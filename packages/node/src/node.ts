@@ -61,6 +61,7 @@ import { CleanDepartures } from './quorum/clean-departures.ts';
 import { Network, type NetworkSettings } from './network/network.ts';
 import type { NodeContext, RoutedInput } from './routing/node-context.ts';
 import { Persistence } from './routing/persistence.ts';
+import { ProbeRouter, probeRouterId } from './routing/probe-router.ts';
 import { RemoteNodesRequirement } from './routing/remote-nodes-requirement.ts';
 import { RequestRouter } from './routing/request-router.ts';
 import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
@@ -96,6 +97,7 @@ export class ClusterNode {
   readonly #fencerRouter: FencerRouter;
   readonly #locks: LocksRouter;
   readonly #addresses: AddressRouter;
+  readonly #probes: ProbeRouter;
   readonly #gate: ChangeGate;
   readonly #operations: OperationFinisher;
   readonly #supervisor: ProcedureSupervisor;
@@ -295,6 +297,7 @@ export class ClusterNode {
       { ...shared, status: () => this.#engine.status(this.#lastStep), isTwoNode: () => this.isTwoNodeMode },
       this.#context,
     );
+    this.#probes = new ProbeRouter(self, this.#crm, Math.floor(wallClock()), this.#context);
     const present = () => ({ now: wallClock(), timeZone });
     this.#supervisor = new ProcedureSupervisor(self, this.#crm, present, this.#context);
     this.#gate = new ChangeGate(
@@ -537,6 +540,7 @@ export class ClusterNode {
       this.#operations.check();
       this.#supervisor.check();
       this.#addresses.check();
+      this.#probes.check();
     } while (this.#work.length > 0);
     return this.#effects;
   }
@@ -592,6 +596,10 @@ export class ClusterNode {
       case 'addresses':
       case 'addressClaimed':
         this.#addresses.take(input);
+        break;
+      case 'socketsRead':
+      case 'serviceProbed':
+        this.#probes.take(input);
         break;
       case 'arbiters':
         this.#work.push({ for: 'keys', input });
@@ -676,6 +684,7 @@ export class ClusterNode {
     const { requestId, answer } = effect;
     if (requestId === supervisorId) return;
     if (requestId === addressRouterId) return this.#addresses.answered(answer.ok);
+    if (requestId === probeRouterId) return this.#probes.answered();
     if (this.#requests.barrierEnded(requestId, answer) || this.#operations.answered(requestId, answer)) return;
     const final = this.#gate.answered(requestId, answer);
     if (final !== undefined) this.#effects.push({ ...effect, answer: final });

@@ -78,7 +78,9 @@ export function membershipOf({ node, now, ownAddress }: MembershipSources): Memb
 }
 
 /** All nodes, starting with this one, each with its address on the first link if known. */
-export function nodeAddresses(sources: StatusSources): readonly { readonly name: string; readonly address?: string }[] {
+export function nodeAddresses(
+  sources: MembershipSources,
+): readonly { readonly name: string; readonly address?: string }[] {
   const [link] = membershipOf(sources).links;
   const own = link?.address;
   const others = (link?.peers ?? []).map(({ node, address }) => ({ name: node, ...defined({ address }) }));

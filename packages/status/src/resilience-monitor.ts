@@ -10,7 +10,7 @@ import type {
   ResiliencePreviewRequest,
   StatusReport,
 } from '@systole/api';
-import { allPrimitives, applyChange, type Cib, clusterRecoveryClass, withQuorum } from '@systole/cib';
+import { allPrimitives, applyChange, type Cib, clusterRecoveryClass, reachabilityIn, withQuorum } from '@systole/cib';
 import { noneStranded, type Predicted, type Prediction } from '@systole/diagnostics/decision/prediction';
 import { defined, epoch, SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
@@ -152,6 +152,7 @@ export class ResilienceMonitor {
         facts.membersByAge,
         [...facts.readiness],
         publishedProblems(node.cib),
+        reachabilityIn(node.cib).filter(({ state }) => state === 'unreachable'),
       ],
       withoutLag,
     );

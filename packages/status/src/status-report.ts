@@ -42,6 +42,7 @@ import type { StatusSources } from './status-sources.ts';
 import { uncleanRebootOf } from './unclean-reboots.ts';
 import { watchdogProblemOf } from './watchdog-problems.ts';
 import { withheldFencing } from './withheld-fencing.ts';
+import { reachabilityRows } from './reachability.ts';
 
 const fencingRowsMax = 20;
 
@@ -58,6 +59,7 @@ export interface CibReading extends Pick<
   | 'hotStandbys'
   | 'rollingRestarts'
   | 'impairedStandbys'
+  | 'reachability'
   | 'modes'
   | 'cibVersion'
   | 'withheldFencing'
@@ -96,6 +98,7 @@ export function readCib(
     }),
   );
   const degraded = degradedResources(cib, rows.resources, at);
+  const reachability = reachabilityRows(cib, rows.resources);
   return {
     cib,
     cibVersion: formatVersion(cib.version),
@@ -106,6 +109,7 @@ export function readCib(
     ...(hotStandbys.length === 0 ? {} : { hotStandbys }),
     ...(rollingRestarts.length === 0 ? {} : { rollingRestarts }),
     ...(impairedStandbys.length === 0 ? {} : { impairedStandbys }),
+    ...(reachability.length === 0 ? {} : { reachability }),
     modes: [...(isMaintenance ? ['maintenance' as const] : []), ...(stopsAll ? ['stop-all' as const] : [])],
     failures: failureRows(clusterState, cib),
     messages: [
@@ -196,6 +200,7 @@ export function statusReport(
     hotStandbys,
     rollingRestarts,
     impairedStandbys,
+    reachability,
     modes,
     failures,
     messages,
@@ -246,6 +251,7 @@ export function statusReport(
       procedure: cib.status.procedure && withoutInput(cib.status.procedure),
       moving,
       impairedStandbys,
+      reachability,
     }),
     ...(node.controller.rollsStandbys && defined({ hotStandbys, rollingRestarts })),
     ...(alerts.length === 0 ? {} : { alertFailures: alerts }),

@@ -26,6 +26,7 @@ import {
   web,
   when,
 } from './effect.ts';
+import { probedServices } from '../../../packages/node/src/probes/probed-services.ts';
 
 const whereIsWeb: Scenario = (setting) => cluster(web(meta(setting))).where('web');
 
@@ -106,6 +107,11 @@ export const resourceMetaEffects: Effects = {
       );
     },
   ),
+  'client-probes': effect('false', ['shop'], [], (setting) => {
+    const address = 'primitive ip ocf:systole:vip params ip=10.0.0.100';
+    const { cib } = cluster(`${address}\nprimitive app systemd:shop\ngroup shop ip app ${meta(setting)}`);
+    return probedServices(cib.configuration).map(({ name }) => name);
+  }),
   'prevent-external-start': effect('true', ['boot'], [], async (setting) => {
     const services = unitServices(cluster(`primitive shop systemd:shop ${meta(setting)}`).cib, 'n1', present);
     const units = await inspectUnits(['shop.service'], () =>

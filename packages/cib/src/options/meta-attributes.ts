@@ -104,6 +104,11 @@ export const resourceMeta = {
       'stop_start; stop_unexpected for ocf:systole:vip, with allow-duplicates, and for a unit started outside the cluster',
     help: 'What to do if the resource is found running on several nodes',
   },
+  'client-probes': {
+    type: boolean,
+    default: 'true',
+    help: "Other nodes regularly connect to the service's floating address and to its hot standbys, and each instance checks its own sockets. Set it in rsc_defaults for all services",
+  },
   'prevent-external-start': {
     type: boolean,
     default: 'false',

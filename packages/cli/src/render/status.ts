@@ -4,7 +4,7 @@
  */
 import type { Incident, NodeRow, Resilience, ResourceRow, ServiceRow, StatusReport, StatusFinding } from '@systole/api';
 import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
-import { describeAddresses, describeWait, isRunning } from '@systole/api/service-rows';
+import { describeAddresses, describeWait, isRunning, serviceRemark } from '@systole/api/service-rows';
 import { counted, diagnosticText, printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
 import { isSteady } from '@systole/diagnostics/findings/running';
@@ -156,11 +156,15 @@ function serviceLines({ services = [] }: StatusReport, view: StatusView, paint: 
   const rows = services
     .filter(({ state }) => view.showsInactive === true || (state === 'healthy' ? listsHealthy : state !== 'stopped'))
     .map((service) => {
-      const { name, state, reason, instances } = service;
+      const { name, state, instances } = service;
       const nodes = instances
         .filter(isRunning)
         .map(({ node, role }) => (role === 'primary' ? `${node} (primary)` : node));
-      const notes = [nodes.length > 0 && `runs on ${listed(nodes)}`, describeAddresses(service), reason];
+      const notes = [
+        nodes.length > 0 && `runs on ${listed(nodes)}`,
+        describeAddresses(service),
+        serviceRemark(service),
+      ];
       return [name, paint(serviceStyles[state], state), notes.filter(Boolean).join('; ')];
     });
   const heading = `${paint('bold', 'Services')}: ${describeCounts(services)}`;

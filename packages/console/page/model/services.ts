@@ -10,6 +10,7 @@ export const stateStyles: Readonly<
   failed: { label: 'Failed', tone: 'error' },
   unknown: { label: 'Unknown', tone: 'error' },
   unhealthy: { label: 'Unhealthy', tone: 'error' },
+  unreachable: { label: 'Unreachable', tone: 'error' },
   degraded: { label: 'Degraded', tone: 'warning' },
   changing: { label: 'In progress', tone: 'busy' },
   healthy: { label: 'Healthy', tone: 'ok' },

@@ -1,6 +1,6 @@
 /** The services on the overview, with problems first. */
 import type { ServiceRow } from '@systole/api';
-import { describeAddresses, isRunning } from '@systole/api/service-rows';
+import { describeAddresses, isRunning, serviceRemark } from '@systole/api/service-rows';
 import type { JSX } from 'preact';
 import { useCluster } from '../cluster.ts';
 import { Card, ShortList } from '../components/layout.tsx';
@@ -35,7 +35,7 @@ export function ServiceList(): JSX.Element {
 }
 
 function ServiceLine({ service }: { readonly service: ServiceRow }): JSX.Element {
-  const { name, state, reason, instances } = service;
+  const { name, state, instances } = service;
   const nodes = instances.filter(isRunning).map(({ node }) => node);
   return (
     <li class="service-line">
@@ -43,7 +43,9 @@ function ServiceLine({ service }: { readonly service: ServiceRow }): JSX.Element
       <span>
         <Badge tone={stateStyles[state].tone}>{stateStyles[state].label}</Badge>
       </span>
-      <span class="muted">{[nodes.length > 0 && `runs on ${listOf(nodes)}`, reason].filter(Boolean).join('; ')}</span>
+      <span class="muted">
+        {[nodes.length > 0 && `runs on ${listOf(nodes)}`, serviceRemark(service)].filter(Boolean).join('; ')}
+      </span>
       <span class="muted">{describeAddresses(service)}</span>
     </li>
   );

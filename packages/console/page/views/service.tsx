@@ -1,5 +1,5 @@
 /** One service: its instances and addresses, what its failover waits for, its logs, and the actions on it. */
-import type { FailoverRequirements, ServiceData, ServiceInstance, ServiceRow } from '@systole/api';
+import type { FailoverRequirements, ServiceClients, ServiceData, ServiceInstance, ServiceRow } from '@systole/api';
 import { describeAddresses, isRunning } from '@systole/api/service-rows';
 import { Rocket } from 'lucide';
 import type { JSX } from 'preact';
@@ -135,7 +135,7 @@ const InstanceLine = ({
   </li>
 );
 
-const Addresses = ({ service: { addresses, state } }: Props): JSX.Element => (
+const Addresses = ({ service: { addresses, state, clients } }: Props): JSX.Element => (
   <Card title="Addresses">
     <ShortList>
       {addresses.map(({ resource, ip, node }) => (
@@ -151,7 +151,20 @@ const Addresses = ({ service: { addresses, state } }: Props): JSX.Element => (
         </li>
       ))}
     </ShortList>
+    {clients !== undefined && <ClientAccess clients={clients} />}
   </Card>
+);
+
+const clientStyles = {
+  reachable: { tone: 'ok', text: 'Other nodes can connect' },
+  unreachable: { tone: 'error', text: 'Unreachable' },
+  unverified: { tone: 'neutral', text: 'Client access is not verified' },
+} as const;
+
+const ClientAccess = ({ clients: { state, detail } }: { readonly clients: ServiceClients }): JSX.Element => (
+  <StatusLine tone={clientStyles[state].tone}>
+    {[clientStyles[state].text, detail].filter(Boolean).join(': ')}
+  </StatusLine>
 );
 
 const Failover = ({ failover: { waitsFor, reason } }: { readonly failover: FailoverRequirements }): JSX.Element => (

@@ -125,6 +125,9 @@ export const knowsReloads = 13;
 /** Members run the tasks of stored procedures, and answer the cluster query for a replication password. */
 export const runsTasks = 14;
 
+/** Members raise an alert when clients cannot reach an instance (`unreachableAlertPrefix`). */
+export const alertsUnreachable = 15;
+
 /** Members answer the cluster query that reloads a service. */
 export const reloadsServices = 14;
 

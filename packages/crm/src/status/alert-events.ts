@@ -1,5 +1,5 @@
 /** Derives alert events from a delivered message and the CIB changes that it caused. */
-import { type Cib, fencingFailuresAttribute } from '@systole/cib';
+import { type Cib, fencingFailuresAttribute, unreachableAlertPrefix } from '@systole/cib';
 import type { AlertEvent } from '../contract/alert-event.ts';
 import type { DepartedMember } from '../contract/contract.ts';
 import type { ControllerMessage, Position } from '../contract/messages.ts';
@@ -70,7 +70,8 @@ function eventsOf({ from, position, message }: Delivery, part: number, before: C
         (event) =>
           event.kind === 'attribute' &&
           ([diskHealthAttribute, procedureAttribute, resilienceAttribute].includes(event.name) ||
-            replicaOfAlert(event.name) !== undefined),
+            replicaOfAlert(event.name) !== undefined ||
+            event.name.startsWith(unreachableAlertPrefix)),
       );
     }
     default:

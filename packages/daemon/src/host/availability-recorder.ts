@@ -11,6 +11,7 @@ import { progressOf } from '@systole/procedures/driven-record';
 import type { EventSource } from '@systole/status/change-times';
 import { withoutEmptyProbes } from '@systole/status/empty-probes';
 import type { StatusSources } from '@systole/status/status-sources';
+import { clientOutages, withClientOutages } from '@systole/status/reachability';
 import type { AvailabilityFile } from './storage/availability-file.ts';
 import { touchEveryMs } from './storage/journal.ts';
 
@@ -124,7 +125,7 @@ export class AvailabilityRecorder {
     try {
       const input = policyInput(withoutEmptyProbes(cib), true);
       const services = servicesIn(readClusterState(input, { now: epoch(at), timeZone: this.#sources.timeZone }));
-      this.#file.ledger.observe(at, services, events, rolledBackSince(cib));
+      this.#file.ledger.observe(at, withClientOutages(cib, services), events, rolledBackSince(cib));
       this.#hasCrashLoop = services.values().some(({ state }) => state === 'crash-loop');
     } catch (error) {
       // Every member evaluates the same CIB, so an exception here must not stop the daemon.
@@ -139,13 +140,14 @@ export class AvailabilityRecorder {
 const rolledBackSince = ({ status: { procedure } }: Cib): number | undefined =>
   procedure !== undefined && progressOf(procedure)?.rollback !== undefined ? procedure.startedAt * 1000 : undefined;
 
-/** Node attributes change often, and affect a service only through a later operation. */
+/** Node attributes change often, and except for the probes' verdicts, affect a service only through a later operation. */
 const mayDiffer = (a: Cib, b: Cib): boolean =>
   a.configuration !== b.configuration ||
   a.status.tickets !== b.status.tickets ||
   b.status.nodes.some((node, index) =>
     (['history', 'inCluster', 'controller', 'join'] as const).some((key) => node[key] !== a.status.nodes[index]?.[key]),
-  );
+  ) ||
+  JSON.stringify([...clientOutages(a)]) !== JSON.stringify([...clientOutages(b)]);
 
 function dropShortest(queue: Snapshot[]): void {
   const durations = queue.map(({ at }, index) => (queue[index + 1]?.at ?? Infinity) - at);

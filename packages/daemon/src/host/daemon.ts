@@ -25,6 +25,7 @@ import {
   type NodeEffect,
   type NodeInput,
   type NodeRequest,
+  type ProbeEffect,
   writeCib,
 } from '@systole/node';
 import { Alarm, type HostClock } from '@systole/linux/system/clock';
@@ -83,6 +84,7 @@ interface DaemonParts extends AgentHostParts {
   readonly answers: Pick<Answers, 'ask'>;
   /** Undefined if the DLM is unavailable on this machine. */
   readonly kernelLocks: KernelLocks | undefined;
+  readonly clientProber: { readonly do: (effect: ProbeEffect) => void };
   /** Absent without packet sockets. The node is then given no addresses to guard. */
   readonly addressProber?: { readonly do: (effect: AddressEffect) => void } | undefined;
 }
@@ -322,6 +324,10 @@ export class Daemon {
       case 'watchAddresses':
       case 'addressAction':
         this.#parts.addressProber?.do(effect);
+        break;
+      case 'readSockets':
+      case 'probeService':
+        this.#parts.clientProber.do(effect);
         break;
       case 'schedule':
         this.counters.transitionsPlanned += 1;

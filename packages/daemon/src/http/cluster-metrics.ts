@@ -8,7 +8,7 @@ import { replicasIn } from '@systole/diagnostics/findings/replicas';
 import { isFailureIgnored } from '@systole/diagnostics/findings/running';
 import { silenceOf } from '@systole/diagnostics/history/logged-outages';
 import type { EventRow, Resilience, ResourceRow, ServiceRow, StatusReport } from '@systole/api';
-import { dataStorages, instanceStates, serviceStates } from '@systole/api/service-rows';
+import { clientStates, dataStorages, instanceStates, serviceStates } from '@systole/api/service-rows';
 import { isMeantToRun, isUnavailable, servicesOf } from '@systole/pe/services';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ConfiguredPrimitive } from '@systole/status/configured-resources';
@@ -51,7 +51,7 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
   ]);
   const unavailable = gauge(
     'service_unavailable',
-    '1 if the resource should be up but is not, which includes a crash loop and a missing primary',
+    '1 if the resource should be up but is not, which includes a crash loop, a missing primary, and an address that has stopped answering',
     ['resource'],
   );
   const failures = gauge('resource_failures', 'fail count of the resource on the node', ['resource', 'node']);
@@ -89,8 +89,14 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
         );
         wanted.set({ resource }, Number(!stopsAll && rows.some(isMeantToRun)));
       }
+      const unreached = new Set(
+        report.services?.flatMap((one) =>
+          one.state === 'down' && one.clients?.state === 'unreachable' ? one.resources : [],
+        ),
+      );
       for (const service of servicesOf(report).values())
-        if (!service.isFenceDevice) unavailable.set({ resource: service.name }, Number(isUnavailable(service)));
+        if (!service.isFenceDevice)
+          unavailable.set({ resource: service.name }, Number(isUnavailable(service) || unreached.has(service.name)));
       for (const { resource, node, count } of report.failures)
         failures.inc({ resource: resourceIdOf(resource), node }, count);
     }
@@ -109,9 +115,12 @@ function serviceMetrics(gauge: CreateGauge): (rows: readonly ServiceRow[]) => vo
     'service',
     'storage',
   ]);
+  const access = gauge('service_clients', `1 for the result of the client probes: ${clientStates.join(', ')}`, labels);
   return (rows) => {
-    for (const one of [states, counts, places]) one.reset();
-    for (const { name: service, state: current, instances, data } of rows) {
+    for (const one of [states, counts, places, access]) one.reset();
+    for (const { name: service, state: current, instances, data, clients } of rows) {
+      if (clients !== undefined)
+        for (const state of clientStates) access.set({ service, state }, Number(state === clients.state));
       if (data !== undefined)
         for (const storage of dataStorages) places.set({ service, storage }, Number(storage === data.storage));
       for (const state of serviceStates) states.set({ service, state }, Number(state === current));

@@ -26,6 +26,8 @@ import { LocalStandbyChecks } from '../host/readiness/local-standby-checks.ts';
 import { publishVolumeSecret } from '../host/volume-secret.ts';
 import { TaskRunner } from '../host/tasks/task-runner.ts';
 import { ServiceReloader } from '../host/readiness/service-reloader.ts';
+import { ClientProber } from '../host/readiness/client-prober.ts';
+import { SocketFinder } from '../host/readiness/socket-finder.ts';
 import { ServiceSurveyor } from '../host/readiness/service-surveyor.ts';
 import { DiskWatch } from '../host/storage/disk-watch.ts';
 import { saveSettingsRevision } from '../host/storage/settings-revision.ts';
@@ -52,8 +54,10 @@ import { Answers } from '../host/answers/answers.ts';
 import { quorumOn } from '@systole/status/disk-problems';
 import { ownMetrics } from '../http/metrics.ts';
 import { allNames, createNode, messagingSetup, restored } from '@systole/node';
+import { nodeAddresses } from '@systole/status/membership';
 import { quorumDeviceOptions } from '../host/quorum-device/quorum-settings.ts';
 import type { Storage } from './open-storage.ts';
+import { familyOf, knownAddress } from '../host/names/known-addresses.ts';
 
 /** How long an overdue reset waits for its cause to reach the disk. A second copy is running meanwhile. */
 const resetRecordMaxMs = 100;
@@ -234,11 +238,24 @@ export async function startNode(
     { node, timeZone, wall: () => systemClock.wall(), events: history.events, problem: availabilityProblem },
     availabilityFile,
   );
-  const surveyor = new ServiceSurveyor(node.self, places);
+  const socketFinder = new SocketFinder({ cib: member.cib, now: systemClock.now, agentState: places.agentState ?? '' });
+  const surveyor = new ServiceSurveyor(node.self, places, socketFinder);
+  const clientProber = new ClientProber({
+    sockets: socketFinder,
+    addressOf: (name) => {
+      const own = (link: number): string | undefined => networkFile.ownAddress(link) ?? messaging.address;
+      const members = nodeAddresses({ node, now: systemClock.now, ownAddress: own });
+      const host = members.find((one) => one.name === name)?.address;
+      return host && knownAddress(host, familyOf(host));
+    },
+    give: (input) => later.daemon?.give(input),
+    failed: (err, service) => log.warn({ event: 'readiness.failed', err }, `could not probe ${service}`),
+  });
   const tasks = new TaskRunner({ ...configuration, packages });
   const answers = new Answers(places);
   const addressProber = announcer?.openProber((input) => later.daemon?.give(input));
   const daemon = new Daemon({
+    clientProber,
     addressProber,
     node,
     clock: systemClock,

@@ -33,6 +33,7 @@ import { rollingRestartFindings } from './rolling-restarts.ts';
 import { quorumDeviceFindings } from './quorum-device.ts';
 import { servesStateless } from './stateless-services.ts';
 import { uncleanRebootFindings } from './unclean-reboots.ts';
+import { reachabilityFindings } from './unreachable-services.ts';
 import { preventionAdvice } from './unit-hazards.ts';
 import { startingNotes, waitingNotes } from './waiting-actions.ts';
 
@@ -67,6 +68,7 @@ export function collectFindings(
     ...rollingRestartFindings(report),
     ...resourceFindings(report, facts),
     ...impairedStandbyFindings(report),
+    ...reachabilityFindings(report),
     ...interruptionFindings(report, now, facts),
     ...slowStartFindings(report, now, facts),
     ...replicaFindings(report),

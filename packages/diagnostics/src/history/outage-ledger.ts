@@ -18,7 +18,8 @@ const causeLengthMax = 160;
 const shortRunMs = 10_000;
 const loopRunMaxMs = 120_000;
 
-type Observed = Pick<Service, 'name' | 'state' | 'servers'>;
+/** `cause`: why it is down although it is running. */
+type Observed = Pick<Service, 'name' | 'state' | 'servers'> & { readonly cause?: string };
 
 interface Entry {
   readonly name: string;
@@ -131,12 +132,12 @@ export class OutageLedger {
     }
   }
 
-  #update({ name, state }: Observed, at: number, events: readonly EventRow[]): void {
+  #update({ name, state, cause: known }: Observed, at: number, events: readonly EventRow[]): void {
     const entry = this.#entries.get(name) ?? { name, outages: [] };
     this.#entries.set(name, entry);
     delete entry.deletedAt;
     const before = this.#before.get(name);
-    if (!isUnavailable({ state })) this.#interruptions.delete(name);
+    if (!isUnavailable({ state }) || known !== undefined) this.#interruptions.delete(name);
     else if (before === undefined ? entry.firstUp !== undefined : before.state === 'up')
       this.#interruptions.set(name, this.#interruptions.get(name) ?? at);
     if (isUnavailable({ state })) this.#waits.set(name, this.#waits.get(name) ?? at);
@@ -152,6 +153,7 @@ export class OutageLedger {
       if (entry.outages.splice(0).length > 0) this.#revision += 1;
       return;
     }
+    if (known !== undefined) return this.#begin(entry, at, known);
     const cause =
       events.find(({ event }) => event === 'resource.failed') ??
       before?.servers.map((node) => this.#losses.get(node)).find((loss) => loss !== undefined);

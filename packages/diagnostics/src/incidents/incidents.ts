@@ -11,6 +11,7 @@ import { Situation, summaryOf } from './situation.ts';
 import { missingPrimaries, stoppedServices } from './stopped-services.ts';
 import { postponedServices, unmonitoredServices } from './unfenced-services.ts';
 import { unhealthyServices } from './unhealthy-services.ts';
+import { unreachableServices } from './unreachable-services.ts';
 
 /** Returns the incidents that the daemon reported, or derives them if it is an older release that reports none. */
 export const statusIncidents = (report: StatusReport, now: number): readonly Incident[] =>
@@ -25,6 +26,7 @@ export function incidentsOf(report: StatusReport, now: number, facts: FindingFac
   const explained = [
     lostQuorum,
     unhealthyServices,
+    unreachableServices,
     failedResources,
     unmonitoredServices,
     lostNodes,

@@ -2,6 +2,7 @@
 import type {
   FailoverRequirements,
   ImpairedStandby,
+  ReachabilityRow,
   ResourceRow,
   ServiceData,
   ServiceInstance,
@@ -24,6 +25,7 @@ import { isSteady } from '../findings/running.ts';
 import { listed } from '../text/listed.ts';
 import { describeFailover } from '../text/recovery.ts';
 import { activeInstances, byNode, type Servers, stoppedInstance } from './instances.ts';
+import { clientsOf, withReachability } from './clients.ts';
 
 /** What the configuration specifies about a service. */
 export interface ServiceDefinition extends ServiceParts {
@@ -35,7 +37,15 @@ export interface ServiceDefinition extends ServiceParts {
 
 type Report = Pick<
   StatusReport,
-  'quorate' | 'nodes' | 'resources' | 'failures' | 'degraded' | 'modes' | 'transition' | 'impairedStandbys'
+  | 'quorate'
+  | 'nodes'
+  | 'resources'
+  | 'failures'
+  | 'degraded'
+  | 'modes'
+  | 'transition'
+  | 'impairedStandbys'
+  | 'reachability'
 >;
 type Primitive = Service<ResourceRow>;
 type Verdict = Pick<ServiceRow, 'state' | 'reason'>;
@@ -68,6 +78,7 @@ export function serviceRows(
   const primitives = servicesOf(report);
   const failures = Map.groupBy(report.failures, ({ resource }) => resourceIdOf(resource));
   const degraded = Map.groupBy(report.degraded ?? [], ({ resource }) => resourceIdOf(resource));
+  const reachability = Map.groupBy(report.reachability ?? [], ({ service }) => service);
   const available = report.nodes
     .filter(({ state, standby }) => state === 'online' && standby !== true)
     .map(({ name }) => name);
@@ -89,7 +100,8 @@ export function serviceRows(
     const programs = own.filter((one) => one !== volume && !service.addresses.some(({ id }) => id === one.name));
     const servers = about(programs.length > 0 ? programs : own);
     const isStopped = servers.primitives.every(({ state }) => state === 'unwanted');
-    const active = activeInstances(servers);
+    const verdicts = reachability.get(service.name) ?? [];
+    const active = activeInstances(servers).map((one) => withReachability(one, verdicts));
     const vacant = available.filter((node) => !active.some((one) => one.node === node));
     const isShort = service.isCloned && !isStopped && active.length < (service.instancesMax ?? Infinity);
     const impaired = report.impairedStandbys?.find(({ resource }) => resource === service.name);
@@ -104,12 +116,13 @@ export function serviceRows(
         ...defined({ node: primitives.get(id)?.servers[0] }),
       })),
       instances: [...active, ...(isShort ? stopped : [])].toSorted(byNode),
-      ...defined({ failover: service.failover, data: service.data }),
+      ...defined({ clients: clientsOf(verdicts), failover: service.failover, data: service.data }),
     };
     const verdict: Verdict = isStopped
       ? { state: 'stopped' }
       : (outage([...new Set([...(volume ? [volume] : []), ...servers.primitives, ...own])], report.quorate) ??
         failingCheck(servers, now) ??
+        lostClients(verdicts) ??
         impairment(row, about(own), missingOn(row.instances, impaired, report), [
           ...lostRedundancy(service, volume),
           ...about(volume ? [volume] : []).degraded.map(({ reason }) => reason),
@@ -140,6 +153,11 @@ function outage(primitives: readonly Primitive[], isQuorate: boolean): Verdict |
 function failingCheck({ primitives, degraded }: Servers, now: number): Verdict | undefined {
   const failing = primitives.find((one) => keepsFailingCheck(one, degraded, now));
   return failing && { state: 'down', reason: `${failing.name} keeps failing its health check` };
+}
+
+function lostClients(verdicts: readonly ReachabilityRow[]): Verdict | undefined {
+  const [cause] = verdicts.flatMap((one) => (one.state === 'unreachable' && one.isOutage === true ? one.cause : []));
+  return cause === undefined ? undefined : { state: 'down', reason: `clients cannot connect: ${cause}` };
 }
 
 /** The nodes on which a hot standby has no instance, without a failure. A busy cluster may be about to start one. */

@@ -28,6 +28,7 @@ import type { FencingEvent, FencingRecords } from '@systole/stonith';
 import type { RemoteLinkEffect, RemoteLinkInput } from '@systole/remote/remote-link';
 import type { KernelLocksEffect, LocksInput } from '@systole/dlm/contract';
 import type { AddressEffect, AddressInput } from '../addresses/contract.ts';
+import type { ProbeEffect, ProbeInput } from '../probes/contract.ts';
 
 export type NodeInput =
   /** Network and clock events for messaging. `wakeAt` says when the next `tick` is due. */
@@ -64,6 +65,7 @@ export type NodeInput =
   | StraySuspected
   | RemoteLinkInput
   | AddressInput
+  | ProbeInput
   /** Requests and confirmations from the kernel's lock manager. */
   | Extract<LocksInput, { type: 'wanted' | 'locksStopped' | 'fileLock' }>
   /** Whether any arbiter still uses an older cluster key. */
@@ -187,6 +189,7 @@ export type NodeEffect =
   | WatchResource
   | KernelLocksEffect
   | AddressEffect
+  | ProbeEffect
   /** A member's query about this machine. Reply with `collected`. */
   | Collect
   | RemoteLinkEffect

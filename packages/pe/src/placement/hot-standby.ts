@@ -1,5 +1,11 @@
 /** What is colocated with a hot standby clone follows an instance that is serving, and stays where it is if none is. */
-import { type AddressContest, addressContestedPrefix, INFINITY } from '@systole/cib';
+import {
+  type AddressContest,
+  addressContestedPrefix,
+  INFINITY,
+  parseReachability,
+  reachabilityPrefix,
+} from '@systole/cib';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
 import { isKnownToFail, isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
 import { nodeToLeave } from '../constraints/roll.ts';
@@ -10,6 +16,27 @@ import type { ScoreSheet } from './score-sheet.ts';
 /** Whether a node outside this partition may be serving the clients. */
 const mayBeServedElsewhere = ({ nodes, hasQuorum }: ClusterState): boolean =>
   nodes.some(({ kind, isOnline, isUnclean }) => kind === 'member' && !isOnline && (isUnclean || !hasQuorum));
+
+/**
+ * Those of the `candidates` that should not have the address, because clients cannot reach them. That takes an alternative: a node
+ * that may be reached, or else a holder from which a move would gain nothing.
+ */
+function unreachableAmong(
+  candidates: readonly Node[],
+  { id }: CloneInstance,
+  holders: readonly Node[],
+): readonly Node[] {
+  const verdictOn = ({ attributes }: Node) => parseReachability(attributes.get(reachabilityPrefix + id));
+  const avoided = candidates.filter((node) => {
+    const verdict = verdictOn(node);
+    return verdict?.state === 'unreachable' && verdict.isAvoided === true;
+  });
+  if (candidates.some((node) => verdictOn(node)?.state !== 'unreachable')) return avoided;
+  const kept = candidates.some((node) => holders.includes(node))
+    ? holders
+    : candidates.filter((node) => !avoided.includes(node));
+  return kept.length === 0 ? [] : avoided.filter((node) => !kept.includes(node));
+}
 
 /** Returns undefined if no instance is serving, here or possibly elsewhere, and there is no node to stay on. */
 export function followServing(
@@ -25,9 +52,17 @@ export function followServing(
   const passing = board.candidates(scores).filter((node) => stays(node) && isServing(clone, node));
   const isFlapping = (node: Node): boolean =>
     passing.some((other) => scores.on(other) >= 0 && unreliableUntil(clone, node, other) > state.now);
-  const serving = passing.filter((node) => !isFlapping(node));
+  const reliable = passing.filter((node) => !isFlapping(node));
+  const unreachable = unreachableAmong(
+    reliable.filter((node) => scores.on(node) >= 0),
+    clone,
+    dependent.activeNodes,
+  );
+  const serving = reliable.filter((node) => !unreachable.includes(node));
   const isReplaced = (holder: Node): boolean =>
-    isFlapping(holder) || serving.some((target) => !stays(holder) || takeoverTime(clone, holder, target) <= state.now);
+    isFlapping(holder) ||
+    unreachable.includes(holder) ||
+    serving.some((target) => !stays(holder) || takeoverTime(clone, holder, target) <= state.now);
   // A member outside the partition waits for as long as the address answers here.
   const is = (contest: AddressContest, node: Node): boolean =>
     primitivesOf(dependent).some(({ configId }) => node.attributes.get(addressContestedPrefix + configId) === contest);
@@ -39,6 +74,7 @@ export function followServing(
   if (allowed.size === 0 && !mayBeServedElsewhere(state) && !state.nodes.some(isAwaited)) return undefined;
   const whyNot = (node: Node): string => {
     if (node === restarting) return 'is about to restart';
+    if (unreachable.includes(node)) return 'cannot be reached by clients';
     return isFlapping(node) ? 'keeps failing its health check' : 'is not ready to serve';
   };
   return scores.banning(

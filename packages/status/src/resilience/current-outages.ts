@@ -25,6 +25,8 @@ function outages(report: StatusReport, now: number): ReadonlyMap<string, string>
   for (const { resource, reason, healthCheck } of degraded)
     if (healthCheck === 'unhealthy') found.set(resource, 'unhealthy');
     else if (unavailableCause(reason) !== undefined) found.set(resource, 'failing requests');
+  for (const { service, state, hasAddress } of report.reachability ?? [])
+    if (state === 'unreachable' && hasAddress === true) found.set(service, 'unreachable for clients');
   return found;
 }
 

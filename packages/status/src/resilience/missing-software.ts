@@ -1,7 +1,9 @@
 /** Determines which resources could not start on which nodes, from the probes and the nodes' own checks. */
 import type { WeakPoint } from '@systole/api';
-import { type Cib, resourceIdOf } from '@systole/cib';
+import { type Cib, describeUnreachable, reachabilityIn, resourceIdOf } from '@systole/cib';
 import { sh } from '@systole/kernel';
+import { unreachableFix } from '@systole/diagnostics/findings/unreachable-services';
+import { serviceDefinitions } from '@systole/diagnostics/services/service-rows';
 import { standbyProblems } from '../standby/published-problems.ts';
 import type { LossFacts } from './loss-facts.ts';
 import { bundleProblem } from './unready-bundles.ts';
@@ -13,7 +15,10 @@ export interface Missing {
   readonly what?: string;
   /** The probe has failed, so the resource stays banned from the node until it is probed again. */
   readonly isProbed?: true;
-  /** A standby check fails, a unit is masked, a port is in use, a bundle could not start, or a failed start is being repeated. */
+  /**
+   * A standby check fails, a unit is masked, a port is in use, a bundle could not start, clients cannot connect, or a failed start is
+   * being repeated.
+   */
   readonly failedCheck?: WeakPoint;
   /** The bundle that the resource is a part of. */
   readonly bundle?: string;
@@ -67,12 +72,26 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
     ...occupied,
     ...failed,
     ...containers,
+    ...unreachableStandbys(cib),
   ]) {
     const key = `${one.node} ${one.resource}`;
     merged.set(key, { ...merged.get(key), ...one });
   }
   return [...merged.values()];
 }
+
+/** As a last resort, such an instance would get the floating address, but that would serve nobody. */
+const unreachableStandbys = (cib: Cib): readonly Missing[] =>
+  reachabilityIn(cib).flatMap((verdict) => {
+    if (verdict.state !== 'unreachable' || verdict.isAvoided !== true) return [];
+    const { service, node, cause } = verdict;
+    const failedCheck = {
+      text: `${describeUnreachable(service, node, verdict)}: ${cause}`,
+      fix: unreachableFix(verdict),
+    };
+    const { addresses = [] } = serviceDefinitions(cib.configuration).find(({ name }) => name === service) ?? {};
+    return addresses.map(({ id }) => ({ resource: id, node, failedCheck }));
+  });
 
 /** A start can wait for its health check until it times out. After a failed one, a clone's other instances cannot rely on it. */
 const repeatedStarts = ({ resources, failures }: LossFacts['report']): readonly Missing[] =>

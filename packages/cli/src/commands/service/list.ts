@@ -64,7 +64,10 @@ export async function list(context: Context): Promise<void> {
     ...(hasData ? [row.data?.description ?? '-'] : []),
   ]);
   context.answer(
-    rows.map((row) => ({ ...summaryOf(row), ...defined({ failover: row.failover, data: row.data }) })),
+    rows.map((row) => ({
+      ...summaryOf(row),
+      ...defined({ clients: row.clients, failover: row.failover, data: row.data }),
+    })),
     rows.length === 0
       ? 'no services; add one with: systole service add'
       : table([

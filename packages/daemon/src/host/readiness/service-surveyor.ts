@@ -15,6 +15,7 @@ import { PortProbe } from './port-probe.ts';
 import { SlowReplies } from './slow-replies.ts';
 import { guardDropInOf } from './start-guards.ts';
 import { disableUnit } from './unit-links.ts';
+import type { SocketFinder } from './socket-finder.ts';
 
 /** Quick work is finished in the same reply. The member that asks waits 8 s, much of which a busy node needs to start processes. */
 const replyWithinMs = 1500;
@@ -39,12 +40,14 @@ export class ServiceSurveyor {
   readonly storage = new SlowReplies<StorageSurvey>({ waitMs: replyWithinMs, replayMs: storageKeptMs });
   readonly #self: string;
   readonly #places: AgentPlaces;
+  readonly #sockets: Pick<SocketFinder, 'socketsOf'> | undefined;
   /** The last order for each service name. Orders for one service run in sequence. */
   readonly #jobs = new Map<string, Job>();
   readonly #probe = new PortProbe();
   readonly #inspections = new SlowReplies<ServiceSurvey>({ waitMs: replyWithinMs, firstWaitMs: inspectionWaitMs });
 
-  constructor(self: string, places: AgentPlaces) {
+  constructor(self: string, places: AgentPlaces, sockets?: Pick<SocketFinder, 'socketsOf'>) {
+    this.#sockets = sockets;
     this.#self = self;
     this.#places = places;
   }
@@ -64,15 +67,20 @@ export class ServiceSurveyor {
     const { isBusy = false, problem: actionProblem } = job ?? {};
     // Only a full inspection may outlast the query.
     const unitTimeoutMs = isFull === true ? inspectionMs : programMs;
-    const [listeners, checkProblem, connections, found] = await Promise.all([
+    const [listeners, sockets, checkProblem, connections, found] = await Promise.all([
       listenersOf(isFull === true || connect !== undefined ? request.unit : undefined, unitTimeoutMs),
+      connect && this.#sockets?.socketsOf(name),
       url && this.#checkProblem(url),
       connect && tryConnections(connect),
       isFull === true
         ? installation(request, (action) => this.#compose(action, request, composeSurveyMs), this.#places.agentState)
         : undefined,
     ]);
-    return { isBusy, listeners, ...defined({ actionProblem, checkProblem, connections, installation: found }) };
+    return {
+      isBusy,
+      listeners,
+      ...defined({ sockets, actionProblem, checkProblem, connections, installation: found }),
+    };
   }
 
   #begin(action: ServiceAction, request: ServiceSurveyRequest): void {

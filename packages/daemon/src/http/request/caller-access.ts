@@ -140,6 +140,7 @@ export class CallerAccess {
             ...row,
             waitsFor: row.waitsFor.map((name) => (isKnown(name) ? name : 'another service')),
           })),
+          reachability: report.reachability?.filter(({ service, node }) => isKnown(service) && nodes.has(node)),
           ranTwice: report.ranTwice?.filter(isVisible),
           // The reason may name another resource.
           withheldFencing: report.withheldFencing

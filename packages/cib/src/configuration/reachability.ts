@@ -1,0 +1,74 @@
+/**
+ * Whether clients can reach an instance of a service. Its own node decides that from its sockets and the other members' probes,
+ * and publishes the verdict in a transient attribute. The policy engine, the status and the alerts only read it.
+ */
+import type { Cib } from '../model/cib.ts';
+
+/** Followed by the name of the service. */
+export const reachabilityPrefix = '#reachability-';
+
+/** Followed by the name of the service. A private attribute with the text of an alert, which exists while the problem lasts. */
+export const unreachableAlertPrefix = '#unreachable-';
+
+/**
+ * - `pending`: the probes have no result yet.
+ * - `no-observer`: no other member can test it.
+ * - `no-port`: it has no known port.
+ * - `udp-only`: it has a socket for the address, but no TCP port to test.
+ * - `never-reached`: no probe has ever succeeded, which may be intended.
+ */
+export type UnverifiedReason = 'pending' | 'no-observer' | 'no-port' | 'udp-only' | 'never-reached';
+
+export interface Unreachable {
+  readonly state: 'unreachable';
+  /** `not-listening`: none of its sockets would answer on the floating address. `no-answer`: it has stopped answering the probes. */
+  readonly reason: 'not-listening' | 'no-answer';
+  /** What was observed. */
+  readonly cause: string;
+  /** It has a floating address that has worked before, and now serves nobody there. */
+  readonly isOutage?: true;
+  /** A hot standby's address should go to another instance, if one can serve. */
+  readonly isAvoided?: true;
+}
+
+/** For the node that has the floating address, it is about that address. For a hot standby, it is about the node's own. */
+export type Reachability =
+  | { readonly state: 'reachable' }
+  | { readonly state: 'unverified'; readonly reason: UnverifiedReason }
+  | Unreachable;
+
+export type ReachabilityVerdict = Reachability & {
+  /** The call id of the instance's latest start, promotion or probe. The verdict is about nothing that ran before. */
+  readonly callId: number;
+};
+
+/** A value that no daemon wrote is ignored. */
+export function parseReachability(value: string | undefined): ReachabilityVerdict | undefined {
+  if (value?.startsWith('{') !== true) return undefined;
+  try {
+    const verdict = JSON.parse(value) as ReachabilityVerdict;
+    if (verdict.state === 'unreachable') return typeof verdict.cause === 'string' ? verdict : undefined;
+    return verdict.state === 'reachable' || verdict.state === 'unverified' ? verdict : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export type InstanceReachability = ReachabilityVerdict & { readonly service: string; readonly node: string };
+
+/** The verdicts of all members. An instance has none while it is stopped or fails its health check, or on an earlier release. */
+export const reachabilityIn = ({ status }: Cib): readonly InstanceReachability[] =>
+  status.nodes
+    .filter(({ inCluster }) => inCluster === 'true')
+    .flatMap(({ id, name: node = id, transientAttributes }) =>
+      transientAttributes
+        .flatMap(({ pairs }) => pairs)
+        .flatMap(({ name = '', value }) => {
+          const verdict = name.startsWith(reachabilityPrefix) ? parseReachability(value) : undefined;
+          return verdict === undefined ? [] : { ...verdict, service: name.slice(reachabilityPrefix.length), node };
+        }),
+    );
+
+/** The impact, as one phrase. */
+export const describeUnreachable = (service: string, node: string, { isOutage }: Unreachable): string =>
+  isOutage === true ? `clients cannot connect to ${service} on ${node}` : `${service} is unreachable on ${node}`;

@@ -1,0 +1,104 @@
+/** Executes the node's client probes: reads a service's sockets, and connects to its instances. */
+import { isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { canonicalHost } from '@systole/cib';
+import { defined } from '@systole/kernel';
+import { halfOpenSockets, type OpenHalfOpen } from '@systole/linux/native/half-open';
+import type { Native } from '@systole/linux/native/library';
+import { type ProbeEffect, type ProbeInput, type ProbeOutcome, type ProbeTarget, probeTimeoutMs } from '@systole/node';
+import { tryConnection } from '@systole/ra/connections';
+import { checkRemotely } from '@systole/ra/remote-check';
+import type { SocketFinder } from './socket-finder.ts';
+
+/** Further probes wait, so that hundreds of services cannot use up the daemon's file descriptors. */
+const socketsMax = 128;
+
+interface ClientProberParts {
+  readonly sockets: Pick<SocketFinder, 'socketsOf'>;
+  /** A member's own IP address. */
+  readonly addressOf: (node: string) => string | undefined;
+  readonly give: (input: ProbeInput) => void;
+  readonly failed: (error: unknown, service: string) => void;
+}
+
+export class ClientProber {
+  readonly #parts: ClientProberParts;
+  #halfOpen: Promise<Native<OpenHalfOpen>> | undefined;
+  readonly #waiting: (() => void)[] = [];
+  #running = 0;
+  /** The steps that have failed the last time, so that a lasting problem is logged once. */
+  readonly #failing = new Set<string>();
+  #addresses: readonly string[] | undefined;
+
+  constructor(parts: ClientProberParts) {
+    this.#parts = parts;
+  }
+
+  do(effect: ProbeEffect): void {
+    void this.#execute(effect).then(this.#parts.give);
+  }
+
+  async #execute(effect: ProbeEffect): Promise<ProbeInput> {
+    const { service, id } = effect;
+    const addresses = (await this.#attempt('addresses', service, () => this.#localAddresses())) ?? [];
+    if (effect.type === 'readSockets') {
+      const sockets = await this.#attempt('sockets', service, () => this.#parts.sockets.socketsOf(service));
+      return { type: 'socketsRead', service, id, addresses, ...defined({ sockets }) };
+    }
+    const probeAll = () => Promise.all(effect.targets.map((one) => this.#inTurn(() => this.#probe(one, addresses))));
+    const outcomes = (await this.#attempt('probes', service, probeAll)) ?? effect.targets.map(() => 'error' as const);
+    return { type: 'serviceProbed', service, id, outcomes };
+  }
+
+  /** Undefined if the step fails, which says nothing about the service. */
+  async #attempt<T>(step: string, service: string, run: () => T | Promise<T>): Promise<T | undefined> {
+    const key = `${step} ${service}`;
+    try {
+      const result = await run();
+      this.#failing.delete(key);
+      return result;
+    } catch (error) {
+      if (!this.#failing.has(key)) this.#parts.failed(error, service);
+      this.#failing.add(key);
+      return undefined;
+    }
+  }
+
+  /** Read once for all effects of a turn. */
+  #localAddresses(): readonly string[] {
+    if (this.#addresses === undefined) queueMicrotask(() => (this.#addresses = undefined));
+    this.#addresses ??= Object.values(networkInterfaces()).flatMap((list = []) => list.map((one) => one.address));
+    return this.#addresses;
+  }
+
+  async #inTurn(probe: () => Promise<ProbeOutcome>): Promise<ProbeOutcome> {
+    if (this.#running < socketsMax) this.#running += 1;
+    else await new Promise<void>((resolve) => void this.#waiting.push(resolve));
+    try {
+      return await probe();
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#running -= 1;
+      else next();
+    }
+  }
+
+  async #probe({ node, address, port, check }: ProbeTarget, local: readonly string[]): Promise<ProbeOutcome> {
+    const host = address ?? this.#parts.addressOf(node) ?? '';
+    const family = isIP(host);
+    // With a local copy of the floating address, as on a load balancer's real server, the probe would not leave this machine.
+    const isLocal = address !== undefined && local.some((one) => canonicalHost(one) === canonicalHost(address));
+    if (family === 0 || isLocal) return 'error';
+    const { calls: open } = await (this.#halfOpen ??= halfOpenSockets());
+    const socket = open?.(family === 6 ? 6 : 4);
+    // A complete connection is harmless only on a port that the health check connects to anyway.
+    if (socket === undefined && check === undefined) return 'error';
+    const connection = await tryConnection({ host, port }, probeTimeoutMs, socket);
+    if (connection !== 'open' || check === undefined) return connection;
+    const result = await checkRemotely(check, { host, port }, probeTimeoutMs);
+    // A slow server is left to its own health check, which has the timeout that the operator has chosen.
+    if (result === undefined || result.outcome === 'timeout') return 'open';
+    if (result.outcome === 'passed') return 'passed';
+    return result.reason.startsWith('status 4') ? 'denied' : 'rejected';
+  }
+}

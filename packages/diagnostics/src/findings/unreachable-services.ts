@@ -1,0 +1,48 @@
+/** Reports the services and standbys that clients cannot reach, and notes those that have never been reached. */
+import type { ReachabilityRow, StatusFinding, StatusReport } from '@systole/api';
+import { describeUnreachable, type UnverifiedReason } from '@systole/cib';
+import { sh } from '@systole/kernel';
+
+export const unverifiedTexts: Readonly<Record<UnverifiedReason, string>> = {
+  pending: 'the first probes are in progress',
+  'no-observer': 'no other node can probe it',
+  'no-port': 'its port is not known',
+  'udp-only': 'it listens on UDP only, which is not probed',
+  'never-reached': 'no other node has ever been able to connect to it',
+};
+
+export const reachabilityFindings = ({
+  reachability = [],
+}: Pick<StatusReport, 'reachability'>): readonly StatusFinding[] => reachability.flatMap(findingsOf);
+
+function findingsOf(row: ReachabilityRow): readonly StatusFinding[] {
+  const { service, node, hasAddress } = row;
+  const about = { resource: service, node };
+  const turnOff = sh`systole resource meta ${service} set client-probes false`;
+  if (row.state === 'unreachable') {
+    const common = { about, cures: [], text: describeUnreachable(service, node, row), cause: row.cause };
+    const advice = `${unreachableFix(row)}; if this is intended, run: ${turnOff}`;
+    return row.isOutage === true
+      ? [{ ...common, advice, code: 'service.unreachable', level: 'error' }]
+      : [{ ...common, advice, code: 'instance.unreachable', level: 'warning' }];
+  }
+  if (row.state !== 'unverified' || hasAddress !== true) return [];
+  if (row.reason !== 'never-reached' && row.reason !== 'no-port') return [];
+  const fix = row.reason === 'no-port' ? 'give it a health check with a URL' : `check the firewall on ${node}`;
+  return [
+    {
+      code: 'service.unverified',
+      level: 'note',
+      text: `client access to ${service} is not verified`,
+      cause: unverifiedTexts[row.reason],
+      advice: `${fix}, or turn the probes off: ${turnOff}`,
+      about,
+      cures: [],
+    },
+  ];
+}
+
+export const unreachableFix = ({ service, node, reason }: Extract<ReachabilityRow, { state: 'unreachable' }>): string =>
+  reason === 'not-listening'
+    ? `make ${service} listen on all addresses on ${node}, and restart it`
+    : `check the firewall on ${node}, and the addresses that ${service} listens on`;

@@ -1,0 +1,36 @@
+/** What a node and its host exchange about client probes. The host answers every effect with exactly one input. */
+import type { ServiceSocket } from '@systole/cib';
+
+export interface ProbeTarget {
+  /** The member that should answer. */
+  readonly node: string;
+  /** A floating address that this member has. If it is absent, the probe goes to the member's own address. */
+  readonly address?: string;
+  readonly port: number;
+  /** A health check to run there once a connection has succeeded, if it can run remotely. */
+  readonly check?: string;
+}
+
+/** `rejected`: the health check got a server error. `error`: the observer could not try, for example for lack of a route. */
+export type ProbeFailure = 'refused' | 'timeout' | 'unreachable' | 'rejected' | 'error';
+
+/** `open`: only the connection was tested. `passed`: so was the health check. `denied`: the server withholds that from this client. */
+export type ProbeOutcome = 'open' | 'passed' | 'denied' | ProbeFailure;
+
+export interface SocketReading {
+  /** The service's own sockets. Absent if the processes of any of its servers cannot be identified. */
+  readonly sockets?: readonly ServiceSocket[];
+  /** The addresses on this machine's interfaces. */
+  readonly addresses: readonly string[];
+}
+
+export type ProbeEffect = { readonly service: string; readonly id: number } & (
+  | { readonly type: 'readSockets' }
+  | { readonly type: 'probeService'; readonly targets: readonly ProbeTarget[] }
+);
+
+export type ProbeInput = { readonly service: string; readonly id: number } & (
+  | ({ readonly type: 'socketsRead' } & SocketReading)
+  /** In the order of the targets. */
+  | { readonly type: 'serviceProbed'; readonly outcomes: readonly ProbeOutcome[] }
+);

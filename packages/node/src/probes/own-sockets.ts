@@ -1,0 +1,100 @@
+/** Follows the sockets of one run of an instance, and derives what its node asks the others to probe. */
+import { answersOn, type Binding, bindingOf, canonicalHost, type ServiceSocket } from '@systole/cib';
+import type { SocketReading } from './contract.ts';
+import type { ProbedService } from './probed-services.ts';
+import { confirmations, nextAttemptAt } from './timing.ts';
+
+/** Keeps a round cheap for a server with many ports. */
+const portsMax = 4;
+const bestFirst: readonly Binding[] = ['wildcard', 'address', 'elsewhere', 'loopback'];
+
+export const isListening = (binding: Binding | undefined): boolean => binding === 'wildcard' || binding === 'address';
+
+export class OwnSockets {
+  #reading: SocketReading | undefined;
+  /** The sockets that decide whether clients are served. */
+  #relevant: readonly ServiceSocket[] = [];
+  #binding: Binding | undefined;
+  #ports: readonly number[] = [];
+  /** The configured ports that have been open to clients. Any other may be private on purpose. */
+  readonly #publicPorts = new Set<number>();
+  #hasListened = false;
+  #hasListenedInRun = false;
+  /** Consecutive readings without a socket for the floating address. */
+  #misses = 0;
+  #pending: number | undefined;
+  #dueAt = Infinity;
+
+  get wakeAt(): number {
+    return this.#pending === undefined ? this.#dueAt : Infinity;
+  }
+
+  get isRead(): boolean {
+    return this.#reading !== undefined;
+  }
+
+  get sockets(): readonly ServiceSocket[] {
+    return this.#relevant;
+  }
+
+  get binding(): Binding | undefined {
+    return this.#binding;
+  }
+
+  get ports(): readonly number[] {
+    return this.#ports;
+  }
+
+  /** Whether any run on this node has had a socket for the floating address. */
+  get hasListened(): boolean {
+    return this.#hasListened;
+  }
+
+  /** Whether no socket would answer on a floating address. */
+  get absence(): 'suspected' | 'confirmed' | undefined {
+    if (this.#misses === 0) return undefined;
+    return this.#misses < confirmations ? 'suspected' : 'confirmed';
+  }
+
+  isOnInterface(address: string): boolean {
+    return this.#reading?.addresses.some((one) => canonicalHost(one) === canonicalHost(address)) === true;
+  }
+
+  /** Discards what was read, and any reading in progress. Nothing more is read unless the instance is running. */
+  reset(isRunning: boolean): void {
+    this.#reading = undefined;
+    this.#pending = undefined;
+    this.#ports = [];
+    this.#misses = 0;
+    this.#hasListenedInRun = false;
+    this.#dueAt = isRunning ? -Infinity : Infinity;
+  }
+
+  begin(id: number): void {
+    this.#pending = id;
+  }
+
+  end(id: number, reading: SocketReading, service: ProbedService, now: number): void {
+    if (id !== this.#pending) return;
+    this.#pending = undefined;
+    this.#reading = reading;
+    const { sockets = [] } = reading;
+    const configured = service.ports.map(({ port }) => port);
+    const open = sockets.filter((one) => service.addresses.some(({ ip }) => answersOn([one], ip)));
+    for (const { port } of open) if (configured.includes(port)) this.#publicPorts.add(port);
+    const checked = sockets.filter(({ port }) => configured.includes(port) && this.#publicPorts.has(port));
+    this.#relevant = checked.length > 0 ? checked : sockets;
+    const bindings = new Set(service.addresses.map(({ ip }) => bindingOf(this.#relevant, ip)));
+    this.#binding = bestFirst.find((one) => bindings.has(one));
+    this.#hasListenedInRun ||= isListening(this.#binding);
+    this.#hasListened ||= this.#hasListenedInRun;
+    // A service that has never had a socket may serve through the kernel, or a container.
+    const isAbsent = reading.sockets !== undefined && (sockets.length > 0 || this.#hasListenedInRun);
+    this.#misses = isAbsent && !isListening(this.#binding) ? this.#misses + 1 : 0;
+    // Sockets on other addresses are probed too, because NAT may forward clients to them.
+    const tcp = (open.length > 0 ? open : sockets).filter(({ protocol }) => protocol === 'tcp');
+    const found = sockets.length === 0 ? this.#ports : tcp.map(({ port }) => port).toSorted((a, b) => a - b);
+    this.#ports = [...new Set([...configured, ...found])].slice(0, portsMax);
+    this.#dueAt = nextAttemptAt(now, this.absence === 'suspected');
+  }
+}

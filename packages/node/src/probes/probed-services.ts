@@ -1,0 +1,91 @@
+/** Finds the services that are probed, and what runs of them on one node. */
+import {
+  allPrimitives,
+  type Configuration,
+  clusterOption,
+  healthOf,
+  metaAttribute,
+  type OperationRecord,
+  portChecks,
+  type Primitive,
+  type Resource,
+  resourcesWithin,
+  servicesOfConfiguration,
+  unconditionalValues,
+} from '@systole/cib';
+import { isPending, lastFailureId, newestOf } from '@systole/crm';
+
+export interface ProbedService {
+  readonly name: string;
+  readonly isHotStandby: boolean;
+  /** False during maintenance, when an operator may stop it without being paged. */
+  readonly isManaged: boolean;
+  readonly servers: readonly string[];
+  readonly addresses: readonly { readonly id: string; readonly ip: string }[];
+  /** The ports that its configuration names, each with its health check if it has one. */
+  readonly ports: readonly { readonly port: number; readonly check?: string }[];
+}
+
+/** Database servers overwrite the environment by which their processes would be identified, and with them their sockets. */
+const agentPorts: ReadonlyMap<string, readonly [parameter: string, port: number]> = new Map([
+  ['pgsql', ['pgport', 5432]],
+  ['pgsqlms', ['pgport', 5432]],
+  ['redis', ['port', 6379]],
+]);
+
+function agentPort({ agent, parameters }: Primitive): number | undefined {
+  const known = agent?.class === 'ocf' ? agentPorts.get(agent.type) : undefined;
+  const port = known && Number(unconditionalValues(parameters).get(known[0]) ?? known[1]);
+  return port !== undefined && Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined;
+}
+
+/** The services with a server and a floating address, unless `client-probes` is off. */
+export function probedServices(configuration: Configuration): readonly ProbedService[] {
+  const byId = new Map(configuration.resources.flatMap(resourcesWithin).map((one) => [one.id, one]));
+  const cloned = new Set(allPrimitives(configuration.resources.filter(isClone)).map(({ id }) => id));
+  const defaults = unconditionalValues(configuration.resourceDefaults);
+  return servicesOfConfiguration(configuration).flatMap((service) => {
+    const { name, servers, ids } = service;
+    // A cloned address is on every node, so a probe would not leave the observer.
+    const addresses = service.addresses.filter(({ id }) => !cloned.has(id));
+    if (addresses.length === 0 || servers.length === 0) return [];
+    const own = ids.map((id) => unconditionalValues(byId.get(id)?.meta ?? []));
+    const valuesOf = (option: 'client-probes' | 'is-managed' | 'maintenance'): readonly boolean[] => {
+      const sets = own.filter((meta) => meta.has(option));
+      return (sets.length === 0 ? [defaults] : sets).map((meta) => metaAttribute(meta, option));
+    };
+    if (valuesOf('client-probes').includes(false)) return [];
+    const [meta = defaults] = own;
+    const checks = portChecks(configuration, service);
+    const primitives = allPrimitives(servers.flatMap((id) => byId.get(id) ?? []));
+    return {
+      name,
+      isHotStandby: service.isCloned && metaAttribute(meta, 'hot-standby') && !metaAttribute(meta, 'promotable'),
+      isManaged:
+        !clusterOption(configuration, 'maintenance-mode') &&
+        !valuesOf('is-managed').includes(false) &&
+        !valuesOf('maintenance').includes(true),
+      servers,
+      addresses,
+      ports: checks.length > 0 ? checks : primitives.flatMap((one) => agentPort(one) ?? []).map((port) => ({ port })),
+    };
+  });
+}
+
+const isClone = ({ kind }: Resource): boolean => kind === 'clone';
+
+/** Running, promoted, and their degraded forms. */
+const runningCodes: ReadonlySet<number> = new Set([0, 8, 190, 191]);
+const endsRun: ReadonlySet<string> = new Set(['stop', 'migrate_to']);
+
+/** The call id of the operation since which a primitive has been running. Undefined unless it runs and passes its health check. */
+export function runningSince(resource: string, records: readonly OperationRecord[]): number | undefined {
+  const actions = records.filter(({ intervalMs, operation }) => intervalMs === 0 && operation !== 'notify');
+  const last = newestOf(actions);
+  if (last === undefined || actions.some(isPending) || endsRun.has(last.operation)) return undefined;
+  const monitors = records.filter(
+    (one) => one.intervalMs > 0 && one.callId > last.callId && !isPending(one) && one.id !== lastFailureId(resource),
+  );
+  const latest = newestOf(monitors) ?? last;
+  return runningCodes.has(latest.exitCode) && healthOf(latest) === undefined ? last.callId : undefined;
+}

@@ -1,0 +1,74 @@
+/** What the members tell each other about a service, each in one private attribute. It changes only when a result does. */
+import { type Binding, canonicalHost } from '@systole/cib';
+import type { ProbeFailure, ProbeTarget } from './contract.ts';
+
+/** Followed by the name of the service. */
+export const probeReportPrefix = '#probes-';
+
+/** A running instance asks to be probed. */
+export interface ProbeRequest {
+  /** Changes whenever earlier results no longer apply: after a restart, a failed check, or a change of the other fields. */
+  readonly serial: string;
+  /** The floating addresses on its node's interfaces. */
+  readonly addresses: readonly string[];
+  readonly ports: readonly number[];
+  readonly binding?: Binding;
+}
+
+/** `doubtful`: it was reached, but the latest attempt has failed. A failure is listed only once it is confirmed. */
+export type ProbeResult = 'reached' | 'doubtful' | ProbeFailure;
+
+export interface Observation {
+  readonly serial: string;
+  /** By endpoint. */
+  readonly results: Readonly<Record<string, ProbeResult>>;
+}
+
+export interface ProbeReport {
+  readonly request?: ProbeRequest;
+  /** By the node of the instance. */
+  readonly observations?: Readonly<Record<string, Observation>>;
+  /** The endpoints that this member has reached at some time. */
+  readonly known?: readonly string[];
+}
+
+/** `10.0.0.100:80` for a floating address, and `n1:80` for a node's own. */
+export const endpointOf = ({ node, address, port }: ProbeTarget): string =>
+  `${address === undefined ? node : canonicalHost(address)}:${port}`;
+
+export const isReached = (result: ProbeResult | undefined): boolean => result === 'reached' || result === 'doubtful';
+
+/** An `error` is the observer's own. */
+export const isFailure = (result: ProbeResult | undefined): result is Exclude<ProbeFailure, 'error'> =>
+  result !== undefined && result !== 'error' && !isReached(result);
+
+/** The result for the request that a node has published last. */
+export function resultOf(
+  { observations }: ProbeReport,
+  target: ProbeTarget,
+  request: ProbeRequest | undefined,
+): ProbeResult | undefined {
+  const observation = observations?.[target.node];
+  return request !== undefined && observation?.serial === request.serial
+    ? observation.results[endpointOf(target)]
+    : undefined;
+}
+
+const isListOf = (value: unknown, type: 'string' | 'number'): boolean =>
+  Array.isArray(value) && value.every((item) => typeof item === type);
+
+/** A value that no daemon wrote is ignored. */
+export function parseReport(value: string | undefined): ProbeReport {
+  if (value?.startsWith('{') !== true) return {};
+  try {
+    const report = JSON.parse(value) as ProbeReport;
+    const { request, observations = {}, known = [] } = report;
+    const isValid =
+      (request === undefined || (isListOf(request.addresses, 'string') && isListOf(request.ports, 'number'))) &&
+      Object.values(observations).every(({ results }) => isListOf(Object.values(results), 'string')) &&
+      isListOf(known, 'string');
+    return isValid ? report : {};
+  } catch {
+    return {};
+  }
+}

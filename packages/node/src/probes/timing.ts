@@ -1,0 +1,15 @@
+/** The schedule that probes and socket readings share. */
+
+export const probeIntervalMs = 5000;
+/** The pause before a failure is tested again. */
+const retryMs = 1000;
+/** For one connection, and again for the response to a health check. It covers one lost SYN. */
+export const probeTimeoutMs = 2000;
+/** A failure counts once it has been seen this many times in a row. */
+export const confirmations = 3;
+/** The longest time from the first failed attempt to its confirmation. */
+export const confirmationMs = confirmations * (probeTimeoutMs + retryMs);
+
+/** Regular attempts fall on multiples of the interval, so that an idle daemon wakes once for all services. */
+export const nextAttemptAt = (now: number, isConfirming: boolean): number =>
+  isConfirming ? now + retryMs : (Math.floor(now / probeIntervalMs) + 1) * probeIntervalMs;

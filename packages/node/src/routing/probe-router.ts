@@ -1,0 +1,199 @@
+/** Connects a `ServiceProbe` for each service to the cluster's state, and publishes its reports and verdicts when they change. */
+import {
+  type Cib,
+  type Configuration,
+  describeUnreachable,
+  linkProblemPrefix,
+  type NodeState,
+  parseBoolean,
+  type ReachabilityVerdict,
+  reachabilityPrefix,
+  resourceIdOf,
+  unconditionalValues,
+  unreachableAlertPrefix,
+} from '@systole/cib';
+import { attributeChanges, type Controller, nodeState, transientAttributes } from '@systole/crm';
+import type { ProbeInput } from '../probes/contract.ts';
+import { type ProbedService, probedServices, runningSince } from '../probes/probed-services.ts';
+import { parseReport, probeReportPrefix } from '../probes/reports.ts';
+import { type ProbeSituation, ServiceProbe } from '../probes/service-probe.ts';
+import type { NodeContext } from './node-context.ts';
+
+/** The id of the timer and of the attribute updates. */
+export const probeRouterId = 'node/probes';
+/** Changes are collected for this long, which keeps the probes out of a failover's steps. */
+const batchMs = 200;
+/** Every instance has at least two observers besides its own node, however large the cluster is. */
+const observersMax = 3;
+
+interface Probed {
+  readonly probe: ServiceProbe;
+  situation: ProbeSituation;
+  /** The problem that was logged last. */
+  logged?: string | undefined;
+}
+
+export class ProbeRouter {
+  readonly #self: string;
+  readonly #crm: Controller;
+  readonly #context: NodeContext;
+  #probed: ReadonlyMap<string, Probed> = new Map();
+  #services: { readonly of?: Configuration; readonly list: readonly ProbedService[] } = { list: [] };
+  #seen: { readonly cib?: Cib; readonly view?: number | undefined; readonly isAgreed?: boolean } = {};
+  /** The situations must be derived from the CIB again. */
+  #isOutdated = false;
+  /** A report or verdict may differ from the published one. */
+  #hasChanges = false;
+  #isPublishing = false;
+  #timerAt = Infinity;
+  #lastId: number;
+
+  /** `firstId` must differ between the runs of a daemon, because other members may still have results for an earlier run. */
+  constructor(self: string, crm: Controller, firstId: number, context: NodeContext) {
+    this.#self = self;
+    this.#crm = crm;
+    this.#lastId = firstId;
+    this.#context = context;
+  }
+
+  /** Called after each step of the node. */
+  check(): void {
+    const { cib } = this.#crm;
+    if (this.#services.list.length === 0 && this.#services.of === cib.configuration) return;
+    const { viewNumber: view, isAgreed } = this.#crm.state;
+    if (cib === this.#seen.cib && view === this.#seen.view && isAgreed === this.#seen.isAgreed) return;
+    this.#seen = { cib, view, isAgreed };
+    this.#isOutdated = true;
+    this.#wakeBy(this.#context.now() + batchMs);
+  }
+
+  take(input: ProbeInput): void {
+    const probed = this.#probed.get(input.service);
+    if (probed === undefined) return;
+    this.#step(probed, input);
+    this.#wakeBy(this.#hasChanges ? this.#context.now() + batchMs : Infinity);
+    this.#wakeBy(probed.probe.wakeAt);
+  }
+
+  /** If the update was refused, the CIB still differs, and it is sent again. */
+  answered(): void {
+    this.#isPublishing = false;
+    this.#hasChanges = true;
+    this.#wakeBy(this.#context.now() + batchMs);
+  }
+
+  #wakeBy(at: number): void {
+    if (at >= this.#timerAt) return;
+    this.#timerAt = at;
+    this.#context.startTimer(probeRouterId, Math.max(1, Math.ceil(at - this.#context.now())), () => this.#wake());
+  }
+
+  #wake(): void {
+    this.#timerAt = Infinity;
+    // The membership is unknown while a view is being agreed, and `check` notices when that ends.
+    if (!this.#crm.state.isAgreed) return;
+    const isOutdated = this.#isOutdated;
+    if (isOutdated) this.#readSituations();
+    const now = this.#context.now();
+    for (const probed of this.#probed.values()) if (isOutdated || probed.probe.wakeAt <= now) this.#step(probed);
+    if (this.#hasChanges) this.#publish();
+    this.#wakeBy(this.#probed.values().reduce((at, { probe }) => Math.min(at, probe.wakeAt), Infinity));
+  }
+
+  #step(probed: Probed, input?: ProbeInput): void {
+    const { probe, situation } = probed;
+    const published = (): string => JSON.stringify([probe.report, probe.verdict]);
+    const before = published();
+    for (const effect of probe.step(situation, this.#context.now(), input)) this.#context.emit(effect);
+    if (published() === before) return;
+    this.#hasChanges = true;
+    this.#log(probed);
+  }
+
+  #log(probed: Probed): void {
+    const { verdict } = probed.probe;
+    const { name } = probed.situation.service;
+    const fields = { node: this.#self, resource: name };
+    const problem = this.#problemOf(name, verdict);
+    if (problem !== undefined && problem !== probed.logged)
+      this.#context.report('node', 'warn', 'service.unreachable', problem, fields);
+    if (verdict?.state === 'reachable' && probed.logged !== undefined)
+      this.#context.report('node', 'info', 'service.reachable', `${name} is reachable on ${this.#self} again`, fields);
+    if (problem !== undefined || verdict?.state === 'reachable') probed.logged = problem;
+  }
+
+  #problemOf(name: string, verdict: ReachabilityVerdict | undefined): string | undefined {
+    if (verdict?.state !== 'unreachable') return undefined;
+    return `${describeUnreachable(name, this.#self, verdict)}: ${verdict.cause}`;
+  }
+
+  #readSituations(): void {
+    const [self, { cib, state }] = [this.#self, this.#crm];
+    const { configuration } = cib;
+    if (this.#services.of !== configuration)
+      this.#services = { of: configuration, list: probedServices(configuration) };
+    const members = state.members.map(({ name }) => name).toSorted();
+    const attributes = new Map(members.map((name) => [name, transientAttributes(nodeState(cib, name))]));
+    const own = attributes.get(self) ?? new Map<string, string>();
+    const running = runningOn(nodeState(cib, self));
+    const settings = unconditionalValues(configuration.nodes.find(({ name }) => name === self)?.attributes ?? []);
+    const isInMaintenance = parseBoolean(settings.get('maintenance') ?? own.get('maintenance') ?? '') === true;
+    const situationOf = (service: ProbedService): ProbeSituation => {
+      const callIds = service.servers.flatMap((id) => running.get(id) ?? []);
+      const runs = service.isManaged && !isInMaintenance && callIds.length === service.servers.length;
+      const hasLink = !service.addresses.some(({ id }) => own.has(linkProblemPrefix + id));
+      const reportOf = (name: string) => parseReport(attributes.get(name)?.get(probeReportPrefix + service.name));
+      return {
+        service,
+        self,
+        callId: runs ? Math.max(...callIds) : undefined,
+        addresses: service.addresses.filter(({ id }) => running.has(id)).map(({ ip }) => ip),
+        isObserver: hasLink && members.slice(0, observersMax).includes(self),
+        others: new Map(members.filter((name) => name !== self).map((name) => [name, reportOf(name)])),
+      };
+    };
+    const probedOf = (service: ProbedService): Probed => ({
+      ...(this.#probed.get(service.name) ?? { probe: new ServiceProbe(() => (this.#lastId += 1)) }),
+      situation: situationOf(service),
+    });
+    this.#probed = new Map(this.#services.list.map((service) => [service.name, probedOf(service)]));
+    this.#isOutdated = false;
+    this.#hasChanges = true;
+  }
+
+  /** Sends one update at a time. The verdicts go first: only they make the DC plan again, and an alert takes its level from them. */
+  #publish(): void {
+    const own = nodeState(this.#crm.cib, this.#self);
+    if (this.#isPublishing || own?.join !== 'member') return;
+    const [verdicts, others] = [new Map<string, string>(), new Map<string, string>()];
+    for (const [name, { probe }] of this.#probed) {
+      const { verdict } = probe;
+      const [report, problem] = [JSON.stringify(probe.report), this.#problemOf(name, verdict)];
+      if (verdict !== undefined) verdicts.set(reachabilityPrefix + name, JSON.stringify(verdict));
+      if (report !== '{}') others.set(probeReportPrefix + name, report);
+      if (problem !== undefined && this.#crm.alertsUnreachable) others.set(unreachableAlertPrefix + name, problem);
+    }
+    const changed = attributeChanges(own, [reachabilityPrefix], verdicts);
+    const unshared = attributeChanges(own, [probeReportPrefix, unreachableAlertPrefix], others);
+    this.#hasChanges = false;
+    for (const [values, isPrivate] of [
+      [changed, false],
+      [unshared, true],
+    ] as const) {
+      if (values === undefined) continue;
+      this.#isPublishing = true;
+      const request = { type: 'setAttributes', node: this.#self, values, ...(isPrivate && { isPrivate }) } as const;
+      this.#context.enqueue({ for: 'crm', input: { type: 'request', requestId: probeRouterId, request } });
+      return;
+    }
+  }
+}
+
+/** The primitives that run on a node and pass their checks, each with the call id of its start. */
+const runningOn = (state: NodeState | undefined): ReadonlyMap<string, number> =>
+  new Map(
+    state?.history.flatMap(({ id, operations }) => {
+      const callId = runningSince(id, operations);
+      return callId === undefined ? [] : [[resourceIdOf(id), callId] as const];
+    }),
+  );

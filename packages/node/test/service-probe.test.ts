@@ -1,0 +1,233 @@
+/** The verdicts of members that probe one service, and see each other's reports immediately. */
+import type { ServiceSocket } from '@systole/cib';
+import { expect, test } from 'vitest';
+import type { ProbeEffect, ProbeInput, ProbeOutcome, ProbeTarget } from '../src/probes/contract.ts';
+import { type ProbedService, runningSince } from '../src/probes/probed-services.ts';
+import { parseReport } from '../src/probes/reports.ts';
+import { ServiceProbe } from '../src/probes/service-probe.ts';
+
+const ip = '10.0.0.100';
+const tcp = (address: string, port = 80): ServiceSocket => ({ protocol: 'tcp', address, port });
+const udp = (address: string): ServiceSocket => ({ protocol: 'udp', address, port: 53 });
+
+class Cluster {
+  holder = 'n1';
+  isOnInterface = true;
+  callId = 1;
+  sockets = (_node: string): readonly ServiceSocket[] | undefined => [tcp('0.0.0.0')];
+  connect = (_from: string, _target: ProbeTarget): ProbeOutcome => 'open';
+  readonly attempts: ProbeTarget[] = [];
+  readonly probes: Map<string, ServiceProbe>;
+  readonly #service: ProbedService;
+  #now = 0;
+  #id = 0;
+
+  constructor(nodes: number, service: Partial<ProbedService> = {}) {
+    const names = ['n1', 'n2', 'n3'].slice(0, nodes);
+    this.probes = new Map(names.map((name) => [name, new ServiceProbe(() => (this.#id += 1))]));
+    const addresses = [{ id: 'ip', ip }];
+    this.#service = { name: 'web', isHotStandby: true, isManaged: true, servers: [], addresses, ports: [], ...service };
+  }
+
+  run(seconds: number): this {
+    for (const end = this.#now + seconds * 1000; this.#now < end; this.#now += 1000)
+      for (const self of this.probes.keys()) this.#step(self);
+    return this;
+  }
+
+  verdict(node: string) {
+    return this.probes.get(node)?.verdict;
+  }
+
+  #step(self: string, input?: ProbeInput): void {
+    const others = [...this.probes].filter(([name]) => name !== self);
+    const situation = {
+      service: this.#service,
+      self,
+      callId: this.#service.isHotStandby || self === this.holder ? this.callId : undefined,
+      addresses: self === this.holder ? [ip] : [],
+      isObserver: true,
+      others: new Map(others.map(([name, { report }]) => [name, parseReport(JSON.stringify(report))])),
+    };
+    for (const effect of this.probes.get(self)?.step(situation, this.#now, input) ?? [])
+      this.#step(self, this.#execute(self, effect));
+  }
+
+  #execute(self: string, effect: ProbeEffect): ProbeInput {
+    const { service, id } = effect;
+    if (effect.type === 'probeService') {
+      this.attempts.push(...effect.targets);
+      return { type: 'serviceProbed', service, id, outcomes: effect.targets.map((one) => this.connect(self, one)) };
+    }
+    const sockets = this.sockets(self);
+    const addresses = self === this.holder && this.isOnInterface ? [ip] : [];
+    return { type: 'socketsRead', service, id, addresses, ...(sockets && { sockets }) };
+  }
+}
+
+const closedOn =
+  (...nodes: readonly string[]) =>
+  (from: string, { node }: ProbeTarget): ProbeOutcome =>
+    from !== node && nodes.includes(node) ? 'timeout' : 'open';
+
+const after = (cluster: Cluster, change: Partial<Cluster>, seconds = 12): Cluster =>
+  Object.assign(cluster.run(5), change).run(seconds);
+
+test('a steady service is reachable, and no report changes', () => {
+  const cluster = new Cluster(3).run(5);
+  const published = (): string => JSON.stringify([...cluster.probes.values()].map((one) => [one.report, one.verdict]));
+  const before = published();
+  let attempts = 0;
+  cluster.connect = () => ((attempts += 1) % 7 === 0 ? 'timeout' : 'open');
+  for (let second = 0; second < 60; second += 1) expect(cluster.run(1) && published()).toBe(before);
+  expect(['n1', 'n2'].map((node) => cluster.verdict(node)?.state)).toEqual(['reachable', 'reachable']);
+});
+
+test.for([2, 3])('a holder that stops answering is avoided among %i nodes', (nodes) => {
+  expect(after(new Cluster(nodes), { connect: closedOn('n1') }).verdict('n1')).toMatchObject({
+    reason: 'no-answer',
+    cause: `${ip}:80 from ${nodes === 2 ? 'n2' : 'n2, n3'}: connection timed out`,
+    isOutage: true,
+    isAvoided: true,
+  });
+});
+
+test.for([2, 3])('without a standby that answers, it is an outage on %i nodes, but nothing moves', (nodes) => {
+  const verdict = after(new Cluster(nodes), { connect: closedOn('n1', 'n2', 'n3') }).verdict('n1');
+  expect(verdict).toHaveProperty('isOutage');
+  expect(verdict).not.toHaveProperty('isAvoided');
+});
+
+test('a service that was never reached is only not verified', () => {
+  const cluster = Object.assign(new Cluster(2), { connect: closedOn('n1', 'n2') }).run(30);
+  for (const node of ['n1', 'n2']) expect(cluster.verdict(node)).toMatchObject({ reason: 'never-reached' });
+});
+
+test.for([
+  [3, 'timeout', 'reachable'],
+  [2, 'timeout', 'unverified'],
+  [2, 'error', 'unverified'],
+] as const)("among %i nodes, an observer's own %s leaves the holder %s", ([nodes, outcome, state]) => {
+  const cluster = after(new Cluster(nodes), { connect: (from) => (from === 'n2' ? outcome : 'open') });
+  expect(cluster.verdict('n1')?.state).toBe(state);
+});
+
+test('a single copy that fails over to a closed port is an outage, although its observer has never reached it', () => {
+  const cluster = after(new Cluster(2, { isHotStandby: false }), { holder: 'n2', connect: closedOn('n2') });
+  expect([cluster.verdict('n1'), cluster.verdict('n2')]).toMatchObject([undefined, { isOutage: true }]);
+});
+
+test('a failure at the floating address alone counts against the node for ten minutes, or until a restart', () => {
+  const failed = (): Cluster => {
+    const connect: Cluster['connect'] = (_from, { node, address }) => (node === 'n1' && address ? 'timeout' : 'open');
+    return after(after(new Cluster(2), { connect }), { holder: 'n2' }, 500);
+  };
+  expect(failed().verdict('n1')).toMatchObject({ isAvoided: true });
+  expect(failed().run(110).verdict('n1')?.state).toBe('reachable');
+  expect(after(failed(), { callId: 2 }).verdict('n1')).toEqual({ state: 'reachable', callId: 2 });
+});
+
+test('a standby that listens only on its own address is avoided, although it answers there', () => {
+  const cluster = after(new Cluster(2), { sockets: (node) => [tcp(node === 'n2' ? '10.0.0.2' : '*')] });
+  expect(cluster.verdict('n2')).toMatchObject({
+    cause: `it listens on 10.0.0.2:80, but not on ${ip}`,
+    isAvoided: true,
+  });
+});
+
+test('a standby may open its socket only when the address arrives', () => {
+  const sockets = (node: string) => [udp('127.0.0.1'), udp('10.0.0.9'), ...(node === 'n1' ? [udp(ip)] : [])];
+  const cluster = Object.assign(new Cluster(2), { sockets }).run(30);
+  expect([cluster.verdict('n1'), cluster.verdict('n2')]).toMatchObject([
+    { reason: 'udp-only' },
+    { state: 'unverified' },
+  ]);
+  expect(cluster.attempts).toEqual([]);
+});
+
+test('a UDP service that moves to the loopback interface is an outage', () => {
+  const cluster = Object.assign(new Cluster(1), { sockets: () => [udp('0.0.0.0')] });
+  expect(after(cluster, { sockets: () => [udp('127.0.0.1')] }).verdict('n1')).toMatchObject({
+    reason: 'not-listening',
+    isOutage: true,
+  });
+});
+
+test('a socket on another address is enough if NAT forwards clients to it', () => {
+  const cluster = Object.assign(new Cluster(2), { sockets: () => [tcp('10.0.0.9')] }).run(30);
+  expect(['n1', 'n2'].map((node) => cluster.verdict(node)?.state)).toEqual(['reachable', 'reachable']);
+});
+
+test.for([
+  [9100, false],
+  [80, true],
+] as const)('the loss of port %i of two is an outage: %s', ([lost, isOutage]) => {
+  const cluster = Object.assign(new Cluster(2, { ports: [{ port: 80 }] }), {
+    sockets: () => [tcp('*'), tcp('*', 9100)],
+  });
+  const verdict = after(cluster, {
+    connect: (_from, { port, node }) => (port === lost && node === 'n1' ? 'refused' : 'open'),
+  }).verdict('n1');
+  expect([verdict?.state, verdict !== undefined && 'isOutage' in verdict]).toEqual(['unreachable', isOutage]);
+});
+
+const checked = { ports: [{ port: 80, check: 'http://localhost/' }], isHotStandby: false };
+
+test.for(['denied', 'rejected'] as const)('a check that is %s from the start is not repeated', (outcome) => {
+  const connect: Cluster['connect'] = (_from, { check }) => (check ? outcome : 'open');
+  const cluster = Object.assign(new Cluster(2, checked), { connect }).run(30);
+  expect([cluster.verdict('n1')?.state, cluster.attempts.filter(({ check }) => check).length]).toEqual([
+    'reachable',
+    1,
+  ]);
+});
+
+test('a check that has passed from another node must keep passing there', () => {
+  const cluster = Object.assign(new Cluster(2, checked), { connect: () => 'passed' });
+  expect(after(cluster, { connect: () => 'rejected' }).verdict('n1')).toHaveProperty('isOutage');
+});
+
+test("an address that is not on its holder's interfaces is never contacted", () => {
+  const cluster = Object.assign(new Cluster(2, checked), { isOnInterface: false }).run(30);
+  expect([cluster.attempts, cluster.verdict('n1')]).toEqual([[], undefined]);
+});
+
+test.for(['{', '{"request":{}}', '{"observations":{"n1":null}}', '{"known":7}'])(
+  'the report %s is ignored',
+  (value) => {
+    expect(parseReport(value)).toEqual({});
+  },
+);
+
+test.for([
+  ['started', [['start', 0, 5, 0]], 5],
+  ['stopped', [['stop', 0, 5, 0]], undefined],
+  ['not found by its probe', [['monitor', 0, 5, 7]], undefined],
+  [
+    'crashed',
+    [
+      ['start', 0, 5, 0],
+      ['monitor', 1000, 6, 7],
+    ],
+    undefined,
+  ],
+  [
+    'restarted after a crash',
+    [
+      ['monitor', 1000, 6, 7],
+      ['start', 0, 8, 0],
+    ],
+    8,
+  ],
+] as const)('an instance that has %s is running since %s', ([, rows, callId]) => {
+  const records = rows.map(([operation, intervalMs, id, exitCode]) => ({
+    id: `${operation}_${intervalMs}`,
+    key: operation,
+    operation,
+    intervalMs,
+    callId: id,
+    exitCode,
+    status: 0,
+  }));
+  expect(runningSince('web', records)).toBe(callId);
+});

@@ -1,0 +1,93 @@
+/** What the verdicts of the client probes mean for the status, the availability record and the policy engine. */
+import type { StatusReport } from '@systole/api';
+import { type Cib, policyInput, type Reachability, reachabilityPrefix } from '@systole/cib';
+
+import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { OutageLedger } from '@systole/diagnostics/history/outage-ledger';
+import { statusIncidents } from '@systole/diagnostics/incidents/incidents';
+import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
+import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
+import { readClusterState, servicesIn } from '@systole/pe';
+import { expect, test } from 'vitest';
+import { withAttributes } from '../../crm/src/status/node-state.ts';
+import { report } from '../../diagnostics/test/status-report.ts';
+import { withClientOutages } from '../src/reachability.ts';
+import { readCib } from '../src/status-report.ts';
+import { cluster, edited, fence, present } from './resilience-support.ts';
+
+const web = cluster([
+  fence,
+  'primitive web-server ocf:heartbeat:Dummy op monitor interval=2s',
+  'clone web web-server meta hot-standby=true allow-duplicates=true',
+  'primitive web-ip ocf:systole:vip params ip=10.0.0.100 meta allow-duplicates=true',
+  'colocation web-ip-with-web 1000: web-ip web',
+  'location web-ip-home web-ip 50: n1',
+]);
+
+const lost = { state: 'unreachable', reason: 'no-answer', cause: 'connection refused' } as const;
+const [outage, avoided] = [{ ...lost, isOutage: true } as const, { ...lost, isAvoided: true } as const];
+
+const judged = (verdicts: Readonly<Record<string, Reachability>>, cib = web): Cib =>
+  Object.entries(verdicts).reduce(
+    (before, [node, verdict]) =>
+      withAttributes(before, node, { [`${reachabilityPrefix}web`]: JSON.stringify({ ...verdict, callId: 1 }) }),
+    cib,
+  );
+
+function statusOf(cib: Cib): StatusReport {
+  const {
+    nodes,
+    resources,
+    reachability = [],
+  } = readCib(cib, { isQuorate: true, dc: 'n1', at: present.now, timeZone: 'UTC' });
+  const status = report({ nodes, resources, reachability });
+  return { ...status, services: serviceRows(serviceDefinitions(cib.configuration), status, present.now) };
+}
+
+test.for([
+  [{ n1: { state: 'reachable' } }, 'healthy', 'reachable', 'OK', undefined],
+  [{ n1: { state: 'unverified', reason: 'never-reached' } }, 'healthy', 'unverified', 'OK', 'note'],
+  [{ n1: { state: 'reachable' }, n2: avoided }, 'degraded', 'reachable', 'WARNING', 'warning'],
+  [{ n1: { state: 'reachable' }, n2: outage }, 'degraded', 'reachable', 'WARNING', 'warning'],
+  [{ n1: lost }, 'degraded', 'unreachable', 'WARNING', 'warning'],
+  [{ n1: outage }, 'down', 'unreachable', 'CRITICAL', 'down'],
+] as const)(
+  'with the address on n1 and the verdicts %j, the service is %s',
+  ([verdicts, state, clients, word, level]) => {
+    const status = statusOf(judged(verdicts));
+    expect(status.services).toMatchObject([{ state, clients: { state: clients } }]);
+    expect(simpleStatus(status, present.now).split(':')[0]).toBe(word);
+    expect(statusIncidents(status, present.now)[0]?.level).toBe(level);
+  },
+);
+
+test('the time in which clients cannot connect is downtime', () => {
+  const ledger = new OutageLedger();
+  for (const [at, cib] of [web, judged({ n1: outage }), judged({ n2: avoided })].entries())
+    ledger.observe(at, withClientOutages(cib, servicesIn(readClusterState(policyInput(cib, true), present))), []);
+  expect(ledger.record.services.find(({ name }) => name === 'web-server')?.outages).toEqual([
+    { from: 1, to: 2, cause: 'clients cannot connect to web on n1: connection refused' },
+  ]);
+});
+
+test.for([
+  ['leaves a holder that is avoided', { n1: avoided, n2: avoided }, [], 'n3'],
+  ['stays without a contrast', { n1: outage }, [], 'n1'],
+  [
+    'stays if no node is better',
+    { n1: avoided, n2: avoided, n3: avoided },
+    ['configure location p web-ip 500: n2'],
+    'n1',
+  ],
+  [
+    'does not follow a preference to an unreachable standby',
+    { n2: avoided },
+    ['configure location p web-ip 500: n2'],
+    'n1',
+  ],
+  ['prefers a standby that may be reached', { n2: avoided }, ['node standby n1'], 'n3'],
+  ['goes to an unreachable standby as a last resort', { n2: avoided }, ['node standby n1', 'node standby n3'], 'n2'],
+] as const)('the address %s', ([, verdicts, lines, node]) => {
+  const [service] = statusOf(settled(edited(judged(verdicts), lines), present)).services ?? [];
+  expect(service?.addresses[0]?.node).toBe(node);
+});
