@@ -3,7 +3,15 @@
  * nobody else can connect. A checked port may be private on purpose, so a change only has to keep what worked before it.
  */
 import type { ServiceListener, ServiceSurveyRequest } from '@systole/api';
-import { type Configuration, allPrimitives, checkedPorts, isLoopback } from '@systole/cib';
+import {
+  allPrimitives,
+  answersOn,
+  checkedPorts,
+  type Configuration,
+  describeSockets,
+  describeWildcards,
+  isLoopback,
+} from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined } from '@systole/kernel';
 import { isForced } from '../driven-record.ts';
@@ -13,6 +21,7 @@ import { serviceNamed } from '../service-parts.ts';
 import { activeNodeOf } from './copies.ts';
 import { closedPorts, familyOf, nameOf, socketsBefore, withdrawn } from './listeners.ts';
 import type { Reachability, ServiceAction, ServiceDecision, ServiceRound } from './memory.ts';
+import { missingAfterRestart, missingAtFirstStart, type MissingSockets, servedBefore } from './own-sockets.ts';
 
 /** Where clients connect to a service. */
 export interface Endpoints {
@@ -26,6 +35,8 @@ export interface Endpoints {
 
 /** For neighbour discovery after an address has moved, and for a member that is slow to respond. */
 const retryMs = 5000;
+/** Without a health check on its port, a service counts as started before it has opened its sockets. */
+const uncheckedStartMs = 30_000;
 
 export function endpointsOf(configuration: Configuration, name: string): Endpoints {
   const service = serviceNamed(configuration, name);
@@ -51,12 +62,35 @@ function isOpen(surveys: readonly NodeSurvey[], server: string, host: string | u
 }
 
 function listensLocally({ name, addresses }: Endpoints, sockets: readonly string[], node: string): ServiceDecision {
-  const wildcards = new Set(addresses.map((address) => (familyOf(address) === 'IPv6' ? '[::]' : '0.0.0.0')));
+  const listens = sockets.length === 0 ? 'has no listening socket' : `listens only on ${sockets.join(', ')}`;
   return {
-    cause: `${name} listens only on ${sockets.join(', ')} on ${node}, so clients cannot reach it at ${addresses.join(', ')}. Make it listen on all addresses (${[...wildcards].join(' and ')}), or use --force`,
+    cause: `${name} ${listens} on ${node}, so clients cannot reach it at ${addresses.join(', ')}. Make it listen on all addresses (${describeWildcards(addresses)}), or use --force`,
     node,
   };
 }
+
+/** Repeats the survey for a while, because a server may open its socket a moment after its start, or after the address has arrived. */
+function awaitingSockets(
+  round: ServiceRound,
+  endpoints: Endpoints,
+  hosts: readonly string[],
+  { node, sockets, addresses }: MissingSockets,
+): ServiceDecision {
+  const limitMs = endpoints.ports.length === 0 ? uncheckedStartMs : retryMs;
+  if (round.lasted('unbound') < limitMs) return ask(surveyOf(endpoints, hosts));
+  return listensLocally({ ...endpoints, addresses }, sockets.length === 0 ? [] : [describeSockets(sockets)], node);
+}
+
+/** NAT may forward the floating address to a socket on another one. */
+const missingWithoutPast = (
+  holder: NodeSurvey,
+  surveys: readonly NodeSurvey[],
+  addresses: readonly string[],
+): MissingSockets | undefined => {
+  const isForwarded = (address: string): boolean =>
+    isOpen(surveys, holder.node, address) === true && !answersOn(holder.sockets ?? [], address);
+  return addresses.some(isForwarded) ? undefined : missingAtFirstStart(holder, surveys, addresses);
+};
 
 function activeNode({ cib, state }: ServiceRound, { name }: Endpoints): string | undefined {
   return activeNodeOf(state, serviceNamed(cib.configuration, name));
@@ -78,6 +112,7 @@ export function recordingReachability(endpoints: Endpoints): ServiceAction {
     }
     const before: Reachability = {
       ...socketsBefore(own, surveys),
+      ...servedBefore(own, surveys, addresses),
       isOpenAtNode: isOpen(surveys, holder, host) === true,
       isOpenAtAddress: addresses.some((address) => isOpen(surveys, holder, address) === true),
     };
@@ -102,6 +137,11 @@ function verify(
     const sockets = before === undefined ? [] : withdrawn(before, ports, own, family);
     if (sockets.length > 0) return listensLocally({ ...endpoints, addresses }, sockets, node);
   }
+  const missing =
+    before === undefined
+      ? missingWithoutPast(own, surveys, endpoints.addresses)
+      : missingAfterRestart(before, own, endpoints.addresses, activeNode(round, endpoints) === node);
+  if (missing !== undefined) return awaitingSockets(round, endpoints, hosts, missing);
   const closed = hosts.filter((host) => isOpen(surveys, node, host) === false);
   if (closed.length === 0) return true;
   if (round.lasted('closed') < retryMs) return ask(surveyOf(endpoints, hosts));
@@ -171,16 +211,24 @@ export function verifyingNewService(endpoints: Endpoints): ServiceAction {
     const own = surveys.find(({ node }) => node === holder);
     if (own === undefined) return ask(surveyOf(endpoints, addresses));
     const before = round.memory.listeners?.[holder];
-    const local = before === undefined ? [] : loopbackOnly(before, own.listeners);
+    // New sockets are attributed to the service only if its own are not known.
+    const local = before === undefined || (own.sockets ?? []).length > 0 ? [] : loopbackOnly(before, own.listeners);
     const isLocal = local.some((one) => ports.length === 0 || ports.some((port) => one.endsWith(`:${port}`)));
     if (isLocal && !isForced(round.procedure)) return listensLocally(endpoints, local, holder);
+    const missing = isForced(round.procedure) ? undefined : missingWithoutPast(own, surveys, addresses);
+    if (missing !== undefined) return awaitingSockets(round, endpoints, addresses, missing);
     const closed = addresses.filter((host) => (isOpen(surveys, holder, host) ?? isOpen(surveys, '', host)) === false);
     if (closed.length > 0 && round.lasted('closed') < retryMs) return ask(surveyOf(endpoints, addresses));
     const warnings = closed.map(
       (host) =>
         `other nodes cannot connect to port ${ports.join(' or ')} of ${host}; if clients use that port, check the firewall`,
     );
-    return { ...done, warnings };
+    const { sockets = [] } = own;
+    const unserved = addresses
+      .filter((host) => sockets.length > 0 && !answersOn(sockets, host))
+      .filter((host) => !closed.includes(host) && isOpen(surveys, holder, host) !== true)
+      .map((host) => `${name} does not listen on ${host}; it listens on ${describeSockets(sockets)}`);
+    return { ...done, warnings: [...warnings, ...unserved] };
   };
   return { text: `testing ${name} from other nodes`, decide };
 }

@@ -17,6 +17,10 @@ export interface Reachability {
   /** Another node could connect to the checked port at that node's own address. */
   readonly isOpenAtNode: boolean;
   readonly isOpenAtAddress: boolean;
+  /** The ports, such as `53/udp`, on which the service's own sockets answered on a floating address. Absent before release 0.8.0. */
+  readonly servedPorts?: Readonly<Partial<Record<AddressFamily, readonly string[]>>>;
+  /** Those of them that a standby opens only when the address arrives. */
+  readonly bindsOnArrival?: readonly string[];
 }
 
 /** The restart that is in progress. */
