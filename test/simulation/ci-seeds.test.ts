@@ -54,6 +54,7 @@ describe('the CI seeds', () => {
     'self-healing',
     'health-checks',
     'hot-standby',
+    'clients',
     'deploys',
     'rolls',
     'volumes',

@@ -24,3 +24,4 @@ export { watchdogFaultPlan } from './plan/watchdog-faults.ts';
 export { localDataSettings, volumePlan, volumeSettings } from './plan/volumes.ts';
 export type { ProofFacts } from './world/volumes/volume-proof.ts';
 export { type VolumeFacts, VolumeRules } from './world/volumes/volume-rules.ts';
+export { clientProbePlan, probedResources } from './plan/client-probes.ts';

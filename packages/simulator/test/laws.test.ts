@@ -25,6 +25,8 @@ const settings = {
 
 class FakeWorld implements TrueWorld {
   readonly clientDestinations = () => [];
+  readonly servesClients = () => true;
+  readonly serviceRows = () => [];
   readonly isUnplugged = () => false;
   now = 0;
   readonly settings = settings;

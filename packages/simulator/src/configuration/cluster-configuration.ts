@@ -124,6 +124,20 @@ export function withPrimitives(resource: Resource, change: (primitive: Primitive
   return { ...resource, member: change(resource.member) };
 }
 
+/** Gives the resource's address an agent and a parameter by which the production code recognizes it. */
+function withAddress(whole: Resource, { id, members, ip }: ResourceSettings): Resource {
+  if (ip === undefined) return whole;
+  return withPrimitives(whole, (one) =>
+    one.id === (members[0] ?? id)
+      ? {
+          ...one,
+          agent: { class: 'ocf', provider: 'sim', type: 'IPaddr2' },
+          parameters: [...one.parameters, ...attributeSets(`${one.id}-ip`, { ip })],
+        }
+      : one,
+  );
+}
+
 /** Sets the timeout of all operations that change the state of the resource. */
 function withTimeout(whole: Resource, timeoutMs: number | undefined): Resource {
   if (timeoutMs === undefined) return whole;
@@ -278,7 +292,7 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
       ...remoteNames.map(remoteNode),
       ...resources.map((one, index) =>
         withTimeout(
-          resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0, settings.selfHealing),
+          withAddress(resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0, settings.selfHealing), one),
           one.timeoutMs,
         ),
       ),

@@ -31,6 +31,7 @@ export const places: AgentPlaces = {
 export const installed: ReadonlySet<string> = new Set([
   ...simulatedAgents.map((name) => `/sim/ocf/agents/${name.replace(':', '/')}`),
   '/sim/ocf/agents/heartbeat/podman',
+  '/sim/ocf/agents/sim/IPaddr2',
   '/sim/own/volume/volume',
   '/sim/fence/fence_sim',
   '/sim/fence/fence_disk',

@@ -54,6 +54,7 @@ import { serviceChangesAreAtomic } from './procedures/s87-service-changes.ts';
 import { addressFollowsService } from './resources/s73-hot-standby.ts';
 import { restartsRoll } from './resources/s85-rolling-restarts.ts';
 import { volumeLaws } from './resources/s88-volumes.ts';
+import { clientProbeLaws } from './resources/s95-client-probes.ts';
 import { clientsAreServed } from './resources/s75-clients.ts';
 import { joinKeepsQuorum } from './procedures/s80-joins.ts';
 import { oldMachinesStayOut } from './procedures/s81-restore.ts';
@@ -83,6 +84,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   ...deploysKeepServing(settings),
   ...restartsRoll(settings),
   ...clientsAreServed(settings),
+  ...clientProbeLaws(settings),
   quorumSurvivesChanges(),
   joinKeepsQuorum(),
   oldMachinesStayOut(),

@@ -64,6 +64,14 @@ type FenceDiskFault = StorageFault & { readonly kind: 'fails' | 'hangs' | 'slow'
 export const obstacles = ['unplugged', 'dropsIncoming', 'dropsOutgoing'] as const;
 export type Obstacle = (typeof obstacles)[number];
 
+/**
+ * The port of all services on a node. `closed`: its firewall drops connections from other machines, or with `closedAtAddress`, only
+ * those to a floating address. `unbound`: the services listen only on the node's own address. `blocksOutgoing`: the node cannot connect
+ * to that port anywhere.
+ */
+export const portFaults = ['closed', 'closedAtAddress', 'unbound', 'blocksOutgoing'] as const;
+export type PortFault = (typeof portFaults)[number];
+
 export type Fault =
   /** The daemon dies while its services keep running. It restarts after `forMs`. */
   | { readonly kind: 'crash'; readonly node: number; readonly forMs: number }
@@ -88,6 +96,7 @@ export type Fault =
   | { readonly kind: 'cut'; readonly from: readonly number[]; readonly to: readonly number[]; readonly forMs: number }
   /** Unlike a partition, it cuts the node off from the clients too. */
   | { readonly kind: 'obstacle'; readonly node: number; readonly obstacle: Obstacle; readonly forMs: number }
+  | { readonly kind: 'port'; readonly node: number; readonly fault: PortFault; readonly forMs: number }
   | { readonly kind: 'linkDown'; readonly link: number; readonly forMs: number }
   | { readonly kind: 'clog'; readonly side: readonly number[]; readonly forMs: number }
   /** Swizzle-clogging: nodes are clogged one after another and released in a different order. */

@@ -20,7 +20,7 @@ export function hotStandbyResources(warmUpMs: number): readonly ResourceSettings
   ];
 }
 
-function settingsFor(seed: number): ClusterSettings {
+export function hotStandbySettings(seed: number): ClusterSettings {
   const nodes = between(2, 4, seed, 'standbyNodes');
   const quorum = nodes === 2 ? pick(['twoNode', 'arbiter'] as const, seed, 'standbyQuorum') : 'majority';
   // Both halves of a pair have quorum, so only a power switch can protect a resource with state there.
@@ -42,7 +42,7 @@ function settingsFor(seed: number): ClusterSettings {
   };
 }
 
-function faultFor(seed: number, nodes: number, index: number): Fault {
+export function hotStandbyFault(seed: number, nodes: number, index: number): Fault {
   const node = between(1, nodes, seed, 'standbyVictim', index);
   const forMs = pick([2000, 10_000, 40_000], seed, 'standbyFaultMs', index);
   const how = pick(['dies', 'fails', 'hangs', 'power', 'partition', 'leave'] as const, seed, 'standbyFault', index);
@@ -91,11 +91,11 @@ function sickNodePlan(seed: number, settings: ClusterSettings): FaultPlan {
 }
 
 export function hotStandbyPlan(seed: number): FaultPlan {
-  if (seed % 2 === 0) return sickNodePlan(seed, settingsFor(seed));
-  const settings = withTies(settingsFor(seed), seed);
+  if (seed % 2 === 0) return sickNodePlan(seed, hotStandbySettings(seed));
+  const settings = withTies(hotStandbySettings(seed), seed);
   const entries = Array.from({ length: between(1, 5, seed, 'standbyFaults') }, (_, index) => ({
     at: startupMs(settings) + between(10_000, FAULTS_MS * 0.7, seed, 'standbyFaultAt', index),
-    fault: faultFor(seed, settings.nodes, index),
+    fault: hotStandbyFault(seed, settings.nodes, index),
   }));
   return withEntries({ seed, settings, faultsMs: startupMs(settings) + FAULTS_MS, entries: [] }, entries);
 }

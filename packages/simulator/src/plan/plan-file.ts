@@ -21,7 +21,7 @@ import {
   tieRules,
 } from './operator-command.ts';
 import { aimedActions, nodeRoles } from './aimed-fault.ts';
-import { type FaultKind, obstacles } from './fault.ts';
+import { type FaultKind, obstacles, portFaults } from './fault.ts';
 
 const defaults: ClusterSettings = { ...plainSettings, multicast: true };
 /** The default time between the last fault and the end of the fault phase. */
@@ -131,6 +131,7 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   copy: Type.Object({ node, forMs: ms }),
   partition: Type.Object({ side: nodes, forMs: ms }),
   cut: Type.Object({ from: nodes, to: nodes, forMs: ms }),
+  port: Type.Object({ node, fault: oneOf(...portFaults), forMs: ms }),
   obstacle: Type.Object({ node, obstacle: oneOf(...obstacles), forMs: ms }),
   linkDown: Type.Object({ link: whole, forMs: ms }),
   clog: Type.Object({ side: nodes, forMs: ms }),
@@ -260,6 +261,7 @@ const settingsShape = Type.Object({
         warmUpMs: Type.Optional(ms),
         migrates: flag,
         follows: Type.Optional(id),
+        ip: Type.Optional(Type.String()),
         allowsDuplicates: flag,
         tie: Type.Optional(
           Type.Object({ kind: oneOf('startsAfter', 'prefersAfter', 'prefersBefore', 'avoids'), other: id }, closed),

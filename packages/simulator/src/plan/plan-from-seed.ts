@@ -41,6 +41,7 @@ import { volumePlan } from './volumes.ts';
 import { watchdogFaultPlan } from './watchdog-faults.ts';
 import { deployPlan } from './deploys.ts';
 import { rollingRestartPlan } from './rolling-restarts.ts';
+import { clientProbePlan } from './client-probes.ts';
 import { hotStandbyPlan } from './hot-standby.ts';
 
 const WITNESS_SHARE = 0.06;
@@ -62,6 +63,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   if (limits.hasDeploys === true) return deployPlan(seed);
   if (limits.hasRolls === true) return rollingRestartPlan(seed);
   if (limits.hasVolume === true) return volumePlan(seed);
+  if (limits.hasClients === true) return clientProbePlan(seed);
   if (limits.hasHotStandby === true) return hotStandbyPlan(seed);
   if (limits.hasWatchdogFaults === true) return watchdogFaultPlan(seed);
   if (limits.changesQuorum === true) return quorumChangePlan(seed);

@@ -20,6 +20,8 @@ export interface ResourceSettings {
   readonly migrates?: boolean;
   /** The hot standby clone that this primitive follows. */
   readonly follows?: string;
+  /** This primitive, or the first member of this group, is a floating address that the members probe. */
+  readonly ip?: string;
   /** The resource has `allow-duplicates`. Such a clone also has `hot-standby`. */
   readonly allowsDuplicates?: boolean;
   /**

@@ -59,6 +59,7 @@ export const variations = [
     limit: 'hasHotStandby',
     text: 'an address follows a stateless service that runs on every node',
   },
+  { flag: 'clients', limit: 'hasClients', text: 'services pass their checks while clients cannot connect' },
   {
     flag: 'health-checks',
     limit: 'hasHealthChecks',
@@ -76,7 +77,7 @@ export const variations = [
 
 /**
  * Each variation is enabled by its `limit`. `careless` excludes all other variations. The plans of `power-faults`,
- * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `deploys`, `rolls`, `volumes`, `watchdog-faults` and `failovers`
+ * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `clients`, `deploys`, `rolls`, `volumes`, `watchdog-faults` and `failovers`
  * ignore all other limits. `copies` and `devices` need several
  * nodes, and `situations` a cluster of a fixed size.
  */

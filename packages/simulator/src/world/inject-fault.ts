@@ -12,6 +12,7 @@ import type { FenceDisks } from './fencing/fence-disks.ts';
 import type { Guests } from './machines/guests.ts';
 import type { MachineControl } from './machines/machine-control.ts';
 import { arbiterAddress, calm, type Network } from './network/network.ts';
+import type { ServicePorts } from './network/service-ports.ts';
 import type { ServiceNetwork } from './network/service-network.ts';
 import type { Operator } from '../operators/operator.ts';
 import type { Fault } from '../plan/fault.ts';
@@ -30,6 +31,7 @@ export interface FaultyParts {
   readonly guests: Guests;
   readonly network: Network;
   readonly serviceNetwork: ServiceNetwork | undefined;
+  readonly ports: ServicePorts;
   readonly services: Services;
   readonly agents: Agents;
   readonly replicas: Replicas;
@@ -119,6 +121,9 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
       parts.serviceNetwork?.obstruct(node, obstacle, forMs);
       break;
     }
+    case 'port':
+      parts.ports.break(fault.node, fault.fault, fault.forMs);
+      break;
     case 'linkDown':
       network.cut(all, all, fault.forMs, fault.link);
       break;

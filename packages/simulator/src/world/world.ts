@@ -5,6 +5,7 @@
  * A run has four phases: all machines boot; the operator loads the configuration once a node has quorum; the faults are
  * injected; the quiet phase follows.
  */
+import type { ServiceRow } from '@systole/api';
 import { type Cib, formatLinkProblem, linkProblemPrefix } from '@systole/cib';
 import { nodeState, type ScheduleOutcome, transientAttributes } from '@systole/crm';
 import { type Epoch, nodeIdOf, type QueueUsage } from '@systole/kernel';
@@ -33,6 +34,9 @@ import type { Machine } from './machines/machine.ts';
 import { CorosyncNetwork } from './network/corosync.ts';
 import { arbiterAddress, Network } from './network/network.ts';
 import { ServiceNetwork } from './network/service-network.ts';
+import { ServicePorts } from './network/service-ports.ts';
+import { serviceRowsOf } from './daemons/service-rows.ts';
+import type { ClientService } from '../plan/client-services.ts';
 import { Operator } from '../operators/operator.ts';
 import { quorumDevice } from './quorum-device/quorum-device.ts';
 import { firstMachines, remoteMachines } from '../plan/machine-numbers.ts';
@@ -127,6 +131,16 @@ export class World {
       guests.follow(event);
       if (event.after === 'stopped') daemons.serviceEnded(machines.get(event.machine), event.instance);
     });
+    const ports: ServicePorts = new ServicePorts({
+      seed,
+      events,
+      settings,
+      machines: ids,
+      network: serviceNetwork,
+      running: (id) => services.running(id),
+      isAwake: (id) => this.isPowered(id) && !machines.get(id).isPaused,
+      machineOf: (name) => this.machineOf(name),
+    });
     const hypervisors = new Hypervisors({
       seed,
       events,
@@ -179,6 +193,7 @@ export class World {
       events,
       network,
       serviceNetwork,
+      ports,
       corosync,
       makeNode,
       schedule,
@@ -259,6 +274,7 @@ export class World {
       guests,
       network,
       serviceNetwork,
+      ports,
       services,
       agents,
       replicas,
@@ -342,6 +358,15 @@ export class World {
 
   clientDestinations(): ReturnType<ServiceNetwork['destinations']> {
     return this.#parts.serviceNetwork?.destinations() ?? [];
+  }
+
+  servesClients(service: ClientService): boolean {
+    return this.#parts.ports.servesClients(service);
+  }
+
+  serviceRows(machine: number): readonly ServiceRow[] {
+    const [node, host] = [this.nodeOn(machine), this.#parts.machines.get(machine)];
+    return node === undefined || host.isPaused ? [] : serviceRowsOf(node, host);
   }
 
   isUnplugged(machine: number): boolean {
@@ -465,6 +490,7 @@ export class World {
     if (device?.nameServer !== undefined) device.nameServer.isDown = false;
     network.heal();
     this.#parts.serviceNetwork?.heal();
+    this.#parts.ports.heal();
     agents.heal();
     this.#parts.replicas.heal();
     this.volumes?.heal();

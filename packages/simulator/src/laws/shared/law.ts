@@ -2,8 +2,10 @@
  * A *law* is an invariant that must hold in every run. Safety laws observe every event as it happens and keep their own
  * state. Liveness laws inspect the world some time after the faults have stopped.
  */
+import type { ServiceRow } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { QueueUsage } from '@systole/kernel';
+import type { ClientService } from '../../plan/client-services.ts';
 import { firstMachines } from '../../plan/machine-numbers.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
 import type { ClusterSettings } from '../../plan/settings.ts';
@@ -37,6 +39,9 @@ export interface TrueWorld {
   running(machine: number): readonly Service[];
   /** The machine that each client's requests for the floating address reach, if any. */
   clientDestinations(): readonly (readonly [client: string, machine: number | undefined])[];
+  servesClients(service: ClientService): boolean;
+  /** The services in the status of a machine's daemon; empty while that cannot respond. */
+  serviceRows(machine: number): readonly ServiceRow[];
   isUnplugged(machine: number): boolean;
   /** Whether the resource's replica on that machine receives no changes. */
   isStale(machine: number, resource: string): boolean;

@@ -40,6 +40,7 @@ import type { Machine } from '../machines/machine.ts';
 import type { CorosyncNetwork } from '../network/corosync.ts';
 import { type Address, arbiterAddress, type Datagram, hostOf, type Network, numberOf } from '../network/network.ts';
 import type { ServiceNetwork } from '../network/service-network.ts';
+import type { ServicePorts } from '../network/service-ports.ts';
 import type { FenceDisks } from '../fencing/fence-disks.ts';
 import type { Client, QuorumDevice } from '../quorum-device/quorum-device.ts';
 import { type ResetMode, SelfFencing } from '../fencing/self-fencing.ts';
@@ -71,6 +72,7 @@ export interface DaemonsParts {
   readonly network: Network;
   /** Set if clients use a floating address. */
   readonly serviceNetwork: ServiceNetwork | undefined;
+  readonly ports: ServicePorts;
   readonly makeNode: MakeNode;
   readonly schedule: (cib: Cib, at: Epoch) => ScheduleOutcome;
   readonly configurationOf: (machine: Machine, file: FileSettings) => NodeConfiguration;
@@ -476,6 +478,10 @@ export class Daemons {
       case 'watchAddresses':
       case 'addressAction':
         this.#parts.serviceNetwork?.execute(machine.id, effect);
+        break;
+      case 'readSockets':
+      case 'probeService':
+        this.#parts.ports.execute(machine.id, effect, (input) => machine.whenAwake(() => daemon.give(input)));
         break;
       case 'killProcess':
         machine.kill(effect.id, effect.signal);

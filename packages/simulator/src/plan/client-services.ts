@@ -1,0 +1,27 @@
+/** A run's resources as their clients see them. */
+import type { ClusterSettings } from './settings.ts';
+
+export interface ClientService {
+  readonly name: string;
+  readonly servers: readonly string[];
+  readonly address?: { readonly id: string; readonly ip: string };
+  readonly isHotStandby: boolean;
+}
+
+export const clientServices = ({ resources }: ClusterSettings): readonly ClientService[] =>
+  resources
+    .filter(({ follows }) => follows === undefined)
+    .map(({ id: name, kind, members, ip }) => {
+      if (kind === 'primitive') return { name, servers: [name], isHotStandby: false };
+      if (kind === 'group') {
+        const [id = '', ...servers] = members;
+        return {
+          name,
+          isHotStandby: false,
+          ...(ip === undefined ? { servers: members } : { servers, address: { id, ip } }),
+        };
+      }
+      const follower = resources.find(({ follows }) => follows === name);
+      const address = follower?.ip === undefined ? undefined : { id: follower.id, ip: follower.ip };
+      return { name, servers: [`${name}-p`], isHotStandby: follower !== undefined, ...(address && { address }) };
+    });
