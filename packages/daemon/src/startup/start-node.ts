@@ -23,7 +23,6 @@ import { collect } from '../host/cluster-query/collector.ts';
 import { inputDirectory } from '../host/policy/policy-inputs.ts';
 import { fileDigestKey } from '../host/console/derived-secrets.ts';
 import { LocalStandbyChecks } from '../host/readiness/local-standby-checks.ts';
-import { publishVolumeSecret } from '../host/volume-secret.ts';
 import { TaskRunner } from '../host/tasks/task-runner.ts';
 import { ServiceReloader } from '../host/readiness/service-reloader.ts';
 import { ClientProber } from '../host/readiness/client-prober.ts';
@@ -58,6 +57,7 @@ import { nodeAddresses } from '@systole/status/membership';
 import { quorumDeviceOptions } from '../host/quorum-device/quorum-settings.ts';
 import type { Storage } from './open-storage.ts';
 import { familyOf, knownAddress } from '../host/names/known-addresses.ts';
+import { publishVolumeSecret } from './volume-secret.ts';
 
 /** How long an overdue reset waits for its cause to reach the disk. A second copy is running meanwhile. */
 const resetRecordMaxMs = 100;

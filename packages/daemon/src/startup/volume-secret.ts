@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import type { Logger } from '@systole/linux/system/log';
 import { replaceUnflushed } from '@systole/linux/system/replace-file';
 import type { ClusterKey } from '@systole/messaging';
-import { volumeSecret } from './console/derived-secrets.ts';
+import { volumeSecret } from '../host/console/derived-secrets.ts';
 
 /** Call it at startup and whenever the keys change. The agent looks for the file next to the daemon's socket. */
 export function publishVolumeSecret(socket: string, keys: readonly ClusterKey[], log: Pick<Logger, 'error'>): void {

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { publishVolumeSecret } from '../../src/host/volume-secret.ts';
+import { publishVolumeSecret } from '../../src/startup/volume-secret.ts';
 
 const key = (id: number, primary: boolean) => ({ id, primary, key: new Uint8Array(32).fill(id) });
 
