@@ -93,6 +93,7 @@ test(
     expect(await sh('n1', add)).toContain('nothing to change');
     await write('first');
     await untilInSync('n2');
+    expect(await sh('n1', command('Verify the copies'))).toContain('The copies of wiki are equal');
     await sh('n1', command('Add a service with its data', 2));
     expect(await sh('n2', describeFiles)).toBe(files);
     // With SQLite's default settings, this write survives only if the deletion of its journal is durable.
