@@ -45,6 +45,13 @@ note_position_before_promotion() {
 	[ -z "$position" ] || echo "$position" >"$runtime/shared-position"
 }
 
+# A repair by e2fsck can recreate the journal. The only current copy would then look rolled back at its next start.
+lower_witness() {
+	[ "$holder" = self ] && is_behind "$completed" "$witness" || return 0
+	shared_position=$completed
+	echo "$completed" >"$runtime/shared-position"
+}
+
 # Sets `witness` for a claim: a position that both copies have reached.
 choose_witness() {
 	if [ "$role $holder $peer_disk" = 'Secondary none DUnknown' ] || [ "$holder $suspended $shared_position" = 'none fencing ' ]; then
@@ -96,6 +103,7 @@ assess_copy() {
 	if ! has_disk; then
 		publish_report
 	elif [ "$role" = Primary ]; then
+		lower_witness
 		answer_clone
 		publish_report
 	else

@@ -94,6 +94,16 @@ describe('the witness', () => {
     expect(node.cluster.witness).toBe('213');
   });
 
+  test('is lowered if the journal of the only current copy has been recreated', () => {
+    const node = commits(primary(), 0)
+      .setDisk('sdb', { position: '3' })
+      .remove('run/resource-agents/volume-wiki/shared-position');
+    node
+      .set({ drbd: { ...disconnected, peerDisk: 'Outdated' }, cluster: { ...recordFor('n1'), witness: '201' } })
+      .run('monitor');
+    expect(node.cluster).toMatchObject({ holder: 'n1', witness: '3' });
+  });
+
   test('exists if the former primary leaves right after a move', () => {
     const node = primary().set({ drbd: { ...disconnected, peerDisk: 'Outdated' } });
     node.run('monitor');
