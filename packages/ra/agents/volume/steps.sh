@@ -7,6 +7,8 @@ reattach_interval_ms=20000
 quorum_mode_interval_ms=30000
 # Enough to reset a copy, or to outdate it, and then to connect it.
 steps_per_monitor=3
+# On an overloaded node, the remaining steps are left to the next monitor, so that this one does not time out.
+steps_time_ms=10000
 
 # Sets `attached_id`, `backing` and `replaced` from what the last attach has noted.
 recall_disk() {
@@ -193,13 +195,16 @@ refresh_quorum_mode() {
 
 # Takes the next steps towards two current copies. A step that fails is repeated by the next monitor.
 advance() {
-	taken=' ' step_count=0
+	read_clock
+	taken=' ' step_count=0 steps_end_ms=$((now_ms + steps_time_ms))
 	while :; do
 		read_record || { log "cannot read the record of the current copy" && return 1; }
 		assess_copy || log "cannot exchange the reports on the copies with $peer"
 		choose_step
 		case $taken in *" $step "*) return 0 ;; esac
 		[ -n "$step" ] && [ $step_count -lt $steps_per_monitor ] || return 0
+		read_clock
+		[ $step_count = 0 ] || [ "$now_ms" -lt $steps_end_ms ] || return 0
 		taken="$taken$step " step_count=$((step_count + 1))
 		"step_$step" >&2 || log "the step $step has failed, and will be repeated"
 		[ "$step" != grow ] || return 0

@@ -126,6 +126,14 @@ test('a secondary that DRBD reconnects by itself, as after a snapshot with memor
   expect([node.disk().state, node.handler('before-resync-target').code]).toEqual(['Inconsistent', 0]);
 });
 
+test('a slow monitor leaves its second step to the next one', () => {
+  const node = secondary().set({ drbd: { ...disconnected, connection: 'StandAlone' }, ...peerAlone(201) });
+  node.after('drbdadm outdate *', { shell: 'echo 2000.00 0.00 >proc/uptime' }).run('monitor');
+  expect(node.drbd).toMatchObject({ disk: 'Outdated', connection: 'StandAlone' });
+  node.run('monitor');
+  expect(node.drbd.connection).toBe('Connecting');
+});
+
 test('a complete resynchronization needs no proof', () => {
   const node = secondary();
   node.set({ drbd: { disk: 'Outdated', replication: 'WFSyncUUID', unsyncedKib: node.drbd.sizeKib } });
