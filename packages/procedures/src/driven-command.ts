@@ -3,7 +3,6 @@ import { type Cib, describeProcedure, diff, type Procedure, withProcedure } from
 import { SystoleError } from '@systole/kernel';
 import {
   type DrivenClaim,
-  inputOf,
   newProcedure,
   type Progress,
   progressOf,
@@ -11,7 +10,6 @@ import {
   withProgress,
 } from './driven-record.ts';
 import { lifting } from './driven-steps.ts';
-import { stepsOf } from './driven/kinds.ts';
 import { call, type Steps } from './host.ts';
 import { turnObstacle } from './obstacles.ts';
 import { type Claim, isOnline, refused, retrying, type Run, turnIsTaken } from './run.ts';
@@ -90,13 +88,10 @@ export function* watchOrCancel(run: Run, runId: string): Steps<Progress> {
   }
 }
 
-/** Releases the turn without a rollback. Nothing else would lift the procedure's bans, which could block a failover. */
+/** Releases the turn without a rollback. Nothing else would lift the procedure's ban, which could block a failover. */
 export function abandoned(cib: Cib, procedure: Procedure): Cib {
-  const bans = stepsOf(procedure.kind, inputOf(procedure))?.flatMap(({ ban }) => ban ?? []) ?? [];
-  return withProcedure(
-    bans.reduce((rest, ban) => lifting(ban)(rest), cib),
-    undefined,
-  );
+  const ban = procedure.data?.['ban'];
+  return withProcedure(ban === undefined ? cib : lifting(ban)(cib), undefined);
 }
 
 /** Rolls a procedure back. Returns sentences about what remains to be done. */

@@ -58,7 +58,8 @@ test("no member continues a procedure whose tasks belong to the procedure's node
 });
 
 test('abandoning a procedure lifts its ban', () => {
-  const { cib, procedure } = onLostNode('service-set', change, starting);
-  const after = abandoned(cib, procedure);
+  const { procedure } = onLostNode('service-set', change, 0);
+  const cib = movedBy('n1', withProcedure(pinned, procedure));
+  const after = abandoned(cib, cib.status.procedure ?? procedure);
   expect([hasPin(after), after.status.procedure]).toEqual([false, undefined]);
 });

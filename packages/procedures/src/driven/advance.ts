@@ -161,11 +161,12 @@ function entered(
   if (action === undefined) {
     const unsuccessful = isUndone ? 'rolled back' : 'failed';
     const ended = { ...procedure, step: isForward ? 'finished' : unsuccessful, deadline: after(endedMs) };
-    const data = { remains: undefined, rolls: undefined, input: undefined };
+    const data = { remains: undefined, rolls: undefined, input: undefined, ban: undefined };
     return withProgress(withData(ended, data), { ...progress, hasEnded: true });
   }
   const step = `${isUndone ? 'rolling back: ' : ''}${text ?? action.text}`;
   const remains = (isForward ? steps[progress.position]?.remains : undefined) ?? procedure.data?.['remains'];
   const deadline = after((action.timeoutMs ?? defaultTimeoutMs) + marginMs);
-  return withProgress(withData({ ...procedure, step, deadline }, { remains }), progress);
+  const ban = steps.find((one) => one.ban !== undefined)?.ban;
+  return withProgress(withData({ ...procedure, step, deadline }, { remains, ban }), progress);
 }
