@@ -48,6 +48,10 @@ test.for([
   [`${harmless}\ngroup g x db`, 'g', 'exclusive'],
   [`${harmless}\nclone p x meta promotable=true`, 'p', 'dependent attribute promotable'],
   ['primitive f stonith:fence_test meta allow-duplicates=true', 'f', 'dependent agent fence device'],
+  ['rsc_defaults requires=nothing', 'ip', 'stateless'],
+  [`${harmless} remote-node=guest`, 'x', 'dependent attribute remote-node'],
+  [`${harmless} container=db`, 'x', 'dependent attribute container'],
+  ['primitive r ocf:pacemaker:remote meta allow-duplicates=true', 'r', 'dependent agent remote node connection'],
   // Advisory constraints.
   ['location l ip -inf: n1', 'ip', 'stateless'],
   ['colocation c 10: db ip', 'ip', 'stateless'],
@@ -63,7 +67,17 @@ test.for([
   ['order o Mandatory: ( db app )', 'web', 'stateless'],
   ['tag all db\norder o Mandatory: all ip', 'ip', 'stateless after db'],
   ['order o Mandatory: ip db symmetrical=false', 'ip', 'stateless'],
+  ['order o Mandatory: db:promote ip:start', 'ip', 'stateless after db'],
+  [`${harmless}\norder o Mandatory: x ip`, 'ip', 'stateless'],
   // Mandatory ties.
+  ['order o Mandatory: db:start ip:stop', 'ip', 'dependent order o db'],
+  ['order o Serialize: ( db ip )', 'ip', 'dependent order o db'],
+  [`${harmless}\ncolocation c inf: x ip\ncolocation d inf: ip db`, 'x', 'dependent colocation c ip'],
+  [
+    'rsc_template t ocf:heartbeat:Dummy meta allow-duplicates=true\nprimitive x @t\ncolocation c inf: t db',
+    'x',
+    'dependent colocation c db',
+  ],
   ['colocation c inf: ip db', 'ip', 'dependent colocation c db'],
   ['colocation c inf: db ip', 'ip', 'dependent colocation c db'],
   ['colocation c -inf: db ip', 'ip', 'dependent colocation c db'],

@@ -242,6 +242,17 @@ describe('manual fencing of a lost node that rejoins and falls silent again', ()
     });
   });
 
+  test.for([false, true])('is confirmed for a lost originator only if it has not rejoined: %s', (rejoins) => {
+    const fencers = split('fence_disk');
+    fencers.give('alpha', { type: 'devicesChanged', devices: [] });
+    fencers.give('alpha', manual);
+    fencers.runFor(2000);
+    if (rejoins) meet(fencers, 2);
+    fencers.members(['beta']);
+    fencers.runFor(10_000);
+    expect(fencers.effects.some(({ effect }) => effect.type === 'fencedForPeer')).toBe(!rejoins);
+  });
+
   test('is confirmed by a power switch', () => {
     const fencers = split('fence_slow');
     fencers.give('alpha', manual);

@@ -28,3 +28,23 @@ test.for([
   confirmations.quorumChanged(true, 2000 + withoutQuorumMs);
   expect(confirmations.of('gamma', 2000 + withoutQuorumMs)).toBe(expected);
 });
+
+test.for([
+  ['has failed', { state: 'failed' }, false],
+  ['has powered the target on', { action: 'on' }, false],
+  ['was requested by another node', { originator: 'alpha' }, false],
+  ['has left the target responding', {}, true],
+] as const)('a fencing that %s confirms nothing', ([, changes, isAlive]) => {
+  const confirmations = new Confirmations();
+  confirmations.ended({ ...fenced, ...changes }, isAlive, 0);
+  expect(confirmations.of('gamma', 0)).toBeUndefined();
+});
+
+test('a confirmation ends after 30 s, or when its target is heard again', () => {
+  const confirmations = new Confirmations();
+  confirmations.ended(fenced, false, 0);
+  confirmations.heardAgain((name) => name === 'alpha');
+  expect([29_999, 30_000].map((now) => confirmations.of('Gamma', now))).toEqual([fenced, undefined]);
+  confirmations.heardAgain((name) => name === 'gamma');
+  expect(confirmations.of('gamma', 0)).toBeUndefined();
+});

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { undoEpoch } from '../../src/history/undo-candidates.ts';
+import { undoCandidates, undoEpoch } from '../../src/history/undo-candidates.ts';
 
 test('an undo of any commit of a procedure returns to the configuration before its first one', () => {
   const commits = [
@@ -18,4 +18,40 @@ test('an undo of any commit of a procedure returns to the configuration before i
     ...(runId && { procedure: { runId, command: 'service set web' } }),
   }));
   expect(rows.map((_, index) => undoEpoch(rows, index))).toEqual([0, 1, 1, 3, 4, 4]);
+});
+
+/** Each commit is `COMMAND`, `COMMAND/USER` or `COMMAND/USER/RUN`. The first has epoch 1. */
+const candidatesOf = (...commits: readonly string[]) => [
+  ...undoCandidates(
+    ['init', ...commits].map((commit, index) => {
+      const [command = '', user = 'root', runId] = commit.split('/');
+      const version = { adminEpoch: 0, epoch: index + 1, updates: 0 };
+      return {
+        version,
+        at: 0,
+        user,
+        command,
+        ...(runId === undefined ? {} : { procedure: { runId, command: runId } }),
+      };
+    }),
+  ),
+];
+
+test('commands that were undone are skipped, unless the target of the undo is unknown', () => {
+  const commands = (undo: string) => candidatesOf('a', 'b', undo, 'c').map(({ command }) => command);
+  expect(commands('undo to 2')).toEqual(['c', 'a']);
+  for (const undo of ['undo to 4', 'undo to 99']) expect(commands(undo)).toEqual(['c', undo, 'b', 'a']);
+});
+
+test('changes by the cluster, the ticket manager and agents are automatic', () => {
+  const candidates = candidatesOf('a', 'b/systole', 'c/sites', 'cibadmin -C').toReversed();
+  expect(candidates.map(({ isAutomatic }) => isAutomatic)).toEqual([false, true, true, true]);
+});
+
+test("a run includes automatic changes between its commits, but is split by an operator's", () => {
+  expect(candidatesOf('a', 'one/root/run', 'b/systole', 'two/root/run')).toMatchObject([
+    { command: 'run', epochBefore: 2, commandsSince: ['one', 'b', 'two'], isInterleaved: false },
+    { command: 'a', epochBefore: 1, isInterleaved: false },
+  ]);
+  expect(candidatesOf('one/root/run', 'b', 'two/root/run')[0]).toMatchObject({ epochBefore: 3, isInterleaved: true });
 });

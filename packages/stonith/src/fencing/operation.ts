@@ -217,7 +217,7 @@ export class FencingOperation {
   }
 
   #peerLeft(peer: string): void {
-    if (this.#phase === 'querying' && this.#unheard.has(peer)) this.answered(peer, []);
+    if (this.#phase === 'querying') this.answered(peer, []);
     else if (this.#phase === 'performing' && this.#step?.peer === peer) {
       this.#stop('step');
       this.#failed(this.#step, `${peer} left before it answered`, false, false);

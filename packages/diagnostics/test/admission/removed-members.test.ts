@@ -1,6 +1,6 @@
 import { type Cib, emptyCib, type NodeState } from '@systole/cib';
 import { expect, test } from 'vitest';
-import { removedMembers } from '../src/admission/removed-members.ts';
+import { removedMembers } from '../../src/admission/removed-members.ts';
 
 const nodes = ['n1', 'n2'].map((name) => ({ id: name, name, attributes: [], utilization: [] }));
 const start = { id: 'db_last_0', operation: 'start', intervalMs: 0, callId: 1, exitCode: 0, status: 0 };

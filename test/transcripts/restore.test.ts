@@ -1,0 +1,74 @@
+/** `systole restore` on a running node. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { emptyCib, exportCib } from '@systole/cib';
+import { afterAll, expect, test } from 'vitest';
+import { packBackup } from '../../packages/cli/src/commands/backup/archive.ts';
+import { testConfiguration } from '../../packages/cli/src/commands/backup/test-cluster.ts';
+import { configured } from '../../packages/cli/test/support.ts';
+import { OperatedCluster } from './operated-cluster.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'systole-restore-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+async function restore(cluster: OperatedCluster, script: string, { flags = '', origin = '', extra = '' } = {}) {
+  await cluster.shell('--json status');
+  const status = JSON.parse(cluster.output.out) as { readonly cluster: string };
+  const [settings, file] = [join(directory, 'systole.yaml'), join(directory, 'backup')];
+  const backup = packBackup({
+    cluster: origin === '' ? status.cluster : origin,
+    node: 'n1',
+    nodes: ['n1'],
+    createdAt: '2026-01-01T00:00:00.000Z',
+    cibVersion: '0.3.0',
+    configuration: exportCib({ ...emptyCib, configuration: configured(`property fencing-enabled=false\n${script}`) }),
+    settings: '',
+    directory,
+    files: [],
+  });
+  writeFileSync(settings, '');
+  writeFileSync(file, backup);
+  return cluster.shell(`--config ${settings} ${flags} restore ${file} ${extra}`.trim().replaceAll(/ +/gu, ' '));
+}
+
+test('an empty cluster gets the configuration without a prompt, but not a member that has been removed', async () => {
+  const cluster = new OperatedCluster();
+  expect(await restore(cluster, 'node gone\nprimitive web systemd:web')).toBeUndefined();
+  expect(cluster.output.error).toContain('gone is in the backup, but is not a node now');
+  expect(cluster.output.out).not.toContain('stonith verify');
+  expect(cluster.configuration).toContain('primitive web');
+  expect(cluster.configuration).not.toContain('gone');
+});
+
+test('resources are replaced only after a confirmation', async () => {
+  const cluster = new OperatedCluster();
+  await restore(cluster, 'primitive web systemd:web');
+  expect(await restore(cluster, 'primitive web systemd:web')).toBeUndefined();
+  expect(await restore(cluster, 'primitive shop systemd:shop')).toContain('Replace the configuration');
+  expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--dry-run' })).toBeUndefined();
+  expect(cluster.configuration).not.toContain('shop');
+  expect(await restore(cluster, 'primitive shop systemd:shop', { flags: '--force' })).toBeUndefined();
+  expect(cluster.configuration).toContain('primitive shop');
+});
+
+test("another cluster's backup needs --force, and --test is refused on a production cluster", async () => {
+  const cluster = new OperatedCluster();
+  const script = 'primitive web systemd:web';
+  expect(await restore(cluster, script, { extra: '--test' })).toContain('run restore --test on spare machines');
+  expect(await restore(cluster, script, { origin: 'other' })).toContain('is a backup of cluster other');
+  expect(cluster.configuration).not.toContain('primitive');
+  expect(await restore(cluster, script, { origin: 'other', flags: '--force' })).toBeUndefined();
+});
+
+test('a test cluster has nothing that could act on the original', () => {
+  const { resources, constraints, alerts, fencingLevels } = testConfiguration(
+    configured(`primitive web systemd:web
+primitive power stonith:fence_ipmilan
+fencing_topology n1: power
+location home web 10: n1
+rsc_ticket site web-ticket: web
+alert mail /bin/true`),
+  );
+  expect([...resources, ...constraints, ...alerts, ...fencingLevels].map(({ id }) => id)).toEqual(['web', 'home']);
+});
