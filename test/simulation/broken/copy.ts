@@ -30,26 +30,33 @@ export async function tryDefects<One extends Defect>(
   }
 }
 
-/** The copy can be run and built, and shares the workspace's dependencies. The caller must remove it. */
 function brokenCopy({ name, file, find, replace }: Defect): string {
   const parts = readFileSync(join(root, 'packages', file), 'utf8').split(find);
   if (parts.length !== 2) throw new Error(`"${name}": the search text occurs ${parts.length - 1} times in ${file}`);
-  const copy = mkdtempSync(join(tmpdir(), 'systole-variant-'));
-  for (const part of [
-    'packages',
-    'packaging',
-    'package.json',
-    'tsconfig.json',
-    'rolldown.config.ts',
-    'LICENSE',
-    'NOTICE',
-  ])
-    cpSync(join(root, part), join(copy, part), { recursive: true });
+  const copy = copyWorkspace(tmpdir());
+  writeFileSync(join(copy, 'packages', file), parts.join(replace));
+  return copy;
+}
+
+const buildInputs = [
+  'packages',
+  'packaging',
+  'package.json',
+  'tsconfig.json',
+  'rolldown.config.ts',
+  'LICENSE',
+  'NOTICE',
+];
+
+/** The copy can be run and built, and shares the workspace's dependencies. The caller must remove it. */
+export function copyWorkspace(parent: string, more: readonly string[] = []): string {
+  const copy = mkdtempSync(join(parent, 'systole-variant-'));
+  for (const part of [...buildInputs, ...more]) cpSync(join(root, part), join(copy, part), { recursive: true });
   mkdirSync(join(copy, 'node_modules/@systole'), { recursive: true });
   for (const each of readdirSync(join(root, 'node_modules')))
-    if (each !== '@systole') symlinkSync(join(root, 'node_modules', each), join(copy, 'node_modules', each));
+    if (each !== '@systole' && each !== '.cache')
+      symlinkSync(join(root, 'node_modules', each), join(copy, 'node_modules', each));
   for (const each of readdirSync(join(copy, 'packages')))
     symlinkSync(join(copy, 'packages', each), join(copy, 'node_modules/@systole', each));
-  writeFileSync(join(copy, 'packages', file), parts.join(replace));
   return copy;
 }

@@ -1,0 +1,145 @@
+/** `npm run mutate`: plants one-line mistakes, chosen by seed, and prints those that the quick tests do not notice. */
+import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, extname, join } from 'node:path';
+import process from 'node:process';
+import { setImmediate } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { copyWorkspace } from '../simulation/broken/copy.ts';
+import { read, root } from '../support/repository.ts';
+import { applied, draw, type Mutant, mutantOf } from './mutant.ts';
+import { shellEdits } from './shell-edits.ts';
+import { type Target, targets } from './targets.ts';
+import { typescriptEdits } from './typescript-edits.ts';
+
+const usage = `Usage: npm run mutate -- [OPTION...] [TARGET...]
+
+Changes one line at a time in a copy of the working tree, and runs the related quick tests in a sandbox. It needs
+unshare and ip, and either root or user namespaces.
+
+  TARGET      use only the targets whose names start with this: ${targets.map(({ name }) => name).join(', ')}
+  --seed N    draw the same mutants from the same sources again (default: a random seed)
+  --count N   the number of mutants (default: 20)
+  --at LIST   draw only from these files or lines, such as keep.sh,advance.ts:69
+  --list      print the mutants without running any tests
+
+Exit status: 1 if a mutant survives, 2 if the tests cannot be run.`;
+
+/** A mutant counts as an endless loop once its tests take this many times as long as they do without it. */
+const slowdownMax = 5;
+const limitMinMs = 60_000;
+const unchangedLimitMs = 900_000;
+
+function fail(message: string): never {
+  console.error(message);
+  process.exit(2);
+}
+
+const { values: options, positionals: prefixes } = parseArgs({
+  allowPositionals: true,
+  options: {
+    seed: { type: 'string', default: String(randomInt(1_000_000)) },
+    count: { type: 'string', default: '20' },
+    at: { type: 'string' },
+    list: { type: 'boolean', default: false },
+    help: { type: 'boolean', default: false },
+  },
+});
+if (options.help) {
+  console.log(usage);
+  process.exit(0);
+}
+if (![options.seed, options.count].every((text) => /^\d+$/u.test(text)))
+  fail(`--seed and --count need whole numbers.\n\n${usage}`);
+for (const prefix of prefixes)
+  if (!targets.some(({ name }) => name.startsWith(prefix))) fail(`No target starts with "${prefix}".\n\n${usage}`);
+
+const expand = (patterns: readonly string[]): readonly string[] =>
+  patterns.flatMap((pattern) => globSync(pattern, { cwd: root }).toSorted());
+
+function mutantsIn(file: string): readonly Mutant[] {
+  const source = read(file);
+  return (file.endsWith('.ts') ? typescriptEdits : shellEdits)(source).map((edit) => mutantOf(file, source, edit));
+}
+
+const isWanted = ({ file, line }: Mutant): boolean =>
+  options.at?.split(',').some((place) => file.endsWith(place) || `${file}:${line}`.endsWith(place)) ?? true;
+
+const describe = ({ file, line, before, after }: Mutant): string =>
+  `${file}:${line}\n  - ${before.trim()}\n  + ${after.trim()}`;
+
+const candidates = targets
+  .filter(({ name }) => prefixes.length === 0 || prefixes.some((prefix) => name.startsWith(prefix)))
+  .flatMap((target) =>
+    expand(target.files)
+      .flatMap(mutantsIn)
+      .filter(isWanted)
+      .map((mutant) => ({ target, mutant })),
+  );
+if (candidates.length === 0) fail(`Nothing can be mutated at ${options.at}. See test/mutation/targets.ts.`);
+const sample = draw(candidates, Number(options.seed), Number(options.count));
+console.log(`Seed ${options.seed}: ${sample.length} of ${candidates.length} possible mutants`);
+if (options.list) {
+  for (const { mutant } of sample) console.log(describe(mutant));
+  process.exit(0);
+}
+
+// The sandbox hides /tmp.
+const copy = copyWorkspace('/var/tmp', ['test', 'examples', 'docs']);
+process.on('exit', () => rmSync(copy, { recursive: true, force: true }));
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130));
+
+/** Returns the first failure, or undefined if all tests pass. */
+function firstFailure(tests: readonly string[], limitMs: number): string | undefined {
+  const writable = join(copy, 'node_modules');
+  const { status, stdout, stderr, error } = spawnSync(
+    join(copy, 'test/mutation/sandbox'),
+    [writable, process.execPath, 'test/mutation/run-tests.ts', ...tests],
+    {
+      cwd: copy,
+      env: { ...process.env, NODE_COMPILE_CACHE: join(writable, '.cache', 'compiled-tests') },
+      encoding: 'utf8',
+      timeout: limitMs,
+      killSignal: 'SIGKILL',
+    },
+  );
+  if (error !== undefined && 'code' in error && error.code === 'ETIMEDOUT') return 'a timeout';
+  if (status !== 0) fail(`Cannot run the tests: ${error?.message ?? stderr}`);
+  const verdict = stdout.trimEnd().split('\n').at(-1);
+  return verdict === 'passed' ? undefined : verdict;
+}
+
+/** Checks that the tests pass without a mutant, and derives the time limit from their duration. */
+function timeLimitOf({ name, tests }: Target): number {
+  const began = performance.now();
+  const failure = firstFailure(expand(tests), unchangedLimitMs);
+  if (failure !== undefined) fail(`The tests of "${name}" fail without a mutant: ${failure}`);
+  return Math.ceil(Math.max(limitMinMs, slowdownMax * (performance.now() - began)));
+}
+
+function caughtBy(mutant: Mutant, { tests }: Target, limitMs: number): string | undefined {
+  const path = join(copy, mutant.file);
+  const source = readFileSync(path, 'utf8');
+  const isNamesake = (test: string): boolean => basename(test).startsWith(basename(path, extname(path)));
+  const ordered = expand(tests).toSorted((a, b) => Number(isNamesake(b)) - Number(isNamesake(a)));
+  writeFileSync(path, applied(source, mutant));
+  const failure = firstFailure(ordered, limitMs);
+  writeFileSync(path, source);
+  return failure;
+}
+
+let survivors = 0;
+for (const [target, own] of Map.groupBy(sample, (one) => one.target)) {
+  const limitMs = timeLimitOf(target);
+  for (const { mutant } of own) {
+    const failure = caughtBy(mutant, target, limitMs);
+    await setImmediate(); // lets a signal end the run
+    if (failure === undefined) survivors += 1;
+    console.log(
+      failure === undefined ? `SURVIVED ${describe(mutant)}` : `caught   ${mutant.file}:${mutant.line} by ${failure}`,
+    );
+  }
+}
+console.log(`Seed ${options.seed}: ${sample.length - survivors} of ${sample.length} mutants were caught`);
+if (survivors > 0) process.exitCode = 1;
