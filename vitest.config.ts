@@ -18,10 +18,11 @@ const rootRetry = process.env['CI'] === 'true' ? 1 : 0;
 const maxWorkers = availableParallelism() + 1;
 
 /**
- * Tests that wait for real timeouts, start many programs, or simulate for a long time. `npm test` skips them, and
- * `npm run test:all` runs them too.
+ * Tests that wait for real timeouts, start many programs, or compute for seconds without protecting a safety rule.
+ * `npm test` skips them, and `npm run test:all` runs them too.
  */
 const slow = [
+  'packages/alerts/test/alerts.test.ts',
   'packages/cli/test/commands/cluster/join.test.ts',
   'packages/cli/test/commands/sbd.test.ts',
   'packages/cli/test/examples.test.ts',
@@ -29,10 +30,12 @@ const slow = [
   'packages/compat/test/differential/**',
   'packages/compat/test/fence-agents.test.ts',
   'packages/compat/test/helpers.test.ts',
+  'packages/compat/test/{cib,mark-failed,options}.test.ts',
   'packages/console/test/{history-pages,page}.test.ts',
   'packages/daemon/test/host/alert-sender/alert-sender.test.ts',
   'packages/daemon/test/host/announcer/announcer.test.ts',
   'packages/daemon/test/host/answers/answers.test.ts',
+  'packages/daemon/test/host/console/{certificate.test,console-peers.property}.ts',
   'packages/daemon/test/host/disk/run-disk-command.test.ts',
   'packages/daemon/test/host/disk/watch.test.ts',
   'packages/daemon/test/host/policy/policy.test.ts',
@@ -41,26 +44,38 @@ const slow = [
   'packages/daemon/test/host/resource-watch.test.ts',
   'packages/daemon/test/host/self-fencing/**',
   'packages/daemon/test/http/many-readers.test.ts',
+  'packages/daemon/test/http/pages.test.ts',
+  'packages/daemon/test/option-readers.property.ts',
   'packages/daemon/test/usage.test.ts',
+  'packages/diagnostics/test/admission/own-agents.test.ts',
   'packages/linux/test/processes/process-{mark,runner}.test.ts',
   'packages/messaging/contract/corosync.test.ts',
+  'packages/messaging/test/deferrable.test.ts',
   'packages/messaging/test/fuzz.property.ts',
   'packages/messaging/test/{damping,datagram-receiver,detection,prepared-heartbeat}.test.ts',
   'packages/node/test/key-rotation.test.ts',
+  'packages/node/test/messaging/flight-recorder.test.ts',
   'packages/pe/test/decision.property.ts',
   'packages/pe/test/large.test.ts',
   'packages/pe/test/placement/{limits.test,placement.property}.ts',
+  'packages/pe/test/{bad-states,self-healing}.test.ts',
   'packages/quorum/test/witness{,-release}.test.ts',
   'packages/quorum/test/{model,sites}.test.ts',
+  'packages/ra/contract/redis.test.ts',
   'packages/ra/contract/{addresses,built-in-checks,command}.test.ts',
   'packages/ra/contract/{pgsql,pgsql-administration,pgsql-swap,redis-administration,shells,templates}.test.ts',
   'packages/ra/contract/volume-file-system.test.ts',
+  'packages/ra/test/ipvs/reachability.test.ts',
   'packages/ra/test/ipvs/table-writer.test.ts',
   'packages/stonith/contract/families.test.ts',
   'packages/stonith/test/fencer.property.ts',
   'packages/{ra,stonith}/contract/agents.test.ts',
+  'packages/takeover/test/import/election.test.ts',
+  'test/conformance/scheduler.test.ts',
   'test/conformance/{adoption,crm-mon,place}.test.ts',
   'test/conformance/{executor,fencing-disk}.test.ts',
+  'test/fuzz/corpus.test.ts',
+  'test/tidy/man-pages.test.ts',
   'test/{model,oracle}/**',
   'test/simulation/!(sample).test.ts',
   'test/terminal/**',
@@ -71,15 +86,20 @@ const slow = [
   'test/transcripts/{causes,long-move,parity,predictions,service-changes,sick-service}.test.ts',
 ];
 
-/** Long files that `npm run check` or `.ci/full` runs. `.ci/run` omits them to save time. */
+/** Files that only `npm run check` or `.ci/gate` runs: they are long, and rarely fail alone. `.ci/run` omits them. */
 const beyondCi = [
   'packages/compat/test/differential/**',
   'packages/console/test/page.test.ts',
+  'packages/messaging/test/fuzz.property.ts',
+  'packages/quorum/test/{model,sites}.test.ts',
   'packages/ra/contract/shells.test.ts',
-  'test/netns/{arbiter,backup,bad-input,commits,console,director-pair,examples-web,guests,long-operations}.test.ts',
-  'test/netns/{manual,members,operating,patching,remedies,remote-nodes,replicated-settings,resilience}.test.ts',
-  'test/netns/{shell,sites,stuck-agents,takeover,takeover-keepalived}.test.ts',
-  'test/simulation/{careless-operator,guest-nodes,remote-nodes,runs-*}.test.ts',
+  'test/conformance/{adoption,place}.test.ts',
+  'test/netns/{arbiter,backup,bad-input,bundles,commits,console,degraded-host,director-pair,examples-web}.test.ts',
+  'test/netns/{fencing-limit,formation,grace,guests,key-rotation,links,long-operations,members}.test.ts',
+  'test/netns/{membership-change,nginx,operating,operations,patching,placement,remedies,remote-nodes}.test.ts',
+  'test/netns/{replicated-settings,shell,sites,starvation,state-disk,stuck-agents,takeover-keepalived}.test.ts',
+  'test/simulation/{alerts,bundles,careless-operator,corosync,grace,guest-nodes,hints,locks}.test.ts',
+  'test/simulation/{metamorphic,mutants,remote-nodes,stored-inputs,witness}.test.ts',
   'test/terminal/**',
   'test/transcripts/{agent-state,parity}.test.ts',
   'test/transcripts/options/effects.test.ts',
@@ -126,6 +146,19 @@ const project = (name: string, include: readonly string[], testTimeout = 30 * se
   },
 });
 
+/** The projects that need no root. A quick run merges them, because every project's workers load the sources again. */
+const kinds: readonly (readonly [name: string, include: readonly string[], testTimeout?: number])[] = [
+  ['unit', ['packages/*/test/**/*.test.ts', 'test/{fuzz,mutation}/*.test.ts']],
+  ['property', properties, 120 * seconds],
+  ['contract', ['packages/*/contract/**/*.test.ts'], 60 * seconds],
+  ['transcripts', ['test/transcripts/**/*.test.ts'], 60 * seconds],
+  ['simulation', simulations, 120 * seconds],
+  ['conformance', ['test/conformance/**/*.test.ts'], 300 * seconds],
+  ['terminal', ['test/terminal/**/*.test.ts'], 120 * seconds],
+  ['tidy', ['test/tidy/**/*.test.ts'], 60 * seconds],
+  ['released', ['test/released/**/*.test.ts'], 60 * seconds],
+];
+
 /** Tests that use all CPUs or boot a guest kernel run alone. The others mostly wait, so three run concurrently. */
 const alone = [
   'ansible',
@@ -167,16 +200,16 @@ export default defineConfig({
     reporters: [new ProgressReporter()],
     coverage: { include: ['packages/*/src/**/*.ts'], reporter: ['text-summary', 'html'] },
     projects: [
-      project('unit', ['packages/*/test/**/*.test.ts', 'test/fuzz/*.test.ts']),
+      ...(mode === 'quick'
+        ? [
+            project(
+              'quick',
+              kinds.flatMap(([, include]) => include),
+              120 * seconds,
+            ),
+          ]
+        : kinds.map(([name, include, timeout]) => project(name, include, timeout))),
       project('unit-mocks', mocking),
-      project('property', properties, 120 * seconds),
-      project('contract', ['packages/*/contract/**/*.test.ts'], 60 * seconds),
-      project('transcripts', ['test/transcripts/**/*.test.ts'], 60 * seconds),
-      project('simulation', simulations, 120 * seconds),
-      project('conformance', ['test/conformance/**/*.test.ts'], 300 * seconds),
-      project('terminal', ['test/terminal/**/*.test.ts'], 120 * seconds),
-      project('tidy', ['test/tidy/**/*.test.ts'], 60 * seconds),
-      project('released', ['test/released/**/*.test.ts'], 60 * seconds),
       rootProject('netns', ['test/netns/**/*.test.ts'], {
         exclude: [...alone, ...omittedByTier],
         maxWorkers: 3,

@@ -19,11 +19,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Changes run the second tier. Weekly and manual runs split the last tier between two machines.
+        # Changes run the second tier. Weekly and manual runs run the gate, on three machines, and the search.
         command: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
           && '[".ci/run"]'
-          || '[".ci/full netns", ".ci/full faults", ".ci/full bare check soak fuzz differential oracle planted-bugs simulation"]') }}
+          || '[".ci/gate netns", ".ci/gate faults",
+          ".ci/gate static simulations seeds oracle differential planted-bugs bare tests", ".ci/search --minutes 240"]') }}
     container:
       image: node:24-bookworm
       # The tests create namespaces, mounts and loop devices. Overlay mounts cannot be stacked on the container's root.

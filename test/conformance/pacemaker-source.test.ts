@@ -14,8 +14,36 @@ import { simulate } from '../support/engine.ts';
 
 const source = process.env['PACEMAKER_SOURCE'];
 
-/** How many cases must agree. This floor comes from the 600 cases in `scheduler.test.ts`; raise it after a full run. */
-const agreeingMin = 579;
+/** The commit of Pacemaker to which the lists below apply. */
+const commit = '0a519a6e6b1663bb655b3f81afffff70529c50c4';
+const caseCount = 854;
+
+/** The differing cases among the 600 in `scheduler.test.ts`, which gives the reason for each. */
+const reviewed = [
+  'bug-cl-5212',
+  'bug-cl-5213',
+  'bundle-connection-with-container',
+  'bundle-nested-colocation',
+  'bundle-probe-remotes',
+  'cancel-behind-moving-remote',
+  'group-dependents',
+  'migrate-fail-7',
+  'nested-remote-recovery',
+  'notify-behind-stopping-remote',
+  'on_fail_demote4',
+  'params-3',
+  'remote-fence-unclean',
+  'remote-move',
+  'remote-partial-migrate',
+  'remote-startup',
+  'route-remote-notify',
+  'rsc-discovery-per-node',
+  'utilization-complex',
+  'whitebox-migrate1',
+];
+
+/** How many of the other cases differ. Once one has been reviewed, move it to the list above. */
+const unreviewedCount = 27;
 
 /** The cases without an `execution-date` run at this time, except for those for which Pacemaker's runner sets one. */
 const defaultTime = '2026-07-01T00:00:00Z';
@@ -61,7 +89,9 @@ test("the policy engine plans the same actions as in Pacemaker's regression suit
     const expected = expectedActions(readFileSync(join(suite, 'exp', `${name}.exp`), 'utf8'));
     return planned.toSorted().join() !== expected.toSorted().join();
   });
-  const agreeing = names.length - differing.length;
-  process.stdout.write(`${agreeing} of ${names.length} cases agree. These differ: ${differing.join(' ')}\n`);
-  expect(agreeing).toBeGreaterThanOrEqual(agreeingMin);
+  expect(names, `check out commit ${commit} in ${source}`).toHaveLength(caseCount);
+  const agreeing = reviewed.filter((name) => !differing.includes(name));
+  expect(agreeing, 'these cases now agree; remove them from the list').toEqual([]);
+  const others = differing.filter((name) => !reviewed.includes(name));
+  expect(others, `the unlisted differences are: ${others.join(' ')}`).toHaveLength(unreviewedCount);
 });

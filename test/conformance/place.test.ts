@@ -26,7 +26,8 @@ function* clusterStates(every: number) {
   for (const { name: file, at } of cases.filter((_, place) => place % every === 0)) {
     const imported = importCib(readFileSync(join(suite, 'xml', `${file}.xml`), 'utf8'));
     const options = { isQuorate: true, dc: undefined, at: Date.parse(at), timeZone: 'UTC' };
-    if (imported.ok) yield { file, cib: imported.value.cib, options };
+    if (!imported.ok) throw new Error(`${file}: ${imported.error.message}`);
+    yield { file, cib: imported.value.cib, options };
   }
 }
 
@@ -37,7 +38,7 @@ test('the status is the same without the probes that found nothing', skipIf(miss
     expect.soft(part, file).toEqual(whole);
     compared += 1;
   }
-  expect(compared).toBeGreaterThan(500);
+  expect(compared).toBe(600);
 });
 
 test('a resource is located as from the whole CIB', skipIf(missing), () => {

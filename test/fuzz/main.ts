@@ -4,7 +4,7 @@
  *
  * V8 reports which blocks ran (`Profiler.takePreciseCoverage`), so no instrumentation or package is needed. An input
  * that takes a function through a new set of blocks is kept and mutated further. An input that violates an invariant
- * ends the search; it is minimized and saved, so that `npm test -- fuzz` fails until the bug is fixed. The search runs
+ * ends the search; it is minimized and saved, so that `npm run test:all -- fuzz` fails until the bug is fixed. The search runs
  * in a worker thread, so that an input which never terminates can be reported.
  *
  * jazzer.js is not used because it needs a native addon, instruments only CommonJS, and does not support Node.js 24.

@@ -7,7 +7,6 @@ import { consoleLink, startBrowser, startConsole } from '../lab/console-lab.ts';
 import { withConsoleUser } from '../lab/console-user.ts';
 import { devices, Visitor } from '../lab/console-visitor.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const server = `const release = require('fs').readFileSync('/run/release', 'utf8').trim();
@@ -17,7 +16,7 @@ require('http').createServer((request, response) => response.end(release)).liste
 
 const nodes = ['n1', 'n2', 'n3'];
 
-describe('the page of a service', skipIf(tooSlow, notHere, needs('chromium', 'openssl').unmet), () => {
+describe('the page of a service', skipIf(notHere, needs('chromium', 'openssl').unmet), () => {
   test('moves, restarts and deploys it, and agrees with the shell about its state', async () => {
     await using cluster = await openCluster('property fencing-enabled=false', {
       prepare: withConsoleUser,

@@ -17,12 +17,12 @@ describe(
       debianPackage = await buildDebianPackage();
     });
 
-    test('the tutorial produces the output that it shows', { timeout: 240_000 }, async () => {
+    test('the tutorial produces the output that it shows', { ...skipIf(tooSlow), timeout: 240_000 }, async () => {
       await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2', 'n3']);
       await follow('docs/getting-started/tutorial.md', machines);
     });
 
-    test("the README's four commands give a healthy cluster", { ...skipIf(tooSlow), timeout: 240_000 }, async () => {
+    test("the README's four commands give a healthy cluster", { timeout: 240_000 }, async () => {
       await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2', 'n3']);
       await follow('README.md', machines);
       expect((await machines.sh('n2', 'systole verify')).stdout).toBe('no problems found\n');
@@ -33,7 +33,7 @@ describe(
 
     test(
       'the IPMI pair fails over, and does not fail back when the node has rebooted',
-      { ...skipIf(needs('/usr/bin/ipmi_sim', '/usr/sbin/fence_ipmilan').unmet), timeout: 240_000 },
+      { ...skipIf(tooSlow, needs('/usr/bin/ipmi_sim', '/usr/sbin/fence_ipmilan').unmet), timeout: 240_000 },
       async () => {
         await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2']);
         const { lab } = machines;

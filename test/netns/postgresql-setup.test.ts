@@ -5,7 +5,6 @@ import { serviceAddress, type Setup } from '../service-faults/setup.ts';
 import { postgresql } from '../service-faults/setups/postgresql.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
-import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
 
 const settings = '/etc/postgresql/15/main';
@@ -19,7 +18,7 @@ const unmet = needs('ipmi_sim', 'fence_ipmilan', '/usr/lib/postgresql/15/bin/pos
 
 const eventually = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 120_000, interval: 1000 });
 
-describe('postgresql setup', { ...skipIf(tooSlow, notHere, unmet), timeout: 900_000 }, () => {
+describe('postgresql setup', { ...skipIf(notHere, unmet), timeout: 900_000 }, () => {
   test('checks first, rolls back, outlives its command, and keeps the password and TLS to itself', async () => {
     await using stack = new AsyncDisposableStack();
     const cluster = await openSetup(standAlone, await buildDebianPackage(), stack);

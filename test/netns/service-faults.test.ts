@@ -1,7 +1,7 @@
-/** The service fault table. CI runs a few cells, and the last tier all of them. */
+/** The service fault table. CI runs a few cells, the gate a larger sample, and the search the rest. */
 import { describe, expect, test } from 'vitest';
 import { faults } from '../service-faults/faults.ts';
-import { knownFailures, setups } from '../service-faults/table.ts';
+import { fullyGated, knownFailures, sampledFaults, setups } from '../service-faults/table.ts';
 import { runFaults } from '../service-faults/trial.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
@@ -19,7 +19,8 @@ describe.for(setups)('the service fault table: $name', (setup) => {
     setup.kernels && needs('linux.uml', 'debootstrap', 'socat').unmet,
   );
   test('every cell follows the rules, except for the known failures', { ...skipped, timeout: 6_600_000 }, async () => {
-    const selected = faults.filter(({ name }) => isFullRun || inCi.faults.has(name));
+    const isInGate = (name: string): boolean => fullyGated.includes(setup) || sampledFaults.includes(name);
+    const selected = faults.filter(({ name }) => (isFullRun ? isInGate(name) : inCi.faults.has(name)));
     for await (const { fault, violations } of runFaults(setup, selected, await buildDebianPackage())) {
       const known = knownFailures.find((one) => one.setup === setup.name && one.fault === fault);
       const label = `${fault}: ${JSON.stringify(violations)}${known === undefined ? '' : `; known to fail because ${known.reason}`}`;

@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { currentEngine, engineModule, loadEngine } from '../support/released-engine.ts';
 import { Crowd, withStickiness } from './crowd.ts';
 import { generateExperiment, generateTimedExperiment } from './generate.ts';
+import { reviewed } from './reviewed.ts';
 import { reducedExample, tryExperiment } from './trial.ts';
 
 const usage = `Usage: npm run oracle -- [OPTION...]
@@ -17,8 +18,9 @@ const usage = `Usage: npm run oracle -- [OPTION...]
   --blocks N     the size of a crowd, in blocks of 22 unrelated resources (default: 6)
   --examples N   print this many reduced examples for each violated law (default: 1)
   --release REF  check the engine of another commit
+  --reviewed     run the fixed range of test/oracle/reviewed.ts, and compare the violations with its list
 
-Exit status: 1 if a law is violated.`;
+Exit status: 1 if a law is violated or, with --reviewed, if the violations differ from the list.`;
 
 const { values: options } = parseArgs({
   options: {
@@ -28,10 +30,12 @@ const { values: options } = parseArgs({
     blocks: { type: 'string', default: '6' },
     examples: { type: 'string', default: '1' },
     release: { type: 'string' },
+    reviewed: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
 });
-const numbers = [options.seed, options.seeds, options.examples, options.blocks];
+const range = options.reviewed ? [reviewed.firstSeed, reviewed.seeds].map(String) : [options.seed, options.seeds];
+const numbers = [...range, options.examples, options.blocks];
 /** By default, the slower kinds use only some of the seeds. */
 const allKinds = {
   basic: { every: 1, generate: generateExperiment },
@@ -66,7 +70,11 @@ const failures = runs.flatMap((run) => {
   situations += trial.situations;
   return [...new Set(trial.violations.map(([law]) => law))].map((law) => ({ law, run }));
 });
-const byLaw = Map.groupBy(failures, ({ law }) => law);
+const labelOf = ({ law, run }: (typeof failures)[number]): string => `${run.name}: ${law}`;
+const known = new Set(options.reviewed ? reviewed.violations : []);
+const unknown = failures.filter((failure) => !known.has(labelOf(failure)));
+const gone = known.difference(new Set(failures.map(labelOf)));
+const byLaw = Map.groupBy(unknown, ({ law }) => law);
 for (const [law, own] of byLaw)
   for (const { run } of own.slice(0, examples))
     console.log(`Seed ${run.name}\n${reducedExample(engine, run.generate(), law, run)}\n`);
@@ -76,4 +84,6 @@ for (const [law, own] of byLaw) {
 }
 const failed = new Set(failures.map(({ run }) => run)).size;
 console.log(`${runs.length} experiments, ${situations} situations, ${failed} experiments with a violation`);
-if (failed > 0) process.exitCode = 1;
+if (options.reviewed) for (const failure of unknown) console.log(`Not in test/oracle/reviewed.ts: ${labelOf(failure)}`);
+for (const label of gone) console.log(`No longer violated; remove it from test/oracle/reviewed.ts: ${label}`);
+if (unknown.length > 0 || gone.size > 0) process.exitCode = 1;

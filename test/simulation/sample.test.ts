@@ -2,8 +2,8 @@
 import { mixedLimits, planFor, quickLimits, run, shipped, volumePlan } from '@systole/simulator';
 import { expect, test } from 'vitest';
 
-test.for([1, 2, 3])('a cluster with a random combination of features keeps every law with seed %i', (seed) => {
-  expect(run(planFor(seed, mixedLimits(seed, quickLimits)), shipped).violation).toBeUndefined();
+test('a cluster with a random combination of features keeps every law', () => {
+  expect(run(planFor(1, mixedLimits(1, quickLimits)), shipped).violation).toBeUndefined();
 });
 
 test.for([2, 3])('a replicated volume loses no write with seed %i', (seed) => {

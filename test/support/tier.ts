@@ -11,7 +11,7 @@ export const isFullRun = tier === 'full';
 export const isStrictRun = tier !== undefined;
 
 /** The reason to skip a test of the last tier, or undefined in that tier. */
-export const tooSlow: string | undefined = isFullRun ? undefined : 'runs only in .ci/full, or with TEST_TIER=full';
+export const tooSlow: string | undefined = isFullRun ? undefined : 'runs only in .ci/gate, or with TEST_TIER=full';
 
 /** The seed for generated input. It is fixed, so that a failure is caused by the change under test, unless `TEST_SEED` is set. */
 export const seedOr = (fixed: number): number => Number(process.env['TEST_SEED'] ?? fixed);

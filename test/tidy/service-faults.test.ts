@@ -6,7 +6,7 @@ import { recipes } from '../../packages/cli/src/recipes/recipes.ts';
 import { faults } from '../service-faults/faults.ts';
 import { judge, type Observations } from '../service-faults/judge.ts';
 import type { Probe } from '../service-faults/observer.ts';
-import { knownFailures, leftOut, setups } from '../service-faults/table.ts';
+import { knownFailures, leftOut, sampledFaults, setups } from '../service-faults/table.ts';
 import { deadlinesOf } from '../service-faults/truth.ts';
 import { root } from '../support/repository.ts';
 
@@ -20,6 +20,11 @@ test('every recipe and example has a set-up, or a reason why not', () => {
 test('every known failure names a cell', () => {
   const cells = setups.flatMap((setup) => faults.map((fault) => `${setup.name}: ${fault.name}`));
   expect(cells).toEqual(expect.arrayContaining(knownFailures.map(({ setup, fault }) => `${setup}: ${fault}`)));
+});
+
+test("the gate's sample names faults that apply to every set-up", () => {
+  const universal = faults.filter(({ appliesTo }) => appliesTo === undefined).map(({ name }) => name);
+  expect(universal).toEqual(expect.arrayContaining([...sampledFaults]));
 });
 
 /** Each sample lists its copies as `NODE:PID`. */

@@ -1,9 +1,9 @@
-/** The seeds that CI runs must contain every feature of the simulator, alone and in combination. */
+/** The seeds that the gate runs must contain every feature of the simulator, alone and in combination. */
 import { type ClusterSettings, mixedLimits, planFor, quickLimits, variations } from '@systole/simulator';
 import { describe, expect, test } from 'vitest';
 import { read } from '../support/repository.ts';
 
-const count = Number(/^ +npm run sim -- --mixed --seeds (\d+)$/mu.exec(read('.ci/run'))?.[1] ?? 0);
+const count = Number(/npm run sim -- --mixed --seeds (\d+)/u.exec(read('.ci/gate'))?.[1] ?? 0);
 const seeds = Array.from({ length: count }, (_, index) => index + 1);
 const clusters = seeds.map((seed) => planFor(seed, mixedLimits(seed, quickLimits)).settings);
 
@@ -22,7 +22,7 @@ const countWith = (...names: readonly string[]): number =>
 
 const names = Object.keys(features);
 
-describe('the CI seeds', () => {
+describe('the seeds of the gate', () => {
   test.for(names)('have %s in at least one cluster of eight', (name) => {
     expect(countWith(name)).toBeGreaterThanOrEqual(count / 8);
   });
@@ -44,7 +44,7 @@ describe('the CI seeds', () => {
   });
 
   test('include a careless operator, whose plans exclude all other variations', () => {
-    expect(read('.ci/run')).toMatch(/^ +npm run sim -- --careless --seeds \d+$/mu);
+    expect(read('.ci/gate')).toMatch(/npm run sim -- --careless --seeds \d+/u);
   });
 
   // These exclude the other variations too, and have their own test files.

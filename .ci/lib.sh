@@ -1,0 +1,86 @@
+# shellcheck shell=bash
+# What .ci/gate and .ci/search have in common. Both run from the root of the repository.
+
+commit=$(git rev-parse --short=12 HEAD)
+results=${SYSTOLE_CI_COPY_RESULTS:-$PWD/.ci/results}
+node=node_modules/.bin/node
+export TEST_TIER=full
+unset TEST_SEED
+
+# Background jobs ignore Ctrl-C, so it is passed on to them.
+interrupt() {
+  trap '' INT TERM
+  # shellcheck disable=SC2046 # one word per process
+  kill $(jobs -pr) 2>/dev/null || true
+  wait
+  exit 130
+}
+trap interrupt INT TERM
+
+# continue_in_copy ARGUMENT…: runs the calling script again in a fresh clone of the commit, and exits with its status.
+# In that clone, it does nothing.
+continue_in_copy() {
+  [ -z "${SYSTOLE_CI_COPY_RESULTS:-}" ] || return 0
+  if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
+    echo "$0 installs Debian packages and creates namespaces. Run it as root on Debian." >&2
+    exit 1
+  fi
+  git diff --quiet HEAD || echo "Uncommitted changes are not tested, only $commit." >&2
+  frozen=$(mktemp -d /var/tmp/systole-ci-XXXXXX)
+  trap 'rm -rf --one-file-system "$frozen"' EXIT
+  chmod 755 "$frozen"
+  git clone --quiet --no-checkout . "$frozen/systole"
+  git -C "$frozen/systole" checkout --quiet --detach "$commit"
+  [ ! -d ../shared ] || ln -s "$(cd ../shared && pwd)" "$frozen/shared"
+  mkdir -p "$results"
+  echo "Preparing a copy of $commit; see $results/install.log"
+  cd "$frozen/systole" || exit
+  if ! run_limited 1h "$results/install.log" '.ci/packages && npm install --no-audit --no-fund'; then
+    tail -n 20 "$results/install.log" >&2
+    echo 'The installation failed, so no test has run.' >&2
+    exit 1
+  fi
+  # npm install has built the programs. Naming them keeps concurrent parts from building them again.
+  SYSTOLE_CI_COPY_RESULTS=$results LAB_PROGRAMS=$PWD/dist/bin ".ci/${0##*/}" "$@" &
+  wait $!
+  exit
+}
+
+# run_limited DURATION LOG COMMAND: returns 124 or 137 if the command and its children had to be terminated.
+run_limited() {
+  timeout --kill-after=60 "$1" bash -c "$3" </dev/null >"$2" 2>&1 &
+  wait $!
+}
+
+names=()
+declare -A kinds commands
+
+# part NAME KIND COMMAND
+# shellcheck disable=SC2034 # read by the callers
+part() {
+  names+=("$1")
+  kinds[$1]=$2 commands[$1]=$3
+}
+
+# select_parts PREFIX…: keeps the names that start with one of the prefixes, or all names if there are none.
+select_parts() {
+  local prefix name selected=()
+  for prefix in "$@"; do
+    [[ " ${names[*]}" = *" $prefix"* ]] || { echo "No part starts with \"$prefix\". Parts: ${names[*]}" >&2 && exit 64; }
+  done
+  for name in "${names[@]}"; do
+    for prefix in "${@:-}"; do
+      if [[ $name = "$prefix"* ]]; then selected+=("$name") && break; fi
+    done
+  done
+  names=("${selected[@]}")
+}
+
+# Prints a line for each set-up of the service fault table: its name, its kind, and whether the gate runs all its faults.
+list_setups() {
+  [ -x $node ] || { echo 'Run "npm install" first.' >&2 && exit 1; }
+  $node --input-type=module -e "
+    const { setups, fullyGated } = await import('./test/service-faults/table.ts');
+    for (const one of setups)
+      console.log(one.name, one.kernels || one.startMs ? 'alone' : 'light', fullyGated.includes(one) ? 'all' : 'sample');"
+}
