@@ -42,7 +42,7 @@ test.for([
   const shared = device('shared', agent, { ip: 'host', plug: '1', pcmk_shared_plug: isDeclared });
   const devices = first === undefined ? [shared] : [device('first', first, { ip: 'a' }), shared];
   const levels = ['n1', 'n2'].flatMap((node) => devices.map(({ id }, index) => level(node, index + 1, id)));
-  const nodes = ['n1', 'n2'].map((name) => ({ name, attributes: {} }));
+  const nodes = ['n1', 'n2'].map((name) => ({ name, id: name, attributes: {} }));
   const found = sharedOutlets(devices, levels, nodes, () => description);
   expect(found.map(({ isMistake, fix }) => `${isMistake ? 'mistake' : 'intended'}: ${fix}`)).toEqual(
     expected === undefined ? [] : [expect.stringContaining(expected)],

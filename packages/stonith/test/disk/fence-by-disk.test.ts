@@ -112,8 +112,8 @@ describe('fencing', () => {
   });
 
   test.for([
-    ['overwritten', (disk: SimulatedDisk) => post(disk, 'test'), '0: "test" from n3'],
-    ['unreadable', (disk: SimulatedDisk) => void (disk.isBroken = true), '0: input/output error'],
+    ['overwritten', (disk: SimulatedDisk): void => post(disk, 'test'), '0: "test" from n3'],
+    ['unreadable', (disk: SimulatedDisk): void => void (disk.isBroken = true), '0: input/output error'],
   ] as const)('fails if the message is %s on a disk that the majority needs', ([, spoil, complaint]) => {
     const spoiled = (third: WatcherNote | undefined): FenceAnswer => {
       const first = diskWith(armed);
