@@ -46,3 +46,16 @@ test('a broken replica is a lasting problem, which ends when it is in sync', () 
     { level: 'info', text: 'the replica of db on n2 is in sync again', resolves: ['replica/db/n2'] },
   ]);
 });
+
+test('an unreachable instance is a lasting problem, which ends with its attribute', () => {
+  const text = 'web is unreachable on n2: n2:80 from n1: connection refused';
+  const events = [text, null].map(
+    (value) =>
+      ({ kind: 'attribute', id: String(value), at: epoch(0), node: 'n2', name: '#unreachable-web', value }) as const,
+  );
+  const context = { cluster: 'shop', node: 'n1', hasQuorum: true, omittedCount: 0, cib: emptyCib };
+  expect(composeMessage(events, context).events).toMatchObject([
+    { level: 'warning', resource: 'web', text, problem: 'unreachable/web/n2' },
+    { level: 'info', resolves: ['unreachable/web/n2'] },
+  ]);
+});

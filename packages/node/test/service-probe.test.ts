@@ -128,11 +128,20 @@ test('a failure at the floating address alone counts against the node for ten mi
 });
 
 test('a standby that listens only on its own address is avoided, although it answers there', () => {
-  const cluster = after(new Cluster(2), { sockets: (node) => [tcp(node === 'n2' ? '10.0.0.2' : '*')] });
+  const cluster = after(new Cluster(2), { sockets: (node) => [tcp(node === 'n2' ? '10.0.0.2' : '*')] }, 35);
   expect(cluster.verdict('n2')).toMatchObject({
     cause: `it listens on 10.0.0.2:80, but not on ${ip}`,
     isAvoided: true,
   });
+});
+
+test('the sockets of a reachable holder are read as soon as its probes fail', () => {
+  const sockets = (node: string) => [tcp(node === 'n1' ? '10.0.0.1' : '*')];
+  const connect: Cluster['connect'] = (_from, { address }) => (address === undefined ? 'open' : 'refused');
+  const cluster = after(new Cluster(2).run(5), { sockets, connect });
+  expect(cluster.verdict('n1')).toMatchObject({ reason: 'not-listening', isOutage: true, isAvoided: true });
+  after(after(cluster, { holder: 'n2' }), { sockets: () => [tcp('*')], connect: () => 'open' });
+  expect(cluster.verdict('n1')?.state).toBe('reachable');
 });
 
 test('a standby may open its socket only when the address arrives', () => {

@@ -2,10 +2,12 @@
 import { answersOn, type Binding, bindingOf, canonicalHost, type ServiceSocket } from '@systole/cib';
 import type { SocketReading } from './contract.ts';
 import type { ProbedService } from './probed-services.ts';
-import { confirmations, nextAttemptAt } from './timing.ts';
+import { confirmations, nextAttemptAt, probeIntervalMs } from './timing.ts';
 
 /** Keeps a round cheap for a server with many ports. */
 const portsMax = 4;
+/** A reading costs several milliseconds, so it is repeated only every 30 s while the probes would notice an outage. */
+const verifiedDelayMs = 5 * probeIntervalMs;
 const bestFirst: readonly Binding[] = ['wildcard', 'address', 'elsewhere', 'loopback'];
 
 export const isListening = (binding: Binding | undefined): boolean => binding === 'wildcard' || binding === 'address';
@@ -25,8 +27,11 @@ export class OwnSockets {
   #pending: number | undefined;
   #dueAt = Infinity;
 
-  get wakeAt(): number {
-    return this.#pending === undefined ? this.#dueAt : Infinity;
+  /** `isVerified`: other nodes reach the instance. */
+  wakeAt(isVerified: boolean): number {
+    if (this.#pending !== undefined) return Infinity;
+    const canWait = isVerified && this.isRead && this.absence !== 'suspected';
+    return this.#dueAt + (canWait ? verifiedDelayMs : 0);
   }
 
   get isRead(): boolean {

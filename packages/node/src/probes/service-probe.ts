@@ -67,7 +67,11 @@ export class ServiceProbe {
   }
 
   get wakeAt(): number {
-    return Math.min(this.#observer.wakeAt, this.#own.wakeAt);
+    return Math.min(this.#observer.wakeAt, this.#readAt);
+  }
+
+  get #readAt(): number {
+    return this.#own.wakeAt(this.#verdict?.state === 'reachable');
   }
 
   step(situation: ProbeSituation, now: number, input?: ProbeInput): readonly ProbeEffect[] {
@@ -88,7 +92,7 @@ export class ServiceProbe {
 
   #dueEffects(service: string, now: number): readonly ProbeEffect[] {
     const effects: ProbeEffect[] = [];
-    if (this.#own.wakeAt <= now) {
+    if (this.#readAt <= now) {
       const id = this.#nextId();
       this.#own.begin(id);
       effects.push({ type: 'readSockets', service, id });
@@ -138,6 +142,8 @@ export class ServiceProbe {
   #updateVerdict(situation: ProbeSituation, reports: Reports, now: number): void {
     const [request, { callId }] = [this.#request, situation];
     if (request === undefined || callId === undefined) return;
+    // A hold-down is only for a fault that a standby cannot show.
+    if (this.#own.absence === 'confirmed') this.#holdDown = undefined;
     const found =
       request.addresses.length > 0
         ? this.#judgeHolder(situation, request, reports, now)

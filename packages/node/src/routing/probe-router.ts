@@ -1,13 +1,15 @@
 /** Connects a `ServiceProbe` for each service to the cluster's state, and publishes its reports and verdicts when they change. */
 import {
+  addressAgentTypes,
+  allPrimitives,
   type Cib,
   type Configuration,
   describeUnreachable,
   linkProblemPrefix,
   type NodeState,
   parseBoolean,
-  type ReachabilityVerdict,
   reachabilityPrefix,
+  type ReachabilityVerdict,
   resourceIdOf,
   unconditionalValues,
   unreachableAlertPrefix,
@@ -59,6 +61,7 @@ export class ProbeRouter {
   /** Called after each step of the node. */
   check(): void {
     const { cib } = this.#crm;
+    if (this.#services.list.length === 0 && !hasAddresses(cib.configuration)) return;
     if (this.#services.list.length === 0 && this.#services.of === cib.configuration) return;
     const { viewNumber: view, isAgreed } = this.#crm.state;
     if (cib === this.#seen.cib && view === this.#seen.view && isAgreed === this.#seen.isAgreed) return;
@@ -197,3 +200,14 @@ const runningOn = (state: NodeState | undefined): ReadonlyMap<string, number> =>
       return callId === undefined ? [] : [[resourceIdOf(id), callId] as const];
     }),
   );
+
+const withAddresses = new WeakMap<Configuration['resources'], boolean>();
+
+/** A cluster without floating addresses is never woken for the probes. */
+function hasAddresses({ resources }: Configuration): boolean {
+  const found =
+    withAddresses.get(resources) ??
+    allPrimitives(resources).some(({ agent }) => addressAgentTypes.has(agent?.type ?? ''));
+  withAddresses.set(resources, found);
+  return found;
+}
