@@ -1,4 +1,5 @@
 /** The intended differences from the latest release. `packages/pe/DIFFERENCES.md` describes them under the same names. */
+import { unclaimedAddress } from '@systole/cib';
 import type { Decision } from '@systole/pe';
 import type { Difference } from './compare.ts';
 
@@ -25,6 +26,8 @@ const corrections: Readonly<Record<string, Test>> = {
 };
 
 const others: Readonly<Record<string, Test>> = {
+  'An unclaimed address goes to a running instance, as a last resort': ({ after }) =>
+    after.clusterState.nodes.some(({ attributes }) => attributes.keys().some((name) => name.startsWith(unclaimedAddress.prefix))),
   'Redis is told how many servers can start': ({ aspect, details }) =>
     aspect === 'inputs' && details.every((line) => line.includes('meta.expected_instances=')),
 };

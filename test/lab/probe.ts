@@ -1,6 +1,6 @@
 /**
  * A client that requests the same page repeatedly and records which node responded when. Run it in the client machine
- * as `node probe.ts http://10.77.0.100:8080/ 10`. Each result is printed as a JSON line.
+ * as `node probe.ts http://10.77.0.100:8080/ 10 [TIMEOUT_MS]`. Each result is printed as a JSON line.
  */
 import { get } from 'node:http';
 
@@ -32,9 +32,9 @@ export function ask(url: string, timeoutMs: number, tell: (answer: Answer) => vo
 }
 
 if (import.meta.main) {
-  const [url = '', everyMs = '10'] = process.argv.slice(2);
+  const [url = '', everyMs = '10', timeoutMs = defaultTimeoutMs] = process.argv.slice(2);
   setInterval(
-    () => ask(url, defaultTimeoutMs, (answer) => process.stdout.write(`${JSON.stringify(answer)}\n`)),
+    () => ask(url, Number(timeoutMs), (answer) => process.stdout.write(`${JSON.stringify(answer)}\n`)),
     Number(everyMs),
   );
 }

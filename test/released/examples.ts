@@ -357,6 +357,7 @@ export const queries = {
     },
   },
   likeness: { what: 'likeness' },
+  probes: { what: 'probes' },
   directors: { what: 'directors' },
   replicationLogin: { what: 'replicationLogin', request: { resource: 'pgsql', node: 'n1' } },
   restartCheck: { what: 'restartCheck', resource: 'pgsql' },

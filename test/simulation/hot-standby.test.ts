@@ -55,6 +55,7 @@ const pair = { nodes: 2, quorum: 'twoNode', fencing: false } as const;
 test.for([
   ['deaf', 'the standby of three', 1, {}],
   ['mute', 'the holder of a pair', 2, pair],
+  ['filtered', 'the holder of a pair', 2, { ...pair, gateway: true }],
   ['hung', 'the holder of a pair', 2, pair],
   ['flappingCable', 'the standby of a pair', 1, pair],
   ['bootsAlone', 'the standby of a pair', 1, pair],
@@ -102,16 +103,24 @@ function afterPeerFailure(kind: 'pause' | 'power') {
   return outcome({ ...plan(faults, { ...settings, fencing: true, graceMs: 60_000 }), faultsMs: 51_000 });
 }
 
-test('it takes the address again if that peer has frozen since', () => {
-  // The peer is unclean during its grace period, so it might be serving.
-  expect(afterPeerFailure('pause').delays[0]).toBeLessThan(15);
-});
-
-test('it keeps the address if that peer has been fenced since', () => {
-  const { text } = afterPeerFailure('power');
+test.for([
+  ['frozen', 'pause'],
+  ['been fenced', 'power'],
+] as const)('it keeps the address if that peer has %s since', ([, kind]) => {
+  const { text } = afterPeerFailure(kind);
   const lines = text.split('\n').filter((line) => parseFloat(line) < 50);
   expect(lines).toContainEqual(expect.stringContaining('standby-p on n2 failed'));
   expect(lines).not.toContainEqual(expect.stringMatching(/ n2 .* address: started → /u));
+});
+
+test('in a pair whose checks all fail, the survivor takes the address of a dead holder', () => {
+  const resources = hotStandbyResources(0).map((one) => (one.follows ? { ...one, prefers: 2 } : one));
+  const faults = [
+    [FAULT_S - 5, failing(20_000)],
+    [FAULT_S, { kind: 'power', node: 2, forMs: 15_000 }],
+  ] as const;
+  const settings = { selfHealing: true, loadMs: 0, noQuorumPolicy: 'stop', resources, ...pair } as const;
+  expect(outcome({ ...plan(faults, settings), faultsMs: 46_000 }).delays[0]).toBeLessThan(3);
 });
 
 test('the last node keeps serving without quorum, and its watchdog does not reset it', () => {

@@ -8,6 +8,8 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'access.signedIn': 'A user signed in to the console.',
   'access.signedOut': 'A user signed out of the console.',
   'access.used': 'A user ran a privileged command, such as stopping a daemon.',
+  'address.isolated':
+    'A node reaches neither another node nor its gateway, so it leaves a floating IP address to any other node.',
   'address.linkLost': 'An interface of a floating IP address is down or missing on a node.',
   'address.linkRestored': 'The interfaces of a floating IP address are up again on a node.',
   'address.problem': 'A floating IP address is a duplicate, or could not be announced.',

@@ -83,7 +83,11 @@ export class Client extends RouteClient {
   }
 
   /** Collects data from all members. `since` is in milliseconds since the Unix epoch. */
-  gather(what: 'events' | 'files' | 'inputs' | 'likeness', since = 0, topic?: HistoryTopic): Promise<Gathered> {
+  gather(
+    what: 'events' | 'files' | 'inputs' | 'likeness' | 'probes',
+    since = 0,
+    topic?: HistoryTopic,
+  ): Promise<Gathered> {
     return this.queryMembers({ what, since, topic });
   }
 

@@ -64,7 +64,7 @@ type Diagnostics = Readonly<Record<string, unknown>>;
 type Fenced = { target: string; reason: string; devices: readonly string[] };
 
 interface MemberQuery {
-  readonly what: 'events' | 'files' | 'inputs' | 'input' | 'likeness' | 'remote';
+  readonly what: 'events' | 'files' | 'inputs' | 'input' | 'likeness' | 'probes' | 'remote';
   readonly since?: number;
   readonly topic?: HistoryTopic | undefined;
   readonly transition?: string;
@@ -386,7 +386,7 @@ export const routes = {
     summary: 'Collect information from all members',
     permission: 'read',
     parameters: parameters<MemberQuery>({
-      what: '`events`, `files` (for a report), `inputs` (list of policy engine inputs), `input` (one of them), `likeness` (versions, settings and agents) or `remote` (connection test).',
+      what: '`events`, `files` (for a report), `inputs` (list of policy engine inputs), `input` (one of them), `likeness` (versions, settings and agents), `probes` (ARP test, from 0.8.0 on) or `remote` (connection test).',
       since: 'Earliest time, in milliseconds since the Unix epoch.',
       topic: 'For `events`: return only what `availability`, `failovers`, `transitions` or the `timeline` needs.',
       transition: 'For `input`: ID of the transition.',
@@ -481,7 +481,7 @@ export const routes = {
     path: '/v1/features',
     summary: 'Get the features that work only once all members have been upgraded',
     permission: 'read',
-    response: json<{ runsTasks: boolean; derivesVolumeSecrets?: boolean }>(),
+    response: json<{ runsTasks: boolean; derivesVolumeSecrets?: boolean; testsProbes?: boolean }>(),
   },
   fetchReplicationLogin: {
     method: 'POST',

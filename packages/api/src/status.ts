@@ -558,6 +558,15 @@ export interface RemoteKey {
   readonly lines: readonly string[];
 }
 
+/** Whether a member gets an answer when it asks for a floating address that another member has. */
+export interface ProbeTest {
+  readonly resource: string;
+  readonly address: string;
+  readonly interface: string;
+  /** With `requests`, ordinary ARP requests are answered, but probes from 0.0.0.0 are not. */
+  readonly answered: 'probes' | 'requests' | 'nothing';
+}
+
 /** One member's reply to a cluster-wide query. Only the requested fields are present. */
 export interface GatheredPart {
   readonly node: string;
@@ -570,6 +579,7 @@ export interface GatheredPart {
   readonly input?: StoredInput;
   /** Properties that should be identical on all nodes, by name. */
   readonly likeness?: Readonly<Record<string, string>>;
+  readonly probes?: readonly ProbeTest[];
   readonly standby?: StandbyReport;
   /** Sent with `likeness`: how long the machine has been running. */
   readonly uptimeMs?: number;

@@ -33,6 +33,7 @@ import {
   checksStandbys,
   derivesVolumeSecrets,
   holdsAddresses,
+  testsProbes,
   knowsBundles,
   knowsStatelessChecks,
   knowsStatelessOnly,
@@ -326,6 +327,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get holdsAddresses(): boolean {
     return this.#agreement.commonFeatureSet >= holdsAddresses;
+  }
+
+  get testsProbes(): boolean {
+    return this.#agreement.commonFeatureSet >= testsProbes;
   }
 
   get checksFenceDevices(): boolean {

@@ -595,6 +595,8 @@ export class ClusterNode {
         break;
       case 'addresses':
       case 'addressClaimed':
+      case 'addressServed':
+      case 'gatewayAnswered':
         this.#addresses.take(input);
         break;
       case 'socketsRead':

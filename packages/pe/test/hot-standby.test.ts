@@ -1,4 +1,4 @@
-import { addressHoldPrefix, healthName, repeatedFailureName } from '@systole/cib';
+import { addressHoldPrefix, healthName, repeatedFailureName, unclaimedAddress } from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { withMovedResource } from '@systole/language/edits/move';
 import { applyTransition, inject } from '@systole/pe';
@@ -114,6 +114,17 @@ describe.for(['1000', 'inf'])('an address that is colocated with score %s', (sco
     for (const node of ['n2', 'n3']) check(cluster, node, 'failing');
     expect(address(cluster.inject({ nodesFailed: ['n1'] }))).toBeUndefined();
     expect(address(check(cluster, 'n3'))).toBe('n3');
+  });
+
+  test('goes to a failing instance whose node finds it unclaimed, unless another one passes or it has crashed', () => {
+    const cluster = running(service(score));
+    for (const node of ['n2', 'n3']) check(cluster, node, 'failing');
+    const pairs = [{ id: 'free', name: `${unclaimedAddress.prefix}ip`, value: unclaimedAddress.value }];
+    cluster.inject({ nodesFailed: ['n1'] });
+    cluster.editNode('n2', (state) => ({ ...state, transientAttributes: [{ id: 'own', pairs }] }));
+    expect(address(cluster)).toBe('n2');
+    expect(address(check(cluster, 'n3'))).toBe('n3');
+    expect(address(crash(check(cluster, 'n3', 'failing'), 'n2'))).toBeUndefined();
   });
 
   test('stays while all instances restart, or while their state is unknown', () => {

@@ -158,7 +158,7 @@ const yieldedAddresses = ({ nodes }: ClusterState): StatusReport['messages'] =>
       const hold = isOnline && attribute.startsWith(addressHoldPrefix) ? parseAddressHold(value) : undefined;
       if (hold?.kind !== 'served') return [];
       const resource = attribute.slice(addressHoldPrefix.length);
-      const text = `${name} does not take ${resource}: ${describeAddressHold(hold)}; it takes over when that host stops answering`;
+      const text = `${name} does not take ${resource}: ${describeAddressHold(hold)}; it takes over when that host stops serving`;
       return [{ level: 'warning', text } as const];
     }),
   );

@@ -968,8 +968,8 @@ export const variants: readonly Variant[] = [
   {
     name: 'a holder does not defend its floating address',
     file: 'node/src/addresses/address-guard.ts',
-    find: "actions.push('announce');",
-    replace: "actions.push('probe');",
+    find: "return [...actions, { kind: 'announce' }];",
+    replace: 'return actions;',
     seeds: 1,
     took: 1,
     scenario: 'S75-deaf-standby-of-a-pair.json',

@@ -48,13 +48,10 @@ export type AddressHold = { readonly kind: 'asking' } | { readonly kind: 'served
 export const addressHoldPrefix = '#address-hold-';
 
 /**
- * `contested`: the node has defended the address against a member that it cannot reach, which would serve the clients if
- * this node cannot. `unclaimed`: it has released the address since, but no other node has taken it.
+ * The attribute by which a node reports that no host outside its partition has a better claim to an address. The prefix
+ * is followed by the id of the primitive.
  */
-export type AddressContest = 'contested' | 'unclaimed';
-
-/** Followed by the id of the primitive. */
-export const addressContestedPrefix = '#address-contested-';
+export const unclaimedAddress = { prefix: '#address-contested-', value: 'unclaimed' } as const;
 
 export const formatAddressHold = (hold: AddressHold): string =>
   hold.kind === 'served' ? `served ${hold.hardware}` : hold.kind;

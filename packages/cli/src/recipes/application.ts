@@ -68,7 +68,7 @@ export const optionalAddress: readonly Parameter[] = [
 ];
 
 const addressLine =
-  '{ip?primitive {id}-ip ocf:systole:vip params ip={ip}}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}}' +
+  '{ip?primitive {id}-ip ocf:systole:vip params ip={ip}}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}}{ipv6? preferred_lft=0}' +
   '{ip? op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=20s}';
 
 export const application: Recipe = {

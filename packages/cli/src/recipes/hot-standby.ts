@@ -27,6 +27,6 @@ export const hotStandby: Recipe = {
   oneOf: ['command', 'compose', 'unit'],
   text: `primitive {id}-server ${program}{compose?ocf:systole:compose params directory={compose}}{engine? engine={engine}}${supervision} op monitor interval=2s timeout=100s
 clone {id} {id}-server meta hot-standby=true allow-duplicates=true interleave=true
-{ip?primitive {id}-ip ocf:systole:vip params ip={ip}}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}}{ip? meta allow-duplicates=true resource-stickiness=100 op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=20s}
+{ip?primitive {id}-ip ocf:systole:vip params ip={ip}}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}}{ipv6? preferred_lft=0}{ip? meta allow-duplicates=true resource-stickiness=100 op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=20s}
 {ip?colocation {id}-ip-with-{id} 1000: {id}-ip {id}}`,
 };

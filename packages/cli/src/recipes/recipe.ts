@@ -98,9 +98,12 @@ export function fill(recipe: Recipe, values: ReadonlyMap<string, string>): strin
     text.replace(/"([^"]*)"|\{(\w+)\}/g, (_, quoted: string | undefined, name: string) =>
       quote(quoted?.replace(/\{(\w+)\}/g, (__, inner: string) => valueOf(inner)) ?? valueOf(name)),
     );
+  // An IPv6 floating address would otherwise become the source of its node's own connections.
+  const isSet = (name: string): boolean =>
+    name === 'ipv6' ? values.get('ip')?.includes(':') === true : values.has(name);
   const chosen = (recipe.variant?.(values) ?? recipe.text).replace(
     /\{(\w+)\?((?:[^{}]|\{\w+\})*)\}/g,
-    (_, name: string, words: string) => (values.has(name) ? words : ''),
+    (_, name: string, words: string) => (isSet(name) ? words : ''),
   );
   // Each optional meta attribute has its own keyword, but they belong in one set.
   return substitute(chosen.replace(/(?<= meta (?:\S+=\S+ )+)meta /g, ''))

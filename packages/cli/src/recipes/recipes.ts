@@ -6,7 +6,7 @@ import { diskSpaceCheck, healthCheck, type Parameter, type Recipe } from './reci
 import { serviceRecipes } from './services.ts';
 
 const vipLine = (id: string): string =>
-  `primitive ${id} ocf:systole:vip params ip={ip}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}} op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=20s`;
+  `primitive ${id} ocf:systole:vip params ip={ip}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}}{ipv6? preferred_lft=0} op start timeout=20s interval=0 op stop timeout=20s interval=0 op monitor interval=10s timeout=20s`;
 
 const vip: Recipe = {
   name: 'vip',

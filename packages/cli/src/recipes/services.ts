@@ -16,7 +16,7 @@ const addressParameters: readonly Parameter[] = [
 ];
 
 const addressLines = `primitive {address_id} ocf:systole:vip \\
-    params ip={ip}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}} \\
+    params ip={ip}{cidr_netmask? cidr_netmask={cidr_netmask}}{nic? nic={nic}}{ipv6? preferred_lft=0} \\
     op monitor interval=10s timeout=20s`;
 
 /** Two copies of the address of a database would split its writes, so it does not inherit `allow-duplicates`. */

@@ -142,3 +142,6 @@ export const knowsStatelessOnly = 14;
 
 /** Members derive the secret of a replicated volume from the cluster key, unless it is a parameter. */
 export const derivesVolumeSecrets = 15;
+
+/** Members reply to the query that tests their ARP probes. */
+export const testsProbes = 15;

@@ -323,6 +323,8 @@ export class Daemon {
         break;
       case 'watchAddresses':
       case 'addressAction':
+      case 'checkService':
+      case 'pingGateway':
         this.#parts.addressProber?.do(effect);
         break;
       case 'readSockets':

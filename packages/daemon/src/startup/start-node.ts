@@ -275,6 +275,7 @@ export async function startNode(
         standbyChecks,
         reloader,
         surveyor,
+        addressProber,
         tasks,
         answerConsole: (notice) => consolePeers.answer(notice),
         probeRemote: (wanted) => dialer.probe(wanted),

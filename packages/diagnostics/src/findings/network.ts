@@ -109,7 +109,7 @@ function describe(self: string, problem: NetworkProblem): Pick<StatusFinding, 'c
         code: 'link.mtu',
         text: `MTU mismatch: link ${problem.link} from ${self} to ${listed(problem.peers)} drops packets of ${problem.mtu} bytes, so the cluster sends at most ${problem.reducedMtu}`,
         advice:
-          "set the same MTU on every interface and switch on the path, or lower the link's mtu; the path is tested again every 10 minutes",
+          "set the same MTU on every interface and switch on the path, or lower the link's mtu; the path is tested again every 10 minutes. If it drops the smaller packets too, large changes hang until it is repaired",
       };
     default:
       return unreachable(problem);

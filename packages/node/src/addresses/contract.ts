@@ -1,19 +1,33 @@
 /** What a node and its host exchange about floating addresses. The host knows their parameters, and sends the packets. */
-import type { AddressAction, AddressClaim } from './address-guard.ts';
+import type { AddressAction } from './address-guard.ts';
+import type { AddressClaim } from './other-hosts.ts';
 
 export interface GuardedAddress {
   readonly resource: string;
   /** False on an interface without ARP, such as `lo`, and with `check_duplicates=never`. */
   readonly canProbe: boolean;
   readonly hasLink: boolean;
+  /** The router on the address's interface, as `ADDRESS%INTERFACE`. */
+  readonly gateway?: string;
 }
 
 export type AddressInput =
   /** The managed addresses that run on one node at a time. Replaces the previous list. */
   | { readonly type: 'addresses'; readonly addresses: readonly GuardedAddress[] }
-  | ({ readonly type: 'addressClaimed'; readonly resource: string } & AddressClaim);
+  | { readonly type: 'addressClaimed'; readonly resource: string; readonly claim: AddressClaim }
+  /** The health check of a `checkService` has passed. */
+  | { readonly type: 'addressServed'; readonly resource: string }
+  /** `ip` for the reply to a ping, and `link` for one to ARP or neighbor discovery. */
+  | { readonly type: 'gatewayAnswered'; readonly gateway: string; readonly layer: 'ip' | 'link' };
 
 export type AddressEffect =
   /** Requests `addressClaimed` for these resources only. Unless it is urgent, a claim may be a second late. */
   | { readonly type: 'watchAddresses'; readonly resources: readonly string[]; readonly isUrgent: boolean }
-  | { readonly type: 'addressAction'; readonly resource: string; readonly action: AddressAction };
+  | {
+      readonly type: 'addressAction';
+      readonly resource: string;
+      readonly action: Exclude<AddressAction, { kind: 'checkService' }>;
+    }
+  /** Runs a `health-check` attribute against the address, if that check can run on another node. */
+  | { readonly type: 'checkService'; readonly resource: string; readonly port: number; readonly check: string }
+  | { readonly type: 'pingGateway'; readonly gateway: string; readonly withArp: boolean };

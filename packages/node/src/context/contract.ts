@@ -129,7 +129,7 @@ export type NodeRequest =
  * remote node, or takeover steps.
  */
 export type ClusterQuery =
-  | { readonly what: 'likeness' | 'directors' | 'standby' }
+  | { readonly what: 'likeness' | 'directors' | 'standby' | 'probes' }
   | { readonly what: 'console'; readonly notice: ConsoleNotice }
   | { readonly what: 'remote'; readonly node: string; readonly server: string; readonly port: number }
   | { readonly what: 'events' | 'files' | 'inputs'; readonly since: number; readonly topic?: HistoryTopic }

@@ -1,24 +1,30 @@
 /** Connects an `AddressGuard` for each floating address to the cluster's state, and publishes its holds for the DC. */
 import {
-  addressContestedPrefix,
   addressHoldPrefix,
   type Cib,
   describeAddressHold,
   formatAddressHold,
   type NodeState,
   type OperationRecord,
+  portChecks,
   recoveryClass,
+  unclaimedAddress,
 } from '@systole/cib';
-import { attributeChanges, type Controller, isActive, isLost, isPending, newestOf, nodeState } from '@systole/crm';
+import { attributeChanges, type Controller, isActive, isPending, newestOf, nodeState } from '@systole/crm';
 import type { EngineStatus } from '@systole/messaging';
-import { type AddressClaim, AddressGuard, type AddressSituation, type Authority } from '../addresses/address-guard.ts';
+import { type AddressAction, AddressGuard, type AddressSituation } from '../addresses/address-guard.ts';
 import type { AddressInput, GuardedAddress } from '../addresses/contract.ts';
+import { GatewayWatch, isIsolated } from '../addresses/gateway-watch.ts';
+import type { Authority } from '../addresses/priority.ts';
+import { isFailingOn, standbysOf } from '../addresses/standby-health.ts';
 import type { NodeContext } from './node-context.ts';
 
 /** The id of the timer and of the attribute updates. */
 export const addressRouterId = 'node/addresses';
 /** The delay before a refused attribute update is repeated. */
 const retryMs = 100;
+/** How many gateways are remembered after their routes have gone. */
+const gatewaysMax = 16;
 
 interface AddressRouterParts {
   readonly self: string;
@@ -33,9 +39,13 @@ export class AddressRouter {
   readonly #context: NodeContext;
   #addresses: readonly GuardedAddress[] = [];
   readonly #guards = new Map<string, AddressGuard>();
+  readonly #gateways = new Map<string, GatewayWatch>();
+  /** The addresses for which this node's isolation has been logged. */
+  readonly #isolated = new Set<string>();
   /** The nodes that have been in a view with this daemon. */
   readonly #formerMembers = new Set<string>();
   #authority: Authority = 'none';
+  #canSend = true;
   #seen: { readonly cib: Cib; readonly membership: string } | undefined;
   #watched = '';
   /** When the next attribute update may be sent; infinite while one is in flight. */
@@ -48,6 +58,11 @@ export class AddressRouter {
 
   take(input: AddressInput): void {
     if (input.type === 'addressClaimed') return this.#step(input);
+    if (input.type === 'addressServed') return this.#guards.get(input.resource)?.served(this.#context.now());
+    if (input.type === 'gatewayAnswered') {
+      this.#gateways.get(input.gateway)?.answered(input.layer);
+      return this.#step();
+    }
     this.#addresses = input.addresses;
     for (const resource of this.#guards.keys())
       if (!input.addresses.some((one) => one.resource === resource)) this.#guards.delete(resource);
@@ -77,7 +92,7 @@ export class AddressRouter {
     return describeAddressHold(guard.hold ?? { kind: 'asking' });
   }
 
-  #step(claim?: AddressClaim & { readonly resource: string }): void {
+  #step(heard?: AddressInput & { readonly type: 'addressClaimed' }): void {
     const now = this.#context.now();
     this.#authority = this.#currentAuthority();
     for (const address of this.#addresses) {
@@ -86,8 +101,13 @@ export class AddressRouter {
       const guard = this.#guards.get(resource) ?? new AddressGuard(situation, now);
       this.#guards.set(resource, guard);
       const before = guard.hold;
-      for (const action of guard.step(situation, now, canProbe && claim?.resource === resource ? claim : undefined))
-        this.#context.emit({ type: 'addressAction', resource, action });
+      for (const action of guard.step(
+        situation,
+        now,
+        canProbe && heard?.resource === resource ? heard.claim : undefined,
+      ))
+        this.#perform(resource, action);
+      this.#reportIsolation(address, situation);
       if (before?.kind !== 'served' && guard.hold?.kind === 'served') {
         const { self } = this.#parts;
         const text = `${self} yields ${resource}: ${describeAddressHold(guard.hold)}`;
@@ -97,9 +117,53 @@ export class AddressRouter {
       }
     }
     this.#watch();
-    const wakeAt = Math.min(this.#publish(now), ...this.#guards.values().map((guard) => guard.wakeAt));
+    const guardsAt = Math.min(...this.#guards.values().map((guard) => guard.wakeAt));
+    const wakeAt = Math.min(guardsAt, this.#pingGateways(now), this.#publish(now));
     if (wakeAt === Infinity) this.#context.stopTimer(addressRouterId);
     else this.#context.startTimer(addressRouterId, Math.max(1, Math.ceil(wakeAt - now)), () => this.#step());
+  }
+
+  #perform(resource: string, action: AddressAction): void {
+    if (action.kind !== 'checkService') return this.#context.emit({ type: 'addressAction', resource, action });
+    const { configuration } = this.#parts.crm.cib;
+    const [first] = portChecks(configuration, { servers: standbysOf(configuration, resource), addresses: [] });
+    if (first !== undefined) this.#context.emit({ type: 'checkService', resource, ...first });
+  }
+
+  #reportIsolation({ resource, gateway }: GuardedAddress, situation: AddressSituation): void {
+    const wasIsolated = this.#isolated.delete(resource);
+    if (!situation.isIsolated || !situation.mayYield) return;
+    this.#isolated.add(resource);
+    if (wasIsolated) return;
+    const { self } = this.#parts;
+    const cause = this.#canSend
+      ? `the gateway ${gateway} has stopped answering its pings`
+      : 'it cannot send heartbeats';
+    const text = `${self} does not defend ${resource}: it reaches no other node, and ${cause}. Check the firewall rules for ${self}`;
+    this.#context.report('node', 'warn', 'address.isolated', text, { node: self, resource });
+  }
+
+  /**
+   * Only for the addresses that may be yielded. A route can disappear for a moment, which must not erase that its gateway
+   * used to answer.
+   */
+  #pingGateways(now: number): number {
+    const yielding = this.#addresses.filter((address) => this.#mayYield(address));
+    const byGateway = Map.groupBy(yielding, ({ gateway }) => gateway);
+    for (const gateway of this.#gateways.keys())
+      if (this.#gateways.size > gatewaysMax && !byGateway.has(gateway)) this.#gateways.delete(gateway);
+    let wakeAt = Infinity;
+    for (const [gateway, addresses] of byGateway) {
+      if (gateway === undefined) continue;
+      const watch = this.#gateways.get(gateway) ?? new GatewayWatch();
+      this.#gateways.set(gateway, watch);
+      const hasPeer = this.#parts.crm.state.members.length > 1;
+      const isContested = !hasPeer && addresses.some(({ resource }) => this.#guards.get(resource)?.isContested);
+      const ping = watch.step({ hasPeer, isContested }, now);
+      if (ping !== undefined) this.#context.emit({ type: 'pingGateway', gateway, ...ping });
+      wakeAt = Math.min(wakeAt, watch.wakeAt);
+    }
+    return wakeAt;
   }
 
   /** The DC plans nothing while a view is being agreed, so the previous authority lasts until then. */
@@ -112,10 +176,15 @@ export class AddressRouter {
     if (quorum === 'uncertain' && 2 * members.length > memberNodes(crm.cib).length) return this.#authority;
     if (quorum === 'held' && (members.length > 1 || !isTwoNode())) return 'exclusive';
     const { peers, links } = status();
-    // A node that cannot send heartbeats probably cannot answer clients either.
-    if (!links.some(({ up }) => up)) return 'none';
+    this.#canSend = links.some(({ up }) => up);
+    if (!this.#canSend) return 'none';
     if (this.#isPeerDeaf(peers)) return 'peerDeaf';
-    return quorum === 'held' ? 'shared' : quorum === 'lost' ? 'none' : 'uncertain';
+    return quorum === 'held' ? 'shared' : 'none';
+  }
+
+  #mayYield({ resource, canProbe }: GuardedAddress): boolean {
+    const { crm } = this.#parts;
+    return canProbe && crm.holdsAddresses && recoveryClass(crm.cib.configuration, resource) !== 'exclusive';
   }
 
   /** If several nodes do not receive this one's heartbeats, the fault is probably its own. */
@@ -132,18 +201,24 @@ export class AddressRouter {
     return (peer.oneWayMs ?? 0) >= peer.limitMs;
   }
 
-  #situationOf({ resource, canProbe, hasLink }: GuardedAddress, authority: Authority): AddressSituation {
+  #situationOf(address: GuardedAddress, authority: Authority): AddressSituation {
+    const { resource, canProbe, hasLink } = address;
     const { self, crm } = this.#parts;
     const { cib, state } = crm;
     const nodes = memberNodes(cib);
     const others = cib.status.nodes.filter(({ id, name = id, inCluster }) => inCluster === 'true' && name !== self);
+    const [own, standbys] = [nodeState(cib, self), standbysOf(cib.configuration, resource)];
+    const gateway = this.#gateways.get(address.gateway ?? '')?.status ?? 'unknown';
     return {
       authority,
-      mayYield: canProbe && crm.holdsAddresses && recoveryClass(cib.configuration, resource) !== 'exclusive',
-      copy: copyOn(nodeState(cib, self), resource),
+      isIsolated: authority !== 'exclusive' && state.members.length <= 1 && isIsolated(gateway, this.#canSend),
+      reachesGateway: gateway === 'reachable',
+      isFailing: standbys.some((primitive) => isFailingOn(own, primitive)),
+      followsHotStandby: standbys.length > 0,
+      mayYield: this.#mayYield(address),
+      copy: copyOn(own, resource),
       isOnMember: others.some((other) => hasAddress(other, resource)),
       isMemberMissing: canProbe && state.members.length < nodes.length,
-      isMemberLost: cib.status.nodes.some((node) => node.isRemote !== true && isLost(node)),
       hasLink,
       position: Math.max(
         0,
@@ -170,11 +245,11 @@ export class AddressRouter {
     const own = nodeState(crm.cib, self);
     if (!crm.state.isAgreed || own?.join !== 'member') return Infinity;
     const wanted = new Map<string, string>();
-    for (const [resource, { hold, contest }] of this.#guards) {
+    for (const [resource, { hold, isUnclaimed }] of this.#guards) {
       if (hold !== undefined) wanted.set(addressHoldPrefix + resource, formatAddressHold(hold));
-      if (contest !== undefined) wanted.set(addressContestedPrefix + resource, contest);
+      if (isUnclaimed) wanted.set(unclaimedAddress.prefix + resource, unclaimedAddress.value);
     }
-    const values = attributeChanges(own, [addressHoldPrefix, addressContestedPrefix], wanted);
+    const values = attributeChanges(own, [addressHoldPrefix, unclaimedAddress.prefix], wanted);
     if (values === undefined) return Infinity;
     if (now < this.#publishAt) return this.#publishAt;
     this.#publishAt = Infinity;
@@ -199,6 +274,11 @@ function oneTimeOperations(state: NodeState | undefined, resource: string): read
 
 const hasAddress = (state: NodeState | undefined, resource: string): boolean =>
   isActive({ operations: oneTimeOperations(state, resource).filter((one) => !isPending(one)) });
+
+/** Whether another online member has the address, and no start, stop or move is in progress here. */
+export const isActiveOnlyElsewhere = (cib: Cib, self: string, resource: string): boolean =>
+  copyOn(nodeState(cib, self), resource) === 'none' &&
+  cib.status.nodes.some((state) => state.inCluster === 'true' && copyOn(state, resource) === 'active');
 
 function copyOn(state: NodeState | undefined, resource: string): AddressSituation['copy'] {
   const operations = oneTimeOperations(state, resource);

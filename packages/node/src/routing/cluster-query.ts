@@ -24,7 +24,7 @@ export function readClusterQuery(question: unknown): ClusterQuery | undefined {
     {}) as Partial<Record<string, unknown>>;
   if (what === 'input')
     return typeof transition === 'string' && /^tr_[\w-]{1,64}$/.test(transition) ? { what, transition } : undefined;
-  if (what === 'likeness' || what === 'directors' || what === 'standby') return { what };
+  if (what === 'likeness' || what === 'directors' || what === 'standby' || what === 'probes') return { what };
   if (what === 'remote') {
     const isSound = typeof node === 'string' && typeof server === 'string' && Number.isInteger(Number(port));
     return isSound ? { what, node, server, port: Number(port) } : undefined;

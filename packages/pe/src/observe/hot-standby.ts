@@ -79,11 +79,9 @@ export function takeoverTime(clone: CloneInstance, holder: Node, target: Node): 
   return Math.max(since, Math.min(...failing.map(endOf))) + roundSeconds(clone);
 }
 
-/** Whether the instance on the node has stopped, or has failed its last check. */
-export const isKnownToFail = (clone: CloneInstance, node: Node): boolean =>
-  historiesOn(clone, node).some(
-    (one) => !mayBeRunning(one) || one?.observation.current.some((record) => healthOf(record) !== undefined),
-  );
+/** Whether the instance on the node has started, whatever its check reports. */
+export const isRunningOn = (clone: CloneInstance, node: Node): boolean =>
+  historiesOn(clone, node).every((one) => one?.observation.isKnown === true && mayBeRunning(one));
 
 /**
  * Until when the instance on `node` is a worse place for clients than the one on `other`, which kept passing while its

@@ -1,13 +1,7 @@
 /** What is colocated with a hot standby clone follows an instance that is serving, and stays where it is if none is. */
-import {
-  type AddressContest,
-  addressContestedPrefix,
-  INFINITY,
-  parseReachability,
-  reachabilityPrefix,
-} from '@systole/cib';
+import { INFINITY, parseReachability, reachabilityPrefix, unclaimedAddress } from '@systole/cib';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
-import { isKnownToFail, isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
+import { isRunningOn, isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
 import { nodeToLeave } from '../constraints/roll.ts';
 import type { Context } from './context.ts';
 import type { Link } from './links.ts';
@@ -63,15 +57,17 @@ export function followServing(
     isFlapping(holder) ||
     unreachable.includes(holder) ||
     serving.some((target) => !stays(holder) || takeoverTime(clone, holder, target) <= state.now);
-  // A member outside the partition waits for as long as the address answers here.
-  const is = (contest: AddressContest, node: Node): boolean =>
-    primitivesOf(dependent).some(({ configId }) => node.attributes.get(addressContestedPrefix + configId) === contest);
-  const isAwaited = (node: Node): boolean => is('contested', node);
-  const holders = [...dependent.activeNodes, ...state.nodes.filter((node) => is('unclaimed', node))].filter(
-    (node) => board.slot(node).isAvailable && scores.on(node) >= 0 && !(isAwaited(node) && isKnownToFail(clone, node)),
-  );
-  const allowed = new Set([...serving, ...holders.filter((node) => !isReplaced(node))]);
-  if (allowed.size === 0 && !mayBeServedElsewhere(state) && !state.nodes.some(isAwaited)) return undefined;
+  const isEligible = (node: Node): boolean => board.slot(node).isAvailable && scores.on(node) >= 0;
+  const holders = dependent.activeNodes.filter((node) => isEligible(node) && !isReplaced(node));
+  const allowed = new Set([...serving, ...holders]);
+  if (allowed.size === 0 && !mayBeServedElsewhere(state)) return undefined;
+  // An instance that fails its check may still serve, which is better than an address that nobody has.
+  const { prefix, value } = unclaimedAddress;
+  const findsUnclaimed = (node: Node): boolean =>
+    primitivesOf(dependent).some(({ configId }) => node.attributes.get(prefix + configId) === value);
+  if (allowed.size === 0)
+    for (const node of state.nodes)
+      if (findsUnclaimed(node) && stays(node) && isRunningOn(clone, node)) allowed.add(node);
   const whyNot = (node: Node): string => {
     if (node === restarting) return 'is about to restart';
     if (unreachable.includes(node)) return 'cannot be reached by clients';

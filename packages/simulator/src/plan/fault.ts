@@ -60,8 +60,8 @@ export type Loss = 'gone' | 'cut' | 'old' | 'backup';
 /** A disk never executes a request without responding. */
 type FenceDiskFault = StorageFault & { readonly kind: 'fails' | 'hangs' | 'slow' };
 
-/** The node's cable is pulled, or its firewall drops all IP packets in one direction. */
-export const obstacles = ['unplugged', 'dropsIncoming', 'dropsOutgoing'] as const;
+/** The node's cable is pulled, its firewall drops all IP packets in one direction, or a firewall outside it drops them in both. */
+export const obstacles = ['unplugged', 'dropsIncoming', 'dropsOutgoing', 'filtered'] as const;
 export type Obstacle = (typeof obstacles)[number];
 
 /**

@@ -33,6 +33,7 @@ export function hotStandbySettings(seed: number): ClusterSettings {
     ...(fencing === 'watchdog' && { watchdog: true }),
     ...(quorum === 'twoNode' && { fenceDelay: 'first' }),
     ...(share(seed, 'standbyGrace') < 0.7 && { graceMs: 15_000 }),
+    ...(share(seed, 'standbyGateway') < 0.5 && { gateway: true }),
     selfHealing: true,
     loadMs: 5000,
     resources: [
@@ -67,6 +68,7 @@ const repeated = (everyMs: number, fault: Fault): readonly Timed[] =>
 export const sicknesses = {
   deaf: (node) => [[0, { kind: 'obstacle', node, obstacle: 'dropsIncoming', forMs: SICK_MS }]],
   mute: (node) => [[0, { kind: 'obstacle', node, obstacle: 'dropsOutgoing', forMs: SICK_MS }]],
+  filtered: (node) => [[0, { kind: 'obstacle', node, obstacle: 'filtered', forMs: SICK_MS }]],
   withoutHeartbeats: (node) => [[0, nodeFault('partition', node, SICK_MS)]],
   flappingCable: (node) => repeated(7000, { kind: 'obstacle', node, obstacle: 'unplugged', forMs: 3000 }),
   flappingCheck: (node) => repeated(11_000, failingCheck(node, 5500)),
@@ -85,7 +87,10 @@ export const sicknesses = {
 function sickNodePlan(seed: number, settings: ClusterSettings): FaultPlan {
   const node = between(1, settings.nodes, seed, 'sickNode');
   const start = startupMs(settings) + between(45_000, 50_000, seed, 'sickAt');
-  const faults: readonly Timed[] = pick(Object.values(sicknesses), seed, 'sickness')(node);
+  // Without a third party, the halves of a pair cannot tell which of them is behind a filter.
+  const isDecidable = settings.gateway === true || settings.quorum !== 'twoNode';
+  const possible = Object.values(sicknesses).filter((one) => isDecidable || one !== sicknesses.filtered);
+  const faults: readonly Timed[] = pick(possible, seed, 'sickness')(node);
   const entries = faults.map(([ms, fault]) => ({ at: start + ms, fault }));
   return withEntries({ seed, settings, faultsMs: start + SICK_MS + 10_000, entries: [] }, entries);
 }

@@ -273,6 +273,7 @@ const settingsShape = Type.Object({
     ),
   ),
   selfHealing: flag,
+  gateway: flag,
   duplicatesByDefault: flag,
   lossDrill: flag,
   spellingSeed: Type.Optional(Type.Integer()),

@@ -112,6 +112,7 @@ export class World {
             seed,
             events,
             resource: address,
+            hasGateway: settings.gateway === true,
             machines: ids,
             hasAddress: (id) =>
               services.running(id).some(({ instance, state }) => instance === address && state !== 'starting') &&

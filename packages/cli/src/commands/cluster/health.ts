@@ -4,7 +4,7 @@
  */
 import type { Finding, Resilience } from '@systole/api';
 import { describeWait } from '@systole/api/service-rows';
-import { type Configuration, fenceDevicesIn } from '@systole/cib';
+import { allPrimitives, type Configuration, fenceDevicesIn, isAddressAgent } from '@systole/cib';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { isInformational } from '@systole/diagnostics/findings/unit-hazards';
@@ -14,6 +14,7 @@ import { configurationFindings } from '../../editing/verify-findings.ts';
 import { clusterHazards } from '../../host/unit-hazards.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
+import { addressProbes } from './address-probes.ts';
 import { bootConflicts } from './boot-conflicts.ts';
 import { preflight } from './preflight.ts';
 import { nodeProfiles } from './rename-and-compare.ts';
@@ -54,7 +55,9 @@ const without = (findings: readonly Finding[], others: readonly { readonly text:
 
 const warning = (text: string, advice: string): Finding => ({ level: 'warning', text, advice });
 
-type SetupChecks = Readonly<Record<'weakPoints' | 'fenceDevices' | 'nodeDifferences', readonly Finding[]>>;
+type SetupChecks = Readonly<
+  Record<'weakPoints' | 'fenceDevices' | 'nodeDifferences' | 'addressProbes', readonly Finding[]>
+>;
 
 /** The checks of `resilience`, `stonith verify` and `cluster diff`. One that is refused, or fails, is named in a note. */
 export async function setupChecks(context: Context, configuration: Configuration): Promise<SetupChecks> {
@@ -68,10 +71,12 @@ export async function setupChecks(context: Context, configuration: Configuration
       return [];
     }
   };
+  const hasAddresses = allPrimitives(configuration.resources).some(({ agent }) => isAddressAgent(agent));
   return {
     weakPoints: await run('which failures the cluster would survive', () => weakPoints(context)),
     fenceDevices: await run('the fence devices', () => failingDevices(context, configuration)),
     nodeDifferences: await run('whether the nodes differ', () => nodeDifferences(context)),
+    addressProbes: hasAddresses ? await run('whether ARP probes pass', () => addressProbes(context)) : [],
   };
 }
 

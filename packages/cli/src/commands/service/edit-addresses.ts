@@ -58,6 +58,7 @@ export function withAddresses(configuration: Configuration, name: string, settin
         ids.push(id);
       }
       assign(draft, id, 'parameters', 'ip', address.ip);
+      if (address.ip.includes(':')) assign(draft, id, 'parameters', 'preferred_lft', '0');
       assign(draft, id, 'parameters', 'cidr_netmask', address.prefix?.toString());
     }
     for (const { id } of dropped.filter((one) => !reusable.slice(0, added.length).includes(one))) drop(draft, name, id);

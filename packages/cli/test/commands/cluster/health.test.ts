@@ -1,6 +1,7 @@
 import type { Resilience } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { expect, test, vi } from 'vitest';
+import { addressProbes } from '../../../src/commands/cluster/address-probes.ts';
 import { healthReport, setupChecks } from '../../../src/commands/cluster/health.ts';
 import { Context } from '../../../src/shell/context.ts';
 import { readOptions } from '../../../src/shell/options.ts';
@@ -50,6 +51,25 @@ test('weak points, a failing fence device and differing nodes are warnings', asy
     'warning: link 1 is down',
     'warning: fence device power does not work from this node: wrong password',
     'warning: the nodes differ in version',
+  ]);
+});
+
+test('ARP probes that get no answer are warnings', async () => {
+  const probes = (['probes', 'requests', 'nothing'] as const).map((answered, index) => ({
+    resource: 'ip',
+    address: `10.${index}.0.9`,
+    interface: `eth${index}`,
+    answered,
+  }));
+  const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
+  const client = {
+    getFeatures: () => Promise.resolve({ testsProbes: true }),
+    gather: () => Promise.resolve({ parts: [{ node: 'n2', probes }], missing: [] }),
+  };
+  Object.defineProperty(context, 'client', { value: client });
+  expect((await addressProbes(context)).map(({ text }) => text)).toEqual([
+    'the ARP probes of n2 for 10.1.0.9 on eth1 get no answer, although ordinary ARP requests do, so a duplicate IP address would not be reported',
+    'the ARP probes of n2 for 10.2.0.9 on eth2 get no answer, so several nodes would keep the address in a split brain',
   ]);
 });
 

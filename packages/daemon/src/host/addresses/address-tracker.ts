@@ -21,7 +21,8 @@ import type { KernelEvents } from '@systole/linux/native/kernel-events';
 import { errorText } from '@systole/linux/system/error-text';
 import type { Backend } from '../../http/request/backend.ts';
 import type { AddressProber, ProbedAddress } from '../announcer/address-prober.ts';
-import { kernelLinks } from './kernel-links.ts';
+import { gatewayFinder } from './gateway-finder.ts';
+import { gateways, kernelLinks } from './kernel-links.ts';
 import { LinkConditions } from './link-conditions.ts';
 import { type TrackedAddress, trackedAddresses } from './tracked-addresses.ts';
 
@@ -29,6 +30,8 @@ import { type TrackedAddress, trackedAddresses } from './tracked-addresses.ts';
 const pollIntervalMs = 500;
 /** Minimum interval between checks. A machine with many containers can produce floods of changes. */
 const checkIntervalMinMs = 10;
+/** The kernel events do not cover routes, so a new gateway is noticed by polling. */
+const routeIntervalMs = 5000;
 
 interface AddressHost {
   readonly events: KernelEvents | undefined;
@@ -93,12 +96,16 @@ export class AddressTracker {
     this.#writeFile();
   }
 
-  #probed({ resource, interfaces, routed, isManaged, guarded }: TrackedAddress): readonly ProbedAddress[] {
+  #probed(
+    { resource, interfaces, routed, isManaged, guarded }: TrackedAddress,
+    gatewayOf: ReturnType<typeof gatewayFinder>,
+  ): readonly ProbedAddress[] {
     if (!isManaged || guarded === undefined) return [];
     const { addresses, ...settings } = guarded;
     const main = routed === undefined ? interfaces[0] : this.#conditions.interfaceOf(routed);
     const placed = main === undefined ? [] : addresses.map((one) => ({ interface: main, ...one }));
-    return [{ resource, placed, hasLink: !this.#problems.has(resource), ...settings }];
+    const gateway = placed[0] && gatewayOf(placed[0]);
+    return [{ resource, placed, gateway, hasLink: !this.#problems.has(resource), ...settings }];
   }
 
   #writeFile(): void {
@@ -131,7 +138,10 @@ export class AddressTracker {
       const { problems, recovered, recheckAt } = this.#conditions.check(this.#addresses, now);
       this.#log(problems);
       this.#problems = problems;
-      this.#parts.prober?.track(this.#addresses.flatMap((address) => this.#probed(address)));
+      const floating = this.#addresses.flatMap(({ guarded }) => guarded?.addresses.map(({ address }) => address) ?? []);
+      const gatewayOf = gatewayFinder(floating.length === 0 ? [] : gateways(), floating);
+      this.#parts.prober?.track(this.#addresses.flatMap((address) => this.#probed(address, gatewayOf)));
+      if (floating.length > 0) this.#checkAt(now + routeIntervalMs);
       for (const resource of recovered) this.#clearFailures(resource);
       this.#publish();
       if (recheckAt !== undefined) this.#checkAt(recheckAt);

@@ -4,6 +4,7 @@
  */
 import { isIP } from 'node:net';
 import type { FilterStep } from '@systole/linux/native/packet-socket';
+import { checksum } from '@systole/linux/native/ping-socket';
 import type { AddressClaim } from '@systole/node';
 
 /** The address that a packet announces or probes. */
@@ -33,6 +34,9 @@ const solicited = 0x40;
 const overrides = 0x20;
 const sourceHardware = 1;
 const targetHardware = 2;
+const nonce = 14;
+/** Marks a priority. The first byte is that of a locally administered unicast address. */
+const priorityMark = [0x02, 0x53, 0x59, 0x01];
 
 export const protocolOf = (address: Uint8Array): number => (address.length === 4 ? arp : ipv6);
 
@@ -69,11 +73,21 @@ export function announcements(claim: Claim): readonly Uint8Array[] {
 /**
  * Asks who has the address, without changing any neighbour's entry for it. For IPv6 it comes from a link-local address,
  * because the answer to a solicitation without a sender cannot be told from an announcement.
+ *
+ * A priority travels in a field that kernels ignore: the target hardware address, or a nonce option (RFC 3971).
  */
-export const question = (claim: Claim, linkLocal = linkLocalOf(claim.hardware)): Uint8Array =>
-  claim.address.length === 16
-    ? neighbourSolicitation(claim, linkLocal)
-    : arpPacket(claim, request, new Uint8Array(4), new Uint8Array(claim.hardware.length));
+export function question(claim: Claim, from?: Uint8Array, priority?: number): Uint8Array {
+  const marked = priority === undefined ? [] : [...priorityMark, priority >>> 8, priority & 0xff];
+  if (claim.address.length === 16) return neighbourSolicitation(claim, from ?? linkLocalOf(claim.hardware), marked);
+  const target = new Uint8Array(claim.hardware.length);
+  target.set(marked);
+  return arpPacket(claim, request, from ?? new Uint8Array(4), target);
+}
+
+const priorityIn = (field: Uint8Array): number | undefined =>
+  field.length >= 6 && priorityMark.every((byte, index) => field[index] === byte)
+    ? Buffer.from(field).readUint16BE(priorityMark.length)
+    : undefined;
 
 /** The link-layer destination of a packet: broadcast, or the appropriate IPv6 multicast group. */
 export function destination({ address, linkType }: Claim, broadcast: Uint8Array, isQuestion: boolean): Uint8Array {
@@ -113,9 +127,9 @@ function neighbourAdvertisement({ address, hardware, isRouter }: Claim): Uint8Ar
   ]);
 }
 
-function neighbourSolicitation({ address, hardware }: Claim, from: Uint8Array): Uint8Array {
+function neighbourSolicitation({ address, hardware }: Claim, from: Uint8Array, marked: readonly number[]): Uint8Array {
   const message = [solicitation, 0, 0, 0, 0, 0, 0, 0, ...address, ...hardwareOption(sourceHardware, hardware)];
-  return icmpPacket(from, solicitedNode(address), message);
+  return icmpPacket(from, solicitedNode(address), marked.length === 0 ? message : [...message, nonce, 1, ...marked]);
 }
 
 /** The link-local address that RFC 4291 derives from a hardware address. */
@@ -143,14 +157,7 @@ function icmpPacket(from: Uint8Array, to: Uint8Array, message: readonly number[]
   return packet;
 }
 
-function checksum(bytes: readonly number[]): number {
-  let sum = 0;
-  for (const [index, byte] of bytes.entries()) sum += index % 2 === 0 ? byte << 8 : byte;
-  while (sum > 0xffff) sum = (sum & 0xffff) + (sum >>> 16);
-  return ~sum & 0xffff;
-}
-
-/** A BPF filter that passes all ARP packets, or only neighbour advertisements for IPv6. */
+/** A BPF filter that passes all ARP packets, or only neighbour solicitations and advertisements for IPv6. */
 export function answerFilter(protocol: number): readonly FilterStep[] {
   const loadByte = 0x30;
   const jumpIfEqual = 0x15;
@@ -158,8 +165,9 @@ export function answerFilter(protocol: number): readonly FilterStep[] {
   if (protocol === arp) return [[give, 0, 0, 0xffff]];
   return [
     [loadByte, 0, 0, 6],
-    [jumpIfEqual, 0, 3, icmp],
+    [jumpIfEqual, 0, 4, icmp],
     [loadByte, 0, 0, 40],
+    [jumpIfEqual, 1, 0, solicitation],
     [jumpIfEqual, 0, 1, advertisement],
     [give, 0, 0, 0xffff],
     [give, 0, 0, 0],
@@ -168,32 +176,48 @@ export function answerFilter(protocol: number): readonly FilterStep[] {
 
 export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-export interface ReceivedClaim extends AddressClaim {
+export type ReceivedClaim = AddressClaim & {
   /** In hexadecimal. */
   readonly address: string;
   /** An IPv6 answer without the override flag, which the address's owner would set (RFC 4861, section 7.2.8). */
   readonly isByProxy: boolean;
-}
+};
 
-/** The address that a packet claims, and the hardware address of the host that claims it. */
+/** The address that a packet claims or, with a priority, asks for, and the hardware address of its sender. */
 export function claimIn(packet: Uint8Array, protocol: number): ReceivedClaim | undefined {
-  const claim = (address: Uint8Array, hardware: Uint8Array, isUnsolicited: boolean): ReceivedClaim => ({
-    isByProxy: protocol !== arp && !isUnsolicited && ((packet[44] ?? 0) & overrides) === 0,
-    kind: isUnsolicited ? 'announcement' : 'answer',
+  const about = (
+    address: Uint8Array,
+    hardware: Uint8Array,
+  ): Pick<ReceivedClaim, 'address' | 'hardware' | 'isByProxy'> => ({
     address: hex(address),
     hardware: hex(hardware).replaceAll(/..(?=.)/gu, '$&:'),
+    isByProxy: false,
   });
   if (protocol === arp) {
     const length = packet[4] ?? 0;
-    const sender = packet.subarray(8 + length, 12 + length);
+    const [hardware, sender] = [packet.subarray(8, 8 + length), packet.subarray(8 + length, 12 + length)];
     const target = packet.subarray(12 + 2 * length, 16 + 2 * length);
-    return claim(sender, packet.subarray(8, 8 + length), hex(sender) === hex(target));
+    const priority = packet[7] === request ? priorityIn(packet.subarray(12 + length, 12 + 2 * length)) : undefined;
+    if (priority !== undefined) return { ...about(target, hardware), kind: 'probe', priority };
+    return { ...about(sender, hardware), kind: hex(sender) === hex(target) ? 'announcement' : 'answer' };
   }
-  if (packet[6] !== icmp || packet[40] !== advertisement) return undefined;
-  for (let at = 64; at + 8 <= packet.length; at += 8 * (packet[at + 1] ?? 0)) {
-    if (packet[at + 1] === 0) return undefined;
-    if (packet[at] === targetHardware || packet[at] === sourceHardware)
-      return claim(packet.subarray(48, 64), packet.subarray(at + 2, at + 8), ((packet[44] ?? 0) & solicited) === 0);
+  if (packet[6] !== icmp) return undefined;
+  const options = optionsIn(packet);
+  const hardware = options.get(targetHardware) ?? options.get(sourceHardware);
+  if (hardware === undefined) return undefined;
+  const [claim, flags] = [about(packet.subarray(48, 64), hardware), packet[44] ?? 0];
+  if (packet[40] === advertisement) {
+    if ((flags & solicited) === 0) return { ...claim, kind: 'announcement' };
+    return { ...claim, kind: 'answer', isByProxy: (flags & overrides) === 0 };
   }
-  return undefined;
+  const priority = packet[40] === solicitation ? priorityIn(options.get(nonce) ?? new Uint8Array()) : undefined;
+  return priority === undefined ? undefined : { ...claim, kind: 'probe', priority };
+}
+
+/** The first six bytes of each neighbour discovery option, by type. A length of 0 is invalid, and ends the list. */
+function optionsIn(packet: Uint8Array): ReadonlyMap<number | undefined, Uint8Array> {
+  const options = new Map<number | undefined, Uint8Array>();
+  for (let at = 64; at + 8 <= packet.length && packet[at + 1] !== 0; at += 8 * (packet[at + 1] ?? 1))
+    options.set(packet[at], packet.subarray(at + 2, at + 8));
+  return options;
 }

@@ -6,6 +6,7 @@ import { mkdirSync, readdirSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorText } from '@systole/linux/system/error-text';
 import { packetSockets } from '@systole/linux/native/packet-socket';
+import { pingSockets } from '@systole/linux/native/ping-socket';
 import type { Logger } from '@systole/linux/system/log';
 import type { AddressInput } from '@systole/node';
 import { AddressProber } from './address-prober.ts';
@@ -27,6 +28,8 @@ export async function serveAnnouncements(directory: string, log: Logger): Promis
   };
   const { calls: sockets, problem } = await packetSockets();
   if (sockets === undefined) return cannot(problem);
+  const pings = await pingSockets();
+  if (pings.calls === undefined) return cannot(pings.problem);
   const announcer = new Announcer('daemon', sockets, {
     problem: (address, text) => log.warn({ event: 'address.problem', address }, text),
     restored: (address, text) => log.warn({ event: 'address.restored', address }, text),
@@ -42,6 +45,7 @@ export async function serveAnnouncements(directory: string, log: Logger): Promis
   const openProber: Announcements['openProber'] = (give) =>
     new AddressProber({
       sockets,
+      sendPing: pings.calls,
       give,
       announceAgain: (resource) => announcer.announceAgain(join(directory, resource)),
       silence: (resource) => announcer.silence(join(directory, resource)),

@@ -176,7 +176,7 @@ export class Announcer {
     let problem = '';
     for (const placed of addresses) {
       try {
-        if (links.has(placed.address)) links.send('announcement', placed);
+        if (links.has(placed.address)) links.announce(placed);
       } catch (error) {
         problem ||= `${placed.address} could not be announced on ${placed.interface}: ${errorText(error)}`;
       }
@@ -193,7 +193,9 @@ export class Announcer {
     const links = new Links(this.#sockets);
     try {
       for (const placed of job.wanted.addresses)
-        job.subscriptions.push(this.#claims.subscribe(links, placed, () => suspect([placed])));
+        job.subscriptions.push(
+          this.#claims.subscribe(links, placed, ({ kind }) => kind !== 'probe' && suspect([placed])),
+        );
     } catch (error) {
       this.#record(job, 'duplicate', cannotCheck(job, error));
       return;
@@ -229,9 +231,15 @@ export class Announcer {
     const subscriptions: (() => void)[] = [];
     try {
       for (const placed of addresses)
-        subscriptions.push(this.#claims.subscribe(links, placed, ({ hardware }) => holders.set(placed, hardware)));
+        subscriptions.push(
+          this.#claims.subscribe(
+            links,
+            placed,
+            ({ kind, hardware }) => kind !== 'probe' && holders.set(placed, hardware),
+          ),
+        );
       for (const waitMs of probeWaitsMs) {
-        for (const placed of addresses) if (!holders.has(placed)) links.send('probe', placed);
+        for (const placed of addresses) if (!holders.has(placed)) links.probe(placed);
         await sleep(waitMs);
         this.#claims.read();
         if (holders.size === addresses.length) break;

@@ -69,7 +69,7 @@ export class ClaimListener {
 /** If the interfaces cannot be listed, for example with too many open files, nothing is reported. */
 function isOwn(links: Links, hardware: string): boolean {
   try {
-    return links.own.hardware.has(hardware);
+    return links.isOwnHardware(hardware);
   } catch {
     return true;
   }

@@ -19,7 +19,8 @@ import type {
 } from '@systole/api';
 import { eventFilter } from '@systole/diagnostics/history/topics';
 import { defined, type Instant } from '@systole/kernel';
-import { type ClusterNode, partCharactersMax, type ClusterQuery } from '@systole/node';
+import { type ClusterNode, isActiveOnlyElsewhere, partCharactersMax, type ClusterQuery } from '@systole/node';
+import type { AddressProber } from '../announcer/address-prober.ts';
 import { runFile } from '../runtime/run-file.ts';
 import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
@@ -61,6 +62,7 @@ interface CollectorParts {
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
   readonly surveyor: StorageSource & { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
   readonly reloader: { readonly reply: (request: ServiceReloadRequest) => Promise<GatheredPart['reload']> };
+  readonly addressProber: Pick<AddressProber, 'test'> | undefined;
   readonly tasks: Pick<TaskRunner, 'query'>;
   readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;
   readonly probeRemote: (wanted: Extract<ClusterQuery, { what: 'remote' }>) => Promise<RemoteReach>;
@@ -68,6 +70,13 @@ interface CollectorParts {
 
 const ordersFor = (self: string, orders: readonly TakeoverOrder[]): readonly TakeoverAct[] =>
   orders.filter(({ node }) => node === self).map(({ act }) => act);
+
+/** An address that has moved during the test proves nothing. */
+async function probeTests({ node, addressProber }: CollectorParts): Promise<Pick<GatheredPart, 'probes'>> {
+  const isElsewhere = (resource: string): boolean => isActiveOnlyElsewhere(node.cib, node.self, resource);
+  const tests = (await addressProber?.test(isElsewhere)) ?? [];
+  return { probes: tests.filter(({ resource }) => isElsewhere(resource)) };
+}
 
 /** Returns the reply as compressed JSON in base64. */
 export async function collect(question: ClusterQuery, parts: CollectorParts): Promise<string> {
@@ -90,6 +99,8 @@ export async function collect(question: ClusterQuery, parts: CollectorParts): Pr
       const site = { cib: parts.node.cib, node: parts.node.self, places: parts.profile.places, present };
       return await packNewest(await resourceLogs(question, site), (logs) => ({ logs }));
     }
+    case 'probes':
+      return await pack(await probeTests(parts).catch((error: unknown) => ({ problem: (error as Error).message })));
     case 'standby':
       return await pack(defined({ standby: await parts.standbyChecks.reply() }));
     case 'service':

@@ -301,6 +301,7 @@ const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {
   directors: 'read the state of load balancers',
   logs: 'read the logs of resources',
   likeness: 'compare the nodes',
+  probes: 'test whether ARP probes pass',
   standby: 'run the standby checks',
   remote: 'check whether the members can reach a remote node',
   takeover: 'take over the cluster from Pacemaker',

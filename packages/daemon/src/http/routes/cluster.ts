@@ -40,7 +40,11 @@ export function clusterHandlers(backend: Backend) {
     forceQuorum: { forward: () => ({ type: 'quorumForce' }) },
 
     getFeatures: () =>
-      ok({ runsTasks: node.controller.runsTasks, derivesVolumeSecrets: node.controller.derivesVolumeSecrets }),
+      ok({
+        runsTasks: node.controller.runsTasks,
+        testsProbes: node.controller.testsProbes,
+        derivesVolumeSecrets: node.controller.derivesVolumeSecrets,
+      }),
     readmitNode: { forward: ({ body }) => ({ type: 'readmit', node: body.target }) },
     takeOver: async ({ body: { orders }, access }) => {
       const answer = await access.request({ type: 'gather', question: { what: 'takeover', orders } });

@@ -27,7 +27,7 @@ export function historyHandlers(backend: Backend) {
       const question = readClusterQuery({ ...query, since: Number(query.since ?? 0) || 0 });
       if (question === undefined)
         return invalid(
-          'the parameter what must be events, files, inputs, likeness, remote, or input with the id of a transition',
+          'the parameter what must be events, files, inputs, likeness, probes, remote, or input with the id of a transition',
         );
       return (await unpackAnswers(await access.request({ type: 'gather', question }))) as Outcome<Gathered>;
     },

@@ -14,6 +14,7 @@ import {
   protocolOf,
   question,
 } from '../../../src/host/announcer/address-packets.ts';
+import { gatewayFinder } from '../../../src/host/addresses/gateway-finder.ts';
 import { gatewaysFor } from '../../../src/host/announcer/gateways.ts';
 import { type Announcement, pauses, readAnnouncement } from '../../../src/host/announcer/announcement-file.ts';
 
@@ -108,6 +109,35 @@ describe('a duplicate address', () => {
     const kindOf = (packet: Uint8Array) => claimIn(packet, protocolOf(inBytes(address)))?.kind;
     for (const packet of announcements(claim(address)))
       expect([kindOf(packet), kindOf(packet.with(offset, inAnswer))]).toEqual(['announcement', 'answer']);
+  });
+
+  test.for([
+    ['10.0.0.100', undefined],
+    ['10.0.0.100', '10.0.0.1'],
+    ['fd77::100', 'fe80::1'],
+  ] as const)('is contested by a probe with a priority: %s from %s', ([address, from]) => {
+    const packet = question(claim(address), from && inBytes(from), 0x6a01);
+    expect(claimIn(packet, protocolOf(inBytes(address)))).toEqual({
+      kind: 'probe',
+      priority: 0x6a01,
+      address: hex(inBytes(address)),
+      hardware: '02:00:00:00:00:01',
+      isByProxy: false,
+    });
+  });
+
+  test('is contested with the help of a gateway on its interface that is no floating address', () => {
+    const routes = ['10.0.0.100 eth0', '10.1.0.1 eth1', 'fe80::1 eth0', '10.0.0.254 eth0'].map((route) => {
+      const [gateway = '', name = ''] = route.split(' ');
+      return { gateway, interface: name };
+    });
+    const find = (address: string, name: string) => gatewayFinder(routes, ['10.0.0.100'])({ address, interface: name });
+    expect([
+      find('10.0.0.100', 'eth0'),
+      find('fd77::100', 'eth0'),
+      find('fd77::100', 'eth1'),
+      find('10.2.0.1', 'eth2'),
+    ]).toEqual(['10.0.0.254%eth0', 'fe80::1%eth0', '10.1.0.1%eth1', undefined]);
   });
 
   test('is answered by an IPv6 proxy without the override flag', () => {

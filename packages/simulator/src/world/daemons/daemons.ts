@@ -477,6 +477,8 @@ export class Daemons {
         break;
       case 'watchAddresses':
       case 'addressAction':
+      case 'checkService':
+      case 'pingGateway':
         this.#parts.serviceNetwork?.execute(machine.id, effect);
         break;
       case 'readSockets':

@@ -1,10 +1,10 @@
 /**
- * The network on which clients reach a floating address: ARP, and clients that cache its answers.
+ * The network on which clients reach a floating address: ARP, clients that cache its answers, and a gateway.
  *
  * It is separate from the heartbeat links, so a partition leaves it intact, and a firewall stops requests but not ARP. The
  * kernel of every machine that has the address answers ARP, whether or not its daemon runs.
  */
-import type { AddressEffect, AddressInput } from '@systole/node';
+import type { AddressClaim, AddressEffect, AddressInput } from '@systole/node';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between } from '../../determinism/random-choices.ts';
 import { type Obstacle, obstacles } from '../../plan/fault.ts';
@@ -19,12 +19,16 @@ const REPORT_AGAIN_MS = 100;
 /** A router trusts its ARP entry for hours, and a host for about half a minute. */
 const CACHE_MS = { router: Infinity, host: 30_000 };
 
+const GATEWAY = 'gateway';
+const PING_MS = 50;
+
 type Client = keyof typeof CACHE_MS;
 
 interface ServiceNetworkParts {
   readonly seed: number;
   readonly events: EventQueue;
   readonly resource: string;
+  readonly hasGateway: boolean;
   readonly machines: readonly number[];
   /** Whether the machine has the address, and its kernel is running. */
   readonly hasAddress: (machine: number) => boolean;
@@ -32,6 +36,8 @@ interface ServiceNetworkParts {
   /** Publishes or clears a link problem, as the daemon's address tracker does. Returns false if nothing had to be sent. */
   readonly reportLink: (machine: number, hasLink: boolean) => boolean;
 }
+
+const hardwareOf = (machine: number): string => `machine-${machine}`;
 
 export class ServiceNetwork {
   readonly #parts: ServiceNetworkParts;
@@ -91,10 +97,32 @@ export class ServiceNetwork {
     if (effect.type === 'watchAddresses') {
       if (effect.resources.length === 0) this.#watching.delete(machine);
       else this.#watching.set(machine, effect.isUrgent ? 'urgent' : 'idle');
-    } else if (effect.action === 'announce') this.#announce(machine);
-    else if (effect.action === 'announceAgain') this.started(machine);
-    else if (effect.action === 'silence') this.#silence(machine);
-    else for (const other of this.#answering()) this.#deliver(other, machine, 'answer');
+      return;
+    }
+    if (effect.type === 'pingGateway') return this.#ping(machine, effect.withArp);
+    // The services have checks that cannot run on another node.
+    if (effect.type === 'checkService') return;
+    const { action } = effect;
+    if (action.kind === 'probe') this.#probe(machine, action.priority);
+    else if (action.kind === 'announce') this.#announce(machine);
+    else if (action.kind === 'announceAgain') this.started(machine);
+    else this.#silence(machine);
+  }
+
+  #probe(machine: number, priority: number): void {
+    if (this.has(machine, 'unplugged')) return;
+    for (const other of this.#parts.machines) {
+      this.#deliver(machine, other, { kind: 'probe', priority, hardware: hardwareOf(machine) });
+      if (this.#answers(other)) this.#deliver(other, machine, { kind: 'answer', hardware: hardwareOf(other) });
+    }
+  }
+
+  #ping(machine: number, withArp: boolean): void {
+    const { events, give } = this.#parts;
+    const answer = (layer: 'ip' | 'link'): unknown =>
+      events.after(PING_MS, () => give(machine, { type: 'gatewayAnswered', gateway: GATEWAY, layer }));
+    if (this.#isReachable(machine)) answer('ip');
+    if (withArp && !this.has(machine, 'unplugged')) answer('link');
   }
 
   #endOf(machine: number, obstacle: Obstacle): number {
@@ -102,9 +130,12 @@ export class ServiceNetwork {
   }
 
   #track(machine: number): void {
-    const { events, resource, give, reportLink } = this.#parts;
+    const { events, resource, hasGateway, give, reportLink } = this.#parts;
     const hasLink = events.now >= this.#endOf(machine, 'unplugged') + LINK_UP_MS;
-    give(machine, { type: 'addresses', addresses: [{ resource, canProbe: true, hasLink }] });
+    give(machine, {
+      type: 'addresses',
+      addresses: [{ resource, canProbe: true, hasLink, ...(hasGateway && { gateway: GATEWAY }) }],
+    });
     if (reportLink(machine, hasLink)) events.after(REPORT_AGAIN_MS, () => this.#track(machine));
   }
 
@@ -125,15 +156,16 @@ export class ServiceNetwork {
   #announce(machine: number): void {
     if (!this.#answers(machine)) return;
     for (const [client, entry] of this.#caches) this.#caches.set(client, { ...entry, machine });
-    for (const other of this.#parts.machines) this.#deliver(machine, other, 'announcement');
+    for (const other of this.#parts.machines)
+      this.#deliver(machine, other, { kind: 'announcement', hardware: hardwareOf(machine) });
   }
 
-  #deliver(from: number, to: number, kind: 'answer' | 'announcement'): void {
+  #deliver(from: number, to: number, claim: AddressClaim): void {
     const { seed, events, resource, give } = this.#parts;
     if (from === to || this.has(to, 'unplugged')) return;
     const delayMs = between(1, READ_MS[this.#watching.get(to) ?? 'urgent'], seed, 'claim', to, events.now);
     events.after(delayMs, () => {
-      if (this.#watching.has(to)) give(to, { type: 'addressClaimed', resource, kind, hardware: `machine-${from}` });
+      if (this.#watching.has(to)) give(to, { type: 'addressClaimed', resource, claim });
     });
   }
 

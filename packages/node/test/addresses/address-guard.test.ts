@@ -1,18 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import {
-  type AddressAction,
-  type AddressClaim,
-  AddressGuard,
-  type AddressSituation,
-  type Authority,
-} from '../src/addresses/address-guard.ts';
+import { type AddressAction, AddressGuard, type AddressSituation } from '../../src/addresses/address-guard.ts';
+import type { AddressClaim } from '../../src/addresses/other-hosts.ts';
+import type { Authority } from '../../src/addresses/priority.ts';
 
 const STEP_MS = 10;
 
 /** A node whose DC starts the address whenever its guard allows, and stops it when it is yielded. */
 class Host {
   readonly guard: AddressGuard;
-  readonly sent: AddressAction[] = [];
+  readonly sent: AddressAction['kind'][] = [];
   readonly inbox: AddressClaim[] = [];
   situation: AddressSituation;
   starts = 0;
@@ -20,10 +16,13 @@ class Host {
   isHung = false;
   /** It receives nothing, not even ARP. */
   isBlind = false;
+  /** Its probes have no priority, like those of release 0.7.0. */
+  isForeign = false;
 
   constructor(position: number, more: Partial<AddressSituation>) {
-    const common = { mayYield: true, isOnMember: true, isMemberMissing: false, isMemberLost: false, hasLink: true };
-    this.situation = { authority: 'exclusive', copy: 'none', position, ...common, ...more };
+    const common = { mayYield: true, isOnMember: true, isMemberMissing: false, hasLink: true };
+    const health = { isIsolated: false, isFailing: false, reachesGateway: false, followsHotStandby: false };
+    this.situation = { authority: 'exclusive', copy: 'none', position, ...common, ...health, ...more };
     this.guard = new AddressGuard(this.situation, 0);
   }
 
@@ -36,7 +35,7 @@ class Host {
   }
 
   cutOff(authority: Authority): void {
-    this.set({ authority, isOnMember: false, isMemberMissing: true, isMemberLost: true });
+    this.set({ authority, isOnMember: false, isMemberMissing: true });
   }
 
   step(now: number): readonly AddressAction[] {
@@ -50,9 +49,9 @@ class Host {
       this.set({ copy: 'changing' });
     } else if (copy === 'changing') {
       this.set({ copy: 'active' });
-      actions.push('announce');
+      actions.push({ kind: 'announce' });
     }
-    this.sent.push(...actions);
+    this.sent.push(...actions.map(({ kind }) => kind));
     return actions;
   }
 }
@@ -64,14 +63,14 @@ function network(settledMs = 20_000) {
   const run = (ms: number): void => {
     for (const end = now + ms; now < end; now += STEP_MS)
       for (const [host, other] of [hosts, hosts.toReversed() as [Host, Host]]) {
-        const actions = host.step(now);
-        if (actions.includes('announce')) clientsOn = host;
-        if (other.isBlind || host.isBlind) {
-          if (!other.isBlind && actions.includes('announce')) other.inbox.push({ kind: 'announcement', hardware: 'x' });
-          continue;
+        for (const action of host.step(now)) {
+          if (action.kind === 'announce') clientsOn = host;
+          if (other.isBlind) continue;
+          if (action.kind === 'announce') other.inbox.push({ kind: 'announcement', hardware: 'other' });
+          if (action.kind !== 'probe') continue;
+          if (!host.isForeign) other.inbox.push({ ...action, hardware: 'other' });
+          if (other.hasAddress && !host.isBlind) host.inbox.push({ kind: 'answer', hardware: 'other' });
         }
-        if (actions.includes('probe') && other.hasAddress) host.inbox.push({ kind: 'answer', hardware: 'other' });
-        if (actions.includes('announce')) other.inbox.push({ kind: 'announcement', hardware: 'other' });
       }
   };
   run(settledMs);
@@ -96,7 +95,6 @@ test.for(['exclusive', 'shared'] as const)('a failover with %s quorum waits for 
 describe('a standby asks first, yields, and takes over when nobody answers', () => {
   test.for([
     ['without quorum', 'none', 20_000],
-    ['while its quorum is uncertain', 'uncertain', 20_000],
     ['as half of a pair that has just booted', 'shared', 0],
   ] as const)('%s', ([, authority, settledMs]) => {
     const { holder, standby, run } = network(settledMs);
@@ -105,7 +103,7 @@ describe('a standby asks first, yields, and takes over when nobody answers', () 
     expect([standby.starts, standby.guard.hold]).toEqual([0, { kind: 'served', hardware: 'other' }]);
     holder.isHung = true;
     holder.set({ copy: 'none' });
-    run(1000);
+    run(1500);
     expect(standby.hasAddress).toBe(true);
   });
 
@@ -136,12 +134,14 @@ test.for([
   expect(hosts.servedOnlyBy(hosts[winner])).toBe(true);
   hosts.run(60_000);
   expect(hosts.servedOnlyBy(hosts[winner])).toBe(true);
-  expect(hosts.holder.starts + hosts.standby.starts).toBe(1);
+  expect(hosts.holder.starts + hosts.standby.starts).toBe(winner === 'holder' ? 0 : 1);
 });
 
 test('half of a pair that has just taken the address yields it without a fight', () => {
   const { holder, standby, run, servedOnlyBy } = network();
-  for (const host of [holder, standby]) host.cutOff('shared');
+  standby.cutOff('shared');
+  standby.step(20_000);
+  holder.cutOff('shared');
   run(200);
   expect([standby.starts, servedOnlyBy(holder)]).toEqual([1, true]);
 });
@@ -216,18 +216,82 @@ test('an address that quorum protects is never held back', () => {
   expect([standby.starts, standby.guard.hold]).toEqual([1, undefined]);
 });
 
-test('an address is no longer contested once the peer is fenced, until that announces it again', () => {
-  const { holder, run } = network();
-  const announce = (): void => {
-    holder.inbox.push({ kind: 'announcement', hardware: 'other' });
+test('a node waits 3 s for a host that only answers, and indefinitely if it is isolated', () => {
+  const { holder, standby, run } = network();
+  holder.isHung = true;
+  standby.cutOff('none');
+  standby.set({ isIsolated: true });
+  run(60_000);
+  expect(standby.starts).toBe(0);
+  const healthy = network();
+  healthy.holder.isHung = true;
+  healthy.standby.cutOff('none');
+  healthy.run(3000);
+  expect(healthy.standby.starts).toBe(0);
+  healthy.run(1500);
+  expect(healthy.standby.starts).toBe(1);
+});
+
+test('a node leaves the address to a host without a daemon for as long as its service responds', () => {
+  const { holder, standby, run } = network();
+  holder.isHung = true;
+  standby.cutOff('none');
+  for (let now = 21_000; now <= 40_000; now += 1000) {
+    run(1000);
+    standby.guard.served(now);
+  }
+  expect([standby.starts, standby.sent.includes('checkService')]).toEqual([0, true]);
+  run(5000);
+  expect(standby.starts).toBe(1);
+});
+
+test('a removed node leaves the address to a cluster that does not miss it', () => {
+  const { holder, standby, run } = network();
+  standby.cutOff('none');
+  run(60_000);
+  expect([standby.starts, holder.sent.includes('announce')]).toEqual([0, false]);
+});
+
+test('a holder that sends no priority is challenged at growing intervals', () => {
+  const { holder, standby, run, servedOnlyBy } = network();
+  holder.isForeign = true;
+  holder.cutOff('exclusive');
+  standby.cutOff('none');
+  run(120_000);
+  expect([standby.starts, servedOnlyBy(holder)]).toEqual([3, true]);
+});
+
+test('a node that waits sends one probe a second', () => {
+  const { holder, standby, run } = network();
+  holder.cutOff('exclusive');
+  standby.cutOff('none');
+  run(60_000);
+  for (const { sent } of [holder, standby]) expect(sent.length).toBeLessThanOrEqual(61);
+});
+
+test('in a split brain, the address follows the health check back and forth', () => {
+  const { holder, standby, run, servedOnlyBy } = network();
+  for (const host of [holder, standby]) host.cutOff('shared');
+  run(5000);
+  for (const [sick, healthy] of [
+    [holder, standby],
+    [standby, holder],
+    [holder, standby],
+  ] as const) {
+    sick.set({ isFailing: true });
+    healthy.set({ isFailing: false });
     run(5000);
-  };
-  holder.cutOff('shared');
-  announce();
-  expect(holder.guard.contest).toBe('contested');
-  holder.set({ isMemberLost: false });
-  run(STEP_MS);
-  expect(holder.guard.contest).toBeUndefined();
-  announce();
-  expect(holder.guard.contest).toBe('contested');
+    expect(servedOnlyBy(healthy)).toBe(true);
+  }
+});
+
+test('an address that follows a hot standby is reported as unclaimed only once nobody answers', () => {
+  const { standby } = network();
+  const situation = { ...standby.situation, followsHotStandby: true, isOnMember: false, isMemberMissing: true };
+  for (let now = 20_000; now < 20_300; now += STEP_MS) standby.guard.step(situation, now);
+  expect([standby.guard.isUnclaimed, standby.guard.hold]).toEqual([false, undefined]);
+  standby.guard.step(situation, 20_300);
+  expect(standby.guard.isUnclaimed).toBe(true);
+  standby.guard.step(situation, 20_310, { kind: 'answer', hardware: 'other' });
+  expect(standby.guard.isUnclaimed).toBe(false);
 });
