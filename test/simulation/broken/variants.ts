@@ -984,6 +984,16 @@ export const variants: readonly Variant[] = [
     scenario: 'S75-deaf-holder-of-a-pair.json',
   },
   {
+    name: 'a failed client probe is never confirmed',
+    file: 'node/src/probes/timing.ts',
+    find: 'confirmations = 3;',
+    replace: 'confirmations = 300;',
+    first: 6,
+    seeds: 10,
+    took: 1,
+    with: ['--clients'],
+  },
+  {
     name: 'a flapping check keeps the address',
     file: 'pe/src/observe/hot-standby.ts',
     find: 'flappingSeconds = 120',
