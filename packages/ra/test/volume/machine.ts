@@ -179,6 +179,14 @@ export class Machine {
     return this.clearHooks().set({ drbd: down, cluster: healthyCluster }).addDisk('sdb', replicatedDisk);
   }
 
+  /** This is much faster than running the agent again. */
+  copy(): Machine {
+    const copy = new Machine(mkdtempSync(`${this.root}-`), this.#agent, this.#programs);
+    execFileSync('cp', ['-aT', this.root, copy.root]);
+    Object.assign(copy.parameters, this.parameters);
+    return copy;
+  }
+
   // --- running the agent ---
 
   /** Runs an action. `probe` is a monitor without an interval. */
@@ -282,6 +290,11 @@ export class Machine {
     return this.remove(`bin/${program}`);
   }
 
+  /** Makes every wait last a minute, so that a timeout expires without many rounds of polling. */
+  hurry(): this {
+    return this.after('sleep *', { shell: 'tool_sleep 60' });
+  }
+
   advanceClock(seconds: number): this {
     return this.write('proc/uptime', `${(this.uptime + seconds).toFixed(2)} 0.00\n`);
   }
@@ -376,6 +389,11 @@ function succeed(machine: Machine, action: string): Machine {
   return machine.clearHooks();
 }
 
+function copiesOf(prepare: () => Machine): () => Machine {
+  let original: Machine | undefined;
+  return () => (original ??= prepare()).copy();
+}
+
 /** Call it at the top of a test file. It removes the machines after the file's last test. */
 export function useMachines(): Machines {
   let [directory, agent] = ['', ''];
@@ -385,18 +403,8 @@ export function useMachines(): Machines {
     installStandIns(join(directory, 'bin'));
   });
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
-  const empty = (): Machine => new Machine(mkdtempSync(join(directory, 'n1-')), agent, join(directory, 'bin'));
-  /** Copying a machine is much faster than running the agent again. */
-  const copiesOf = (prepare: () => Machine) => {
-    let original: Machine | undefined;
-    return (): Machine => {
-      original ??= prepare();
-      const copy = empty();
-      execFileSync('cp', ['-aT', original.root, copy.root]);
-      return copy;
-    };
-  };
-  const stopped = (): Machine => empty().install();
+  const stopped = (): Machine =>
+    new Machine(mkdtempSync(join(directory, 'n1-')), agent, join(directory, 'bin')).install();
   const secondary = copiesOf(() =>
     succeed(stopped().after('drbdadm connect *', { drbd: { ...inSync, peerRole: 'Secondary' } }), 'start'),
   );

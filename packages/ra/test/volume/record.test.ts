@@ -6,13 +6,11 @@ const { primary, secondary } = useMachines();
 
 const suspendedPrimary = (): Machine => primary().set({ drbd: { ...disconnected, suspended: 'fencing' } });
 const peerOutdated = 4;
-/** Lets the handler's timeout expire during its first wait. */
-const timeout = { shell: 'echo 9000.00 0.00 >proc/uptime' };
 const whileLocked = { shell: 'real-flock -n run/resource-agents/volume-wiki/record.lock true && die 1 "not locked"' };
 
 describe('the fence-peer handler', () => {
   test('claims the record under the lock, and only then lets DRBD resume', () => {
-    const node = suspendedPrimary().before('cibadmin *', whileLocked).after('sleep *', timeout);
+    const node = suspendedPrimary().before('cibadmin *', whileLocked).hurry();
     expect(node.handler('fence-peer').code).toBe(peerOutdated);
     expect(node.cluster.holder).toBe('n1');
   });
@@ -20,7 +18,7 @@ describe('the fence-peer handler', () => {
   test('keeps writes suspended without quorum, and logs why', () => {
     const node = suspendedPrimary()
       .set({ cluster: { quorum: '' } })
-      .after('sleep *', timeout);
+      .hurry();
     expect(node.handler('fence-peer').code).toBe(1);
     expect(node.read('stand-ins/syslog')).toContain('writes stay suspended');
   });
@@ -77,7 +75,7 @@ describe('if both sides of a partition can have quorum', () => {
   function partitioned(cluster: object, peer: string): Machine {
     const node = primary().set({ cluster }).advanceClock(31);
     node.run('monitor');
-    return node.set({ drbd: { ...disconnected, suspended: 'fencing' }, cluster: { peer } }).after('sleep *', timeout);
+    return node.set({ drbd: { ...disconnected, suspended: 'fencing' }, cluster: { peer } }).hurry();
   }
 
   test.for([
@@ -102,7 +100,7 @@ describe('if both sides of a partition can have quorum', () => {
   test.for(['corosync-quorumtool *', 'crm_attribute -t *'])('that is assumed when %s fails', (call) => {
     const node = primary().fail(call).advanceClock(31);
     node.run('monitor');
-    node.set({ drbd: disconnected, cluster: { peer: 'unclean' } }).after('sleep *', timeout);
+    node.set({ drbd: disconnected, cluster: { peer: 'unclean' } }).hurry();
     expect(node.handler('fence-peer').code).toBe(1);
   });
 });
