@@ -80,7 +80,8 @@ is_half_initialized() {
 
 # The inverse of volumeSizeMib in the cib package.
 check_capacity() {
-	disk_mib=$(($(blockdev --getsize64 "$1") / 1048576))
+	disk_bytes=$(blockdev --getsize64 "$1") || refuse $OCF_ERR_GENERIC "cannot read the size of $1" || return
+	disk_mib=$((disk_bytes / 1048576))
 	[ $((disk_mib - (disk_mib + 32767) / 32768 - 1)) -ge "$size_mib" ] ||
 		refuse $OCF_ERR_GENERIC "$1 is too small: it has $disk_mib MiB, and the volume needs $size_mib MiB plus DRBD's metadata"
 }
@@ -96,7 +97,7 @@ agent_initialize() {
 	# drbdmeta refuses a device number that is in use, as it is while a working disk is being replaced.
 	metadata_minor=-
 	attempt "create DRBD's metadata on $backing" metadata "$backing" create-md &&
-		attempt "label $backing" metadata "$backing" write-dev-uuid "$own_id" && sync "$backing" &&
+		attempt "label $backing" metadata "$backing" write-dev-uuid "$own_id" && attempt "flush $backing" sync "$backing" &&
 		rm -f "${last_size_file%/*}/drbd-minor--1.lkbd"
 }
 
@@ -123,7 +124,7 @@ agent_format() {
 	check_unused "$backing" && make_root || return
 	if is_blank; then
 		attempt "create a file system on $backing" mkfs.ext4 -q -F -b 4096 -m 1 -E nodiscard "$backing" "${size_mib}M" &&
-			attempt "write DRBD's metadata on $backing" mark_as_source && sync "$backing" || return
+			attempt "write DRBD's metadata on $backing" mark_as_source && attempt "flush $backing" sync "$backing" || return
 	elif ! is_first_generation; then
 		# Writes that bypass DRBD would make the copies differ.
 		refuse $OCF_ERR_GENERIC "$backing has already been replicated, and can only be mounted by the cluster" || return
