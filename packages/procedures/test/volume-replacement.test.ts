@@ -1,79 +1,67 @@
-/** When a replacement or a rollback gives up a copy. `test/simulation/volumes.test.ts` runs it through faults. */
-import { type Cib, diff, volumesOf } from '@systole/cib';
+/** When a replacement gives up a copy. `test/simulation/volumes.test.ts` runs it through faults. */
+import { type Cib, diff } from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
-import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { inject } from '@systole/pe';
 import { expect, test } from 'vitest';
-import { cluster, edited, fence, present, volume as statements } from '../../status/test/resilience-support.ts';
-import { newProcedure } from '../src/driven-record.ts';
-import type { ServiceStep } from '../src/service/memory.ts';
-import { replacementSteps } from '../src/service/volume-replacement.ts';
-import { needingSource } from '../src/service/volume-setup.ts';
-import { stateOf } from '../src/services.ts';
+import { edited, present } from '../../status/test/resilience-support.ts';
+import { type CopyReplacement, replacementSteps } from '../src/service/volume-replacement.ts';
+import { decisionOf, files, onN1, promoted, recording, reporting, startup, tasksOf, undoOf } from './volume-support.ts';
 
-const base = cluster([fence, 'primitive wiki systemd:wiki', ...statements]);
-const promoted = settled(withAttributeUpdate(base, { node: 'n2', values: { 'master-wiki-volume': '10' } }), present);
+const change = diff(promoted, promoted);
 
-/** The decision to replace the copy on n1, once the cluster has long been idle. */
-function decisionIn(cib: Cib) {
-  const [volume] = volumesOf(cib.configuration);
-  const [copy] = volume?.copies ?? [];
-  if (volume === undefined || copy === undefined) throw new Error('the cluster has no volume');
-  const change = diff(cib, cib);
-  const step = replacementSteps({
-    volume,
-    copy,
+const stepsWith = (more: Partial<CopyReplacement> = {}) =>
+  replacementSteps({
+    ...files,
+    copy: onN1,
     keeper: 'n2',
-    suffix: '.original',
-    units: [],
-    parents: [],
-    outside: [],
     hasMountPoints: true,
     pin: { id: 'pin', change },
     change,
-    startup: { name: 'wiki', primitives: ['wiki'], stableMs: 0, timeoutMs: 60_000 },
     timeoutMs: 60_000,
-  }).at(-2);
-  return decisionOf(step, cib);
-}
-
-function decisionOf(step: ServiceStep | undefined, cib: Cib) {
-  if (step === undefined || !('decide' in step)) throw new Error('the step does not decide');
-  const claim = { kind: 'service-replace-copy', node: 'n2', command: 'service replace-disk', input: {} };
-  return step.decide({
-    cib,
-    present,
-    remaining: [],
-    addressOf: (node) => node,
-    state: stateOf(cib, present),
-    procedure: newProcedure(claim, { runId: 'a', user: 'root', holder: 'n1' }, present.now),
-    memory: {},
-    reply: undefined,
-    lasted: () => 60_000,
-    isOverdue: false,
+    ...more,
   });
-}
+
+/** The decision to replace the copy on n1. */
+const decisionIn = (cib: Cib, more: Partial<CopyReplacement> = {}) => decisionOf(stepsWith(more).at(-2), cib);
 
 test("the primary's copy is replaced only if the service runs on the other node", () => {
-  expect(decisionIn(promoted)).toMatchObject({ isDone: true });
+  expect(decisionIn(promoted, { startup })).toMatchObject({ isDone: true });
   const stopped = settled(edited(promoted, ['resource stop wiki']), present);
-  expect(decisionIn(stopped)).toEqual({ cause: 'the cluster does not start wiki on any node' });
+  expect(decisionIn(stopped, { startup })).toEqual({ cause: 'the cluster does not start wiki on any node' });
 });
 
-test("the rollback of a set-up keeps the volume if the source's disk has failed", () => {
-  const [volume] = volumesOf(base.configuration);
-  const [source, peer] = volume?.copies ?? [];
-  if (volume === undefined || source === undefined || peer === undefined) throw new Error('the cluster has no volume');
-  const action = needingSource({ volume, source, peer, pin: 'pin' });
-  const reporting = (cib: Cib, node: string, report: string): Cib =>
-    withAttributeUpdate(cib, { node, values: { 'replication-wiki-volume': report } });
-  const alone = reporting(promoted, 'n2', 'broken: not connected to n1');
-  const failed = reporting(alone, 'n1', 'broken: the disk has failed');
-
-  expect(decisionOf(action, alone)).toEqual({ isDone: true });
-  expect(decisionOf(action, reporting(failed, 'n2', 'broken: incomplete'))).toEqual({ isDone: true });
-  expect(decisionOf(action, failed)).toEqual({ cause: expect.stringContaining('its current data is on n2') as string });
-  expect(decisionOf(action, edited(failed, ['configure location pin wiki-data 1: n1']))).toMatchObject({
-    isDone: false,
-    cib: { configuration: { constraints: failed.configuration.constraints } },
+test('the only current copy is never replaced', () => {
+  expect(decisionIn(recording(promoted, 'n2'))).toMatchObject({ isDone: true });
+  expect(decisionIn(recording(promoted, 'n1'))).toEqual({
+    cause: 'the copy on n2 has become outdated, and only n1 has the current data',
   });
+});
+
+test('the remaining copy must be online, and the primary', () => {
+  const lost = inject(promoted, { nodesDown: ['n2'] }, present.now);
+  expect(lost.ok && decisionIn(lost.value)).toEqual({ cause: 'n2 has gone offline' });
+  expect(decisionIn(promoted, { keeper: 'n1' })).toBeUndefined();
+});
+
+test('the replacement and the removal of its ban are one change', () => {
+  const pinned = edited(promoted, ['configure location pin wiki-data 1: n2']);
+  const changed = edited(promoted, ['resource param wiki-volume set port 7791']);
+  expect(decisionIn(pinned, { change: diff(promoted, changed) })).toMatchObject({
+    cib: { configuration: changed.configuration },
+  });
+});
+
+test('a report of in-sync may still describe the old disk at first', () => {
+  const [wait, inSync] = [stepsWith().at(-1), reporting(promoted, 'n1', 'in-sync')];
+  expect(decisionOf(wait, inSync, { lasted: () => 1000 })).toBeUndefined();
+  expect(decisionOf(wait, inSync)).toEqual({ isDone: true });
+});
+
+test('mount points are created only on a new node, and removed from the former one after the replacement', () => {
+  expect(tasksOf([...stepsWith(), ...undoOf(stepsWith())])).toEqual(['volume-initialize on n1', 'volume-erase on n1']);
+  const moving = stepsWith({ copy: { ...onN1, node: 'n3' }, former: 'n1', hasMountPoints: false });
+  expect(tasksOf(moving)).toEqual(['volume-initialize on n3', 'volume-set-aside on n3', 'volume-put-back on n1']);
+  expect(moving.slice(-2).map(({ remains }) => remains?.split('.')[0])).toEqual(
+    Array(2).fill('The copy has been replaced'),
+  );
 });

@@ -3,17 +3,19 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import process from 'node:process';
 
-const searchPath = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`;
+const searchPath = (): string => `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`;
 /** An error message is stored with the procedure. */
 const messageLengthMax = 600;
 
 export const isInstalled = (program: string): boolean =>
-  searchPath.split(':').some((directory) => existsSync(`${directory}/${program}`));
+  searchPath()
+    .split(':')
+    .some((directory) => existsSync(`${directory}/${program}`));
 
 export const attempt = (program: string, ...args: readonly string[]) => attemptWith({}, program, args);
 
 export function attemptWith(variables: Readonly<Record<string, string>>, program: string, args: readonly string[]) {
-  const env = { ...process.env, ...variables, PATH: searchPath, LC_ALL: 'C' };
+  const env = { ...process.env, ...variables, PATH: searchPath(), LC_ALL: 'C' };
   const { status, stdout, stderr, error } = spawnSync(program, args, { encoding: 'utf8', env, input: '' });
   const reason = error?.message ?? [...stderr.matchAll(/ocf-exit-reason:(.+)/g)].at(-1)?.[1];
   const message = reason ?? `${stderr}${stdout}`.trim().slice(0, messageLengthMax);

@@ -16,15 +16,15 @@ const mib = 1024 * 1024;
 /** An export must not fill the file system that has the node's logs and the cluster's state. */
 const reserveBytes = 64 * mib;
 
-function whileMounted(disk: string, work: () => void): void {
-  if (mounts().some(({ point }) => point === exportRoot)) run('umount', exportRoot);
-  mkdirSync(exportRoot, { recursive: true, mode: 0o700 });
-  run('mount', '-t', 'ext4', disk, exportRoot);
+function whileMounted(disk: string, root: string, work: () => void): void {
+  if (mounts().some(({ point }) => point === root)) run('umount', root);
+  mkdirSync(root, { recursive: true, mode: 0o700 });
+  run('mount', '-t', 'ext4', disk, root);
   try {
     work();
   } finally {
-    run('umount', exportRoot);
-    rmdirSync(exportRoot);
+    run('umount', root);
+    rmdirSync(root);
   }
 }
 
@@ -38,8 +38,12 @@ function verify(from: string, to: string): void {
 }
 
 /** The service has not used the volume yet, so a repeated run starts again. */
-export function importData({ name, directories, suffix }: DataDirectories, agent: Agent): void {
-  const [root, files] = [volumeRoot(name), openFiles()];
+export function importData(
+  { name, directories, suffix }: DataDirectories,
+  agent: Agent,
+  root = volumeRoot(name),
+): void {
+  const files = openFiles();
   for (const path of directories) {
     const writers = writersOf(path + suffix, files);
     if (writers.length > 0) throw new Error(`${writers.join(', ')} is still writing to ${path}; stop it first`);
@@ -59,12 +63,16 @@ export function importData({ name, directories, suffix }: DataDirectories, agent
 }
 
 /** Puts the volume's data in place of the mount points. If the original still has the same contents, `putBack` restores that instead. */
-export function exportData(input: DataDirectories & { readonly isOptional: boolean }, agent: Agent): void {
+export function exportData(
+  input: DataDirectories & { readonly isOptional: boolean },
+  agent: Agent,
+  root = exportRoot,
+): void {
   const { directories, suffix, isOptional } = input;
   agent('stop');
-  whileMounted(agent('locate').trim(), () => {
+  whileMounted(agent('locate').trim(), root, () => {
     for (const path of directories) {
-      const [newest, original, partial] = [exportRoot + path, path + suffix, `${path}${suffix}.partial`];
+      const [newest, original, partial] = [root + path, path + suffix, `${path}${suffix}.partial`];
       const isRestored = existsSync(path) && !isEmpty(path);
       if (isRestored && differenceOf(newest, path) === undefined) continue;
       if (isRestored) throw new Error(`${path} contains other data than the volume; move it elsewhere`);
