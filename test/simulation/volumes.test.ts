@@ -4,6 +4,7 @@ import {
   type ClusterSettings,
   type Fault,
   localDataSettings,
+  type ProofFacts,
   run,
   shipped,
   type Subject,
@@ -27,7 +28,9 @@ const trio = volumeSettings(3);
 
 function runWith(faults: Faults, subject = shipped, settings: ClusterSettings = trio) {
   const entries = faults.map(([seconds, fault]) => ({ at: seconds * 1000, fault }));
-  const ends = entries.map(({ at, fault }) => at + ('forMs' in fault ? fault.forMs : 25_000));
+  const ends = entries.map(
+    ({ at, fault }) => at + ('afterMs' in fault ? fault.afterMs : 0) + ('forMs' in fault ? fault.forMs : 25_000),
+  );
   return run({ seed: 1, settings, faultsMs: Math.max(...ends), entries }, subject);
 }
 
@@ -68,6 +71,24 @@ class NeverReleases extends VolumeRules {
   }
 }
 
+class TrustsEveryCopy extends VolumeRules {
+  override judgeCopy(): ReturnType<VolumeRules['judgeCopy']> {
+    return 'connect';
+  }
+}
+
+class IgnoresTheWitness extends VolumeRules {
+  override judgeCopy(facts: ProofFacts): ReturnType<VolumeRules['judgeCopy']> {
+    return super.judgeCopy({ ...facts, witness: undefined });
+  }
+}
+
+class SkipsTheComparison extends VolumeRules {
+  override mayRelease(facts: VolumeFacts): boolean {
+    return super.mayRelease({ ...facts, isUnconfirmed: false });
+  }
+}
+
 const withRules = (volumeRules: VolumeRules): Subject => ({ ...shipped, volumeRules });
 
 const aloneThenLost: Faults = [
@@ -83,22 +104,65 @@ const staleDiskReturnsFirst: Faults = [
 
 const secondaryReboots: Faults = [[15, power(2, 1000)]];
 
+const rollback = (node: number, afterMs: number, forMs = 1000): Fault => ({
+  kind: 'volumeRollback',
+  node,
+  afterMs,
+  during: 'power cut',
+  forMs,
+});
+
+const secondaryRolledBack: Faults = [[20, rollback(2, 10_000)]];
+
+/** The new primary has no activity log from before the failover. */
+const primaryRolledBack: Faults = [[20, rollback(1, 10_000)]];
+
+/** The snapshot is newer than the witness. */
+const lastWritesRolledBack: Faults = [[20, rollback(2, 300)]];
+
+const primaryRolledBackWhileBothAreOff: Faults = [
+  [20, rollback(1, 10_000)],
+  [30, power(2, 1000)],
+];
+
+/** DRBD no longer has the snapshot's generation in its history. */
+const rolledBackOverReconnects: Faults = [
+  [20, rollback(2, 55_000)],
+  [21, { kind: 'volumeLink', forMs: 7000 }],
+  [48, { kind: 'volumeLink', forMs: 7000 }],
+];
+
+const secondaryBootsWithoutDisk: Faults = [[20, { kind: 'volumeDiskMissing', node: 2, forMs: 30_000 }]];
+
 test.for<readonly [string, string, Subject, Faults]>([
   ['a claim that is acknowledged but never committed', 'S88', lostRecords, aloneThenLost],
   ['a release while the link is down', 'S88', withRules(new ReleasesWhileAlone()), aloneThenLost],
   ['a promotion without a record or the peer', 'S88', withRules(new PromotesWithoutPeer()), staleDiskReturnsFirst],
   ['a promotion on the record alone', 'S88', withRules(new TrustsItsRecord()), staleDiskReturnsFirst],
   ['a record that is never released', 'L1', withRules(new NeverReleases()), secondaryReboots],
+  ['a verdict without the witness', 'S99', withRules(new IgnoresTheWitness()), primaryRolledBack],
+  ['a release before the last writes are compared', 'S99', withRules(new SkipsTheComparison()), lastWritesRolledBack],
+  ['a cold start without a comparison', 'S99', withRules(new TrustsEveryCopy()), primaryRolledBackWhileBothAreOff],
+  ['a connection with unrelated data', 'L1', withRules(new TrustsEveryCopy()), rolledBackOverReconnects],
 ])('%s violates %s', ([, law, subject, faults]) => {
   expect(runWith(faults, subject).violation?.law).toBe(law);
 });
 
-test.for(Object.entries({ aloneThenLost, staleDiskReturnsFirst, secondaryReboots }))(
-  'the real rules survive %s',
-  ([, faults]) => {
-    expect(runWith(faults).violation).toBeUndefined();
-  },
-);
+test.for(
+  Object.entries({
+    aloneThenLost,
+    staleDiskReturnsFirst,
+    secondaryReboots,
+    secondaryRolledBack,
+    primaryRolledBack,
+    lastWritesRolledBack,
+    primaryRolledBackWhileBothAreOff,
+    rolledBackOverReconnects,
+    secondaryBootsWithoutDisk,
+  }),
+)('the real rules survive %s', ([, faults]) => {
+  expect(runWith(faults).violation).toBeUndefined();
+});
 
 test('without fencing, only the record keeps a partitioned primary from being a second writer', () => {
   const faults: Faults = [[15, { kind: 'partition', side: [1], forMs: 30_000 }]];

@@ -8,7 +8,7 @@ import type { LocalCopy, VolumeTask } from '@systole/procedures/task';
 import { firstVolume, volumePrimitive, withStatements, withVolume } from '../configuration/volume-configuration.ts';
 import type { VolumeCommand } from '../plan/operator-command.ts';
 import type { Machine } from '../world/machines/machine.ts';
-import { blankDisk, diskWith } from '../world/volumes/drbd.ts';
+import { blankDisk, diskWith, intactUpTo } from '../world/volumes/backing-disk.ts';
 import type { Volumes } from '../world/volumes/volumes.ts';
 import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
@@ -124,7 +124,7 @@ export class VolumeCommands {
     else if (disk === undefined) return 'no disk has the copy';
     else if (task.name === 'volume-import') volumes.disks.set(id, diskWith(volumes.directory));
     else if (disk.state === 'Inconsistent') return 'the copy is incomplete';
-    else volumes.directory = disk.lastWrite;
+    else volumes.directory = intactUpTo(disk);
     return undefined;
   }
 }

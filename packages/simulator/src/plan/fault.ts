@@ -72,6 +72,15 @@ export type Obstacle = (typeof obstacles)[number];
 export const portFaults = ['closed', 'closedAtAddress', 'unbound', 'blocksOutgoing'] as const;
 export type PortFault = (typeof portFaults)[number];
 
+/** Takes a snapshot of the disk of the node's copy, and restores it after `afterMs`, during an outage that lasts `forMs`. */
+export interface VolumeRollback {
+  readonly kind: 'volumeRollback';
+  readonly node: number;
+  readonly afterMs: number;
+  readonly during: 'power cut' | 'disk failure';
+  readonly forMs: number;
+}
+
 export type Fault =
   /** The daemon dies while its services keep running. It restarts after `forMs`. */
   | { readonly kind: 'crash'; readonly node: number; readonly forMs: number }
@@ -159,6 +168,9 @@ export type Fault =
   | { readonly kind: 'volumeLink'; readonly forMs: number }
   /** The disk of the node's copy fails, and later works again. */
   | { readonly kind: 'volumeDisk'; readonly node: number; readonly forMs: number }
+  /** The node reboots without that disk, which appears after `forMs`. */
+  | { readonly kind: 'volumeDiskMissing'; readonly node: number; readonly forMs: number }
+  | VolumeRollback
   | { readonly kind: 'serviceDies'; readonly resource: string }
   | { readonly kind: 'fence'; readonly fault: FenceFault; readonly forMs: number }
   /** All traffic is blocked between a remote node, given by its machine number, and these members. */

@@ -199,6 +199,8 @@ const faults: Readonly<Record<FaultKind, TObject>> = {
   replication: Type.Object({ resource: id, nodes, keepsScore: Type.Boolean(), forMs: ms }),
   volumeLink: Type.Object({ forMs: ms }),
   volumeDisk: Type.Object({ node, forMs: ms }),
+  volumeDiskMissing: Type.Object({ node, forMs: ms }),
+  volumeRollback: Type.Object({ node, afterMs: ms, during: oneOf('power cut', 'disk failure'), forMs: ms }),
   serviceDies: Type.Object({ resource: id }),
   fence: Type.Object({
     fault: Type.Object(

@@ -56,6 +56,17 @@ function burst(seed: number, nodes: number, start: number): readonly PlanEntry[]
   }));
 }
 
+/** The disk is rolled back to a snapshot during the burst, or the disk is missing after a reboot. */
+function diskMishap(seed: number, start: number): PlanEntry {
+  const node = between(1, 2, seed, 'volumeMishapNode', start);
+  const at = start + between(0, 16_000, seed, 'volumeMishapAt', start);
+  const forMs = pick([300, 7000, 20_000], seed, 'volumeMishapMs', start);
+  const during = pick(['power cut', 'power cut', 'disk failure', 'missing'] as const, seed, 'volumeMishap', start);
+  if (during === 'missing') return { at, fault: { kind: 'volumeDiskMissing', node, forMs } };
+  const afterMs = Math.min(at, pick([500, 3000, 10_000, 40_000, 70_000], seed, 'volumeSnapshotAge', start));
+  return { at: at - afterMs, fault: { kind: 'volumeRollback', node, afterMs, during, forMs } };
+}
+
 /** The service begins with a local directory, where it would stay without the command. */
 export const localDataSettings = (settings: ClusterSettings): ClusterSettings => ({
   ...settings,
@@ -100,9 +111,12 @@ export function volumePlan(seed: number): FaultPlan {
   const bursts = between(1, 3, seed, 'volumeBursts');
   // The first burst may meet the initial synchronization.
   const first = pick([2000, 20_000, 20_000], seed, 'volumeFirst');
-  const entries = Array.from({ length: bursts }, (_, index) => burst(seed, settings.nodes, first + index * BURST_MS));
-  return withEntries(
-    { seed, settings: { ...settings, lossDrill }, faultsMs: first + bursts * BURST_MS, entries: [] },
-    entries.flat(),
-  );
+  const starts = Array.from({ length: bursts }, (_, index) => first + index * BURST_MS);
+  const mishaps = starts
+    .filter((start) => share(seed, 'volumeHasMishap', start) < 0.6)
+    .map((start) => diskMishap(seed, start));
+  return withEntries({ seed, settings: { ...settings, lossDrill }, faultsMs: first + bursts * BURST_MS, entries: [] }, [
+    ...starts.flatMap((start) => burst(seed, settings.nodes, start)),
+    ...mishaps,
+  ]);
 }

@@ -74,6 +74,7 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
     case 'drbd':
       return `  drbd: ${event.text}`;
     case 'written':
+    case 'copyInSync':
     case 'takingDown':
     case 'withdrawn':
     case 'remoteCommand':

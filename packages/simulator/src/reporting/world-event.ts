@@ -59,6 +59,8 @@ export type WorldEvent =
       readonly found: number;
       readonly rivals: readonly number[];
     }
+  /** A volume's copy is reported as in sync. It `has` all writes up to that number, and `had` these before its last rollback. */
+  | { readonly type: 'copyInSync'; readonly machine: number; readonly has: number; readonly had: number }
   /** A recipient accepted an alert about these events. */
   | {
       readonly type: 'alertSent';

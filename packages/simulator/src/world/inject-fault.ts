@@ -247,6 +247,12 @@ export function inject(fault: Exclude<Fault, { kind: 'aimed' }>, parts: FaultyPa
     case 'volumeDisk':
       parts.volumes?.failDisk(fault.node, fault.forMs);
       break;
+    case 'volumeDiskMissing':
+      parts.volumes?.bootWithoutDisk(fault.node, fault.forMs);
+      break;
+    case 'volumeRollback':
+      parts.volumes?.rollBack(fault);
+      break;
     case 'serviceDies': {
       for (const { machine, service } of services.where(fault.resource))
         services.set(machine, service, 'stopped', 'died');

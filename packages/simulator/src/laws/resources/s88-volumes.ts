@@ -1,4 +1,7 @@
-/** S88: a service with a replicated volume loses no acknowledged write. S89: the volume never has two writers. */
+/**
+ * S88: a service with a replicated volume loses no acknowledged write. S89: the volume never has two writers. S99: a copy that
+ * was rolled back does not count until it has been repaired.
+ */
 import type { Law } from '../shared/law.ts';
 
 export const volumeLaws = (): readonly Law[] => [
@@ -16,6 +19,14 @@ export const volumeLaws = (): readonly Law[] => [
     see: (event, world) =>
       event.type === 'written' && event.found !== event.number - 1
         ? `write ${event.number - 1} was acknowledged, but the data on ${world.nameOf(event.machine)} ends with write ${event.found}`
+        : undefined,
+  },
+  {
+    id: 'S99',
+    statement: 'a copy that was rolled back is not reported as in sync until it has its writes again',
+    see: (event, world) =>
+      event.type === 'copyInSync' && event.has < event.had
+        ? `the copy on ${world.nameOf(event.machine)} is reported as in sync, but has lost write ${event.has + 1}`
         : undefined,
   },
 ];

@@ -2,38 +2,11 @@
  * DRBD 8.4 between two machines, with protocol C and `fencing resource-and-stonith`. Each side knows only what its peer has
  * last told it, and notices a broken link after its own timeout.
  */
+import { type BackingDisk, intactUpTo, resynchronize, storeWrites } from './backing-disk.ts';
 
 type DiskState = 'Diskless' | 'Inconsistent' | 'Outdated' | 'Consistent' | 'UpToDate';
 
-/** A backing disk: its data and DRBD's metadata. */
-export interface BackingDisk {
-  /** The number of the last write. Writes are sequential, so it stands for the whole content. */
-  lastWrite: number;
-  state: 'Inconsistent' | 'Outdated' | 'Consistent';
-  /** Identifies a line of changes, as DRBD's current UUID does. 0 for a blank disk. */
-  generation: number;
-  /** The generation that the peer had when this copy began to differ from it. */
-  base: number | undefined;
-  isPeerOutdated: boolean;
-  /** It lost power as the primary, so it may have writes that the peer never received. */
-  hasCrashed: boolean;
-}
-
-export const blankDisk = (): BackingDisk => ({
-  lastWrite: 0,
-  state: 'Inconsistent',
-  generation: 0,
-  base: undefined,
-  isPeerOutdated: false,
-  hasCrashed: false,
-});
-
-export const diskWith = (lastWrite: number): BackingDisk => ({
-  ...blankDisk(),
-  lastWrite,
-  state: 'Consistent',
-  generation: 1,
-});
+export type Handler = 'fence-peer' | 'before-resync-source' | 'before-resync-target';
 
 /** What `drbdsetup events2` shows. */
 export interface DeviceState {
@@ -73,11 +46,7 @@ export interface DrbdParts {
   readonly isAwake: (machine: number) => boolean;
   readonly isLinkUp: (one: number, other: number) => boolean;
   /** Starts a handler. `done` is not called if the machine loses power. */
-  readonly callHandler: (
-    machine: number,
-    name: 'fence-peer' | 'before-resync-source',
-    done: (isOk: boolean) => void,
-  ) => void;
+  readonly callHandler: (machine: number, name: Handler, done: (isOk: boolean) => void) => void;
   readonly log: (machine: number, text: string) => void;
 }
 
@@ -109,6 +78,7 @@ export class Drbd {
 
   // --- commands ---
 
+  /** Attaches the disk, but does not connect. */
   up(machine: number, backing: BackingDisk): void {
     const isAlone = backing.state === 'Consistent' && backing.isPeerOutdated;
     this.#devices.set(machine, {
@@ -117,7 +87,6 @@ export class Drbd {
       backing,
       disk: isAlone ? 'UpToDate' : backing.state,
       peerDisk: backing.isPeerOutdated ? 'Outdated' : 'DUnknown',
-      connection: 'Connecting',
       exposed: backing.generation,
       discardsOnSplitBrain: false,
       timeoutAt: undefined,
@@ -168,6 +137,21 @@ export class Drbd {
     return device.connection === 'Connected' && this.#reachablePeerOf(device) === undefined;
   }
 
+  /** Overwrites the connected peer completely. */
+  invalidatePeer(source: Device): void {
+    const target = this.#reachablePeerOf(source);
+    if (target?.backing === undefined) return;
+    setDisk(target, 'Inconsistent');
+    target.backing.isInvalid = true;
+    this.#prepareResync({ source, target });
+    this.#exchange(source, target);
+  }
+
+  /** The disk that an online verification reads. Undefined if the link is broken. */
+  peerDiskOf(device: Device): BackingDisk | undefined {
+    return this.#reachablePeerOf(device)?.backing;
+  }
+
   /** The result of a successful fence-peer handler. */
   markPeerOutdated(device: Device): void {
     if (device.connection === 'Connected') return;
@@ -195,11 +179,12 @@ export class Drbd {
 
   /** The content that a primary reads. Undefined while it cannot. */
   read(device: Device): number | undefined {
-    return this.#targetsOf(device)[0]?.lastWrite;
+    const [disk] = this.#targetsOf(device);
+    return disk && intactUpTo(disk);
   }
 
   write(device: Device, number: number): void {
-    for (const disk of this.#targetsOf(device)) disk.lastWrite = number;
+    for (const disk of this.#targetsOf(device)) storeWrites(disk, number, number);
   }
 
   // --- the connection ---
@@ -262,6 +247,7 @@ export class Drbd {
   #diverge({ backing }: Device): void {
     if (backing === undefined || backing.base !== undefined) return;
     backing.base = backing.generation;
+    backing.baseWrite = backing.lastWrite;
     backing.generation = this.#lastGeneration += 1;
   }
 
@@ -285,21 +271,35 @@ export class Drbd {
   }
 
   #prepareResync({ source, target }: Resync): void {
-    const { callHandler, now, between } = this.#parts;
     const session = this.#session;
+    const call = (device: Device, name: Handler, next: () => void): void =>
+      this.#parts.callHandler(device.machine, name, (isOk) => {
+        if (session !== this.#session || this.on(device.machine) !== device) return;
+        const isPossible =
+          this.#reachablePeerOf(source) === target && source.backing !== undefined && target.backing !== undefined;
+        if (isOk && isPossible) next();
+        else this.#disconnect(device, isOk ? 'Connecting' : 'StandAlone');
+      });
     source.replication = 'WFBitMapS';
     target.replication = 'WFBitMapT';
-    callHandler(source.machine, 'before-resync-source', (isOk) => {
-      if (session !== this.#session || this.on(source.machine) !== source) return;
-      const [from, to] = [source.backing, target.backing];
-      if (!isOk || this.#reachablePeerOf(source) !== target || from === undefined || to === undefined)
-        return this.#disconnect(source, isOk ? 'Connecting' : 'StandAlone');
-      source.replication = 'SyncSource';
-      target.replication = 'SyncTarget';
-      setDisk(target, 'Inconsistent');
-      Object.assign(to, { generation: from.base ?? from.generation, base: undefined, hasCrashed: false });
-      this.#resyncEndsAt = now() + between(RESYNC_MS.min, RESYNC_MS.max);
-    });
+    call(source, 'before-resync-source', () =>
+      call(target, 'before-resync-target', () => this.#beginResync({ source, target })),
+    );
+  }
+
+  #beginResync({ source, target }: Resync): void {
+    const { now, between } = this.#parts;
+    const [from, to] = [source.backing, target.backing];
+    if (from === undefined || to === undefined) return;
+    source.replication = 'SyncSource';
+    target.replication = 'SyncTarget';
+    setDisk(target, 'Inconsistent');
+    // The bitmap is of no use for a generation that is only in the history.
+    to.isInvalid ||= ![to.generation, to.base].some(
+      (id) => id !== undefined && (id === from.generation || id === from.base),
+    );
+    Object.assign(to, { generation: from.base ?? from.generation, base: undefined, hasCrashed: false });
+    this.#resyncEndsAt = now() + between(RESYNC_MS.min, RESYNC_MS.max);
   }
 
   #exchange(one: Device, other: Device): void {
@@ -331,8 +331,12 @@ export class Drbd {
       device.exposed = (device.disk === 'UpToDate' ? device : peer).backing?.generation ?? device.exposed;
       // The source learns of the end only at the next exchange.
       if (device.replication !== 'SyncTarget' || this.#parts.now() < this.#resyncEndsAt) continue;
-      const { lastWrite = 0, generation = 0 } = peer.backing ?? {};
-      Object.assign(device.backing ?? {}, { lastWrite, generation });
+      const [from, to] = [peer.backing, device.backing];
+      if (from === undefined || to === undefined) continue;
+      resynchronize(from, to);
+      // Each resynchronization has a generation of its own, so the history reaches back only to the last one.
+      from.history = [(this.#lastGeneration += 1), to.generation];
+      Object.assign(to, { generation: from.generation, history: from.history });
       setDisk(device, 'UpToDate');
       device.replication = 'Established';
       this.#parts.log(device.machine, 'resynchronized');
@@ -350,8 +354,15 @@ interface Resync {
   readonly target: Device;
 }
 
+const isRelated = (one: BackingDisk, other: BackingDisk): boolean =>
+  (one.base !== undefined && one.base === other.base) ||
+  one.history.some((id) => id !== 0 && other.history.includes(id));
+
 /** Compares the metadata of two devices. Any other text than `equal` is the reason why they stay apart. */
-function directionOf(one: Device, other: Device): Resync | 'equal' | 'split brain' | 'unusable data' | 'two primaries' {
+function directionOf(
+  one: Device,
+  other: Device,
+): Resync | 'equal' | 'split brain' | 'unrelated data' | 'unusable data' | 'two primaries' {
   const pairs: readonly Resync[] = [
     { source: one, target: other },
     { source: other, target: one },
@@ -373,6 +384,8 @@ function directionOf(one: Device, other: Device): Resync | 'equal' | 'split brai
         where((from, to) => from.state === 'Consistent' && to.state === 'Outdated') ??
         'equal')
       : (where((from, to) => to.generation === 0 || from.base === to.generation) ??
+        where((from, to) => from.history.includes(to.generation)) ??
+        (isRelated(a, b) ? undefined : 'unrelated data') ??
         pairs.find(({ source, target }) => target.discardsOnSplitBrain && !source.discardsOnSplitBrain) ??
         'split brain');
   if (typeof resync === 'string') return resync;

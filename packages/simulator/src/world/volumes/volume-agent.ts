@@ -16,12 +16,23 @@ import type { NodeRequest } from '@systole/node';
 import { exitCode } from '@systole/ra';
 import { volumeIds } from '../../plan/volumes.ts';
 import type { Procedure } from '../daemons/procedure.ts';
-import { type BackingDisk, downState, type Drbd } from './drbd.ts';
+import { ACTIVITY_LOG_WRITES, type BackingDisk, blankMetadata } from './backing-disk.ts';
+import {
+  attributeOf,
+  copyAttribute,
+  evidenceOf,
+  ownReport,
+  positionOf,
+  reportFrom,
+  scoreAttribute,
+} from './copy-evidence.ts';
+import { downState, type Drbd } from './drbd.ts';
 import { isPeerCurrent, type VolumeFacts, type VolumeRules, type VolumeStep } from './volume-rules.ts';
 
 export interface VolumeAgentParts {
   readonly machine: number;
   readonly node: string;
+  readonly peer: string;
   readonly drbd: Drbd;
   readonly rules: VolumeRules;
   readonly now: () => number;
@@ -33,6 +44,11 @@ export interface VolumeAgentParts {
   readonly isPeerBound: () => boolean;
   /** The working disk that has this copy. */
   readonly findDisk: (id: string) => BackingDisk | undefined;
+  /** The last writes before each loss of the peer, until they have been compared. The list survives a reboot. */
+  readonly savedLogs: number[];
+  readonly startBackground: (steps: Procedure) => void;
+  /** Called with the disk's state at the observation that a report of `in-sync` is based on. */
+  readonly reportedInSync: (disk: BackingDisk) => void;
 }
 
 const CONNECT_WAIT_MS = 4000;
@@ -41,10 +57,13 @@ const CLAIM_WAIT_MS = 30_000;
 const LOCK_WAIT_MS = 20_000;
 const REATTACH_INTERVAL_MS = 20_000;
 const POLL_MS = 200;
+const STEPS_PER_MONITOR = 3;
 
 /** The record as it was read, on which a later change is conditional. */
 interface Observation extends VolumeFacts {
   readonly record: Constraint | undefined;
+  readonly witness: number | undefined;
+  readonly contents: BackingDisk | undefined;
 }
 
 const recordIn = ({ configuration }: Cib): Constraint | undefined =>
@@ -55,6 +74,11 @@ export class VolumeAgent {
   readonly #parts: VolumeAgentParts;
   #isLocked = false;
   #attached: { readonly id: string; readonly at: number } | undefined;
+  #isUnproven = false;
+  #hasContinuedAlone = false;
+  #isResyncAllowed = false;
+  #sharedPosition: number | undefined;
+  #comparison: { isUndisturbed: boolean } | undefined;
   /** The ID of this node's copy, from the parameters of the latest operation. */
   copyId = '';
 
@@ -66,10 +90,15 @@ export class VolumeAgent {
 
   *start(): Procedure {
     if (this.#device === undefined) this.#attach();
-    yield* this.#waitWhile(
-      CONNECT_WAIT_MS,
-      ({ disk, connection }) => disk === 'Consistent' && connection !== 'StandAlone',
-    );
+    const { now, sleep } = this.#parts;
+    let facts = yield* this.#advance();
+    for (
+      const end = now() + CONNECT_WAIT_MS;
+      now() < end && (facts?.disk === 'Consistent' || facts?.verdict === 'wait');
+    ) {
+      yield* sleep(POLL_MS);
+      facts = yield* facts.connection === 'StandAlone' ? this.#advance() : this.#observe();
+    }
     yield* this.converge();
   }
 
@@ -96,6 +125,7 @@ export class VolumeAgent {
     if (rules.mustClaimForPromotion(facts) && !(yield* this.#locked(this.#claim()))) return false;
     const device = this.#device;
     if (device === undefined) return false;
+    if (isPeerCurrent(facts) && device.backing !== undefined) this.#sharedPosition = positionOf(device.backing);
     if (facts.disk !== 'UpToDate' && facts.connection !== 'StandAlone') drbd.disconnect(device);
     while (drbd.isWaitingForPeer(device)) yield* sleep(POLL_MS);
     if (device.connection !== 'Connected' && device.peerDisk === 'DUnknown' && (yield* this.fencePeer()))
@@ -108,25 +138,29 @@ export class VolumeAgent {
     const device = this.#device;
     if (device?.role !== 'Primary') return;
     if (device.isSuspended) yield* this.converge();
+    this.#comparison = undefined;
     while (device.isSuspended || this.#parts.drbd.isWaitingForPeer(device)) yield* this.#parts.sleep(POLL_MS);
     device.role = 'Secondary';
   }
 
   *stop(): Procedure {
     yield* this.demote();
-    if (isPeerCurrent(this.#device ?? downState)) yield* this.#locked(this.#release());
+    this.#comparison = undefined;
+    const state = this.#device ?? downState;
+    if (isPeerCurrent(state)) yield* this.#locked(this.#release());
+    else if (state.disk === 'UpToDate' && (state.peerDisk === 'Outdated' || state.peerDisk === 'Inconsistent'))
+      yield* this.#locked(this.#claim());
     this.#parts.drbd.down(this.#parts.machine);
     this.#attached = undefined;
     yield* this.#setAttributes(null, null);
+    yield* this.#setCopyReport(null);
   }
 
   *converge(): Procedure {
-    let facts = yield* this.#observe();
-    const step = facts && this.#parts.rules.chooseStep(facts);
-    if (step !== undefined && step !== 'grow') {
-      yield* this.#take(step);
-      facts = yield* this.#observe();
-    }
+    const device = this.#device;
+    if (device?.backing !== undefined && isPeerCurrent(device))
+      this.#sharedPosition = device.role === 'Primary' ? positionOf(device.backing) : undefined;
+    const facts = yield* this.#advance();
     if (facts !== undefined) yield* this.#publish(facts);
   }
 
@@ -142,7 +176,68 @@ export class VolumeAgent {
   }
 
   *beforeResyncSource(): Procedure<boolean> {
-    return yield* this.#locked(this.#claimIf(() => true));
+    if (this.#comparison !== undefined) this.#comparison.isUndisturbed = false;
+    return yield* this.#locked(this.#claimIf(({ isUnproven }) => isUnproven !== true));
+  }
+
+  *beforeResyncTarget(): Procedure<boolean> {
+    yield* this.#parts.sleep(5, 80);
+    const isAllowed = this.#isResyncAllowed;
+    this.#isResyncAllowed = false;
+    return isAllowed || this.#device?.disk === 'Inconsistent';
+  }
+
+  // --- whether the copy is the one that left ---
+
+  /** Adds the verdict, and publishes this copy's report. */
+  *#assess(facts: Observation): Procedure<Observation> {
+    const { rules, cib, peer, machine } = this.#parts;
+    const { role, disk, connection, replication, contents } = facts;
+    const evidence = evidenceOf(contents);
+    const isJudged = connection !== 'Connected' && role !== 'Primary' && disk !== 'Diskless';
+    if (replication === 'Established') this.#isResyncAllowed = this.#hasContinuedAlone = false;
+    if (isJudged && disk === 'Consistent' && contents?.base !== undefined) this.#hasContinuedAlone = true;
+    if (!(yield* this.#setCopyReport(ownReport(facts, evidence))) || !isJudged) return facts;
+    const known = { ...facts, isUnproven: this.#isUnproven, hasContinuedAlone: this.#hasContinuedAlone };
+    const verdict = rules.judgeCopy({ ...known, ...evidence, isSecond: machine === 2, peer: reportFrom(cib(), peer) });
+    this.#isResyncAllowed = verdict === 'connect';
+    if (verdict === 'connect') this.#isUnproven = false;
+    const judged = { ...known, verdict, isUnproven: this.#isUnproven };
+    yield* this.#setCopyReport(ownReport(judged, evidence));
+    return judged;
+  }
+
+  *#setCopyReport(report: string | null): Procedure<boolean> {
+    const { cib, node, ask } = this.#parts;
+    if (attributeOf(cib(), node, copyAttribute) === report) return true;
+    return (yield* ask({ type: 'setAttributes', node, values: { [copyAttribute]: report } })).ok;
+  }
+
+  /** Compares the saved activity logs' extents, and overwrites a peer that lacks any of their writes. */
+  *#compareRecentWrites(): Procedure {
+    const { drbd, sleep, savedLogs } = this.#parts;
+    const comparison = { isUndisturbed: true };
+    this.#comparison = comparison;
+    yield* sleep(100, 3000);
+    if (this.#comparison !== comparison) return;
+    this.#comparison = undefined;
+    const device = this.#device;
+    const other = device && drbd.peerDiskOf(device);
+    if (device?.disk !== 'UpToDate' || other === undefined || !isPeerCurrent(device) || !comparison.isUndisturbed)
+      return;
+    const { gap } = other;
+    if (gap !== undefined && savedLogs.some((last) => gap.first <= last && gap.last > last - ACTIVITY_LOG_WRITES))
+      drbd.invalidatePeer(device);
+    savedLogs.length = 0;
+  }
+
+  #reset(): void {
+    const { drbd, machine } = this.#parts;
+    const device = this.#device;
+    if (device?.backing === undefined || device.connection === 'Connected') return;
+    drbd.down(machine);
+    Object.assign(device.backing, blankMetadata);
+    this.#attach();
   }
 
   // --- steps ---
@@ -155,7 +250,23 @@ export class VolumeAgent {
     const { drbd, machine, findDisk, now } = this.#parts;
     const disk = findDisk(this.copyId);
     this.#attached = { id: this.copyId, at: now() };
+    this.#isUnproven = true;
+    this.#hasContinuedAlone = this.#isResyncAllowed = false;
+    this.#sharedPosition = undefined;
     if (disk !== undefined) drbd.up(machine, disk);
+  }
+
+  /** Takes a few different steps. Returns the facts after them, unless the daemon does not respond. */
+  *#advance(): Procedure<Observation | undefined> {
+    const taken = new Set<VolumeStep>();
+    for (;;) {
+      const observed = yield* this.#observe();
+      const facts = observed && (yield* this.#assess(observed));
+      const step = facts && this.#parts.rules.chooseStep(facts);
+      if (step === undefined || step === 'grow' || taken.has(step) || taken.size === STEPS_PER_MONITOR) return facts;
+      taken.add(step);
+      yield* this.#take(step);
+    }
   }
 
   *#take(step: Exclude<VolumeStep, 'grow'>): Procedure {
@@ -167,7 +278,10 @@ export class VolumeAgent {
       const { id, at = -Infinity } = this.#attached ?? {};
       if (id !== this.copyId || now() - at >= REATTACH_INTERVAL_MS) this.#attach();
     } else if (device === undefined) return;
-    else if (step === 'outdate') drbd.outdate(device);
+    else if (step === 'outdate' || step === 'yield') drbd.outdate(device);
+    else if (step === 'disconnect' || step === 'repair') drbd.disconnect(device);
+    else if (step === 'reset') this.#reset();
+    else if (step === 'confirm') this.#parts.startBackground(this.#compareRecentWrites());
     else if (step === 'connect' || step === 'connect_discarding') drbd.connect(device, step !== 'connect');
     else if ((yield* this.#locked(this.#claim())) && step === 'claim_and_resume') drbd.resume(device);
   }
@@ -182,29 +296,36 @@ export class VolumeAgent {
     const { cib: read, node, sleep } = this.#parts;
     const cib = read();
     yield* sleep(5, 80);
-    const state = { ...(this.#device ?? downState) };
+    const backing = this.#device?.backing;
+    const state = {
+      ...(this.#device ?? downState),
+      contents: backing && { ...backing },
+      isUnproven: this.#isUnproven,
+      hasContinuedAlone: this.#hasContinuedAlone,
+      hasSharedPosition: this.#sharedPosition !== undefined,
+      isUnconfirmed: this.#parts.savedLogs.length > 0,
+      isComparing: this.#comparison !== undefined,
+    };
     yield* sleep(5, 80);
     if (cib === undefined) return undefined;
     const sole = soleCopyOf(cib.configuration, volumeIds);
     const holder = sole === undefined ? 'none' : sole === node ? 'self' : 'peer';
     const record = recordIn(cib);
-    const isForced = record?.kind === 'location' && /-(?:created$|forced)/u.test(record.rules[0]?.id ?? '');
-    return {
-      ...state,
-      verdict: 'connect',
-      holder,
-      record,
-      isForced,
-      isReplaced: (this.#attached?.id ?? this.copyId) !== this.copyId,
-    };
+    const rule = record?.kind === 'location' ? record.rules[0] : undefined;
+    const isForced = /-(?:created$|forced)/u.test(rule?.id ?? '');
+    const position = /-at-(\d+)$/u.exec(rule?.expressions[0]?.id ?? '')?.[1];
+    const witness = position === undefined ? undefined : Number(position);
+    const isReplaced = (this.#attached?.id ?? this.copyId) !== this.copyId;
+    return { ...state, verdict: undefined, holder, record, witness, isForced, isReplaced };
   }
 
-  *#publish(facts: VolumeFacts): Procedure {
+  *#publish(facts: Observation): Procedure {
+    if (reportOf(facts) === 'in-sync' && facts.contents !== undefined) this.#parts.reportedInSync(facts.contents);
     yield* this.#setAttributes(this.#parts.rules.mayBePrimary(facts) ? '100' : '-INFINITY', reportOf(facts));
   }
 
   *#setAttributes(score: string | null, report: string | null): Procedure {
-    const values = { [`master-${volumeIds.primitive}`]: score, [replicationAttribute(volumeIds.primitive)]: report };
+    const values = { [scoreAttribute]: score, [replicationAttribute(volumeIds.primitive)]: report };
     yield* this.#parts.ask({ type: 'setAttributes', node: this.#parts.node, values });
   }
 
@@ -240,12 +361,32 @@ export class VolumeAgent {
   }
 
   /** Each claim has a new rule ID, so a release that is still in flight no longer matches. */
-  *#writeClaim({ holder, record, isForced, disk }: Observation): Procedure<boolean> {
-    const { node, now, isPeerBound } = this.#parts;
+  *#writeClaim(facts: Observation): Procedure<boolean> {
+    const { holder, record, isForced, disk, peerDisk } = facts;
+    const { node, now, isPeerBound, savedLogs } = this.#parts;
     const claim = soleCopyRecord(volumeIds, node, 'created');
     const mark = isForced && disk !== 'UpToDate' ? 'forced' : '';
-    const rules = claim.rules.map((rule) => ({ ...rule, id: `${claim.id}-${mark}${node}-${now()}` }));
-    return holder !== 'peer' && isPeerBound() && (yield* this.#replace(record, { ...claim, rules })) && isPeerBound();
+    const witness = this.#chooseWitness(facts);
+    const id = `${claim.id}-node${witness === undefined ? '' : `-at-${witness}`}`;
+    const rules = claim.rules.map((rule) => ({
+      ...rule,
+      id: `${claim.id}-${mark}${node}-${now()}`,
+      expressions: rule.expressions.map((expression) => ({ ...expression, id })),
+    }));
+    if (holder === 'peer' || !isPeerBound() || !(yield* this.#replace(record, { ...claim, rules })) || !isPeerBound())
+      return false;
+    const backing = this.#device?.backing;
+    if (this.#sharedPosition !== undefined && peerDisk !== 'UpToDate' && backing !== undefined)
+      savedLogs.push(backing.lastWrite);
+    this.#sharedPosition = undefined;
+    return true;
+  }
+
+  /** A position that both copies have reached. */
+  #chooseWitness({ role, holder, peerDisk, isSuspended, witness, contents }: Observation): number | undefined {
+    const hasNotWritten =
+      (role === 'Secondary' && peerDisk === 'DUnknown') || (isSuspended && this.#sharedPosition === undefined);
+    return holder === 'none' && hasNotWritten ? evidenceOf(contents).position : (this.#sharedPosition ?? witness);
   }
 
   *#release(): Procedure {
@@ -268,10 +409,10 @@ export class VolumeAgent {
 }
 
 /** The attribute `replication-PRIMITIVE`. */
-function reportOf({ role, disk, connection, replication, holder }: VolumeFacts): string | null {
+function reportOf({ role, disk, connection, replication, holder, isUnproven }: VolumeFacts): string | null {
   if (disk === 'Diskless') return 'broken: the disk has failed';
   if (role === 'Primary') return null;
   if (connection !== 'Connected') return 'broken: not connected';
   if (disk === 'Inconsistent' && replication === 'Established') return 'broken: incomplete';
-  return disk === 'UpToDate' && holder !== 'peer' ? 'in-sync' : 'catching-up';
+  return disk === 'UpToDate' && holder !== 'peer' && isUnproven !== true ? 'in-sync' : 'catching-up';
 }

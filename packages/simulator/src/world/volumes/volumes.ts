@@ -7,6 +7,7 @@ import { firstVolume } from '../../configuration/volume-configuration.ts';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between } from '../../determinism/random-choices.ts';
 import { ask, type Procedure, sleep } from '../daemons/procedure.ts';
+import type { VolumeRollback } from '../../plan/fault.ts';
 import type { VolumeStart } from '../../plan/settings.ts';
 import { volumeIds } from '../../plan/volumes.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
@@ -16,7 +17,8 @@ import { machineName } from '../machines/machine-names.ts';
 import type { Machine, Program } from '../machines/machine.ts';
 import { definitionIn } from '../services/agents.ts';
 import type { Definition, Services } from '../services/services.ts';
-import { type BackingDisk, blankDisk, diskWith, Drbd } from './drbd.ts';
+import { type BackingDisk, blankDisk, diskWith, intactUpTo } from './backing-disk.ts';
+import { Drbd, type Handler } from './drbd.ts';
 import { VolumeAgent } from './volume-agent.ts';
 import type { VolumeRules } from './volume-rules.ts';
 
@@ -46,10 +48,14 @@ export class Volumes {
   /** By the ID of their copy. */
   readonly disks = new Map<string, BackingDisk>();
   readonly #failedDisks = new Set<BackingDisk>();
+  /** The disk that each machine has attached last. */
+  readonly #lastAttached = new Map<number, BackingDisk>();
+  readonly #savedLogs = new Map<number, number[]>();
   /** The last write in the service's own directory on the source node. */
   directory = 0;
   /** The machines on which an empty mount point has taken that directory's place. */
   readonly mountPoints = new Set<number>();
+  #isHealed = false;
   #linkDownUntil = 0;
   #lastWrite = 0;
   #draws = 0;
@@ -83,10 +89,47 @@ export class Volumes {
   /** The attached disk stops working, as after the loss of its path. It keeps its content. */
   failDisk(machine: number, forMs: number): void {
     const device = this.#drbd.on(machine);
-    const disk = device?.backing;
-    if (device === undefined || disk === undefined) return;
-    this.#failedDisks.add(disk);
+    if (device?.backing === undefined) return;
+    this.#hide(device.backing, forMs);
     this.#drbd.detach(device);
+  }
+
+  /** The machine reboots without its disk, which appears later. */
+  bootWithoutDisk(machine: number, forMs: number): void {
+    const disk = this.#lastAttached.get(machine);
+    if (disk !== undefined) this.#hide(disk, forMs);
+    this.#parts.machines().reset(machine, 'its disk was unplugged');
+  }
+
+  /** Takes a snapshot of the disk now, and restores it later. The only current copy is spared, because nothing could bring it back. */
+  rollBack({ node: machine, afterMs, during, forMs }: VolumeRollback): void {
+    const { events, machines, see } = this.#parts;
+    const disk = this.#lastAttached.get(machine);
+    if (disk === undefined) return;
+    const snapshot = { ...disk, hasCrashed: disk.hasCrashed || this.#drbd.on(machine)?.role === 'Primary' };
+    events.after(afterMs, () => {
+      if (this.#isHealed || !this.#isRedundant(machine)) return;
+      if (during === 'power cut') machines().losePower(machine, forMs);
+      else this.failDisk(machine, forMs);
+      Object.assign(disk, snapshot, { hadWrite: Math.max(disk.hadWrite, intactUpTo(disk)) });
+      see({ type: 'drbd', machine, text: `the disk is rolled back from write ${disk.hadWrite} to ${disk.lastWrite}` });
+    });
+  }
+
+  /** Whether the peer's copy has every write, and no member has recorded the opposite. */
+  #isRedundant(machine: number): boolean {
+    const { daemons, machines } = this.#parts;
+    const other = this.#lastAttached.get(3 - machine);
+    const isRecorded = machines().all.some(({ id }) => {
+      const cib = daemons.of(id)?.cib;
+      return cib !== undefined && soleCopyOf(cib.configuration, volumeIds) === machineName(machine);
+    });
+    const isSole = isRecorded || this.#lastAttached.get(machine)?.isPeerOutdated === true;
+    return !isSole && other?.state === 'Consistent' && intactUpTo(other) === this.#lastWrite;
+  }
+
+  #hide(disk: BackingDisk, forMs: number): void {
+    this.#failedDisks.add(disk);
     this.#parts.events.after(forMs, () => this.#failedDisks.delete(disk));
   }
 
@@ -96,6 +139,7 @@ export class Volumes {
   }
 
   heal(): void {
+    this.#isHealed = true;
     this.#linkDownUntil = 0;
     this.#failedDisks.clear();
   }
@@ -119,7 +163,8 @@ export class Volumes {
       if (disk !== 'UpToDate' || replication !== 'Established')
         return `the copy on ${node} is ${disk ?? 'down'} (${replication})`;
       if (backing !== this.disks.get(id)) return `${node} uses another disk than the configured one`;
-      if (backing?.lastWrite !== this.#lastWrite) return `the copy on ${node} lacks write ${this.#lastWrite}`;
+      const intact = backing === undefined ? 0 : intactUpTo(backing);
+      if (intact !== this.#lastWrite) return `the copy on ${node} lacks write ${intact + 1}`;
     }
     const holder = soleCopyOf(configuration, volume);
     return holder && `${holder} is still recorded as having the only current copy`;
@@ -202,9 +247,14 @@ export class Volumes {
     return exitCode.ok;
   }
 
-  #callHandler(machine: Machine, name: 'fence-peer' | 'before-resync-source', done: (isOk: boolean) => void): void {
+  #callHandler(machine: Machine, name: Handler, done: (isOk: boolean) => void): void {
     const agent = this.#agentOn(machine.id);
-    const steps = name === 'fence-peer' ? agent.fencePeer() : agent.beforeResyncSource();
+    const steps =
+      name === 'fence-peer'
+        ? agent.fencePeer()
+        : name === 'before-resync-source'
+          ? agent.beforeResyncSource()
+          : agent.beforeResyncTarget();
     runOn(
       machine,
       steps,
@@ -217,12 +267,15 @@ export class Volumes {
   }
 
   #agentOn(machine: number): VolumeAgent {
-    const { events, daemons, rules } = this.#parts;
-    const agent =
+    const { events, daemons, rules, machines, see } = this.#parts;
+    const savedLogs = this.#savedLogs.get(machine) ?? [];
+    this.#savedLogs.set(machine, savedLogs);
+    const agent: VolumeAgent =
       this.#agents.get(machine) ??
       new VolumeAgent({
         machine,
         node: machineName(machine),
+        peer: machineName(3 - machine),
         drbd: this.#drbd,
         rules,
         now: () => events.now,
@@ -230,10 +283,26 @@ export class Volumes {
         cib: () => daemons.of(machine)?.cib,
         ask: (request) => ask(events, daemons, machine, request),
         isPeerBound: () => this.#parts.isQuorumExclusive || !this.#isPeerUnclean(machine),
-        findDisk: (id) => [this.disks.get(id)].find((disk) => disk !== undefined && !this.#failedDisks.has(disk)),
+        findDisk: (id) => this.#findDisk(machine, id),
+        savedLogs,
+        startBackground: (steps) =>
+          runOn(
+            machines().get(machine),
+            steps,
+            () => this.#agents.get(machine) !== agent,
+            () => undefined,
+          ),
+        reportedInSync: (disk) => see({ type: 'copyInSync', machine, has: intactUpTo(disk), had: disk.hadWrite }),
       });
     this.#agents.set(machine, agent);
     return agent;
+  }
+
+  #findDisk(machine: number, id: string): BackingDisk | undefined {
+    const disk = this.disks.get(id);
+    if (disk === undefined || this.#failedDisks.has(disk)) return undefined;
+    this.#lastAttached.set(machine, disk);
+    return disk;
   }
 
   #isPeerUnclean(machine: number): boolean {
