@@ -107,7 +107,9 @@ test.for(Object.entries(scenarios))('%s', ([, { prepare, act, isSafe, isDone }])
   const { calls } = act(original.copy());
   expect(calls).not.toEqual([]);
   const problems = calls.flatMap((call, index) => {
-    const node = original.copy().fail('*', { first: index + 1, last: index + 1 });
+    // The rounds of a loop repeat the same calls.
+    if (index !== calls.indexOf(call) && index !== calls.lastIndexOf(call)) return [];
+    using node = original.copy().fail('*', { first: index + 1, last: index + 1 });
     const outcome = act(node);
     if (!isSafe(node, outcome)) return [`unsafe after exit code ${outcome.code}: ${call}`];
     if (isDone === undefined || isDone(node)) return [];

@@ -187,6 +187,10 @@ export class Machine {
     return copy;
   }
 
+  [Symbol.dispose](): void {
+    rmSync(this.root, { recursive: true });
+  }
+
   // --- running the agent ---
 
   /** Runs an action. `probe` is a monitor without an interval. */
