@@ -132,6 +132,10 @@ const rolledBackOverReconnects: Faults = [
   [48, { kind: 'volumeLink', forMs: 7000 }],
 ];
 
+const failedDiskReturnsOlder: Faults = [
+  [20, { kind: 'volumeRollback', node: 1, afterMs: 10_000, during: 'disk failure', forMs: 1000 }],
+];
+
 const secondaryBootsWithoutDisk: Faults = [[20, { kind: 'volumeDiskMissing', node: 2, forMs: 30_000 }]];
 
 test.for<readonly [string, string, Subject, Faults]>([
@@ -158,6 +162,7 @@ test.for(
     lastWritesRolledBack,
     primaryRolledBackWhileBothAreOff,
     rolledBackOverReconnects,
+    failedDiskReturnsOlder,
     secondaryBootsWithoutDisk,
   }),
 )('the real rules survive %s', ([, faults]) => {

@@ -54,8 +54,8 @@ lower_witness() {
 
 # Sets `witness` for a claim: a position that both copies have reached.
 choose_witness() {
-	if [ "$role $holder $peer_disk" = 'Secondary none DUnknown' ] || [ "$holder $suspended $shared_position" = 'none fencing ' ]; then
-		# Nothing has been written since the peer was lost.
+	if [ "$role $holder" = 'Secondary none' ] || [ "$holder $suspended $shared_position" = 'none fencing ' ]; then
+		# Nothing has been written since the peer was lost. If only its disk was lost, that is copied again unless it has everything.
 		recall_disk && read_position
 		witness=$position
 	elif [ -n "$shared_position" ]; then

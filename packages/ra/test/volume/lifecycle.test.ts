@@ -157,6 +157,11 @@ describe('promote', () => {
     expect([withoutQuorum.run('promote').code, withoutQuorum.drbd.role]).toEqual([1, 'Secondary']);
   });
 
+  test.for(['Diskless', 'Outdated', 'DUnknown'])('records a witness beside a peer that is %s', (peerDisk) => {
+    const node = secondary().set({ drbd: { ...disconnected, peerDisk } });
+    expect([node.run('promote').code, node.cluster.witness]).toEqual([0, node.disk().position]);
+  });
+
   test('waits until DRBD has noticed that the previous primary is gone', () => {
     const node = secondary()
       .set({ drbd: { peerRole: 'Primary' } })

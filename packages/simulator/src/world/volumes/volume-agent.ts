@@ -383,9 +383,8 @@ export class VolumeAgent {
   }
 
   /** A position that both copies have reached. */
-  #chooseWitness({ role, holder, peerDisk, isSuspended, witness, contents }: Observation): number | undefined {
-    const hasNotWritten =
-      (role === 'Secondary' && peerDisk === 'DUnknown') || (isSuspended && this.#sharedPosition === undefined);
+  #chooseWitness({ role, holder, isSuspended, witness, contents }: Observation): number | undefined {
+    const hasNotWritten = role === 'Secondary' || (isSuspended && this.#sharedPosition === undefined);
     return holder === 'none' && hasNotWritten ? evidenceOf(contents).position : (this.#sharedPosition ?? witness);
   }
 
