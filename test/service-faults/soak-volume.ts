@@ -7,6 +7,7 @@ import type { Scene } from './faults.ts';
 import { serviceAddress } from './setup.ts';
 import { kernelState } from './setups/kernel-state.ts';
 import { addAsCommand, brokenLink, bulkWrite, dataDisk, failedDisk, volume } from './setups/volume.ts';
+import { detachDisk, restoreOldSnapshot, restorePrimaryWhileOff } from './soak-volume-disks.ts';
 import { cutBoth, cutPower, fencing, fromTable, type Kind, onStandby, type Soak, splitBrain } from './soak.ts';
 
 /** Long enough for a guest kernel to boot and rejoin, and for the set-up to finish, on a busy host. */
@@ -119,6 +120,18 @@ const kinds: readonly Kind[] = [
     { name: 'forced split brain', weight: 2, inject: forceSplitBrain },
     { name: 'power cut during a resynchronization', weight: 3, inject: interruptResync },
     { name: 'long absence', weight: 1, inject: fromTable('long absence of the replica') },
+    {
+      name: "secondary's disk restored from a recent snapshot",
+      weight: 2,
+      inject: fromTable("the standby's disk is restored from a snapshot, then a move"),
+    },
+    {
+      name: "secondary's disk restored from an old snapshot",
+      weight: 1,
+      inject: (scene: Scene) => restoreOldSnapshot(scene, breakLink),
+    },
+    { name: "both lose power, and the primary's disk is restored", weight: 2, inject: restorePrimaryWhileOff },
+    { name: 'secondary boots without its disk', weight: 1, inject: detachDisk },
   ].map((kind) => ({ ...kind, needsRedundancy: true as const })),
 ];
 

@@ -58,7 +58,7 @@ export const dataDisk = '/dev/mapper/data';
 /** Every request to the disk fails. */
 export const failedDisk: Condition = { begin: useTable('error'), end: useTable(workingDisk) };
 
-const pausedDisk: Condition = {
+export const pausedDisk: Condition = {
   begin: 'dmsetup suspend --nolockfs --noudevsync data',
   end: 'dmsetup resume --noudevsync data',
 };
