@@ -14,7 +14,7 @@ not_found() {
 }
 
 need_quorum() {
-	[ -n "$quorum" ] || die 106 'Call failed: the partition has no quorum'
+	[ -n "$quorum" ] || die 110 'Call failed: the partition has no quorum'
 }
 
 # store_rule XML: accepts only a rule that forbids promotion on every other node.
@@ -79,6 +79,7 @@ tool_attrd_updater() {
 tool_corosync_quorumtool() {
 	[ "$*" = -s ] || unsupported
 	echo "Flags:            ${twoNode:+2Node }${quorum:+Quorate}"
+	[ -n "$quorum" ] || return 2
 }
 
 tool_crm_mon() {
