@@ -44,13 +44,14 @@ export const targets: readonly Target[] = [
       'packages/cib/test/secrets.test.ts',
       'packages/linux/test/processes/secrets.test.ts',
       'packages/language/test/redaction.test.ts',
+      'packages/diagnostics/test/secrets-and-quoting.test.ts',
       'packages/daemon/test/host/resources/environment-secrets.test.ts',
     ],
   },
   {
     name: 'rollback',
     files: ['packages/procedures/src/driven/advance.ts', 'packages/procedures/src/service/{pin,steps}.ts'],
-    tests: ['packages/procedures/test/{deploy,lost-node,postgresql-checks,service-steps,volume-replacement}.test.ts'],
+    tests: ['packages/procedures/test/{advance,lost-node,service-steps}.test.ts'],
   },
   {
     name: 'undo',
@@ -83,7 +84,7 @@ export const targets: readonly Target[] = [
   },
   {
     name: 'agent-volume',
-    files: ['packages/ra/agents/volume/{decisions,handlers,record,steps}.sh'],
+    files: ['packages/ra/agents/volume/{decisions,handlers,promotion,proof,record,steps}.sh'],
     tests: ['packages/ra/test/volume-decisions.test.ts', 'packages/ra/test/volume/*.test.ts'],
   },
   {
