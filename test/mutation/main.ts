@@ -93,7 +93,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
 /** Returns the first failure, or undefined if all tests pass. */
 function firstFailure(tests: readonly string[], limitMs: number): string | undefined {
   const writable = join(copy, 'node_modules');
-  const { status, stdout, stderr, error } = spawnSync(
+  const { status, signal, stdout, stderr, error } = spawnSync(
     join(copy, 'test/mutation/sandbox'),
     [writable, process.execPath, 'test/mutation/run-tests.ts', ...tests],
     {
@@ -105,7 +105,7 @@ function firstFailure(tests: readonly string[], limitMs: number): string | undef
     },
   );
   if (error !== undefined && 'code' in error && error.code === 'ETIMEDOUT') return 'a timeout';
-  if (status !== 0) fail(`Cannot run the tests: ${error?.message ?? stderr}`);
+  if (status !== 0) fail(`Cannot run the tests: ${error?.message ?? signal ?? stderr}`);
   const verdict = stdout.trimEnd().split('\n').at(-1);
   return verdict === 'passed' ? undefined : verdict;
 }

@@ -9,7 +9,7 @@ import type { ServiceChange, ServiceRemoval } from '../src/service/steps.ts';
 
 const base = cluster([fence, 'primitive wiki systemd:wiki']);
 const changed = edited(base, ['configure primitive marker ocf:heartbeat:Dummy']);
-/** Its steps are a check, an edit, and a task on n2. */
+/** Its steps are a check, an edit, and a task on n2 that is past the point of no return. */
 const change: ServiceChange = {
   name: 'wiki',
   change: diff(base, changed),
@@ -62,7 +62,8 @@ describe('a task', () => {
   });
 
   test('that fails rolls back the earlier steps, and keeps its cause', () => {
-    const failed = driven(waiting, 'n2', { key, problem: 'no space', code: 'refused' });
+    const reversible = withProcedure(waiting, withData(procedureIn(waiting), { remains: undefined }));
+    const failed = driven(reversible, 'n2', { key, problem: 'no space', code: 'refused' });
     expect(procedureIn(failed).step).toBe('rolling back: restoring the configuration');
     const ended = driven(failed);
     expect([procedureIn(ended).step, ended.configuration]).toEqual(['rolled back', base.configuration]);
@@ -70,7 +71,7 @@ describe('a task', () => {
   });
 
   test('that fails after the point of no return waits for an operator, and is not rolled back or cancelled', () => {
-    const committed = cancelled(withProcedure(waiting, withData(procedureIn(waiting), { remains: 'the rest' })));
+    const committed = cancelled(waiting);
     expect(next(committed, 'n2')).toHaveProperty('task');
     const failed = driven(committed, 'n2', { key, problem: 'no space' });
     expect([procedureIn(failed).failure, progressIn(failed).rollback]).toEqual([expect.anything(), undefined]);
