@@ -132,7 +132,7 @@ export class AddressRouter {
 
   #reportIsolation({ resource, gateway }: GuardedAddress, situation: AddressSituation): void {
     const wasIsolated = this.#isolated.delete(resource);
-    if (!situation.isIsolated || !situation.mayYield) return;
+    if (!situation.isIsolated || !situation.mayYield || !situation.hasLink) return;
     this.#isolated.add(resource);
     if (wasIsolated) return;
     const { self } = this.#parts;

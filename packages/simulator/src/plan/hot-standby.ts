@@ -88,9 +88,9 @@ function sickNodePlan(seed: number, settings: ClusterSettings): FaultPlan {
   const node = between(1, settings.nodes, seed, 'sickNode');
   const start = startupMs(settings) + between(45_000, 50_000, seed, 'sickAt');
   // Without a third party, the halves of a pair cannot tell which of them is behind a filter.
-  const isDecidable = settings.gateway === true || settings.quorum !== 'twoNode';
-  const possible = Object.values(sicknesses).filter((one) => isDecidable || one !== sicknesses.filtered);
-  const faults: readonly Timed[] = pick(possible, seed, 'sickness')(node);
+  const { filtered, ...others } = sicknesses;
+  const isFiltered = settings.gateway === true && share(seed, 'sickBehindFilter') < 0.25;
+  const faults: readonly Timed[] = (isFiltered ? filtered : pick(Object.values(others), seed, 'sickness'))(node);
   const entries = faults.map(([ms, fault]) => ({ at: start + ms, fault }));
   return withEntries({ seed, settings, faultsMs: start + SICK_MS + 10_000, entries: [] }, entries);
 }
