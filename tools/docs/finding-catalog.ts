@@ -78,9 +78,15 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'postgresql.keptData': 'A rewind or a new copy has kept old data or WAL. It stays until you delete it.',
   'postgresql.logicalSlots':
     'The primary has logical replication slots, which a failover loses. Only `verify` reports this.',
+  'postgresql.lostFiles': 'The primary has tables or indexes whose files are missing.',
+  'postgresql.lowSpace': 'A disk of a PostgreSQL standby is nearly full.',
+  'postgresql.missingLibraries':
+    'One server of a pair is missing the library of an extension, or one that it preloads.',
   'postgresql.passwordExposed': 'Release 0.6.0 stored the replication password in the configuration. Replace it.',
   'postgresql.pendingRestart': 'A changed setting or an updated package takes effect only when the server restarts.',
-  'postgresql.settingsDiffer': 'A limit such as `max_connections` is not the same on the two servers of a pair.',
+  'postgresql.settingsDiffer':
+    'A limit such as `max_connections`, an archive setting, or a setting of `ALTER SYSTEM` differs between the two servers of a pair.',
+  'postgresql.shutdownAborted': 'The shutdown of a primary exceeded its timeout, so its unlogged tables are empty.',
   'postgresql.staleSlots': 'A standby has logical replication slots, usually from its time as the primary.',
   'postgresql.unsafeSettings':
     'A server has turned off synchronous commits or `fsync`, so a failover can lose acknowledged transactions.',

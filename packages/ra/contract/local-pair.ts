@@ -26,6 +26,8 @@ export class LocalPair implements AsyncDisposable {
   readonly work = mkdtempSync(join(tmpdir(), 'systole-pgsql-'));
   /** Additional parameters of the resource. */
   readonly parameters: Record<string, string> = {};
+  /** Commands that mount further disks. Every action has a mount namespace of its own. */
+  readonly mounts: Record<Node, string> = { n1: '', n2: '' };
   readonly #started = new Set<Node>();
 
   /** n1 has a stopped server, and n2 an unused one, as after `systole postgresql setup`. Run `begin` next. */
@@ -85,7 +87,10 @@ export class LocalPair implements AsyncDisposable {
       ...Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
     };
     const prelude = `mount --bind ${work}/${node} /var/lib; cd /; owner() { setpriv --reuid postgres --regid postgres --init-groups "$@"; }`;
-    return tryRun(['unshare', '--mount', 'sh', '-ec', `${prelude}\n${script}`], { environment, timeoutMs });
+    return tryRun(['unshare', '--mount', 'sh', '-ec', `${prelude}\n${this.mounts[node]}\n${script}`], {
+      environment,
+      timeoutMs,
+    });
   }
 
   /** Puts a script first in the agent's PATH. */
@@ -106,7 +111,7 @@ export class LocalPair implements AsyncDisposable {
 
   /** Starts a session, and does not wait for it. */
   async sqlInBackground(node: Node, statement: string): Promise<void> {
-    await this.sh(node, `owner psql -XAtq -c "${statement}" >/dev/null 2>&1 &`);
+    await this.sh(node, `exec >/dev/null 2>&1; owner psql -XAtq -c "${statement}" &`);
   }
 
   /** Runs statements on a server that the cluster does not manage yet. */

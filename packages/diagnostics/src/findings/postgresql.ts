@@ -57,7 +57,11 @@ export const postgresqlFindings = (cib: Cib): readonly StatusFinding[] =>
   pairsIn(cib).flatMap((servers) => [
     ...exposedPassword(servers),
     ...differingSettings(servers),
+    ...missingLibraries(servers),
     ...servers.flatMap((server) => [
+      ...lostFiles(server),
+      ...abortedShutdown(server),
+      ...lowSpace(server),
       ...unsafeSettings(server),
       ...pendingRestart(server, cib),
       ...failingArchive(server),
@@ -91,21 +95,32 @@ function exposedPassword(servers: readonly Server[]): readonly StatusFinding[] {
   return [finding('postgresql.passwordExposed', 'warning', { resource }, words)];
 }
 
+/** Reads words of the form NAME=VALUE. A value that begins with `#` is a digest. */
+const settingsIn = (text = ''): ReadonlyMap<string, string> =>
+  new Map([...text.matchAll(/([\w.]+)=(\S*)/g)].map(([, name = '', value = '']) => [name, value]));
+
+/** The agent marks the settings that should be equal with `+`. A node may have got the same value from another file. */
+function settingsToCompare(first: Server, second: Server): readonly (readonly (string | undefined)[])[] {
+  const [ourLimits, theirLimits] = [first, second].map((one) => settingsIn(factOf(one, 'settings')));
+  const limits = [...(ourLimits ?? [])].map(([name, value]) => [name, value, theirLimits?.get(name) ?? value]);
+  const [ours, theirs] = [first, second].map((one) => factOf(one, 'file-settings'));
+  if (ours === undefined || theirs === undefined) return limits;
+  const marked = new Set([...`${ours} ${theirs}`.matchAll(/\+([\w.]+)=/g)].map(([, name = '']) => name));
+  const [ourValues, theirValues] = [settingsIn(ours), settingsIn(theirs)];
+  return [...limits, ...[...marked].map((name) => [name, ourValues.get(name), theirValues.get(name)])];
+}
+
+const describeValue = (value: string | undefined): string =>
+  value === undefined ? 'not set' : value.startsWith('#') ? 'set' : value === '' ? 'empty' : value;
+
 function differingSettings([first, second]: readonly Server[]): readonly StatusFinding[] {
   if (first === undefined || second === undefined) return [];
-  const settingsOf = (server: Server): ReadonlyMap<string, string> =>
-    new Map(
-      [...(factOf(server, 'settings') ?? '').matchAll(/(\w+)=(\S*)/g)].map(([, name = '', value = '']) => [
-        name,
-        value,
-      ]),
-    );
-  const theirs = settingsOf(second);
-  const differences = [...settingsOf(first)].flatMap(([name, value]) =>
-    (theirs.get(name) ?? value) === value
-      ? []
-      : `${name} is ${value} on ${first.node} and ${theirs.get(name)} on ${second.node}`,
-  );
+  const differences = settingsToCompare(first, second).flatMap(([name, ours, theirs]) => {
+    if (ours === theirs) return [];
+    return describeValue(ours) === describeValue(theirs)
+      ? `${name} has different values`
+      : `${name} is ${describeValue(ours)} on ${first.node} and ${describeValue(theirs)} on ${second.node}`;
+  });
   if (differences.length === 0) return [];
   const words = {
     text: `the settings of ${first.resource} differ between the nodes, so they can change after a failover`,
@@ -113,6 +128,74 @@ function differingSettings([first, second]: readonly Server[]): readonly StatusF
     advice: 'set the same values on both nodes; ALTER SYSTEM changes only the server on which it is run',
   };
   return [finding('postgresql.settingsDiffer', 'warning', { resource: first.resource }, words)];
+}
+
+/** A library that both nodes lack is usually left over from an old extension, and a failover changes nothing about it. */
+const librariesMissingOn = (server: Server, servers: readonly Server[]): readonly string[] => {
+  const missingOn = (one: Server): readonly string[] => factOf(one, 'missing-libraries')?.split(' ') ?? [];
+  return missingOn(server).filter((name) => !servers.every((one) => missingOn(one).includes(name)));
+};
+
+const libraryProblem = ({ resource, node }: Server, names: readonly string[]) => ({
+  text: `${node} is missing libraries that ${resource} uses: ${names.join(', ')}`,
+  fix: `install the same PostgreSQL extension packages on ${node} as on the other node`,
+});
+
+function missingLibraries(servers: readonly Server[]): readonly StatusFinding[] {
+  return servers.flatMap((server) => {
+    const names = librariesMissingOn(server, servers);
+    if (names.length === 0) return [];
+    const { text, fix } = libraryProblem(server, names);
+    const cause = 'queries that need an extension fail there, and a server does not start without a preloaded library';
+    return finding('postgresql.missingLibraries', 'warning', server, { text, cause, advice: fix });
+  });
+}
+
+/** The standbys that could not serve all queries after a promotion. */
+export const standbysWithoutLibraries = (cib: Cib) =>
+  pairsIn(cib).flatMap((servers) =>
+    servers.flatMap((server) => {
+      const names = server.isPrimary ? [] : librariesMissingOn(server, servers);
+      const { resource, node } = server;
+      return names.length === 0 ? [] : [{ resource, node, failedCheck: libraryProblem(server, names) }];
+    }),
+  );
+
+function lostFiles(server: Server): readonly StatusFinding[] {
+  const paths = factOf(server, 'lost-files');
+  if (paths === undefined || paths === 'checking') return [];
+  return [
+    finding('postgresql.lostFiles', 'warning', server, {
+      text: `${server.resource} on ${server.node} has lost files of tables or indexes, so queries on them fail`,
+      cause: `these are missing from the data directory: ${paths.replaceAll(' ', ', ')}`,
+      advice: 'check that all disks are mounted; otherwise recover the tables from the other node or from a backup',
+    }),
+  ];
+}
+
+function abortedShutdown(server: Server): readonly StatusFinding[] {
+  const { resource, node } = server;
+  const [action, time] = factOf(server, 'aborted-shutdown')?.split(' ') ?? [];
+  if (time === undefined) return [];
+  const dismiss = sh`systole node status-attr ${node} delete ${`${resource}-aborted-shutdown`}`;
+  return [
+    finding('postgresql.shutdownAborted', 'warning', server, {
+      text: `the shutdown of ${resource} on ${node} was aborted at ${time}, which has emptied its unlogged tables`,
+      cause: `it did not finish within the timeout of the ${action} operation; no committed transaction was lost`,
+      advice: `check PostgreSQL's log, and raise that timeout if the checkpoint needs longer; to clear this warning: ${dismiss}`,
+    }),
+  ];
+}
+
+function lowSpace(server: Server): readonly StatusFinding[] {
+  const [, kib, path] = /^(\d+):(.*)/.exec(factOf(server, 'low-space') ?? '') ?? [];
+  if (path === undefined) return [];
+  return [
+    finding('postgresql.lowSpace', 'warning', server, {
+      text: `the standby of ${server.resource} on ${server.node} has less than ${Number(kib) / 1024} MiB free for ${path}, so it may fail after a promotion`,
+      advice: `free some space on ${server.node}, or enlarge that file system`,
+    }),
+  ];
 }
 
 function unsafeSettings(server: Server): readonly StatusFinding[] {

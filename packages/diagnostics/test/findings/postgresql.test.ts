@@ -1,7 +1,12 @@
 import { type Cib, emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { redisFindings } from '../../src/findings/kept-data.ts';
-import { isExposedPassword, logicalSlotWarnings, postgresqlFindings } from '../../src/findings/postgresql.ts';
+import {
+  isExposedPassword,
+  logicalSlotWarnings,
+  postgresqlFindings,
+  standbysWithoutLibraries,
+} from '../../src/findings/postgresql.ts';
 import { configured } from '../support.ts';
 
 type Attributes = Readonly<Record<string, string>>;
@@ -35,6 +40,14 @@ test.each([
     'synchronous_commit=local',
     /^warning.*can lose acknowledged.*n2 has synchronous_commit=local/,
   ],
+  ['db-lost-files', 'base/5/16384 ...', /^warning.*n2 has lost files.*base\/5\/16384, \.\.\./],
+  ['db-low-space', '131072:/srv/a b', /^warning.*n2 has less than 128 MiB free for \/srv\/a b,/],
+  ['db-missing-libraries', 'postgis-3 vector', /^warning.*n2 is missing.*postgis-3, vector/],
+  [
+    'db-aborted-shutdown',
+    'demote 2025-06-01T12:00:00Z',
+    /^warning.*aborted at 2025.*of the demote operation.*status-attr n2 delete db-aborted-shutdown$/,
+  ],
   ['db-logical-slots', 'one two', /^warning.*standby.*n2.*one, two/],
   ['#password-exposed-db', 'true', /^warning.*systole postgresql rotate-password/],
 ])('%s is reported with its remedy', (name, value, pattern) => {
@@ -47,6 +60,28 @@ test('settings are compared only if both nodes report them', () => {
   expect(wordsOf(pair(n1, { 'db-settings': 'max_connections=100 wal_level=replica' }))).toEqual([
     expect.stringContaining('|max_connections is 200 on n1 and 100 on n2|'),
   ]);
+});
+
+test.each([
+  ['+archive_timeout=60', 'none', 'archive_timeout is 60 on n1 and not set on n2'],
+  ['+archive_command=#12ab', '+archive_command=#34cd', 'archive_command has different values'],
+  ['work_mem=4MB', '+work_mem=77MB', 'work_mem is 4MB on n1 and 77MB on n2'],
+  ['work_mem=77MB', '+work_mem=77MB', undefined],
+  ['shared_buffers=1GB', 'shared_buffers=2GB', undefined],
+  ['+archive_timeout=60', '', undefined],
+])('the settings "%s" and "%s" differ: %s', (n1, n2, cause) => {
+  const findings = postgresqlFindings(pair({ 'db-file-settings': n1 }, { 'db-file-settings': n2 }));
+  expect(findings.map((one) => one.cause)).toEqual(cause === undefined ? [] : [cause]);
+});
+
+test('only a standby that is missing a library counts against a failover', () => {
+  const cib = pair({ 'db-missing-libraries': 'hstore' }, { 'db-missing-libraries': 'vector' });
+  expect(standbysWithoutLibraries(cib)).toMatchObject([{ resource: 'db', node: 'n2' }]);
+});
+
+test('a library that both nodes lack, and a check in progress, are not reported', () => {
+  const both = { 'db-missing-libraries': 'old', 'db-lost-files': 'checking' };
+  expect(wordsOf(pair(both, both))).toEqual([]);
 });
 
 test("the primary's logical slots are reported by verify, and leave the status healthy", () => {

@@ -30,25 +30,28 @@ agent_start() {
 	agent_validate || return
 	read_statuses || fail "cannot read the replication status from the cluster" || return
 	remember_cgroup
+	check_directories
 	if ! has_flag offline && ! is_running; then
 		if ! has_usable_data || [ "$own_status" = REJOIN ]; then
 			set_flag offline
-		elif ! { check_record && start_or_await_promotion; }; then
+			publish_shared_wal
+		elif ! { check_record && { publish_shared_wal; start_or_await_promotion; }; }; then
 			set_score "$self"
-			abandon_rewind || fail "the server did not start: $(exit_cause FATAL)" || return
+			abandon_recovery || fail "the server did not start: $(exit_cause FATAL)" || return
 			set_flag offline
 		fi
 	fi
 	[ "$own_status" != 'STREAMING|SYNC' ] || has_flag replaced || publish_checkpoint
+	compare_after_boot || fail "cannot record that $peer has newer data" || return
 	tend_standby
 	return "$OCF_SUCCESS"
 }
 
 # The promotion score stays, so that a primary that is restarted in place is promoted again.
 agent_stop() {
-	stop_jobs follow barrier checkpoint report && stop_server || fail "cannot kill the processes of the server" || return
+	stop_instance follow barrier checkpoint report || fail "cannot kill the processes of the server" || return
 	! has_usable_data || { update_record && remember_tablespaces; }
-	clear_flag offline promoted copy-after accepting rejecting resume-wait limits
+	clear_flag offline promoted copy-after accepting rejecting resume-wait limits unrecoverable
 	withdraw_report
 	report_replication ''
 	withdraw_attribute candidate
@@ -80,19 +83,23 @@ tend_standby() {
 }
 
 monitor_standby() {
+	# Replay would write to the wrong disk. After the restart, the server stays stopped.
+	[ -z "$storage_problem" ] || { set_score "$self"; fail "$storage_problem"; return; }
 	check_server "SELECT $replay_columns, EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '$slot')"
 	health=$?
 	if [ $health = 2 ] && ! has_flag offline; then
+		is_stopping || set_flag unresponsive
 		fail "$(disk_problem || echo "$problem")"
 		return
 	fi
 	if [ $health = 0 ] && ! has_flag offline; then
 		unmark rewound
+		clear_flag unresponsive
 		has_slot=${row##* }
 		# shellcheck disable=SC2086 # one argument for each column
 		read_replay_row $row
 		judge_replay
-		! cause=$(missing_tablespace) || replay_state=broken replay_cause=$cause
+		! cause=$(disk_problem || full_tablespace) || replay_state=broken replay_cause=$cause
 		! { needs_restart || [ "$activity" = delayed ]; } || needs_repair=true
 		check_admission
 	fi
@@ -111,6 +118,7 @@ monitor_primary() {
 	health=$?
 	if [ $health = 0 ]; then
 		read_primary_row
+		[ "$has_only_reserve" != t ] || is_full=true
 		! is_wal_stuck || health=2 problem="the server has not been able to write its WAL for $wal_stall_s s"
 	fi
 	if [ $health = 2 ]; then
@@ -146,9 +154,10 @@ monitor_primary() {
 
 agent_monitor() {
 	request_report
+	check_directories
 	if ! has_flag offline && is_running; then
 		if is_standby; then monitor_standby; else monitor_primary; fi
-	elif has_flag offline || { ! is_probe && abandon_rewind && set_flag offline; }; then
+	elif has_flag offline || { ! is_probe && abandon_recovery && set_flag offline; }; then
 		! read_statuses || tend_standby
 		return "$OCF_SUCCESS"
 	elif is_probe; then
@@ -177,15 +186,18 @@ agent_promote() {
 	stop_jobs follow && read_statuses || fail "cannot read the replication status from the cluster" || return
 	# The job may have been restarting the standby.
 	! is_running || [ "$server_status" != stopping ] || stop_server
+	check_directories
 	is_running || ! has_usable_data || check_record || fail "cannot update the markers in $disk_dir" || return
-	! is_behind_standby || set_status "$self" DISCONNECT || fail "cannot record that $peer has newer data" || return
+	! is_rolled_back || give_way || fail "cannot record that $peer has newer data" || return
 	if ! is_eligible || ! prepare_promotion; then
 		set_score "$self"
 		fail "$self cannot be promoted, because $obstacle"
 		return
 	fi
 	# The slot keeps the WAL that the other node needs for a rewind. If the server refuses connections, the monitor creates it.
-	create_slot 2>/dev/null &
+	create_slot &
+	{ withdraw_attribute shared-wal; begin_inventory; } &
+	is_promoting=true
 	wait_until 30 exclude_peer || fail "cannot confirm that $peer will not be promoted too" || return
 	reset_record && unmark following overridden && mark sole && set_status "$self" LATEST && clear_flag sync && reload_settings ||
 		fail "cannot record the promotion: $(full_disk "$disk_dir" || echo "see the cluster's log")" || return
@@ -209,7 +221,7 @@ is_listed() {
 agent_demote() {
 	is_running && was_running=true || was_running=false
 	! { $was_running && is_standby && ! has_flag promoted; } || return "$OCF_SUCCESS"
-	stop_jobs follow barrier checkpoint && stop_server || fail "cannot kill the processes of the server" || return
+	stop_instance follow barrier checkpoint report || fail "cannot kill the processes of the server" || return
 	update_record
 	clear_flag promoted
 	if has_flag hung; then
@@ -223,16 +235,24 @@ agent_demote() {
 	return "$OCF_SUCCESS"
 }
 
-# Notifications only save time. Without them, the next monitor has the same effect.
+# Most notifications only save time: without them, the next monitor has the same effect.
 agent_notify() {
 	event=${OCF_RESKEY_CRM_meta_notify_type:-}-${OCF_RESKEY_CRM_meta_notify_operation:-}
 	if ! has_flag promoted; then
-		[ "$event" != post-promote ] || ! { has_flag offline || is_running; } || ! read_statuses || tend_standby
+		has_flag offline || is_running || return "$OCF_SUCCESS"
+		case $event in
+		post-promote) ! read_statuses || { check_directories; tend_standby; } ;;
+		pre-promote)
+			# The primary may have been restored while this standby kept running.
+			! is_listed "$peer" "${OCF_RESKEY_CRM_meta_notify_promote_uname:-}" || ! read_statuses ||
+				[ "$own_status" != 'STREAMING|SYNC' ] || publish_shared_wal
+			;;
+		esac
 	elif has_flag hung || ! is_running; then
 		:
 	elif is_listed "$self" "${OCF_RESKEY_CRM_meta_notify_demote_uname:-}"; then
 		# Clients are still served during this checkpoint, and it shortens the one at shutdown. On a full disk, it would crash the server.
-		[ "$event" != pre-demote ] || disk_problem >/dev/null || sql 20 CHECKPOINT
+		[ "$event" != pre-demote ] || disk_problem >/dev/null || sql_if_full 20 CHECKPOINT
 	elif is_listed "$peer" "${OCF_RESKEY_CRM_meta_notify_stop_uname:-}"; then
 		case $event in *-stop) ! has_flag sync || run_alone ;; esac
 	fi
@@ -258,7 +278,9 @@ unsuitability() {
 	fi
 }
 
-action=$1
+action=$1 storage_state=intact storage_problem='' is_in_use=true
+read_clock
+action_began_ms=$now_ms
 case $action in
 start | stop | status | monitor | restart | promote | demote | notify | reload-agent | follow | barrier | checkpoint | report)
 	read_owner

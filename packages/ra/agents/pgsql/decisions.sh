@@ -83,6 +83,63 @@ decide_startup() {
 	esac
 }
 
+# decide_directory CONTENTS STAMP MOUNT: whether the server may use one of its directories.
+#   CONTENTS  present or missing
+#   STAMP     current, older or absent; unrecorded if the agent has not stamped it yet; new if it has not even seen it
+#   MOUNT     mounted or unmounted: the file system that it was last on
+decide_directory() {
+	case $1,$2,$3 in
+	present,current,*) verdict=intact ;;
+	*,unmounted) verdict=unmounted ;;
+	*,new,*) verdict=intact ;;
+	missing,*) verdict=missing ;;
+	*,older,*) verdict=outdated ;;
+	*) verdict=intact ;;
+	esac
+}
+
+# decide_rollback OWN REQUIRED: compares this node's last WAL record with one that it is known to have had. Both are TIMELINE:POSITION.
+decide_rollback() {
+	if [ $((${1%:*} == ${2%:*} ? ${1#*:} < ${2#*:} : ${1%:*} < ${2%:*})) = 1 ]; then verdict=rolled-back; else verdict=complete; fi
+}
+
+# decide_shutdown PHASE AGE: what a fast shutdown that has not ended yet needs.
+#   PHASE  waiting (for sessions and replication clients), checkpoint, complete (the data is shut down) or frozen
+#   AGE    of that phase: short, medium or long; or expired if the time for the whole shutdown is over
+decide_shutdown() {
+	case $1,$2 in
+	*,expired | frozen,* | complete,long) verdict=abort ;;
+	checkpoint,* | *,short) verdict=wait ;;
+	*,medium) verdict=disconnect-clients ;;
+	*) verdict=disconnect-all ;;
+	esac
+}
+
+# decide_progress MOVEMENT ACTIVITY: judges a standby that is behind a reachable primary.
+#   MOVEMENT  of its replay position: advancing, recent, old (long enough for WAL to arrive) or stalled
+#   ACTIVITY  as for decide_replay
+decide_progress() {
+	case $1,$2 in
+	advancing,*) verdict=streaming ;;
+	recent,* | old,busy) verdict=wait ;;
+	*,idle) verdict=starved ;;
+	*,busy) verdict=stuck ;;
+	*) verdict=held-back ;;
+	esac
+}
+
+# decide_copy STATUS ROOM: where a new copy goes, if the old data need not be kept.
+#   ROOM  both if it fits beside the old data, one if it fits only in its place, otherwise unknown or none
+decide_copy() {
+	case $1,$2 in
+	*,both) verdict=beside ;;
+	*,none) verdict=no-room ;;
+	REJOIN,*) verdict=in-place ;;
+	*,one) verdict=in-place-after-trial ;;
+	*) verdict=ask ;;
+	esac
+}
+
 # decide_limit CONFIGURED REQUIRED RUNNING: judges a standby's value of a setting that must be at least the primary's. Sets `limit` too.
 decide_limit() {
 	limit=$(($1 > $2 ? $1 : $2))
@@ -181,7 +238,7 @@ decide_ownership() {
 	data/standby.signal | data/recovery.signal | data/promote) ;;
 	wal/$segment_pattern | wal/$segment_pattern.partial | wal/$segment_pattern.$hex8.backup | wal/$hex8.history) ;;
 	wal/archive_status | wal/summaries | wal/xlogtemp.* | wal/RECOVERYXLOG | wal/RECOVERYHISTORY) ;;
-	PG_*/"$1") ;;
+	PG_*/"$1" | */"systole-stamp-$name".*) ;;
 	*) verdict=foreign ;;
 	esac
 }

@@ -39,18 +39,22 @@ set_score() {
 	fi
 }
 
-has_usable_data() {
+has_database() {
 	[ -s "$data/PG_VERSION" ] && [ -s "$data/global/pg_control" ] && ! is_marked rewinding && ! is_marked replacing
 }
 
-# Sets `system_id`, and `durable_position`, which only grows unless the data is replaced.
+has_usable_data() {
+	has_database && [ -z "$storage_problem" ] && ! has_flag unrecoverable
+}
+
+# Sets `system_id`, `checkpoint_position`, and `durable_position`, which only grows unless the data is replaced.
 read_control_file() {
 	# shellcheck disable=SC2046 # one argument for each value
 	set -- $(LC_ALL=C "$controldata" "$data" 2>/dev/null |
 		sed -nE 's/^(WARNING).*/\1/p; s/^(Database system identifier|Latest checkpoint location|Minimum recovery ending location): *//p')
 	[ $# = 3 ] || return
-	system_id=$1 durable_position=$(position "$2") recovery_end=$(position "$3")
-	[ "$recovery_end" -lt "$durable_position" ] || durable_position=$recovery_end
+	system_id=$1 checkpoint_position=$(position "$2") durable_position=$(position "$3")
+	[ "$checkpoint_position" -lt "$durable_position" ] || durable_position=$checkpoint_position
 }
 
 # The record identifies the data that this agent last saw. It is a symbolic link, which is replaced atomically and needs no disk block.
@@ -116,18 +120,8 @@ latest_checkpoint() {
 	checkpoint=$(control_value 'Latest checkpoint location') && [ -n "$checkpoint" ] && position "$checkpoint"
 }
 
-publish_checkpoint() {
-	checkpoint=$(latest_checkpoint) && crm_attribute -N "$self" -l reboot -n "$name-checkpoint" -v "$checkpoint"
-}
-
 withdraw_attribute() {
 	! has_cluster || attrd_updater -n "$name-$1" -D
-}
-
-# A standby is ahead of its primary if that machine was rolled back to a snapshot, together with its record.
-is_behind_standby() {
-	[ "$own_status $peer_status" = 'LATEST STREAMING|SYNC' ] && theirs=$(attribute "$peer" reboot "$name-checkpoint") &&
-		is_number "$theirs" && own=$(latest_checkpoint) && [ "$own" -lt "$theirs" ]
 }
 
 is_two_node_mode() {
@@ -190,7 +184,7 @@ is_eligible() {
 	case $verdict in
 	eligible) return 0 ;;
 	rewinding) obstacle='the data is incomplete, because a rewind has not finished' ;;
-	missing) obstacle="$data has no database" ;;
+	missing) obstacle=${storage_problem:-$data has no usable database} ;;
 	stale) obstacle='it may lack acknowledged transactions' ;;
 	replaced) obstacle="$data was replaced outside the cluster" ;;
 	unreliable)

@@ -26,7 +26,7 @@ find_fork() {
 	own_timeline=0 fork_timeline=0 own_history='' primary_history='' newest=''
 	for entry in "$data"/pg_wal/$segment_pattern; do [ ! -e "$entry" ] || newest=${entry##*/}; done
 	[ -n "$newest" ] || return 1
-	newest=${newest%????????????????}
+	newest_segment=$newest newest=${newest%????????????????}
 	own_timeline=$((0x$newest))
 	[ ! -e "$data/pg_wal/$newest.history" ] || own_history=$(forks <"$data/pg_wal/$newest.history")
 	timeline_start=${own_history##*:}
@@ -39,7 +39,7 @@ find_fork() {
 # is_ancestor POSITION: returns 0 if the primary's history contains this server's, 1 if it does not, and 2 if that is unknown.
 is_ancestor() {
 	find_fork || return
-	[ "$fork_timeline" = "$own_timeline" ] && [ "$(position "$1")" -le "$fork" ]
+	[ "$fork_timeline" = "$own_timeline" ] && [ "$1" -le "$fork" ]
 }
 
 # segment_of POSITION: prints the name of its WAL file, without the timeline.
@@ -57,8 +57,16 @@ discarded_wal() {
 		done
 }
 
+# dump_wal START END OPTION...: the files are named because pg_waldump would otherwise begin with any file, which may still be blank.
 dump_wal() {
-	as_owner "$bin/pg_waldump" -p "$data/pg_wal" -t "$own_timeline" "$@" 2>/dev/null
+	prefix=$data/pg_wal/$(printf %08X "$own_timeline")
+	first_file=$prefix$(segment_of "$1") last_file=$data/pg_wal/$newest_segment
+	[ "$2" = "$endless" ] || last_file=$prefix$(segment_of $(($2 - 1)))
+	range="--start=$(lsn "$1")"
+	[ "$2" = "$endless" ] || range="$range --end=$(lsn "$2")"
+	shift 2
+	# shellcheck disable=SC2086 # one argument for each option
+	as_owner "$bin/pg_waldump" $range "$@" "$first_file" "$last_file" 2>/dev/null
 }
 
 # Sets `commit_end` to the end of the first commit after the fork, or to none. Fails if part of that WAL is missing.
@@ -67,13 +75,13 @@ find_commit() {
 	[ "$checkpoint" -ge "$timeline_start" ] || checkpoint=$timeline_start
 	if [ "$fork" -lt "$checkpoint" ]; then
 		start=$fork
-		dump_wal -q -s "$(lsn "$start")" -e "$(lsn "$checkpoint")" || return
+		dump_wal "$start" "$checkpoint" -q || return
 	else
 		start=$checkpoint
-		dump_wal -q -s "$(lsn "$start")" -n 1 || return
+		dump_wal "$start" "$endless" -q -n 1 || return
 	fi
 	# Positions are compared as text of a fixed width, because they can be too large for awk's numbers.
-	commit=$(dump_wal -s "$(lsn "$start")" -r Transaction | awk -v fork="$(printf 'x%016X' "$fork")" '
+	commit=$(dump_wal "$start" "$endless" -r Transaction | awk -v fork="$(printf 'x%016X' "$fork")" '
 		function padded(hex) { return substr("00000000" hex, length(hex) + 1) }
 		/ desc: (COMMIT|PREPARE)/ {
 			sub(/^[^:]*:[^:]*: *[0-9]+\/ */, ""); gsub(/,/, " ")
@@ -130,6 +138,11 @@ gather_evidence() {
 	[ "$system_id" = "$primary_id" ] || return 0
 	find_fork || { [ $? = 1 ] && return; } || return
 	! has_primary_lost_tablespace || { evidence=lost loss="$peer has lost the directory of a tablespace that $self still has" && return; }
+	has_primary_lost_files
+	case $? in
+	0) evidence=lost && return ;;
+	2) report_replication catching-up '' "waiting for $peer to check its files" && return 1 ;;
+	esac
 	if [ "$fork_timeline" != "$own_timeline" ]; then
 		[ ! -e "$data/pg_wal/$(printf %08X "$fork_timeline")$(segment_of "$fork")" ] || history=branched
 	# Two servers that were promoted at the same position have different timelines with the same number.

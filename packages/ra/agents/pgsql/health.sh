@@ -20,19 +20,18 @@ cpu_ticks() {
 
 # Prints the ID of the process that replays the WAL, if there is one.
 startup_process() {
-	for process in $(server_processes); do
-		! grep -qsE '^postgres: (.*: )?startup' "/proc/$process/cmdline" || echo "$process"
-	done
+	processes_titled startup
 }
 
+# At the end of recovery, the process that replays the WAL sleeps until the checkpointer has finished.
 is_recovery_hung() {
-	startup=$(startup_process)
-	is_unchanged recovery "$postmaster $startup $(context_switches "$startup")" $recovery_stall_s
+	work=$(for process in $(processes_titled '(startup|checkpointer performing)'); do echo "$process" && context_switches "$process"; done | xargs)
+	is_unchanged recovery "$postmaster $work" $recovery_stall_s
 }
 
 # check_server QUERY: sets `row`, or else `problem`. Returns 0 for an answer, 1 if the server is alive, and 2 if it has failed.
 check_server() {
-	problem='' is_only_local=false
+	problem='' is_only_local=false is_full=false
 	if [ "$server_status" = stopping ]; then
 		problem='the server was told to shut down outside the cluster'
 		return 2
@@ -56,6 +55,10 @@ check_slow_server() {
 	[ "$(context_switches "$postmaster")" != "$switches" ] || [ "$(process_state "$postmaster")" = R ] || return 2
 	ticks=$(cpu_ticks $(server_processes))
 	row=$(sql 20 "$1") && return
+	if [ -n "$(processes_titled "$owner postgres .local. .*waiting")" ]; then
+		problem='the server is blocked: a session has held a lock on a system catalog for 30 s'
+		return 1
+	fi
 	# One percent of a CPU is more than an idle server uses.
 	[ $(($(cpu_ticks $(server_processes)) - ticks)) -ge 20 ] || return 2
 	problem='the server is overloaded: it is working, but has not answered a query for 30 s'
@@ -65,7 +68,10 @@ check_slow_server() {
 check_refusing_server() {
 	problem=$(client_error "$run_dir/error")
 	# As in sql_if_full.
+	case $problem in *'too many clients'*) is_full=true ;; esac
 	row=$(sql 3 "$1" replication=database 2>/dev/null) && return
+	# pg_isready counts this refusal as no response.
+	case $problem in *'could not fork'*) problem="the server refuses connections: ${problem#*failed: }" && return 1 ;; esac
 	as_owner "$bin/pg_isready" -q -t 10 -h "${OCF_RESKEY_socketdir:-$socket_dir}" -p "$port" -d postgres
 	case $? in
 	0) problem="the monitor cannot log in: $problem" is_only_local=true ;;
@@ -107,14 +113,23 @@ check_admission() {
 
 # Prints why a running server is of little use to clients, so that the other one is preferred.
 impairment() {
+	[ -z "$storage_problem" ] || { echo "$storage_problem" && return; }
 	disk_problem || { has_flag rejecting && echo 'pg_hba.conf has begun to reject all clients from the network'; } ||
-		{ is_standby && missing_tablespace; }
+		{ is_standby && full_tablespace; }
+}
+
+full_tablespace() {
+	for link in "$data"/pg_tblspc/*; do
+		[ ! -L "$link" ] || ! full_disk "$(readlink "$link")" || return 0
+	done
+	return 1
 }
 
 # Prints why a running server is degraded.
 degradation() {
 	! has_flag bad-config || ! is_config_valid || reload_settings
 	impairment && return
+	! ${is_full:-false} || { echo 'the server refuses new clients, because all connections are in use (max_connections)' && return; }
 	# A standby is the server that must work next, so its files are always checked.
 	has_flag bad-config || { is_standby && ! is_config_valid; } || return
 	echo "$config or a file that it includes has an error, so the server could not be restarted"
@@ -122,8 +137,8 @@ degradation() {
 
 # Whether a degraded primary is failing its clients. Rules that only exclude local logins, such as the monitor's, do not affect them.
 is_failing_clients() {
-	[ -z "$problem" ] || $is_only_local || return 0
-	disk_problem >/dev/null || has_flag rejecting
+	[ -z "$problem" ] || $is_only_local || $is_full || return 0
+	[ -n "$storage_problem" ] || disk_problem >/dev/null || has_flag rejecting
 }
 
 # client_error FILE: prints the cause in the error output of a PostgreSQL client.

@@ -38,19 +38,29 @@ size_kib() {
 	xargs -r -d '\n' du -sk 2>/dev/null | awk '{ sum += $1 } END { printf "%.0f\n", sum }'
 }
 
+free_kib() {
+	df -Pk "$1" | awk 'NR == 2 { free = $4 } END { print free == "" ? 0 : free }'
+}
+
 # has_room DIRECTORY KEPT_KIB WRITTEN_KIB: whether that much more can be kept there, if that much must be written first.
 has_room() {
-	left_kib=$(($(df -Pk "$1" | awk 'NR == 2 { print $4 }') - $3))
+	left_kib=$(($(free_kib "$1") - $3))
 	[ "$left_kib" -ge "$reserve_kib" ] && [ "$left_kib" -ge $(($2 + $(kept_directories | size_kib))) ]
+}
+
+# sizes_by_disk [OMITTED_KIND]: prints KIB DIRECTORY for the server's own files on each file system.
+sizes_by_disk() {
+	list_directories | while read -r kind directory; do
+		[ "$kind" = "${1:-}" ] || [ ! -d "$directory" ] ||
+			echo "$(list_entries own "$kind" "$directory" | size_kib) $(stat -Lc %d "$directory") $directory"
+	done | awk '{ sum[$2] += $1; device = $2; sub(/^[^ ]* [^ ]* /, ""); path[device] = $0 }
+		END { for (device in sum) printf "%.0f %s\n", sum[device], path[device] }'
 }
 
 # has_room_for_data COPIES: the number of new copies, of the same size as the old data, that must still be written.
 has_room_for_data() {
-	# Directories on the same file system share its free space.
-	list_directories | while read -r kind directory; do
-		[ ! -d "$directory" ] || echo "$(list_entries own "$kind" "$directory" | size_kib) $(stat -Lc %d "$directory") $directory"
-	done | awk '{ sum[$2] += $1; device = $2; sub(/^[^ ]* [^ ]* /, ""); path[device] = $0 }
-		END { for (device in sum) printf "%.0f %s\n", sum[device], path[device] }' | while read -r needed_kib directory; do
+	! has_flag no-room || return
+	sizes_by_disk | while read -r needed_kib directory; do
 		has_room "$directory" "$needed_kib" $(($1 * needed_kib)) || exit
 	done
 }

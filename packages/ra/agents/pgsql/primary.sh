@@ -12,17 +12,19 @@ replay_lag_bytes=16777216
 primary_query="SELECT current_setting('config_file') = '$settings', nullif(replace(current_setting('synchronous_standby_names'), ' ', ''), ''),
 	pg_current_wal_flush_lsn(), EXISTS (SELECT FROM pg_stat_activity WHERE lower(wait_event) IN ('walwrite', 'walsync')),
 	s.slot_name IS NOT NULL AND s.wal_status IS DISTINCT FROM 'lost', s.active_pid, r.state, r.sync_state, r.flush_lsn, extract(epoch FROM r.reply_time),
-	r.flush_lsn - r.replay_lsn < $replay_lag_bytes
+	r.flush_lsn - r.replay_lsn < $replay_lag_bytes, (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend') >
+		current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
 	FROM (SELECT) AS one LEFT JOIN pg_replication_slots s ON s.slot_name = '$slot' LEFT JOIN pg_stat_replication r ON r.pid = s.active_pid"
 
 read_primary_row() {
-	read -r has_own_settings standby_names wal_end is_flushing has_slot sender sender_state sync_state standby_end replied_at is_replaying <<END
+	read -r has_own_settings standby_names wal_end is_flushing has_slot sender sender_state sync_state standby_end replied_at is_replaying \
+		has_only_reserve <<END
 $row
 END
 }
 
 query_primary() {
-	row=$(sql 3 "$primary_query" 2>/dev/null) && read_primary_row
+	row=$(sql_if_full 3 "$primary_query") && read_primary_row
 }
 
 is_wal_stuck() {
@@ -31,11 +33,11 @@ is_wal_stuck() {
 }
 
 drop_slot() {
-	sql 3 "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '$slot' AND NOT active" >/dev/null
+	sql_if_full 3 "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '$slot' AND NOT active" >/dev/null
 }
 
 create_slot() {
-	sql 3 "SELECT pg_create_physical_replication_slot('$slot', true)
+	sql_if_full 3 "SELECT pg_create_physical_replication_slot('$slot', true)
 		WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '$slot')" >/dev/null
 }
 
@@ -81,7 +83,7 @@ run_alone() {
 # The checkpointer is the process that makes commits wait, and it has read the new setting once it has completed a checkpoint.
 # Every commit that did not wait lies before the position that this job prints.
 agent_barrier() {
-	sql 0 CHECKPOINT && sql 0 'SELECT pg_current_wal_flush_lsn()'
+	sql_if_full 0 CHECKPOINT && sql_if_full 0 'SELECT pg_current_wal_flush_lsn()'
 }
 
 has_passed_barrier() {
@@ -140,7 +142,7 @@ supervise_standby() {
 
 # pg_rewind on the other node cannot see the new timeline before its first checkpoint.
 agent_checkpoint() {
-	sql 0 CHECKPOINT
+	sql_if_full 0 CHECKPOINT
 }
 
 has_left_recovery() {

@@ -52,7 +52,7 @@ rewind() {
 	wait_until 5 is_source_ready || return
 	note "rewinding to the timeline of $peer"
 	# After a restartpoint, the shutdown records the true end of the WAL, which pg_rewind relies on.
-	sql 0 CHECKPOINT
+	sql_if_full 0 CHECKPOINT
 	clear_flag hung
 	set_flag offline && stop_server 600 || return
 	if rewind_files; then
@@ -68,8 +68,21 @@ abandon_rewind() {
 	is_marked rewound && read_statuses && ! is_current "$own_status" && mark rewinding && unmark rewound
 }
 
+# So does one that has fetched a timeline that it does not belong to, as earlier releases allowed.
+abandon_recovery() {
+	abandon_rewind && return
+	case $(exit_cause FATAL) in
+	*'is not a child of this server'* | *'does not contain minimum recovery point'* | *'could not locate a valid checkpoint record'*) ;;
+	*) return 1 ;;
+	esac
+	read_statuses && [ "$own_status" = DISCONNECT ] && ! is_marked restoring && set_flag unrecoverable
+}
+
 adopt_data() {
 	withdraw_attribute checkpoint
+	withdraw_attribute shared-wal
+	forget_directories
+	clear_flag unrecoverable no-room
 	# The primary archives its own files.
 	as_owner find "$data/pg_wal/archive_status" -name '*.ready' -delete
 	as_owner touch "$data/standby.signal" && sync "$data" && unmark restoring && reset_record && mark following
@@ -100,7 +113,55 @@ END
 		as_owner "$bin/pg_verifybackup" -q "$data/$incoming" && as_owner rm "$data/$incoming/backup_manifest"
 }
 
-# copy_primary REASON: the old data stays, and its server keeps running, until the copy is complete.
+# Sets `room`, as decide_copy describes it. The old data shows how a copy divides among the disks.
+measure_room() {
+	room=both
+	! has_flag no-room && sizes_by_disk wal | while read -r used_kib directory; do
+		[ "$(free_kib "$directory")" -gt "$used_kib" ] || exit
+	done && return
+	available_kib=$(sizes_by_disk | while read -r used_kib directory; do
+		echo $((used_kib + $(free_kib "$directory")))
+	done | awk '{ sum += $1 } END { printf "%.0f\n", sum }')
+	copy_kib=$(run_sql 60 "$primary dbname=postgres" 'SELECT div(sum(pg_database_size(oid)), 1024) FROM pg_database' 2>/dev/null)
+	if ! is_number "$copy_kib"; then room=unknown; elif [ "$copy_kib" -lt "$available_kib" ]; then room=one; else room=none; fi
+}
+
+# Reads all of the primary's data, and verifies its checksums. PostgreSQL 14 has no target that discards it, and cannot pipe tablespaces.
+try_copy() {
+	read -r data_version <"$data/PG_VERSION"
+	if [ "$data_version" -ge 15 ]; then set -- --target=blackhole; else set -- --format=tar --pgdata=-; fi
+	as_owner "$bin/pg_basebackup" -w -d "$primary" --checkpoint=fast --wal-method=none "$@" >/dev/null 2>"$run_dir/rebuild"
+}
+
+# The rest stays, so that the data directory still shows its version and its tablespaces.
+delete_bulk() {
+	list_directories | while read -r kind directory; do
+		if [ "$kind" = data ]; then echo "$data/base"; else list_entries own "$kind" "$directory"; fi
+	done | as_owner xargs -r -d '\n' rm -rf
+}
+
+# Deletes the old data first if a copy does not fit beside it. Call it only if the old data need not be kept.
+make_room() {
+	has_files || return 0
+	measure_room
+	decide_copy "$own_status" "$room"
+	shortage="there is too little free disk space for a copy from $peer"
+	remedy="free some space, or run \"systole postgresql rejoin\" on $self to delete the old data first"
+	case $verdict in
+	beside) return 0 ;;
+	no-room) clear_flag no-room && abandon_copy 60 "$shortage, even without the old data; it needs $((copy_kib / 1024)) MiB" ;;
+	ask) clear_flag no-room && abandon_copy 60 "$shortage beside the old data; $remedy" ;;
+	in-place-after-trial)
+		try_copy || abandon_copy 60 "$shortage beside the old data, and a trial copy failed: $(client_error "$run_dir/rebuild"); $remedy"
+		;;
+	esac || return
+	note "deleting the old data first, because $shortage beside it"
+	may_overwrite && set_flag offline && stop_server && remember_tablespaces && mark rewinding || return
+	delete_bulk 2>"$run_dir/rebuild" || { report_failure 'cannot delete the old data' && return 1; }
+	clear_flag no-room
+}
+
+# copy_primary REASON: if there is room, the old data stays, and its server keeps running, until the copy is complete.
 copy_primary() {
 	primary_locations=$(tablespaces)
 	may_replace "$primary_locations" || return
@@ -113,14 +174,19 @@ copy_primary() {
 	discard_incoming && preserve 1 || return
 	note "copying the data from $peer, because $1"
 	report_replication catching-up '' "copying the data from $peer, because $1"
+	$keeps_data || make_room || return
 	if ! make_copy "$primary_locations" >"$run_dir/rebuild" 2>&1; then
+		! grep -q 'No space left on device' "$run_dir/rebuild" || set_flag no-room
 		abandon_copy 3 "cannot copy the data from $peer: $(client_error "$run_dir/rebuild")"
 	# The copy may be larger than the old data.
 	elif $keeps_data && ! has_room_for_data 0 && ! preserve 0; then
 		abandon_copy 600 "there is too little free disk space for both the old data and the copy from $peer"
 	else
 		postpone_copy 30 "a new copy does not stream from $peer; see $logfile"
-		may_overwrite && set_flag offline && stop_server && record_keeping && mark replacing && swap_in_copy && go_online
+		may_overwrite && set_flag offline && stop_server && record_keeping || return
+		# An operator's rejoin accepts the disks as they are.
+		[ "$storage_state" != unmounted ] || rm -f "$directory_record"
+		mark replacing && swap_in_copy && go_online
 	fi
 }
 

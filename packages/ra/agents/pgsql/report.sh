@@ -1,11 +1,16 @@
 # shellcheck shell=sh
-# The background job that publishes what an administrator should know, as the node attributes PRIMITIVE-NAME. They decide nothing.
+# The background job that publishes what an administrator should know, as the node attributes PRIMITIVE-NAME. Only lost-files decides anything.
 #   pending-restart  The settings that change at the next restart, and server_version if the program has been replaced.
 #   settings         NAME=VALUE for the configured settings that should be equal on both nodes.
+#   file-settings    NAME=VALUE for the other settings in its files, with a "+" before those that should be equal on both nodes.
 #   unsafe-settings  NAME=VALUE for the server-wide settings with which a failover can lose acknowledged transactions.
 #   logical-slots    Their names. They do not survive a failover.
 #   archive-failing  A description of the WAL that is waiting.
 #   kept             BYTES:PATH[:PATH...] for the directories with kept data.
+#   low-space        KIB:PATH for a directory of a standby that has less free space than that.
+#   missing-libraries  Their names.
+#   lost-files         The files of tables and indexes that the primary lacks, or "checking".
+#   aborted-shutdown   ACTION TIME, from a stop or a demotion of the primary.
 
 report_interval_s=5
 # A file that has waited this long shows an archive that hangs, or fails in a way that the server does not count.
@@ -26,7 +31,8 @@ publish() {
 
 # Kept data is still there.
 withdraw_report() {
-	for attribute_name in pending-restart settings unsafe-settings logical-slots archive-failing; do publish $attribute_name ''; done
+	for attribute_name in pending-restart settings file-settings unsafe-settings logical-slots archive-failing low-space \
+		missing-libraries lost-files; do publish $attribute_name ''; done
 }
 
 # Reading pg_file_settings updates pending_restart in this session, so changes count before a reload too.
@@ -37,6 +43,16 @@ pending_restart() {
 			WHEN vartype = 'integer' AND pg_is_in_recovery() THEN substring(' $1' FROM ' ' || name || '=(\\w+)')::int > setting::int
 			ELSE substring(' $1' FROM ' ' || name || '=(\\w+)') <> setting END ORDER BY name" || return
 	case $(readlink "/proc/$postmaster/exe" || as_owner readlink "/proc/$postmaster/exe") in *' (deleted)') echo server_version ;; esac
+}
+
+# Commands may contain passwords, so any value that is not a single word is replaced by a short digest.
+file_settings() {
+	sql 10 "SELECT DISTINCT ON (lower(name)) CASE WHEN sourcefile LIKE '%/postgresql.auto.conf' OR name ~* '^archive_|_preload_libraries\$'
+		THEN '+' ELSE '' END || lower(name) || '=' || CASE WHEN setting ~ '^[\w.-]{0,20}\$' AND name NOT LIKE '%.%' THEN setting
+			ELSE '#' || left(encode(sha256(convert_to(setting, 'UTF8')), 'hex'), 4) END
+		FROM pg_file_settings WHERE sourcefile <> '$settings' AND lower(name) <> ALL (string_to_array('$limit_names wal_level', ' '))
+			AND name !~* '^(recovery_|primary_|restore_command|listen_addresses|cluster_name|port\$|data_directory)|_file\$'
+		ORDER BY lower(name), seqno DESC"
 }
 
 # The file `configured` has a digest of the server's files, and then the values, which are read again only if that changes.
@@ -52,6 +68,7 @@ report_settings() {
 	[ $# = 6 ] || return
 	configured=$(for setting in $limit_names wal_level; do echo "$setting=$1" && shift; done | LC_ALL=C sort | xargs)
 	publish settings "$configured"
+	others=$(file_settings) && publish file-settings "$(echo "${others:-none}" | paste -sd ' ')"
 	unsafe=$(sql 10 "SELECT lower(name || '=' || setting) FROM pg_file_settings WHERE applied
 		AND lower(name) IN ('synchronous_commit', 'fsync') AND lower(setting) IN ('local', 'off', 'false', 'no', '0') ORDER BY 1") &&
 		publish unsafe-settings "$(echo "$unsafe" | xargs)"
@@ -91,10 +108,22 @@ report_kept() {
 	publish kept "$((kept_kib * 1024)):$(echo "$directories" | paste -sd :)"
 }
 
+# A promotion needs space for new WAL, and the standby may have a smaller disk than the primary.
+report_space() {
+	scarce=''
+	! is_standby || scarce=$(list_directories | while read -r _ directory; do
+		[ ! -d "$directory" ] || [ "$(free_kib "$directory")" -ge "$reserve_kib" ] || { echo "$reserve_kib:${directory%/.}" && break; }
+	done)
+	publish low-space "$scarce"
+}
+
 agent_report() {
 	enter_cgroup
 	if ! has_flag offline && is_running; then
 		remember_tablespaces
+		stamp_directories
+		report_inventory
+		report_space
 		report_settings
 		slots=$(sql 10 "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1") &&
 			publish logical-slots "$(echo "$slots" | xargs)"

@@ -13,8 +13,6 @@ slot=systole_standby
 # The address moves with the primary. The timeouts end a connection that it leaves behind, and a standby is never accepted as a source.
 primary="host=${OCF_RESKEY_master_ip:-} port=$port user=$replication_user target_session_attrs=primary connect_timeout=5 \
 keepalives_idle=2 keepalives_interval=2 keepalives_count=4 tcp_user_timeout=10000 ${OCF_RESKEY_primary_conninfo_opt:-}"
-# A shutdown that takes longer is aborted. That loses nothing, but the next start needs crash recovery.
-shutdown_s=15
 
 read_owner() {
 	IFS=: read -r _ _ owner_uid owner_gid _ owner_home _ <<END
@@ -68,10 +66,17 @@ is_standby() {
 server_processes() {
 	real_data=$(realpath -m "$data")
 	{
-		as_owner find /proc/[0-9]*/cwd -maxdepth 0 \( -lname "$real_data" -o -lname "$real_data (deleted)" \) 2>/dev/null |
-			sed 's/cwd$/comm/' | xargs -r grep -lsxE 'postgres|postmaster'
+		# A server in a container may have the same path, so the directory itself is compared.
+		# shellcheck disable=SC2016 # the inner shell expands these
+		as_owner sh -c 'data=$1; shift; find -L "$@" -maxdepth 0 -samefile "$data"; find "$@" -maxdepth 0 -lname "$data (deleted)"' \
+			sh "$real_data" /proc/[0-9]*/cwd 2>/dev/null | sed 's/cwd$/comm/' | xargs -r grep -lsxE 'postgres|postmaster'
 		grep -ls "config_file[=]$settings" /proc/[0-9]*/cmdline
 	} | cut -d / -f 3 | sort -u
+}
+
+# processes_titled TEXT: prints the IDs of the server's processes whose title begins with this regular expression.
+processes_titled() {
+	server_processes | sed 's,.*,/proc/&/cmdline,' | xargs -r grep -lsE "^postgres: (.*: )?$1" | cut -d / -f 3
 }
 
 has_exited() {
@@ -82,12 +87,26 @@ quoted() {
 	printf "'%s'" "$(printf %s "$1" | sed "s/[\\']/&&/g")"
 }
 
+# Recovery follows the newest timeline that it finds in the archive, even if its own WAL has diverged from that. A promotion needs the
+# archive to choose an unused timeline.
+may_read_archive() {
+	! is_standby || is_marked following || is_marked restoring || ${is_promoting:-false}
+}
+
+# edit_auto_conf PATTERN SED_COMMAND: edits the matching lines of the file of ALTER SYSTEM, which overrides all others.
+edit_auto_conf() {
+	! grep -qsiE "$1" "$data/postgresql.auto.conf" ||
+		{ as_owner sed -i -E "/$1/I$2" "$data/postgresql.auto.conf" && sync "$data/postgresql.auto.conf"; }
+}
+
 # write_settings [LINES]: the operator's postgresql.conf, or these lines, override the settings above them, but not those below.
 write_settings() {
 	free_mib=$(df -Pm "$data/pg_wal/" | awk 'NR == 2 { print $4 }')
 	source='' awaited='' retry=10s
 	! is_marked following || source="$primary application_name=$self" retry=1s
 	! is_waiting_for_standby || awaited="\"$peer\""
+	archive_source=${OCF_RESKEY_restore_command:+restore_command = $(quoted "$OCF_RESKEY_restore_command")}
+	may_read_archive || archive_source="restore_command = ''"
 	managed='synchronous_standby_names|primary_conninfo|primary_slot_name|recovery_min_apply_delay|recovery_target_action' targets=''
 	is_marked restoring || managed="$managed|recovery_target[a-z_]*" targets="recovery_target_timeline = latest
 $(printf "recovery_target%s = ''\n" '' _lsn _name _time _xid)"
@@ -111,13 +130,17 @@ primary_slot_name = $slot
 primary_conninfo = $(quoted "$source")
 synchronous_standby_names = $(quoted "$awaited")
 ${OCF_RESKEY_socketdir:+unix_socket_directories = $(quoted "$OCF_RESKEY_socketdir")}
-${OCF_RESKEY_restore_command:+restore_command = $(quoted "$OCF_RESKEY_restore_command")}
+$archive_source
 END
 	chmod 644 "$settings.new" && mv "$settings.new" "$settings" || return
 	# ALTER SYSTEM, pg_basebackup -R and restore tools would override these settings.
-	managed="^[[:space:]]*($managed)[[:space:]=]"
-	! grep -qsiE "$managed" "$data/postgresql.auto.conf" ||
-		{ as_owner sed -i -E "/$managed/Id" "$data/postgresql.auto.conf" && sync "$data/postgresql.auto.conf"; }
+	edit_auto_conf "^[[:space:]]*($managed)[[:space:]=]" d || return
+	suspended='# Suspended by ocf:systole:pgsql: '
+	if may_read_archive; then
+		edit_auto_conf "^$suspended" "s/^$suspended//" || log "cannot restore restore_command in $data/postgresql.auto.conf"
+	else
+		edit_auto_conf '^[[:space:]]*restore_command[[:space:]=]' "s/^/$suspended/"
+	fi
 }
 
 is_config_valid() {
@@ -140,9 +163,12 @@ reload_settings() {
 # launch_server OPTIONS: does not wait for a long recovery, which would delay the promotion of the other node.
 launch_server() {
 	[ -d "${OCF_RESKEY_socketdir:-/}" ] || install -d -o "$owner" "$OCF_RESKEY_socketdir"
-	clear_flag promoted bad-config no-resume resume-wait backlog
+	clear_flag promoted bad-config no-resume resume-wait backlog stamped inventory-due
 	# Until the cluster has promoted this server, it must not acknowledge anything alone.
 	set_flag sync && write_settings && kill_server || return
+	is_in_use=false
+	stamp_directories || log "cannot write $directory_record"
+	is_in_use=true
 	as_owner rm -f "$data/postmaster.pid" "$data/promote" "$data/recovery.signal"
 	as_owner "$pgctl" start -s -w -t 2 -D "$data" -l "$logfile" -o "-c config_file=$settings ${OCF_RESKEY_start_opt:-} $1" </dev/null ||
 		{ wait_until 30 is_launch_over && is_running; }
@@ -190,41 +216,4 @@ exit_cause() {
 
 disk_problem() {
 	full_disk "$data" || { [ -L "$data/pg_wal" ] && full_disk "$data/pg_wal/"; }
-}
-
-kill_server() {
-	wait_until 20 kill_remaining
-}
-
-kill_remaining() {
-	remaining=$(server_processes)
-	[ -n "$remaining" ] || return 0
-	# shellcheck disable=SC2086 # one argument for each process
-	kill -KILL $remaining 2>/dev/null
-	return 1
-}
-
-is_stopped() {
-	! is_running
-}
-
-is_stopping() {
-	! is_running || [ "$server_status" = stopping ]
-}
-
-# stop_server [SECONDS]: tries a fast shutdown and an immediate one, and then kills what is left.
-stop_server() {
-	if is_running && ! has_flag hung; then
-		clear_flag configured
-		# A fast shutdown can hang while a primary recovers from a crash, and has nothing to save then.
-		if is_standby || [ -z "$(startup_process)" ]; then kill -INT "$postmaster"; else kill -QUIT "$postmaster"; fi
-		if ! wait_until 2 is_stopping; then
-			note "the server ignores the shutdown request; killing it"
-		elif ! wait_until "${1:-$shutdown_s}" is_stopped; then
-			note "the shutdown is taking more than ${1:-$shutdown_s} s; aborting it"
-			kill -QUIT "$postmaster"
-			wait_until 2 is_stopped
-		fi
-	fi
-	kill_server
 }

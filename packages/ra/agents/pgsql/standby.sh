@@ -62,29 +62,37 @@ report_no_primary() {
 
 # Sets `own_end` once the server has replayed all of its WAL.
 has_replayed() {
-	own_end=$(sql 3 "SELECT pg_last_wal_replay_lsn() FROM pg_stat_activity
-		WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval'" 2>/dev/null) && [ -n "$own_end" ]
+	own_end=$(sql_if_full 3 "SELECT pg_last_wal_replay_lsn() FROM pg_stat_activity
+		WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval'") && [ -n "$own_end" ]
 }
 
-# Sets `received`, which is empty until the server accepts connections, and `progress`.
+# Sets `progress` and `activity`, and `received`, which is empty until the server accepts connections. Only replay is progress: a
+# server on the wrong timeline keeps receiving WAL that it cannot use.
 read_progress() {
-	# A replay that is paused, or waits for a query, is not short of WAL.
-	progress=$(sql 3 "SELECT greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()), pg_last_wal_replay_lsn(),
-		(SELECT now() FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event_type IN ('IPC', 'Lock', 'BufferPin'))" 2>/dev/null)
-	received=${progress%% *}
-	progress=${progress:-$(grep -saoE '[0-9A-F]{24}' "/proc/$(startup_process)/cmdline")}
+	if query_replay; then
+		progress=$replayed received=$((flushed > replayed ? flushed : replayed))
+	else
+		startup=$(startup_process) received='' activity=busy
+		progress=$(grep -saoE '[0-9A-F]{24}' "/proc/$startup/cmdline")
+		[ "$(process_state "$startup")" != S ] || activity=idle
+	fi
 }
 
 # Lets the server stream if its data has not diverged, and rewinds it otherwise.
 attach() {
 	if ! wait_until 3 has_replayed; then
-		report_replication catching-up '' 'replaying its own WAL'
 		read_progress
-		# Some states become consistent only with WAL from the primary.
-		! is_unchanged replay "$postmaster $progress" "$segment_stall_s" || copy_primary 'its recovery does not finish'
+		if ! is_unchanged replay "$postmaster $progress" "$segment_stall_s"; then
+			report_replication catching-up '' 'replaying its own WAL'
+		elif [ "$activity" != idle ]; then
+			report_broken "its recovery has made no progress for $segment_stall_s s; see $logfile"
+		else
+			# Some states become consistent only with WAL from the primary.
+			copy_primary 'its recovery does not finish'
+		fi
 		return 1
 	fi
-	is_ancestor "$own_end"
+	is_ancestor "$(position "$own_end")"
 	case $? in
 	0) rescue_unarchived_wal && mark following && reload_settings ;;
 	1) rewind ;;
@@ -97,11 +105,35 @@ report_streaming() {
 	discard_incoming
 	if [ -n "$received" ]; then
 		read_record || reset_record
-		lag=$(($(position "$primary_end") - $(position "$received")))
+		lag=$(($(position "$primary_end") - progress))
 	fi
 	read_statuses && ! is_current "$own_status" || return 0
 	[ "${lag:-0}" -gt 0 ] || lag=''
 	report_replication catching-up "${lag:+${lag}B}" "streaming from $peer"
+}
+
+# Sets `movement`, as decide_progress describes it.
+measure_movement() {
+	stall_limit_s=$stream_stall_s
+	[ -n "$received" ] || stall_limit_s=$segment_stall_s
+	if [ "$progress" != "$before" ] || [ "$progress" = "$(position "$primary_end")" ] || is_current "$own_status"; then
+		movement=advancing
+	elif ! is_unchanged stream "$primary_timeline" "$stall_limit_s"; then
+		movement=recent
+	elif ! is_unchanged stream "$primary_timeline" "$recovery_stall_s"; then
+		movement=old
+	else
+		movement=stalled
+	fi
+}
+
+replace_starved_data() {
+	[ -z "$received" ] || is_marked rewound || is_ancestor "$received"
+	case $? in
+	0) copy_primary "it cannot continue from its position in the WAL" ;;
+	# A standby only has what a primary sent, so that primary has lost data.
+	1) report_held "$self has transactions that the primary has lost" ;;
+	esac
 }
 
 watch_stream() {
@@ -110,18 +142,14 @@ watch_stream() {
 	clear_flag stream
 	while sleep 0.5 && is_running && identify_primary; do
 		read_progress
-		if [ "$progress" != "$before" ] || [ "$received" = "$primary_end" ] || is_current "$own_status"; then
-			report_streaming
-			return
-		fi
-		stall_limit_s=$stream_stall_s
-		[ -n "$received" ] || stall_limit_s=$segment_stall_s
-		is_unchanged stream "$primary_timeline" "$stall_limit_s" || continue
-		[ -z "$received" ] || is_marked rewound || is_ancestor "$received"
-		case $? in
-		0) copy_primary "it cannot continue from its position in the WAL" ;;
-		# A standby only has what a primary sent, so that primary has lost data.
-		1) report_held "$self has transactions that the primary has lost" ;;
+		measure_movement
+		decide_progress "$movement" "$activity"
+		case $verdict in
+		wait) continue ;;
+		streaming) report_streaming ;;
+		starved) replace_starved_data ;;
+		stuck) report_broken "WAL replay is stuck; see $logfile" ;;
+		held-back) report_broken "WAL replay makes no progress, because it is $activity; see $logfile" ;;
 		esac
 		return
 	done
@@ -129,6 +157,7 @@ watch_stream() {
 
 # In a new cluster, the server with the most WAL becomes the first primary. A node without data takes part too.
 elect_first_primary() {
+	[ -z "$storage_problem" ] || { report_broken "$storage_problem" && return; }
 	system_id=empty own_end=0/0
 	! has_usable_data || { read_control_file && wait_until 3 has_replayed; } || return
 	own_end=$(position "$own_end")
@@ -147,7 +176,7 @@ elect_first_primary() {
 # Starts the server of an offline instance. If that fails, the next monitor reports it.
 go_online() {
 	check_record
-	start_server || abandon_rewind || note "the server did not start"
+	start_server || abandon_recovery || note "the server did not start"
 	! has_usable_data || clear_flag offline
 }
 
@@ -158,6 +187,11 @@ is_awaiting_promotion() {
 
 agent_follow() {
 	enter_cgroup
+	check_directories
+	if [ "$storage_state" = unmounted ] && { is_marked replacing || ! read_statuses || [ "$own_status" != REJOIN ]; }; then
+		report_broken "$storage_problem; mount it, or if that disk is lost, run \"systole postgresql rejoin\" on $self"
+		return
+	fi
 	! is_marked replacing || swap_in_copy || return
 	read_statuses || return
 	! is_awaiting_promotion || return 0
@@ -182,7 +216,7 @@ follow_primary() {
 	if [ "$own_status" = REJOIN ]; then
 		copy_primary 'an operator has added or rejoined it'
 	elif ! has_usable_data || ! read_control_file; then
-		copy_primary 'it has no usable data'
+		copy_primary "${storage_problem:-it has no usable data}"
 	elif [ "$system_id" != "$primary_id" ]; then
 		report_held "$data holds another database than the primary's"
 	elif is_running; then

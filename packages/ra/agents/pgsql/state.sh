@@ -13,6 +13,10 @@
 #   offline    The instance counts as started, but its server is deliberately not running.
 #   sync       Commits wait for the standby.
 #   hung       The primary has stopped responding, so the standby is preferred.
+#   unresponsive   The standby has stopped responding, so it is killed without a shutdown.
+#   unrecoverable  The WAL mixes two histories, so the server cannot start.
+#   compared   The WAL has been compared with that of the other node.
+#   no-room    A copy has filled the disk beside the old data.
 #   accepting  pg_hba.conf has admitted network clients since the start.
 #   rejecting  It no longer does.
 #   bad-config The server runs with its previous settings, because postgresql.conf has an error.

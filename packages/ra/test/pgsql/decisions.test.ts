@@ -462,7 +462,7 @@ check(
       when: () => true,
       must: ({ kind, entry, verdict }) => (verdict === 'own') === ownEntries.includes(`${kind}/${entry}`),
       defects: [
-        ['PG_*/"$1")', 'PG_*/PG_*)'],
+        ['PG_*/"$1" ', 'PG_*/PG_* '],
         ['data/pg_notify', 'data/pg_*'],
         ['wal/$segment_pattern.partial', 'wal/$segment_pattern.*'],
       ],

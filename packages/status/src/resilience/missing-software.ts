@@ -1,6 +1,7 @@
 /** Determines which resources could not start on which nodes, from the probes and the nodes' own checks. */
 import type { WeakPoint } from '@systole/api';
 import { type Cib, describeUnreachable, reachabilityIn, resourceIdOf } from '@systole/cib';
+import { standbysWithoutLibraries } from '@systole/diagnostics/findings/postgresql';
 import { sh } from '@systole/kernel';
 import { unreachableFix } from '@systole/diagnostics/findings/unreachable-services';
 import { serviceDefinitions } from '@systole/diagnostics/services/service-rows';
@@ -73,6 +74,7 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
     ...failed,
     ...containers,
     ...unreachableStandbys(cib),
+    ...standbysWithoutLibraries(cib),
   ]) {
     const key = `${one.node} ${one.resource}`;
     merged.set(key, { ...merged.get(key), ...one });

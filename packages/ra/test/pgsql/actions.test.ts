@@ -1,0 +1,336 @@
+/** The actions of `ocf:systole:pgsql` obey the rules in its design note. The tools are stand-ins. */
+import { describe, expect, test } from 'vitest';
+import { inOrder, Machine, type State } from './machine.ts';
+
+const sync = 'STREAMING|SYNC';
+const waitsForStandby = /^synchronous_standby_names = '"n2"'$/mu;
+const statusOf = (machine: Machine, node: string): string => machine.attribute(node, 'db-data-status');
+
+function standby(state: State = {}): Machine {
+  const machine = new Machine(sync, 'LATEST');
+  machine.write('data/standby.signal', '');
+  machine.write('markers/following', '');
+  machine.set(state);
+  return machine;
+}
+
+/** A running primary that waits for its standby. */
+function primary(machine = new Machine('LATEST', sync)): Machine {
+  machine.withServer().remove('data/standby.signal');
+  machine.write('run/pgsql-db/promoted', '');
+  return machine;
+}
+
+function expectRefused(machine: Machine, cause: string): void {
+  const peer = statusOf(machine, 'n2');
+  const { code, stderr, calls } = machine.act('promote');
+  expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining(cause) });
+  expect([calls.includes('pg_ctl promote'), statusOf(machine, 'n2')]).toEqual([false, peer]);
+}
+
+describe('the primary', () => {
+  const gone = { stream: '- - - - -' };
+
+  test('excludes a lost standby, and records a sole copy, before commits stop waiting', () => {
+    const machine = primary();
+    machine.set(gone);
+    expect(machine.act('monitor').calls).toMatch(
+      inOrder('set n2 db-data-status DISCONNECT', 'sync markers/sole', 'kill -HUP'),
+    );
+    expect(machine.settings).not.toMatch(waitsForStandby);
+  });
+
+  test.for([{ peer_unclean: 'true' }, { failing: 'set n2*' }, { failing: 'sync*sole*' }])(
+    'keeps waiting with %o',
+    (state) => {
+      const machine = primary();
+      machine.set({ ...gone, ...state });
+      expect(machine.act('monitor').code).toBe(191);
+      expect(machine.settings).toMatch(waitsForStandby);
+    },
+  );
+
+  test('admits a standby only when it has flushed everything before the barrier', () => {
+    const machine = primary(new Machine('LATEST', 'DISCONNECT'));
+    machine.write('run/pgsql-db/barrier.out', '0/1000500\n');
+    machine.act('monitor');
+    expect(statusOf(machine, 'n2')).toBe('DISCONNECT');
+    machine.set({ stream: '103 streaming sync 0/1000500 2' });
+    machine.act('monitor');
+    expect(statusOf(machine, 'n2')).toBe(sync);
+  });
+
+  test.for([
+    [{ refusal: 'sorry, too many clients already' }, 191, 'max_connections'],
+    [{ refusal: 'could not fork new process', readiness: '2' }, 191, 'refuses connections'],
+    [{ refusal: 'the database system is in recovery mode', readiness: '1' }, 191, 'in recovery'],
+    [{ free: '100' }, 191, 'is full'],
+    [{ refusal: 'timeout-frozen' }, 9, 'does not respond'],
+  ] as const)('with %o, a lasting condition gives %i', ([state, code, cause]) => {
+    const machine = primary();
+    machine.set(state);
+    machine.act('monitor');
+    machine.wait(20);
+    expect(machine.act('monitor')).toMatchObject({ code, stderr: expect.stringContaining(cause) });
+  });
+
+  test('is not hung while a lock blocks the monitor', () => {
+    const machine = primary();
+    machine.set({ refusal: 'timeout' });
+    machine.addProcess(104, 'postgres postgres [local] startup waiting');
+    expect(machine.act('monitor')).toMatchObject({ code: 191, stderr: expect.stringContaining('lock') });
+  });
+
+  test('is not hung while its recovery ends with a long checkpoint', () => {
+    const machine = primary();
+    machine.set({ refusal: 'the database system is in recovery mode', readiness: '1' });
+    machine.addProcess(104, 'startup');
+    machine.addProcess(105, 'checkpointer performing end-of-recovery checkpoint');
+    const monitorLater = (switches: number): number | null => {
+      machine.wait(70);
+      machine.write('proc/105/status', `voluntary_ctxt_switches: ${switches}\n`);
+      return machine.act('monitor').code;
+    };
+    expect([1, 2, 2].map((switches) => monitorLater(switches))).toEqual([191, 191, 9]);
+  });
+
+  test('publishes the files that it has lost, once the check has succeeded', () => {
+    const machine = primary();
+    machine.setAttribute('n1', 'db-lost-files', 'checking');
+    machine.set({ lost_here: 'base/5/16390', failing: 'psql lost-files' });
+    machine.act('report');
+    expect(machine.attribute('n1', 'db-lost-files')).toBe('checking');
+    machine.set({ failing: 'nothing' });
+    machine.wait(60);
+    machine.act('report');
+    expect(machine.attribute('n1', 'db-lost-files')).toBe('base/5/16390');
+  });
+});
+
+describe('a planned stop', () => {
+  test.for([
+    [100, 'none', false],
+    [500, 'demote 2025-06-01', true],
+  ] as const)('with a checkpoint of %i s and a timeout of 120 s, reports %s', ([seconds, report, isAborted]) => {
+    const machine = primary();
+    machine.addProcess(101, 'checkpointer performing shutdown checkpoint');
+    machine.set({ exits_at: String(1000 + seconds), tick: '10' });
+    const { code, calls } = machine.act('demote', { CRM_meta_timeout: '120000' });
+    expect([code, calls.includes('kill -QUIT'), machine.attribute('n1', 'db-aborted-shutdown')]).toEqual([
+      0,
+      isAborted,
+      report,
+    ]);
+    expect(machine.seconds).toBeLessThan(120);
+  });
+
+  test('disconnects a replication client that holds it up, but not the standby', () => {
+    const machine = primary();
+    machine.act('monitor');
+    for (const pid of [102, 103]) machine.addProcess(pid, 'walsender');
+    expect(machine.act('stop').calls.match(/^kill .*/gmu)).toEqual(['kill -INT 100', 'kill -TERM 102']);
+  });
+});
+
+describe('a promotion', () => {
+  test('begins with a standby, and excludes the other node before it ends recovery', () => {
+    const machine = new Machine('LATEST', sync);
+    expect(machine.act('start').calls).toMatch(inOrder('touch data/standby.signal', 'pg_ctl start'));
+    const { code, calls } = machine.act('promote');
+    expect(calls).toMatch(inOrder('set n2 db-data-status DISCONNECT', 'sync markers/sole', 'pg_ctl promote'));
+    expect([code, machine.attribute('n1', 'db-lost-files')]).toEqual([0, 'checking']);
+  });
+
+  test.for([
+    [{ replay: `${0x1_00_03_00} ${0x1_00_04_00} idle` }, 'cannot replay the last 256 bytes'],
+    [{ members: 'n1' }, 'n2 has not been seen'],
+    [{ peer_unclean: 'true', tick: '20' }, 'cannot confirm that n2 will not be promoted'],
+    [{ failing: 'set n2*', tick: '20' }, 'cannot confirm that n2 will not be promoted'],
+  ] as const)('is refused with %o', ([state, cause]) => {
+    expectRefused(standby(state).withServer(), cause);
+  });
+
+  test('is refused after an override of quorum', () => {
+    const machine = standby().withServer();
+    machine.write('run/quorum-overridden', '');
+    machine.setAttribute('n2', 'master-db', 'none');
+    expectRefused(machine, 'quorum was overridden');
+  });
+
+  test('is refused if the control file is older than the record', () => {
+    const machine = standby();
+    machine.link('markers/record', `1:${0x2_00_00_00}`);
+    expectRefused(machine.perform('start'), 'was replaced outside the cluster');
+  });
+
+  test.for([false, true])('a recovery target is kept only for a restore: %s', (isRestore) => {
+    const machine = new Machine('LATEST', sync);
+    machine.write('data/postgresql.auto.conf', "recovery_target_name = 'before'\n");
+    if (isRestore) for (const file of ['recovery.signal', 'backup_label']) machine.write(`data/${file}`, '');
+    expect(machine.perform('start').read('data/postgresql.auto.conf')?.includes('before')).toBe(isRestore);
+  });
+});
+
+describe('a cold start', () => {
+  const [first, second, later] = [0x1_00_01_00, 0x1_00_03_00, 0x1_00_04_00];
+
+  test('a standby publishes its last record, and a primary the last one that was confirmed', () => {
+    const last = new Machine('LATEST', sync);
+    last.link('markers/confirmed', String(second + 8));
+    const published = [standby(), last].map((one) => one.perform('start').attribute('n1', 'db-shared-wal'));
+    expect(published).toEqual([`1:1:${second}`, `1:1:${first}`]);
+  });
+
+  test.for([
+    [`1:1:${later}`, 'none'],
+    ['none', '1000'],
+  ] as const)('if the other node has published %s, the start gives the score %s', ([value, score]) => {
+    const machine = new Machine('LATEST', sync);
+    machine.set({ tick: '5' });
+    machine.setAttribute('n2', 'master-db', 'none');
+    machine.setAttribute('n2', 'db-shared-wal', value);
+    expect(machine.perform('start').attribute('n1', 'master-db')).toBe(score);
+  });
+
+  test('a running standby publishes it again before the other node is promoted', () => {
+    const machine = standby().withServer();
+    machine.writeWal('0/1000400 COMMIT');
+    machine.act('notify', {
+      CRM_meta_notify_type: 'pre',
+      CRM_meta_notify_operation: 'promote',
+      CRM_meta_notify_promote_uname: 'n2',
+    });
+    expect(machine.attribute('n1', 'db-shared-wal')).toBe(`1:1:${later}`);
+  });
+
+  test.for([
+    ['LATEST', sync, 'db-shared-wal', `1:1:${later}`],
+    ['LATEST', sync, 'db-shared-wal', `1:2:${first}`],
+    ['LATEST', sync, 'db-checkpoint', `${first}`],
+    [sync, 'LATEST', 'db-shared-wal', `1:1:${later}`],
+  ] as const)('%s gives way if %s has the %s %s', ([own, peer, name, value]) => {
+    const machine = new Machine(own, peer).withServer();
+    machine.setAttribute('n2', name, value);
+    expectRefused(machine, 'lacks WAL that n2 has');
+    expect(statusOf(machine, 'n1')).toBe('DISCONNECT');
+  });
+
+  test.for([
+    [`1:1:${second}`, 'nothing'],
+    [`2:1:${later}`, 'nothing'],
+    [`1:1:${later}`, 'pg_waldump*'],
+  ] as const)('the last primary is promoted if the other node has %s, and %s fails', ([value, failing]) => {
+    const machine = new Machine('LATEST', sync).withServer();
+    machine.setAttribute('n2', 'db-shared-wal', value);
+    machine.set({ failing });
+    expect(machine.act('promote').code).toBe(0);
+  });
+});
+
+describe('directories', () => {
+  const disks = { tablespace: 'ssd', WAL: 'wal', data: 'data' } as const;
+
+  /** Each directory is on its own disk. */
+  function spread(machine: Machine): Machine {
+    machine.write('ssd/PG_15_1/5/16390', 'rows');
+    machine.link('data/pg_tblspc/16389', machine.path('ssd'));
+    machine.move('data/pg_wal', 'wal');
+    machine.link('data/pg_wal', machine.path('wal'));
+    machine.set({ mounts: 'ssd wal data' });
+    return machine;
+  }
+
+  function unmount(machine: Machine, disk: string): void {
+    machine.move(disk, 'device');
+    machine.mkdir(disk);
+    machine.set({ mounts: 'ssd wal data'.replace(disk, '') });
+  }
+
+  function mount(machine: Machine, disk: string): void {
+    machine.move('device', disk);
+    machine.set({ mounts: 'ssd wal data' });
+  }
+
+  test.for(Object.entries(disks))(
+    'without the %s disk, nothing starts or is copied until it is mounted',
+    ([, disk]) => {
+      const machine = spread(standby()).perform('start', 'stop');
+      unmount(machine, disk);
+      expect(machine.act('start').calls + machine.act('follow').calls).not.toMatch(
+        /pg_ctl|pg_basebackup|master-db \d/u,
+      );
+      expect(machine.report).toContain(`broken: ${machine.path(disk)} is not mounted`);
+      mount(machine, disk);
+      expect(machine.act('promote').code).toBe(0);
+    },
+  );
+
+  test('an empty data directory that /etc/fstab lists is not filled with a copy', () => {
+    const machine = standby({ fstab: 'data' });
+    unmount(machine, 'data');
+    expect(machine.perform('start').act('follow').calls).not.toContain('pg_basebackup');
+    expect(machine.report).toContain('is not mounted');
+  });
+
+  test.for([disks.tablespace, disks.WAL])('an older snapshot of "%s" is not promoted', (disk) => {
+    const machine = spread(standby()).perform('start');
+    machine.copy(disk, 'snapshot');
+    machine.setControl('last_checkpoint=0/1000100');
+    machine.act('report');
+    machine.remove('proc/100');
+    machine.move('snapshot', disk);
+    expectRefused(machine.perform('start'), 'is not the one that the server last used');
+  });
+
+  test.for([
+    ['0/1000028', 0],
+    ['0/1000100', 1],
+  ] as const)(
+    'a running standby that loses a disk fails; with its checkpoint then at %s, its promotion gives %i',
+    ([checkpoint, code]) => {
+      const machine = spread(standby()).perform('start');
+      unmount(machine, 'ssd');
+      machine.mkdir('ssd/PG_15_1');
+      expect([machine.act('monitor').code, machine.attribute('n1', 'master-db')]).toEqual([1, 'none']);
+      machine.setControl(`last_checkpoint=${checkpoint}`);
+      mount(machine.perform('stop'), 'ssd');
+      expect(machine.act('promote').code).toBe(code);
+    },
+  );
+
+  test('a directory that replay has created on another disk is not accepted by a restart', () => {
+    const machine = spread(standby()).perform('start');
+    machine.move('ssd', 'device');
+    machine.mkdir('ssd/PG_15_1');
+    expect(machine.act('monitor').code).toBe(1);
+    expectRefused(machine.perform('stop', 'start'), 'is not the one that the server last used');
+  });
+
+  test('a running primary that loses a disk is degraded, and prefers its standby', () => {
+    const machine = primary(spread(new Machine('LATEST', sync)).perform('start'));
+    unmount(machine, 'ssd');
+    expect(machine.act('monitor')).toMatchObject({ code: 191, stderr: expect.stringContaining('is not mounted') });
+    expect(machine.attribute('n1', 'master-db')).toBe('1');
+  });
+
+  test('a server that an earlier release has started keeps running, and gets its stamps', () => {
+    const machine = spread(standby().withServer());
+    expect(machine.act('monitor').code).toBe(0);
+    machine.act('report');
+    expect(machine.read('{ssd,wal,data}/systole-stamp-db.*')).toBe(',,');
+  });
+
+  test('files that were moved to another disk without their stamp are accepted', () => {
+    const machine = spread(standby()).perform('start', 'stop');
+    machine.move('ssd', 'device');
+    machine.copy('device/PG_15_1', 'ssd/PG_15_1');
+    expect(machine.perform('start').act('monitor').code).toBe(0);
+  });
+
+  test('a standby on a full disk is not in sync', () => {
+    const machine = standby().withServer();
+    machine.set({ free: '100' });
+    expect(machine.act('monitor').code).toBe(190);
+    expect(machine.report).toMatch(/^broken: the disk of .* is full/u);
+  });
+});
