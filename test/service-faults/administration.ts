@@ -20,7 +20,7 @@ const limits = [
   ['max_wal_senders', 5, 20],
 ] as const;
 
-const sql = ({ cluster }: Scene, node: string, statements: string): Promise<string> =>
+export const sql = ({ cluster }: Scene, node: string, statements: string): Promise<string> =>
   cluster.sh(node, `runuser -u postgres -- psql -qAt -v ON_ERROR_STOP=1 -d app <<'END'\n${statements}\nEND`);
 
 const reloadBoth = (scene: Scene): Promise<unknown> =>

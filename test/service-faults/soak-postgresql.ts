@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Choices } from '../soak/random.ts';
 import { administration } from './administration.ts';
 import type { Scene } from './faults.ts';
+import { diskFaults } from './postgresql-disks.ts';
 import { postgresql } from './setups/postgresql.ts';
 import {
   cutBoth,
@@ -106,6 +107,7 @@ const kinds: readonly Kind[] = [
     inject: (scene, choices) =>
       longAbsence(scene).then(() => interrupt(scene, choices, scene.standby, 'pg_basebackup')),
   },
+  ...diskFaults,
   ...administration.map((action) => ({ ...action, weight: 1, needsRedundancy: true as const })),
 ];
 
