@@ -91,6 +91,7 @@ test(
       removed_containers: '0 0 0 1 0 0 1 0',
       health_and_profile: '0 0 190 0',
       slow_database: '0 0 [1] 0 0 0 [1] 0 /srv/slow/data /var/lib/docker/volumes/slow_store/_data',
+      odd_mounts: '/$1 0 /data 0',
     });
   },
 );

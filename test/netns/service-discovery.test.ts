@@ -1,0 +1,77 @@
+/** What `service add` and the status find out about a packaged service's data and configuration, on machines with systemd. */
+import { describe, expect, test } from 'vitest';
+import { openInstalledMachines } from '../lab/installed-machines.ts';
+import { buildDebianPackage } from '../support/build.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { tooSlow } from '../support/tier.ts';
+import { address, notHere } from './cluster.ts';
+
+const nodes = ['n1', 'n2'];
+const poll = { timeout: 90_000, interval: 2000 };
+
+/**
+ * Like BIND, its unit is not named after its directories, and it switches to its user by itself. Like Postfix, it keeps only a
+ * lock file open.
+ */
+const install = String.raw`
+mkdir -p /root/package && cd /root/package
+mkdir -p DEBIAN etc/notes lib/systemd/system
+printf '%s\n' 'Package: notes9' 'Version: 1' 'Architecture: all' 'Maintainer: nobody' 'Description: notes' >DEBIAN/control
+echo /etc/notes/main.conf >DEBIAN/conffiles
+echo valid >etc/notes/main.conf
+printf '%s\n' '[Service]' \
+  'ExecStart=/bin/sh -c "exec 3>/srv/pid/master; exec setpriv --reuid scribe sleep infinity"' >lib/systemd/system/recorder.service
+dpkg-deb --build . ../notes.deb && dpkg -i ../notes.deb
+useradd --system --home-dir /var/spool/drafts scribe
+mkdir -p /srv/pid /var/spool/drafts && touch /var/spool/drafts/first
+uname -n >/etc/notes/node.key
+systemctl daemon-reload`;
+
+describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpriv', 'useradd').unmet), () => {
+  test('names the data and the files that are not compared, and says what it assumes', async () => {
+    await using machines = await openInstalledMachines(await buildDebianPackage(), nodes);
+    const run = async (node: string, script: string): Promise<string> => (await machines.sh(node, script)).stdout;
+    const must = async (node: string, script: string): Promise<string> => {
+      const { code, stdout } = await machines.sh(node, script);
+      if (code !== 0) throw new Error(`exit status ${code} on ${node}: ${stdout}`);
+      return stdout;
+    };
+    await Promise.all(nodes.map((node) => must(node, install)));
+    const [token] = /systole-join1\.\S+/.exec(await must('n1', 'systole cluster init --name demo --start')) ?? [];
+    await must('n1', 'systole net set timing.profile wan');
+    await must('n2', `systole cluster join ${token}`);
+    await must('n1', 'systole configure property fencing-enabled=false');
+
+    const added = await must('n1', 'systole service add notes --unit recorder');
+    expect(added).toMatch(/will not be compared: \/etc\/notes\/node\.key\./);
+    expect(added).toContain('notes keeps data in /var/spool/drafts');
+    await expect
+      .poll(() => run('n1', 'systole service show notes'), poll)
+      .toMatch(/storage: +local \(\/var\/spool\/drafts\)/);
+    expect(await run('n1', 'systole cluster health')).not.toContain('/etc/notes');
+    await must('n2', 'echo broken >/etc/notes/main.conf');
+    expect(await run('n1', 'systole cluster health')).toMatch(/main\.conf on n\d differs/);
+    await must('n2', 'echo valid >/etc/notes/main.conf');
+    expect(await must('n1', 'systole service remove notes')).toContain('recorder.service stays disabled');
+
+    const assumption = 'The analysis assumes that idle keeps no data on a local disk.';
+    expect(await must('n1', 'systole service add idle --command "sleep infinity"')).toContain(
+      'no local data of idle was found',
+    );
+    await expect
+      .poll(() => run('n1', 'systole service show idle'), poll)
+      .toMatch(/storage: +unknown \(no data found\)/);
+    await expect.poll(() => run('n2', 'systole status'), poll).toContain(assumption);
+    await must('n1', 'systole service set idle --no-data');
+    expect(await run('n1', 'systole resilience')).not.toContain(assumption);
+
+    const check = '--standby-check "grep -q valid /etc/notes/main.conf"';
+    await must('n1', `systole service add web --unit recorder --ip ${address} --stateless ${check}`);
+    const invocations = () => Promise.all(nodes.map((node) => must(node, 'systemctl show -p InvocationID recorder')));
+    const before = await invocations();
+    await Promise.all(nodes.map((node) => must(node, 'echo broken >/etc/notes/main.conf')));
+    await expect.poll(() => run('n1', 'systole status'), poll).toMatch(/standby check of web\S* fails on n\d/);
+    expect(await run('n1', 'systole service deploy web')).toContain('web was not restarted');
+    expect(await invocations()).toEqual(before);
+  }, 600_000);
+});
