@@ -179,6 +179,7 @@ const alone = [
   'shared-volume-group',
   'starvation',
   'upgrade-packages',
+  'volume-stand-ins',
 ].map((name) => `test/netns/${name}.test.ts`);
 
 const rootProject = (name: string, include: readonly string[], more: object) => ({

@@ -179,3 +179,11 @@ test('the monitor does not resume writes if the peer is recorded before it has t
   node.run('monitor');
   expect([node.drbd.suspended, node.cluster.holder, node.score]).toEqual(['fencing', 'n2', '-INFINITY']);
 });
+
+test('a record that cannot be read is not taken for a missing one', () => {
+  const node = secondary()
+    .set({ cluster: recordFor('n2') })
+    .fail('cibadmin --query *');
+  expect(node.run('promote').reason).toContain('cannot read the record');
+  expect(node.drbd.role).toBe('Secondary');
+});

@@ -34,6 +34,12 @@ describe('initialize', () => {
       128,
       'signature of type drbd',
     ],
+    [
+      'blank metadata and a file system',
+      { id: '0000000000000000', generation: blank, fileSystem: 'ext4' },
+      128,
+      'not empty',
+    ],
     ['a user', { held: 'yes' }, 128, 'Device or resource busy'],
     ['no room for the metadata', {}, 65, 'too small'],
   ] as const)('refuses a disk with %s', ([, state, sizeMib, text]) => {

@@ -60,7 +60,7 @@ tool_mkfs_ext4() {
 	shift $(($# - 2))
 	{ load_disk "$1" && ! is_held; } || die 1 "$1 is apparently in use by the system; will not make a filesystem here!"
 	rm -rf "stand-ins/$disk_file.files" && mkdir "stand-ins/$disk_file.files"
-	store "$disk_file" fileSystem=ext4 fileSystemMib="${2%M}"
+	store "$disk_file" fileSystem=ext4 fileSystemMib="${2%M}" position=3
 }
 
 tool_dumpe2fs() {

@@ -131,6 +131,8 @@ tool_drbdadm() {
 		;;
 	disconnect) disconnect ;;
 	outdate)
+		# A copy that is in sync stays up to date.
+		[ "$replication $peerDisk" != 'Established UpToDate' ] || return 0
 		[ "$role" != Primary ] || refuse_change 17 '(-2) Need access to UpToDate data'
 		case $disk in UpToDate | Consistent) store drbd disk=Outdated ;; esac
 		;;

@@ -1,0 +1,307 @@
+/**
+ * Gives the same commands to the stand-ins in `packages/ra/test/volume` and to the real tools, and compares the exit codes and the
+ * parts of the output that the volume agent reads.
+ */
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { inSync, type Machine, ownId, recordId, useMachines } from '../../packages/ra/test/volume/machine.ts';
+import { Lab } from '../lab/cluster.ts';
+import { KernelMachine } from '../lab/kernel-machine.ts';
+import { needs, skipIf } from '../support/needs.ts';
+import { root } from '../support/repository.ts';
+import { tooSlow } from '../support/tier.ts';
+import { notHere } from './cluster.ts';
+
+const { stopped } = useMachines();
+const timeoutMs = 600_000;
+
+/** A command, with a pattern for the words of its output that matter. Otherwise only its exit code is compared. */
+type Call = string | readonly [command: string, words: RegExp];
+/** Something that happens outside the tools, such as an action of the peer. */
+interface Event {
+  readonly real: string;
+  readonly standIn: string;
+}
+type Step = Call | Event;
+
+const isEvent = (step: Step): step is Event => typeof step === 'object' && 'real' in step;
+const commandOf = (call: Call): string => (typeof call === 'string' ? call : call[0]);
+
+function scriptOf(steps: readonly Step[], side: keyof Event): string {
+  const lines = steps.map((step) =>
+    isEvent(step) ? `{ ${step[side]}\n} >/dev/null 2>&1` : `{ ${commandOf(step)}\n} 2>/dev/null; echo "=== $?"`,
+  );
+  return lines.join('\n');
+}
+
+function transcriptOf(steps: readonly Step[], output: string): readonly string[] {
+  const results = [...output.matchAll(/([^]*?)=== (\d+)/gu)];
+  return steps
+    .flatMap((step) => (isEvent(step) ? [] : [step]))
+    .map((call, index) => {
+      const [, text = '', code = 'not run'] = results[index] ?? [];
+      const words = typeof call === 'string' ? [] : (text.match(new RegExp(call[1], 'gmu')) ?? []);
+      return `${[code, ...words].join(' ')} from: ${commandOf(call)}`;
+    });
+}
+
+const standInTranscript = (node: Machine, steps: readonly Step[]): readonly string[] =>
+  transcriptOf(steps, node.shell(scriptOf(steps, 'standIn')).stdout);
+
+const anything = /\S+/u;
+const storing = (file: string, values: object): string =>
+  `printf "%s='%s'\\n" ${Object.entries(values)
+    .flatMap(([name, value]) => [name, `'${value}'`])
+    .join(' ')} >>stand-ins/${file}`;
+
+// --- DRBD, disks and file systems ---
+
+const metadata = (command: string): string => `drbdmeta --force 100 v08 $disk internal ${command}`;
+const drbdadm = (command: string): string => `drbdadm -c $top/run/drbd.conf ${command} systole-wiki`;
+const state: Call = [
+  'drbdsetup events2 --now --statistics systole-wiki',
+  /(?<= )(?:role|suspended|connection|disk|size|replication|peer-disk):\S+|exists -$/u,
+];
+const findId: Call = ['blkid -p --size $(blockdev --getsize64 $disk) -n drbd -s UUID -o value $disk', anything];
+const signatures: Call = ['wipefs --noheadings --output TYPE $disk | sort', anything];
+/** Whether the copy is blank, and its flags for "consistent" and "up to date". */
+const generation = /^0{15}4|(?<=^(?:\w{16}:){4})\d:\d/u;
+const firstGeneration = '1a2b3c4d5e6f7000:0:0:0:1:1';
+const handlerExits = (code: number): string => `echo 'exit ${code}' >$top/run/handler`;
+const attach = [drbdadm('new-resource'), drbdadm('new-minor'), drbdadm('attach')];
+const mountDevice = 'mount -t ext4 -o dirsync,errors=remount-ro $top/dev/drbd100 $top/run/volume';
+
+const configure = `cat >$top/etc/drbd.d/systole-wiki.res <<END
+resource systole-wiki {
+  device minor 100;
+  meta-disk internal;
+  disk { fencing resource-and-stonith; }
+  net { protocol C; connect-int 1; }
+  handlers {
+    fence-peer ". $top/run/handler";
+  }
+  on "n1" { address ipv4 127.0.0.1:7800; disk "$disk"; }
+  on "n2" { address ipv4 127.0.0.2:7800; disk "/dev/null"; }
+}
+END
+printf 'global { usage-count no; }\\ninclude "%s";\\n' $top/etc/drbd.d/systole-wiki.res >$top/run/drbd.conf`;
+
+/** The peer is a second device in the same kernel, with a copy of the disk. The device then grows to the size that both disks allow. */
+const peerConnects: Event = {
+  real: `drbdsetup new-resource peer; drbdsetup new-minor peer 101 0; drbdmeta 101 v08 $peer internal apply-al
+drbdsetup attach 101 $peer $peer internal; drbdsetup connect peer 127.0.0.2:7800 127.0.0.1:7800 --protocol=C --connect-int=1
+timeout 60 sh -c 'until drbdsetup dstate 100 | grep UpToDate/UpToDate; do sleep 0.2; done'`,
+  standIn: `${storing('drbd', { ...inSync, peerRole: 'Secondary', sizeKib: 131_032 })}; ${storing('disks/sdb', { sectors: 262_064 })}`,
+};
+
+const setUp: readonly Step[] = [
+  'modprobe drbd',
+  ['lsblk --raw --noheadings --paths --output NAME,SIZE,PKNAME --bytes | grep "^$disk "', / \d+ $/u],
+  findId,
+  signatures,
+  metadata('get-gi'),
+  metadata('create-md'),
+  [metadata('read-dev-uuid'), anything],
+  [metadata('get-gi'), generation],
+  signatures,
+  metadata(`write-dev-uuid ${ownId}`),
+  findId,
+  'mkfs.ext4 -q -F -b 4096 -m 1 -E nodiscard $disk 64M',
+  signatures,
+  metadata('apply-al'),
+  `${metadata('dump-md')} | sed 's/^la-size-sect .*/la-size-sect 131072;/' >$top/run/metadata`,
+  metadata('restore-md $top/run/metadata'),
+  metadata(`set-gi ${firstGeneration}`),
+  [metadata('get-gi'), /^(?:\w{16}:){4}\d:\d/u],
+  'mkdir $top/run/volume $top/run/directory',
+  'mountpoint -q $top/run/volume',
+  'mount -t ext4 $disk $top/run/volume && mkdir -p $top/run/volume/data',
+  'mountpoint -q $top/run/volume',
+  'wipefs --all --no-act $disk',
+  'umount $top/run/volume',
+  'umount $top/run/volume',
+  'wipefs --all --no-act $disk',
+  `${metadata('check-resize')} && grep -q ${ownId} $top/var/lib/drbd/drbd-minor-100.lkbd`,
+  { real: 'dd if=$disk of=$peer bs=1M conv=sparse,fsync', standIn: ':' },
+];
+
+const withPeer: readonly Step[] = [
+  configure,
+  state,
+  'drbdsetup primary 100',
+  ...attach,
+  state,
+  findId,
+  'wipefs --all --no-act $disk',
+  metadata('create-md'),
+  ['drbdsetup get-gi 100', generation],
+  handlerExits(1),
+  'drbdsetup primary 100',
+  mountDevice,
+  drbdadm('connect'),
+  drbdadm('connect'),
+  state,
+  peerConnects,
+  state,
+  'drbdsetup primary 100',
+  mountDevice,
+  'mount --bind $top/run/volume/data $top/run/directory',
+  ['grep " 147:100 " $top/proc/self/mountinfo', /147:100 \S+|- ext4 \S+ r[ow]/u],
+  ['dumpe2fs -h $top/dev/drbd100', /^Block (?:count|size): +\d+/u],
+  'mkdir $top/run/volume/new && sync $top/run/volume && blockdev --flushbufs $disk',
+  ['debugfs -c -R logdump $disk', /^Journal starts at block (?=[1-9]\d*, transaction \d+$)|end of journal/u],
+  "debugfs -c -R logdump $disk | grep '^Found expected sequence [0-9]*, type .*commit block'",
+  'drbdsetup secondary 100',
+  drbdadm('outdate'),
+  'drbdsetup verify 100 --start=0s --stop=2048s',
+  drbdadm('net-options --verify-alg=sha256'),
+  'drbdsetup verify 100 --start=0s --stop=2048s',
+  'umount --all-targets --recursive $top/dev/drbd100',
+  'drbdsetup secondary 100',
+  drbdadm('disconnect --force'),
+  { real: 'drbdsetup down peer', standIn: ':' },
+  state,
+];
+
+const alone: readonly Step[] = [
+  'drbdsetup primary 100',
+  'drbdsetup down systole-wiki',
+  'drbdsetup down systole-wiki',
+  ...attach,
+  state,
+  handlerExits(4),
+  'drbdsetup primary 100',
+  state,
+  ['drbdsetup get-gi 100', generation],
+  'drbdsetup down systole-wiki',
+  ...attach,
+  state,
+  drbdadm('outdate'),
+  state,
+  'drbdsetup primary 100',
+  'drbdsetup primary 100 --force',
+  state,
+  'drbdsetup down systole-wiki',
+];
+
+const afterEnlarging: readonly Step[] = [
+  {
+    real: 'truncate -s 160M /run/disk; losetup --set-capacity $disk',
+    standIn: `dd if=/dev/null of=$disk bs=1M seek=160; ${storing('disks/sdb', { enlarged: 'yes' })}`,
+  },
+  findId,
+  metadata('check-resize'),
+  findId,
+  metadata('apply-al'),
+  metadata('set-gi 0000000000000004:0:0:0:0:0:0:0:0:0:0'),
+  [metadata('get-gi'), generation],
+  'wipefs --all --types ext4 $disk',
+  signatures,
+  'wipefs --all $disk',
+  signatures,
+  findId,
+];
+
+const storage: readonly Step[] = [
+  {
+    real: 'modprobe loop; truncate -s 128M /run/disk /run/peer; top= disk=$(losetup -f --show /run/disk) peer=$(losetup -f --show /run/peer)',
+    standIn: 'top=. disk=./dev/sdb',
+  },
+  ...setUp,
+  ...withPeer,
+  ...alone,
+  ...afterEnlarging,
+];
+
+const withoutKernel = tooSlow ?? notHere ?? needs('/usr/bin/linux.uml', '/usr/bin/socat', '/usr/sbin/drbdadm').unmet;
+
+test(
+  "the stand-ins for DRBD's tools and for the disks behave like the real ones",
+  { ...skipIf(withoutKernel), timeout: timeoutMs },
+  async ({ onTestFinished }) => {
+    const lab = await Lab.open({
+      nodes: ['n1'],
+      build: (node, { network, folder }) =>
+        new KernelMachine(node, { networks: [network], folder: join(folder, node), number: 1 }),
+    });
+    onTestFinished(() => lab.close());
+    const { stdout } = await lab.machine('n1').tryRun(['sh', '-c', scriptOf(storage, 'real')], { timeoutMs });
+    expect(standInTranscript(stopped().addDisk('sdb'), storage)).toEqual(transcriptOf(storage, stdout));
+  },
+);
+
+// --- the cluster ---
+
+const rulePath = `//rsc_location[@id='${recordId}']/rule`;
+const ownRule = (id: string, node = 'n1'): string =>
+  `${rulePath}[@id='${recordId}-${id}'][expression[@value='${node}']]`;
+const rule = (id: string): string =>
+  `<rule id="${recordId}-${id}" role="Promoted" score="-INFINITY"><expression id="${recordId}-node-at-7" attribute="#uname" operation="ne" value="n1"/></rule>`;
+const create = (clone: string): string =>
+  `cibadmin --create --scope constraints --xml-text '<rsc_location id="${recordId}" rsc="${clone}">${rule('a')}</rsc_location>'`;
+const replace = (path: string): string => `cibadmin --replace --xpath "${path}" --xml-text '${rule('b')}'`;
+const remove = (path: string): string => `cibadmin --delete --xpath "${path}/.."`;
+const query: Call = [`cibadmin --query --xpath "${rulePath}"`, /(?<= )(?:id|value)="[^"]*"/u];
+const peerState: Call = [
+  `crm_mon --output-as=xml | tr '\\n' ' ' | grep -o '<node name="n2"[^>]*>' | head -n 1`,
+  /(?:pending|unclean)="\w+"/u,
+];
+const quorumFlags: Call = ['corosync-quorumtool -s', /(?<=^Flags:.*)(?:2Node|Quorate)/u];
+const attributeValue = /value=".*"/u;
+
+const withQuorum: readonly Step[] = [
+  query,
+  create('renamed'),
+  ['cibadmin --query --no-children --xpath "//primitive[@id=\'wiki-volume\']/.."', /(?<= )id="[^"]*"/u],
+  create('wiki-data'),
+  create('wiki-data'),
+  query,
+  replace(ownRule('other')),
+  replace(ownRule('a', 'n2')),
+  replace(ownRule('a')),
+  remove(ownRule('a')),
+  remove(ownRule('b', 'n2')),
+  query,
+  remove(ownRule('b')),
+  query,
+  quorumFlags,
+  peerState,
+  ['crm_attribute -t crm_config -n no-quorum-policy -G -q -d stop', anything],
+  'crm_attribute --promotion=wiki-volume:0 -v -INFINITY',
+  'crm_attribute --promotion=wiki-volume:0 -N n2 -G -q',
+  'crm_attribute --promotion=wiki-volume:0 -D',
+  'attrd_updater -Q -n volume-copy-wiki-volume -N n2',
+  "attrd_updater -n volume-copy-wiki-volume -U 'proven 7 -'",
+  ['attrd_updater -Q -n volume-copy-wiki-volume -N n1', attributeValue],
+  'attrd_updater -n volume-copy-wiki-volume -D',
+  'attrd_updater -Q -n volume-copy-wiki-volume -N n1',
+];
+
+const withoutQuorum: readonly Step[] = [quorumFlags, create('wiki-data'), query];
+
+test(
+  "the stand-ins for the cluster's helper programs behave like the real ones",
+  { ...skipIf(tooSlow ?? notHere), timeout: timeoutMs },
+  async ({ onTestFinished }) => {
+    const nodes = ['n1', 'n2'];
+    const lab = await Lab.open({ nodes, timing: { profile: 'wan' } });
+    onTestFinished(() => lab.close());
+    await Promise.all(nodes.map((node) => lab.startDaemon(node)));
+    await lab.settled(nodes, timeoutMs);
+    const configuration =
+      'primitive wiki-volume ocf:systole:stateful\nclone wiki-data wiki-volume meta promotable=true target-role=Stopped\n';
+    await lab.systole('n1', 'configure', 'load', 'update', await lab.file('cluster.crm', configuration));
+    const node = stopped().set({ cluster: { peerReport: '' } });
+    const compare = async (steps: readonly Step[]): Promise<void> => {
+      const script = `PATH=${join(root, 'packages/ra/helpers')}:$PATH\n${scriptOf(steps, 'real')}`;
+      const { stdout } = await lab.machine('n1').tryRun(['sh', '-c', script], { timeoutMs });
+      expect.soft(standInTranscript(node, steps)).toEqual(transcriptOf(steps, stdout));
+    };
+    await compare(withQuorum);
+
+    await lab.powerOff('n2');
+    await lab.until('n1 has lost quorum', async () => (await lab.status('n1'))?.quorate === false, timeoutMs);
+    node.set({ cluster: { quorum: '' } });
+    await compare(withoutQuorum);
+  },
+);
