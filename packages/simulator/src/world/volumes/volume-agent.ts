@@ -313,7 +313,8 @@ export class VolumeAgent {
     const record = recordIn(cib);
     const rule = record?.kind === 'location' ? record.rules[0] : undefined;
     const isForced = /-(?:created$|forced)/u.test(rule?.id ?? '');
-    const position = /-at-(\d+)$/u.exec(rule?.expressions[0]?.id ?? '')?.[1];
+    const [expression] = rule?.expressions ?? [];
+    const position = expression?.type === 'attribute' ? /-at-(\d+)$/u.exec(expression.id ?? '')?.[1] : undefined;
     const witness = position === undefined ? undefined : Number(position);
     const isReplaced = (this.#attached?.id ?? this.copyId) !== this.copyId;
     return { ...state, verdict: undefined, holder, record, witness, isForced, isReplaced };
