@@ -27,7 +27,9 @@ const corrections: Readonly<Record<string, Test>> = {
 
 const others: Readonly<Record<string, Test>> = {
   'An unclaimed address goes to a running instance, as a last resort': ({ after }) =>
-    after.clusterState.nodes.some(({ attributes }) => attributes.keys().some((name) => name.startsWith(unclaimedAddress.prefix))),
+    after.clusterState.nodes.some(({ attributes }) =>
+      attributes.keys().some((name) => name.startsWith(unclaimedAddress.prefix)),
+    ),
   'Redis is told how many servers can start': ({ aspect, details }) =>
     aspect === 'inputs' && details.every((line) => line.includes('meta.expected_instances=')),
 };

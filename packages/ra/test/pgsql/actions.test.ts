@@ -142,7 +142,7 @@ describe('a promotion', () => {
   });
 
   test.for([
-    [{ replay: `${0x1_00_03_00} ${0x1_00_04_00} idle` }, 'cannot replay the last 256 bytes'],
+    [{ replay: '16777984 16778240 idle' }, 'cannot replay the last 256 bytes'],
     [{ members: 'n1' }, 'n2 has not been seen'],
     [{ peer_unclean: 'true', tick: '20' }, 'cannot confirm that n2 will not be promoted'],
     [{ failing: 'set n2*', tick: '20' }, 'cannot confirm that n2 will not be promoted'],
@@ -159,7 +159,7 @@ describe('a promotion', () => {
 
   test('is refused if the control file is older than the record', () => {
     const machine = standby();
-    machine.link('markers/record', `1:${0x2_00_00_00}`);
+    machine.link('markers/record', '1:33554432');
     expectRefused(machine.perform('start'), 'was replaced outside the cluster');
   });
 

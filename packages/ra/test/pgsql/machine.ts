@@ -45,7 +45,7 @@ const defaults = {
   /** The standby, as the primary sees it: PID, state, synchronous state, flushed position and time of its last reply. */
   stream: '103 streaming sync 0/1000400 1',
   /** The replayed and the received position, and the activity. */
-  replay: `${0x1_00_04_00} ${0x1_00_04_00} idle`,
+  replay: '16778240 16778240 idle',
   wal_end_here: '0/1000400',
   lost_here: '',
   source_timeline: '2',

@@ -197,9 +197,7 @@ describe('following', () => {
   ] as const)(
     'a standby whose replay is %s and does not advance is not reported as streaming',
     ([activity, report]) => {
-      expect(stalled({ replay: `${0x1_00_03_00} ${0x1_00_04_00} ${activity}` }).perform('follow').report).toMatch(
-        report,
-      );
+      expect(stalled({ replay: `16777984 16778240 ${activity}` }).perform('follow').report).toMatch(report);
     },
   );
 
