@@ -105,7 +105,8 @@ function firstFailure(tests: readonly string[], limitMs: number): string | undef
     },
   );
   if (error !== undefined && 'code' in error && error.code === 'ETIMEDOUT') return 'a timeout';
-  if (status !== 0) fail(`Cannot run the tests: ${error?.message ?? signal ?? stderr}`);
+  if (status !== 0)
+    fail(`Cannot run the tests: ${error?.message ?? `the sandbox ended with ${signal ?? status}\n${stderr}`}`);
   const verdict = stdout.trimEnd().split('\n').at(-1);
   return verdict === 'passed' ? undefined : verdict;
 }

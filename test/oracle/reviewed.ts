@@ -4,6 +4,6 @@
  */
 export const reviewed = {
   firstSeed: 14_010_000,
-  seeds: 41,
+  seeds: 200,
   violations: [] as readonly string[],
 };

@@ -85,6 +85,17 @@ describe("another node's settings", () => {
     });
   });
 
+  test('stay bound to an interface, unless --address is given', () => {
+    const settings = 'links: [{ interface: eth0, multicast: 239.255.77.1 }]';
+    const linksWith = (...addresses: readonly string[]): unknown => {
+      const target = { node: 'n3', directory: '/opt/s', local: ['10.0.0.3/24'], addresses, peers: [] };
+      return (parse(restoredSettings({ ...backup, settings }, target)) as { readonly links: unknown }).links;
+    };
+    expect(linksWith()).toEqual([{ interface: 'eth0', multicast: '239.255.77.1' }]);
+    expect(linksWith('10.0.0.3')).toEqual([{ address: '10.0.0.3', multicast: '239.255.77.1' }]);
+    expect(() => linksWith('10.0.0.4')).toThrow('10.0.0.4 is not an address of this machine');
+  });
+
   test('list the addresses that --peers has replaced', () => {
     const target = { local: ['10.9.0.3/24', '10.0.1.3/24'], peers: [['10.0.0.1', '10.9.0.2', '10.9.0.3']] };
     expect(restored(target)).toMatchObject({ former_peers: { 0: ['10.0.0.2', '10.0.0.3'] } });
