@@ -79,8 +79,8 @@ export const targets: readonly Target[] = [
   },
   {
     name: 'address',
-    files: ['packages/node/src/addresses/address-guard.ts'],
-    tests: ['packages/node/test/address-*.test.ts'],
+    files: ['packages/node/src/addresses/{address-guard,other-hosts,priority}.ts'],
+    tests: ['packages/node/test/addresses/*.test.ts'],
   },
   {
     name: 'agent-volume',
