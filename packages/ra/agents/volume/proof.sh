@@ -54,7 +54,10 @@ lower_witness() {
 
 # Sets `witness` for a claim: a position that both copies have reached.
 choose_witness() {
-	if [ "$role $holder" = 'Secondary none' ] || [ "$holder $suspended $shared_position" = 'none fencing ' ]; then
+	if [ "$peer_disk" = Outdated ] && [ -n "$shared_position" ]; then
+		# The peer has left gracefully. This node has written since then, even if it is no longer the primary.
+		witness=$shared_position
+	elif [ "$role $holder" = 'Secondary none' ] || [ "$holder $suspended $shared_position" = 'none fencing ' ]; then
 		# Nothing has been written since the peer was lost. If only its disk was lost, that is copied again unless it has everything.
 		recall_disk && read_position
 		witness=$position

@@ -110,6 +110,12 @@ describe('the witness', () => {
     expect(node.cluster.witness).toBe('201');
   });
 
+  test('lacks the last writes of a primary that stops just after its standby, as when both reboot', () => {
+    const node = primary().setDisk('sdb', { position: '209' });
+    node.set({ drbd: { ...disconnected, peerDisk: 'Outdated', writtenKib: '64' } }).run('stop');
+    expect(node.cluster).toMatchObject({ holder: 'n1', witness: '201' });
+  });
+
   test('of a secondary that takes over is its own position', () => {
     const node = secondary().setDisk('sdb', { position: '777' });
     node.set({ drbd: { ...disconnected, writtenKib: '64' } }).run('promote');

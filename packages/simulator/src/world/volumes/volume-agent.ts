@@ -384,7 +384,8 @@ export class VolumeAgent {
   }
 
   /** A position that both copies have reached. */
-  #chooseWitness({ role, holder, isSuspended, witness, contents }: Observation): number | undefined {
+  #chooseWitness({ role, holder, peerDisk, isSuspended, witness, contents }: Observation): number | undefined {
+    if (peerDisk === 'Outdated' && this.#sharedPosition !== undefined) return this.#sharedPosition;
     const hasNotWritten = role === 'Secondary' || (isSuspended && this.#sharedPosition === undefined);
     return holder === 'none' && hasNotWritten ? evidenceOf(contents).position : (this.#sharedPosition ?? witness);
   }
