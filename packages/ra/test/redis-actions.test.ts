@@ -155,6 +155,45 @@ describe('the position of an append-only file', () => {
   });
 });
 
+describe('a replica that follows a primary', () => {
+  const linked = { master_host: 'a', master_link_status: 'up', master_last_io_seconds_ago: 1 };
+
+  test.for([
+    ['is in the record', 'a,b', {}, '100', 'in-sync'],
+    ['is not in the record', 'a', {}, '-INFINITY', 'catching-up: synchronizing with a'],
+    ['is loading a copy', 'a,b', { loading: 1 }, '-INFINITY', 'catching-up: copying the data from a'],
+    ['cannot save its data', 'a,b', { rdb_last_bgsave_status: 'err' }, '-INFINITY', 'broken: '],
+  ] as const)('%s', async ([, members, fields, score, report]) => {
+    const node = await open({
+      'db-position@a': 'primary',
+      'score@b': '50',
+      'run/redis-db/following': '0',
+      'systole_db_REPL_INFO@cluster': `term=2 offset=100 in-sync=${members} ids=new`,
+      '127.0.0.1.INFO': info({ ...replica, ...linked, ...fields }),
+    });
+    node.act('monitor');
+    expect([node.read('score@b'), node.read('replication-db@b')]).toEqual([score, expect.stringContaining(report)]);
+  });
+});
+
+test.for([
+  ['has confirmed the writes up to the previous monitor', 'offset=500,lag=0', 'b,a'],
+  ['is behind', 'offset=499,lag=0', 'b'],
+  ['has fallen silent', 'offset=500,lag=3', 'b'],
+] as const)('a primary judges a replica that %s', async ([, state, members]) => {
+  const fields = { role: 'master', master_replid: fullId('new'), master_repl_offset: 600 };
+  const node = await open({
+    'run/redis-db/promoted': '',
+    'run/redis-db/offset': '500',
+    'replication-db@a': 'catching-up',
+    'systole_db_REPL_INFO@cluster': 'term=2 offset=100 in-sync=b ids=new',
+    '127.0.0.1.INFO': info({ ...fields, slave0: `ip=a,port=6379,state=online,${state}` }),
+    '127.0.0.1.SETRANGE': 'echo 0',
+  });
+  expect(node.act('monitor').status).toBe(8);
+  expect(node.read('systole_db_REPL_INFO@cluster')).toContain(`in-sync=${members} `);
+});
+
 test('the first promotion waits only for the servers that can start', async () => {
   const node = await open({
     '127.0.0.1.INFO': info({ ...replica, master_replid: fullId('fresh') }),

@@ -1,5 +1,6 @@
 /** The requests and output of the `key` and `net` commands, against a fake daemon. */
 import type { KeyReport, NetworkRequest } from '@systole/api';
+import { emptyCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { describe, expect, test } from 'vitest';
 import { isKeyLine, tokenKey } from '../../src/commands/cluster/key-file.ts';
@@ -33,6 +34,7 @@ function fakeCluster(reports: KeyReport[] = []) {
   };
   const context = new Context(readOptions(['net']).options, terminal, '/nowhere');
   const client = {
+    cib: () => Promise.resolve(emptyCib),
     getNetwork: () => Promise.resolve(network),
     previewResilience: () => Promise.resolve({ lowered: [] }),
     changeNetwork: ({ change }: NetworkRequest) => Promise.resolve(void asked.push(change)),

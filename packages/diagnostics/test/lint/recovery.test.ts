@@ -101,8 +101,8 @@ describe('allow-duplicates', () => {
       'error: x stores data but inherits allow-duplicates=true from rsc_defaults',
     ],
     [
-      `primitive x ocf:systole:redis\nclone c x meta promotable=true\n${defaults}`,
-      'error: x stores data but inherits allow-duplicates=true from rsc_defaults',
+      'primitive x ocf:systole:redis\nclone c x meta promotable=true allow-duplicates=true',
+      'error: x stores data but inherits allow-duplicates=true from c',
     ],
     [`primitive x systemd:shop\n${defaults}`, 'warning: x inherits allow-duplicates=true from rsc_defaults'],
   ] as const)('is objected to in %j', ([script, expected]) => {
@@ -113,6 +113,7 @@ describe('allow-duplicates', () => {
     `${mount('nfs4')}\nclone c x meta allow-duplicates=true`,
     'primitive x systemd:redis-server\nclone c x meta allow-duplicates=true',
     'primitive x systemd:shop meta allow-duplicates=true',
+    `primitive x ocf:systole:redis\nclone c x meta promotable=true\n${defaults}`,
     `primitive x ocf:systole:vip params ip=10.0.0.101\nprimitive f stonith:fence_test\n${defaults}`,
     `${mount('xfs')}\ngroup g x meta allow-duplicates=false\n${defaults}`,
   ])('is accepted in %j', (script) => {
