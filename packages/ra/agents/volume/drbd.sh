@@ -65,6 +65,20 @@ read_state() {
 	done
 }
 
+# Sets the facts that a claim needs while writes are suspended. DRBD 8.4 runs one drbdsetup command at a time, and some, such as
+# "verify", wait for the writes in flight. Those wait for the claim, so it must not call drbdsetup.
+read_suspended_state() {
+	is_drbd8 && states=$(awk -v minor="$minor:" '
+		$1 == minor && $NF ~ /^s/ { gsub(/[a-z]+:|\//, " "); facts = $2 " " $3 " " $5 " " $6; next }
+		facts { sub(/.* dw:/, ""); print facts, $1; exit }' /proc/drbd 2>/dev/null) && [ -n "$states" ] || { read_state; return; }
+	recall_proof
+	suspended=fencing
+	read -r connection role disk peer_disk written_kib <<END
+$states
+END
+	case $connection in Connected | *Sync* | WFBitMap? | Verify? | Ahead | Behind) connection=Connected ;; esac
+}
+
 # Runs drbdadm on this volume's file alone, so that a mistake in another resource's file does not matter.
 administer() {
 	drbdadm -c "$runtime/drbd.conf" "$@" "$resource"
@@ -181,7 +195,7 @@ write_configuration() {
 # The kernel starts the handlers with an almost empty environment.
 write_handler_environment() {
 	printf "export %s='%s'\n" OCF_RESKEY_name "$name" OCF_RESKEY_CRM_meta_on_node "$self" OCF_RESOURCE_INSTANCE "$instance" \
-		OCF_RESKEY_copies "$OCF_RESKEY_copies" PATH "$PATH" \
+		OCF_RESKEY_copies "$OCF_RESKEY_copies" OCF_RESKEY_minor "$minor" PATH "$PATH" \
 		HA_RSCTMP "$state_dir" SYSTOLE_SOCKET "$SYSTOLE_SOCKET" SYSTOLE_NODE "$SYSTOLE_NODE" >"$runtime/environment"
 }
 

@@ -13,7 +13,7 @@ decline() {
 }
 
 claim_for_writes() {
-	read_record && read_state || return 1
+	read_record && read_suspended_state || return 1
 	# If the link is back, DRBD has resumed by itself.
 	has_current_data && ! is_connected || return $refused
 	write_claim

@@ -15,6 +15,21 @@ describe('the fence-peer handler', () => {
     expect(node.cluster.holder).toBe('n1');
   });
 
+  test.for([
+    ['cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s-----', peerOutdated, 'n1'],
+    ['cs:StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   s-----', peerOutdated, 'n1'],
+    ['cs:WFConnection ro:Primary/Unknown ds:Diskless/DUnknown C s-----', 1, ''],
+    ['cs:WFBitMapS ro:Primary/Secondary ds:UpToDate/Consistent C s-----', 1, ''],
+  ] as const)('needs no drbdsetup, which a verification may be blocking, in the state %s', ([state, code, holder]) => {
+    const counters = '    ns:0 nr:0 dw:8 dr:0 al:0 bm:0 lo:0 pe:0 ua:0 ap:1 ep:1 wo:f oos:0';
+    const other = ' 1: cs:WFConnection ro:Secondary/Unknown ds:Outdated/DUnknown C s-----';
+    const devices = ['version: 8.4.11 (api:1/proto:86-101)', other, counters, `100: ${state}`, counters, ''];
+    const node = suspendedPrimary().write('proc/drbd', devices.join('\n'));
+    const result = node.handler('fence-peer');
+    expect([result.code, node.cluster.holder]).toEqual([code, holder]);
+    expect(result.calls).not.toContainEqual(expect.stringMatching(/^drbdsetup/u));
+  });
+
   test('keeps writes suspended without quorum, and logs why', () => {
     const node = suspendedPrimary()
       .set({ cluster: { quorum: '' } })
