@@ -16,7 +16,7 @@ const bindToDevice = 25;
 /** Maximum number of packets read per call, so that a flood cannot block the thread. */
 const packetsMax = 256;
 
-export interface Ping {
+interface Ping {
   readonly isAnswered: () => boolean;
   readonly close: () => void;
 }

@@ -74,7 +74,7 @@ export const recordFor = (holder: string, suffix = 'earlier'): Partial<ClusterSt
 });
 export const noRecord: Partial<ClusterState> = { holder: '', ruleId: '' };
 
-export const emptyDisk = {
+const emptyDisk = {
   /** The ID in DRBD's metadata. Empty if there is no metadata. */
   id: '',
   /** The disk state in which it attaches. */
