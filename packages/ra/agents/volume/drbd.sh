@@ -68,9 +68,10 @@ read_state() {
 # Sets the facts that a claim needs while writes are suspended. DRBD 8.4 runs one drbdsetup command at a time, and some, such as
 # "verify", wait for the writes in flight. Those wait for the claim, so it must not call drbdsetup.
 read_suspended_state() {
-	is_drbd8 && states=$(awk -v minor="$minor:" '
+	states=$(! is_drbd8 || awk -v minor="$minor:" '
 		$1 == minor && $NF ~ /^s/ { gsub(/[a-z]+:|\//, " "); facts = $2 " " $3 " " $5 " " $6; next }
-		facts { sub(/.* dw:/, ""); print facts, $1; exit }' /proc/drbd 2>/dev/null) && [ -n "$states" ] || { read_state; return; }
+		facts { sub(/.* dw:/, ""); print facts, $1; exit }' /proc/drbd 2>/dev/null)
+	[ -n "$states" ] || { read_state; return; }
 	recall_proof
 	suspended=fencing
 	read -r connection role disk peer_disk written_kib <<END
