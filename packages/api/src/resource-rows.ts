@@ -33,3 +33,7 @@ export function replicationLabel(replication: Replication): string {
   const detail = verified === undefined ? describeLag(replication) : `verified ${formatMinute(verified.at)}`;
   return [replicationLabels[replication.state], detail ?? []].flat().join(', ');
 }
+
+/** The label for a resource with these flags. No monitor runs during maintenance, so the agent's report may be outdated. */
+export const replicationNote = (replication: Replication, flags: readonly string[]): string =>
+  `${flags.includes('maintenance') ? 'before maintenance: ' : ''}${replicationLabel(replication)}`;

@@ -1,6 +1,6 @@
 /** A replicated volume is reported as a part of its service, with a remedy for each state of its copies. */
 import type { StatusReport } from '@systole/api';
-import { replicationLabel } from '@systole/api/resource-rows';
+import { replicationLabel, replicationNote } from '@systole/api/resource-rows';
 import { type Cib, soleCopyRecord } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import {
@@ -231,4 +231,9 @@ test.for([
   expect(about.map((one) => one.text)).toEqual(
     text === undefined ? [] : expect.arrayContaining([expect.stringContaining(text)]),
   );
+});
+
+test('a replication state that no monitor confirms is marked as an earlier one', () => {
+  expect(replicationNote({ state: 'in-sync' }, [])).toBe('in sync');
+  expect(replicationNote({ state: 'in-sync' }, ['maintenance'])).toBe('before maintenance: in sync');
 });

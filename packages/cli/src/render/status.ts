@@ -3,7 +3,7 @@
  * one line for the first part.
  */
 import type { Incident, NodeRow, Resilience, ResourceRow, ServiceRow, StatusReport, StatusFinding } from '@systole/api';
-import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
+import { isFenceDevice, replicationNote } from '@systole/api/resource-rows';
 import { describeAddresses, describeWait, isRunning, serviceRemark } from '@systole/api/service-rows';
 import { counted, diagnosticText, printableValues } from '@systole/kernel';
 import { styleText } from 'node:util';
@@ -235,7 +235,12 @@ const notes = (resource: ResourceRow, paint: Paint): string =>
     ...resource.flags.map((flag) => paint(flag === 'failed' || flag === 'blocked' ? 'red' : 'yellow', flag)),
     ...(resource.replication === undefined
       ? []
-      : [paint(resource.replication.state === 'in-sync' ? 'green' : 'yellow', replicationLabel(resource.replication))]),
+      : [
+          paint(
+            resource.replication.state === 'in-sync' ? 'green' : 'yellow',
+            replicationNote(resource.replication, resource.flags),
+          ),
+        ]),
     ...(isFenceDevice(resource) && resource.nodes.length > 1
       ? [paint('dim', 'a fence device may be on several nodes')]
       : []),
