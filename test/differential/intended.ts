@@ -30,7 +30,7 @@ const others: Readonly<Record<string, Test>> = {
     after.clusterState.nodes.some(({ attributes }) =>
       attributes.keys().some((name) => name.startsWith(unclaimedAddress.prefix)),
     ),
-  'Redis is told how many servers can start': ({ aspect, details }) =>
+  'Redis receives the number of servers that can start': ({ aspect, details }) =>
     aspect === 'inputs' && details.every((line) => line.includes('meta.expected_instances=')),
 };
 

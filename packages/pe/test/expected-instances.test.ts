@@ -1,4 +1,4 @@
-/** A new Redis clone is told how many servers to wait for before its first promotion. */
+/** A new Redis clone receives the number of servers to wait for before its first promotion. */
 import { expect, test } from 'vitest';
 import { running } from './support/running.ts';
 
