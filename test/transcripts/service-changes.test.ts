@@ -5,6 +5,7 @@ import { rolledBack } from '@systole/language/draft/agent-state';
 import { type DrivenClaim, newProcedure, progressOf } from '@systole/procedures/driven-record';
 import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
 import { Driver } from '@systole/procedures/driven/driver';
+import { kinds } from '@systole/procedures/driven/kinds';
 import { deployClaim, planRoll } from '@systole/procedures/service/begin-deploy';
 import { describe, expect, test } from 'vitest';
 import { planChange, stagesOf } from '../../packages/cli/src/commands/service/change-plan.ts';
@@ -54,7 +55,7 @@ function drive(
       ...(wanted.type === 'cleanUp' && { isCleaned: true }),
     };
   };
-  const driver = new Driver('n1');
+  const driver = new Driver('n1', kinds);
   const interim = new Set<Configuration>();
   let progress;
   for (

@@ -194,3 +194,4 @@ export {
 export { isCrashLooping, withCrashCount } from './model/crash-loop.ts';
 export { externalStartIn, externalStartOf } from './model/external-start.ts';
 export { isForcedStop } from './model/forced-stop.ts';
+export * from './configuration/recovery-reasons.ts';

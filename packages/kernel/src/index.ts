@@ -17,6 +17,7 @@ export type * from './quorum-policy.ts';
 export * from './invariant.ts';
 export * from './launch-problem.ts';
 export * from './limits.ts';
+export * from './lists.ts';
 export * from './machine.ts';
 export * from './nearest.ts';
 export * from './node-ids.ts';

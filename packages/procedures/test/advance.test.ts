@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { cluster, edited, fence, present } from '../../status/test/resilience-support.ts';
 import { newProcedure, type Progress, progressOf, withProgress } from '../src/driven-record.ts';
 import { advance, type Next, type Report } from '../src/driven/advance.ts';
+import { kinds } from '../src/driven/kinds.ts';
 import { withData } from '../src/record.ts';
 import type { ServiceChange, ServiceRemoval } from '../src/service/steps.ts';
 
@@ -36,7 +37,10 @@ const cancelled = (cib: Cib): Cib =>
 
 function next(cib: Cib, self: string, report?: Report, afterMs = 0): Next | undefined {
   const now = { ...present, now: present.now + afterMs };
-  return advance({ cib, present: now, remaining: [], addressOf: (node) => node }, { self, report, lasted: () => 0 });
+  return advance(
+    { cib, present: now, remaining: [], addressOf: (node) => node },
+    { kinds, self, report, lasted: () => 0 },
+  );
 }
 
 /** Commits the moves of one node until it waits or starts a task. */

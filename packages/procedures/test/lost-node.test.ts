@@ -6,6 +6,7 @@ import { cluster, edited, fence, present, volume } from '../../status/test/resil
 import { abandoned } from '../src/driven-command.ts';
 import { newProcedure, withProgress } from '../src/driven-record.ts';
 import { advance } from '../src/driven/advance.ts';
+import { kinds } from '../src/driven/kinds.ts';
 import { changeSteps, type ServiceChange } from '../src/service/steps.ts';
 
 const base = cluster([fence, 'primitive wiki systemd:wiki', ...volume]);
@@ -37,7 +38,7 @@ function onLostNode(kind: string, input: unknown, position: number) {
 
 function movedBy(self: string, cib: Cib): Cib {
   const situation = { cib, present, remaining: [], addressOf: (node: string) => node };
-  const next = advance(situation, { self, report: undefined, lasted: () => 0 });
+  const next = advance(situation, { kinds, self, report: undefined, lasted: () => 0 });
   return next !== undefined && 'cib' in next ? next.cib : cib;
 }
 

@@ -6,12 +6,13 @@ import { rolledBack } from '@systole/language/draft/agent-state';
 import { banUnreachable } from '@systole/language/edits/placement';
 import { inject } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
-import { cluster, edited, fence, names, present } from '../../status/test/resilience-support.ts';
 import { failedDeploys } from '../../status/src/failed-deploys.ts';
+import { cluster, edited, fence, names, present } from '../../status/test/resilience-support.ts';
 import { inputOf, newProcedure, progressOf } from '../src/driven-record.ts';
 import type { NodeSurvey, Reply, Request } from '../src/driven-requests.ts';
 import { editing } from '../src/driven-steps.ts';
 import { Driver } from '../src/driven/driver.ts';
+import { kinds } from '../src/driven/kinds.ts';
 import { turnIsTaken } from '../src/run.ts';
 import { serviceNamed } from '../src/service-parts.ts';
 import { beginDeploy, planRoll } from '../src/service/begin-deploy.ts';
@@ -60,7 +61,7 @@ function drive(
   until?: string,
   react = (cib: Cib): Cib => cib,
 ) {
-  const driver = new Driver(self);
+  const driver = new Driver(self, kinds);
   const orders: string[] = [];
   let cib = start;
   let ms = 0;
@@ -236,7 +237,7 @@ test('a deploy that cannot move the address waits until a lost node has been fen
   const { cib, step } = drive(deploying, holder, reply, waiting);
   expect(step).toBe(waiting);
   const fenced = withProcedure(without(web, other), cib.status.procedure);
-  const driver = new Driver(holder);
+  const driver = new Driver(holder, kinds);
   const nextIn = (seen: Cib) => driver.next({ cib: seen, present, remaining: [], addressOf: (node) => node });
   expect(nextIn(cib)).toBeUndefined();
   expect(nextIn(fenced)).toMatchObject({ cib: { status: { procedure: { step: 'preparing to restart web' } } } });
@@ -332,7 +333,7 @@ test('a deploy waits for a needed service while the cluster is busy, and stops n
     'configure order web-after-db Mandatory: db web symmetrical=false',
   ]);
   const { cib } = drive(deploying, 'n1', listening, 'preparing to restart web');
-  const driver = new Driver('n1');
+  const driver = new Driver('n1', kinds);
   const remaining = [{ operation: 'start', resource: 'db', node: 'n1' }];
   for (const now of [present.now, present.now + 20_000])
     expect(driver.next({ cib, present: { ...present, now }, remaining, addressOf: (node) => node })).toBeUndefined();
@@ -345,7 +346,7 @@ test('the status reports a failed deploy that no command has seen, until the nex
   const deploying = edited(beginDeploy(web, present, { name: 'web' }, author), ['resource unmanage web']);
   const { cib } = drive(deploying, 'n1', listening);
   const later = { ...present, now: present.now + 200_000 };
-  const next = new Driver('n1').next({ cib, present: later, remaining: [], addressOf: (node) => node });
+  const next = new Driver('n1', kinds).next({ cib, present: later, remaining: [], addressOf: (node) => node });
   const released = next !== undefined && 'cib' in next ? next.cib : expect.unreachable();
   const warningsIn = (one: Cib): string => failedDeploys(stateOf(one, present))[0]?.text ?? '';
   expect(warningsIn(released)).toMatch(/^the last deploy of web failed: web is unmanaged/);

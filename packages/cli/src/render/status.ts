@@ -2,22 +2,21 @@
  * Renders the status as text: problems and their remedies first, then services, nodes and resources. A healthy cluster needs
  * one line for the first part.
  */
+import { styleText } from 'node:util';
 import type { Incident, NodeRow, Resilience, ResourceRow, ServiceRow, StatusReport, StatusFinding } from '@systole/api';
 import { isFenceDevice, replicationNote } from '@systole/api/resource-rows';
 import { describeAddresses, describeWait, isRunning, serviceRemark } from '@systole/api/service-rows';
-import { counted, diagnosticText, printableValues } from '@systole/kernel';
-import { styleText } from 'node:util';
+import { statusFindings } from '@systole/diagnostics/findings/findings';
+import { remedies, sinceText } from '@systole/diagnostics/findings/format';
+import { failCountInfinity } from '@systole/diagnostics/findings/resources';
 import { isSteady } from '@systole/diagnostics/findings/running';
-import { describeCounts } from './services.ts';
-import { listed } from '@systole/diagnostics/text/listed';
-import { table } from './table.ts';
-import { wrap } from './wrap.ts';
 import { incidentHeadline } from '@systole/diagnostics/incidents/format';
 import { statusIncidents } from '@systole/diagnostics/incidents/incidents';
 import { formatSpan } from '@systole/diagnostics/text/time';
-import { remedies, sinceText } from '@systole/diagnostics/findings/format';
-import { failCountInfinity } from '@systole/diagnostics/findings/resources';
-import { statusFindings } from '@systole/diagnostics/findings/findings';
+import { counted, diagnosticText, listed, printableValues } from '@systole/kernel';
+import { describeCounts } from './services.ts';
+import { table } from './table.ts';
+import { wrap } from './wrap.ts';
 
 export interface StatusView {
   readonly hasColours: boolean;

@@ -3,6 +3,7 @@ import { diff, type Procedure, withQuorum } from '@systole/cib';
 import type { Logger } from '@systole/linux/system/log';
 import { isDriven, isForced, progressOf } from '@systole/procedures/driven-record';
 import { Driver, isRefusal } from '@systole/procedures/driven/driver';
+import { kinds } from '@systole/procedures/driven/kinds';
 import { nodeAddresses } from '@systole/status/membership';
 import type { PeriodicCheck } from '../host/periodic-check.ts';
 import type { TaskRunner } from '../host/tasks/task-runner.ts';
@@ -21,7 +22,7 @@ export function procedureDriver(
   const { node, wall, timeZone, request, record } = backend;
   let isBusy = false;
   let restUntil = 0;
-  const driver = new Driver(node.self);
+  const driver = new Driver(node.self, kinds);
   const addressOf = (name: string): string | undefined =>
     nodeAddresses(backend).find((one) => one.name === name)?.address;
 

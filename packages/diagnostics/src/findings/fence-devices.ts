@@ -1,10 +1,9 @@
 /** Findings about devices that are not used for a node, and about machines that have not been powered on again. */
 import type { StatusFinding, StatusReport } from '@systole/api';
-import { sh } from '@systole/kernel';
+import { listed, sh } from '@systole/kernel';
 import { switchOn } from '@systole/language/edits/remedies';
 import type { PowerOn, UnusableDevice } from '@systole/stonith';
 import type { FindingFacts } from './facts.ts';
-import { listed } from '../text/listed.ts';
 
 /** How to repair a device that is not used for a node. */
 export const fixOf = (unusable: UnusableDevice): string =>

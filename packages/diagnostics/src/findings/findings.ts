@@ -1,23 +1,20 @@
 /** Derives findings from a status report: what is wrong with the cluster, why, and how to fix it. */
 import type { StatusReport, StatusFinding } from '@systole/api';
-import { printable, sh } from '@systole/kernel';
+import { listed, printable, sh } from '@systole/kernel';
 import { isBuiltVersion, version } from '@systole/kernel/version';
-import { machineFindings, outdatedDaemon, storageAdvice } from './machines.ts';
-import { formatSpan, formatTime } from '../text/time.ts';
 import { endMaintenance, startAll, removeConstraint } from '@systole/language/edits/remedies';
+import { formatSpan, formatTime } from '../text/time.ts';
 import { noFacts, type FindingFacts } from './facts.ts';
 import { fenceDeviceFindings } from './fence-devices.ts';
 import { fencingFindings } from './fencing.ts';
 import { impairedStandbyFindings } from './impaired-standbys.ts';
 import { interruptionFindings, slowStartFindings } from './interruptions.ts';
-import { localDataNotes } from './local-data.ts';
 import { configurationFindings } from './invalid-configuration.ts';
+import { localDataNotes } from './local-data.ts';
 import { lockWaits } from './lock-waits.ts';
-import { outdatedFindings } from './outdated-copies.ts';
-import { listed } from '../text/listed.ts';
+import { machineFindings, outdatedDaemon, storageAdvice } from './machines.ts';
 import { groupNames } from './names.ts';
 import { networkFindings } from './network.ts';
-import { settingsFindings } from './settings.ts';
 import {
   missingWatchdogFindings,
   nameFindings,
@@ -25,16 +22,18 @@ import {
   quorumEndingFindings,
   watchdogFindings,
 } from './nodes.ts';
+import { outdatedFindings } from './outdated-copies.ts';
 import { procedureFindings } from './procedure.ts';
+import { quorumDeviceFindings } from './quorum-device.ts';
 import { pendingReplicaNotes, repairedCopyNotes, replicaFindings, stoppedCopyFindings } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';
 import { resourceFindings } from './resources.ts';
 import { rollingRestartFindings } from './rolling-restarts.ts';
-import { quorumDeviceFindings } from './quorum-device.ts';
+import { settingsFindings } from './settings.ts';
 import { servesStateless } from './stateless-services.ts';
 import { uncleanRebootFindings } from './unclean-reboots.ts';
-import { reachabilityFindings } from './unreachable-services.ts';
 import { preventionAdvice } from './unit-hazards.ts';
+import { reachabilityFindings } from './unreachable-services.ts';
 import { startingNotes, waitingNotes } from './waiting-actions.ts';
 
 /** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */

@@ -1,7 +1,6 @@
 /** Reports the instances of a hot standby that are stopped although they have not failed. */
 import type { ImpairedStandby, StatusFinding, StatusReport } from '@systole/api';
-import { sh } from '@systole/kernel';
-import { listed } from '../text/listed.ts';
+import { listed, sh } from '@systole/kernel';
 
 export const impairedStandbyFindings = ({
   impairedStandbys = [],

@@ -1,8 +1,7 @@
 /** Reports a move, a recovery, a start or a tolerated check failure that takes too long. */
 import type { StatusFinding, StatusReport } from '@systole/api';
-import { sh } from '@systole/kernel';
+import { listed, sh } from '@systole/kernel';
 import { failingChecks, isUnavailable, type Service, servicesOf, toleratedInterruptionMs } from '@systole/pe/services';
-import { listed } from '../text/listed.ts';
 import type { FindingFacts } from './facts.ts';
 import { isSteady } from './running.ts';
 

@@ -1,8 +1,7 @@
 /** Reports the data that a service has left on the local disk of a node where it no longer runs. */
 import type { StatusFinding, StatusReport } from '@systole/api';
 import { type Cib, localDataPrefix } from '@systole/cib';
-import { sh } from '@systole/kernel';
-import { listed } from '../text/listed.ts';
+import { listed, sh } from '@systole/kernel';
 import type { FindingFacts } from './facts.ts';
 
 /** By primitive, the nodes that report local data for it. */

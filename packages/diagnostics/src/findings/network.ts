@@ -1,8 +1,7 @@
 /** Findings that explain why nodes cannot communicate, or only in a degraded way. */
 import type { StatusFinding } from '@systole/api';
-import { unreachable } from '@systole/kernel';
+import { listed, unreachable } from '@systole/kernel';
 import type { NetworkProblem } from './facts.ts';
-import { listed } from '../text/listed.ts';
 
 /** `self` is the node that observed the problems. */
 export const networkFindings = (self: string, problems: readonly NetworkProblem[] = []): readonly StatusFinding[] =>

@@ -1,10 +1,9 @@
 /** Findings about nodes: failures, and temporary states such as standby that should not be forgotten. */
 import type { NodeRow, StatusReport, StatusFinding } from '@systole/api';
-import { defined, sh } from '@systole/kernel';
+import { defined, listed, sh } from '@systole/kernel';
 import { cleanUp, endNodeMaintenance, endStandby, switchOn } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
 import { absenceFindings, isKnownAlive } from './fencing.ts';
-import { listed } from '../text/listed.ts';
 import { requestedBy } from './requested-by.ts';
 
 export function nodeFindings(node: NodeRow, report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {

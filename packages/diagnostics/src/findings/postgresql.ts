@@ -1,9 +1,8 @@
 /** Findings from the transient node attributes that `ocf:systole:pgsql` and the daemon publish about a PostgreSQL pair. */
 import type { StatusFinding } from '@systole/api';
 import { allPrimitives, type Cib, unconditionalValues } from '@systole/cib';
-import { printable, sh } from '@systole/kernel';
+import { listed, printable, sh } from '@systole/kernel';
 import { postgresqlPairs } from '../lint/postgresql.ts';
-import { listed } from '../text/listed.ts';
 import { keptDataFindings } from './kept-data.ts';
 
 /** Set on a node whose replication password has been in the CIB. */

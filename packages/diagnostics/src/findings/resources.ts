@@ -2,12 +2,11 @@
 import type { FailureRow, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { resourceIdOf } from '@systole/cib';
-import { sh, unavailableCause } from '@systole/kernel';
+import { listed, sh, unavailableCause } from '@systole/kernel';
 import { cleanUp, commandOf, endResourceMaintenance, manage, removeConstraint } from '@systole/language/edits/remedies';
 import { isKnownToRun, servicesOf } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
 import { healthCheckFinding } from './health-checks.ts';
-import { listed } from '../text/listed.ts';
 import { groupNames } from './names.ts';
 import { stalePromotionAdvice, staleReplicas } from './replicas.ts';
 import { requestedBy } from './requested-by.ts';

@@ -1,7 +1,6 @@
 /** Reports the rolling restart of a hot standby: its progress, or why it has stopped and how to undo it. */
 import type { RollingRestart, StatusFinding, StatusReport } from '@systole/api';
-import { sh } from '@systole/kernel';
-import { listed } from '../text/listed.ts';
+import { listed, sh } from '@systole/kernel';
 
 const revertAdvice =
   'find the change with systole history configurations, and revert it: systole configure undo if it is the last one, otherwise systole history restore with the number before it, which also reverts later changes';

@@ -1,7 +1,7 @@
 /** Findings about cluster-wide settings that are not the same on all members. */
 import type { StatusFinding } from '@systole/api';
+import { listed } from '@systole/kernel';
 import type { SettingsProblem } from './facts.ts';
-import { listed } from '../text/listed.ts';
 
 export function settingsFindings(problems: readonly SettingsProblem[] = []): readonly StatusFinding[] {
   return problems.map((problem) => {

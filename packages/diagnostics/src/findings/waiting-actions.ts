@@ -1,7 +1,7 @@
 /** Reports slow starts, and the actions that have not started, grouped by what they are waiting for. */
 import type { StatusReport, StatusFinding } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
-import { listed } from '../text/listed.ts';
+import { listed } from '@systole/kernel';
 
 type WaitingAction = NonNullable<StatusReport['transition']['waiting']>[number];
 

@@ -1,10 +1,9 @@
 /** The status as one line for monitoring plugins: `OK: …`, `WARNING: …` or `CRITICAL: …`. */
 import type { StatusReport } from '@systole/api';
 import { healthyShare, unavailableServices } from '@systole/api/service-rows';
-import { diagnosticText, printableValues } from '@systole/kernel';
-import { isFailureIgnored } from '../findings/running.ts';
+import { diagnosticText, listed, printableValues } from '@systole/kernel';
 import { statusFindings } from '../findings/findings.ts';
-import { listed } from '../text/listed.ts';
+import { isFailureIgnored } from '../findings/running.ts';
 import { statusIncidents } from './incidents.ts';
 
 /** Whether the cluster is changing services, as opposed to electing a DC, waiting for nodes, or probing. */

@@ -1,8 +1,15 @@
 /** Warns when a resource that allows duplicates has to wait for others, and when a change makes a failover slower. */
-import { type Configuration, type Recovery, recoveryClass, recoveryOf, type Resource } from '@systole/cib';
-import { sh } from '@systole/kernel';
-import { listed } from '../text/listed.ts';
-import { clusterWait, rootObstacle, whyNotStateless } from '../text/recovery.ts';
+import {
+  clusterWait,
+  type Configuration,
+  type Recovery,
+  recoveryClass,
+  recoveryOf,
+  type Resource,
+  rootObstacle,
+  whyNotStateless,
+} from '@systole/cib';
+import { listed, sh } from '@systole/kernel';
 import type { Finding } from './finding.ts';
 import { warning } from './violation.ts';
 

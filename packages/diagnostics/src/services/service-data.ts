@@ -12,8 +12,7 @@ import {
   templatesIn,
   unconditionalValues,
 } from '@systole/cib';
-import { defined, printable, sh } from '@systole/kernel';
-import { listed } from '../text/listed.ts';
+import { defined, listed, printable, sh } from '@systole/kernel';
 
 export interface DataDirectory {
   readonly path: string;

@@ -19,13 +19,12 @@ import {
   servicesOfConfiguration,
   unconditionalValues,
 } from '@systole/cib';
-import { defined } from '@systole/kernel';
+import { defined, listed } from '@systole/kernel';
 import { isMeantToRun, keepsFailingCheck, type Service, servicesOf, type ServiceState } from '@systole/pe/services';
 import { isSteady } from '../findings/running.ts';
-import { listed } from '../text/listed.ts';
-import { describeFailover } from '../text/recovery.ts';
-import { activeInstances, byNode, type Servers, stoppedInstance } from './instances.ts';
 import { clientsOf, withReachability } from './clients.ts';
+import { describeFailover } from './failover.ts';
+import { activeInstances, byNode, type Servers, stoppedInstance } from './instances.ts';
 
 /** What the configuration specifies about a service. */
 export interface ServiceDefinition extends ServiceParts {

@@ -2,7 +2,7 @@
 import type { Configuration } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { lint, newFindings } from '../../src/lint/lint.ts';
-import { describeFailover } from '../../src/text/recovery.ts';
+import { describeFailover } from '../../src/services/failover.ts';
 import { configured } from '../support.ts';
 
 const monitor = 'op monitor interval=10s';

@@ -14,10 +14,8 @@ import {
   type Step,
 } from '../driven-steps.ts';
 import { failProcedure, withData } from '../record.ts';
-import { withDeployFailure } from '../service/deploy-failures.ts';
 import { stateOf } from '../services.ts';
 import type { Task } from '../task.ts';
-import { stepsOf } from './kinds.ts';
 
 /** The result of a task or a request, or why the cluster has refused an edit. It counts only for the move that has this `key`. */
 export interface Report {
@@ -33,8 +31,17 @@ export type Next = { readonly key: string } & (
   | { readonly cib: Cib }
 );
 
+/** The kinds of procedures that a driver can execute. */
+export interface Kinds {
+  /** Undefined for a kind of a later release. */
+  readonly stepsOf: (kind: string, input: unknown) => readonly Step[] | undefined;
+  /** Keeps what operators must know about a result that no command has read. */
+  readonly keepResult: (cib: Cib, progress: Progress, node: string) => Cib;
+}
+
 /** What a driver knows besides the CIB. */
 interface Local {
+  readonly kinds: Kinds;
   readonly self: string;
   readonly report: Report | undefined;
   readonly lasted: (condition: string) => number;
@@ -46,7 +53,7 @@ const marginMs = 30_000;
 /** How long the result is kept for the command. */
 const endedMs = 10_000;
 
-export function advance(situation: Situation, { self, report, lasted }: Local): Next | undefined {
+export function advance(situation: Situation, { kinds, self, report, lasted }: Local): Next | undefined {
   const { cib, present } = situation;
   const { procedure } = cib.status;
   const progress = procedure && progressOf(procedure);
@@ -59,9 +66,9 @@ export function advance(situation: Situation, { self, report, lasted }: Local): 
     const isInCharge = node === self || successorOf(node, stateOf(cib, present)) === self;
     if (!isInCharge || present.now <= deadline * 1000) return undefined;
     // A command that had read the result would have released the turn.
-    return { key, cib: withProcedure(withDeployFailure(cib, progress, self), undefined) };
+    return { key, cib: withProcedure(kinds.keepResult(cib, progress, self), undefined) };
   }
-  const steps = stepsOf(procedure.kind, inputOf(procedure));
+  const steps = kinds.stepsOf(procedure.kind, inputOf(procedure));
   const action = steps && actionAt(steps, progress);
   if (steps === undefined || action === undefined || failure !== undefined) return undefined;
   if ((action.node ?? node) !== self) {

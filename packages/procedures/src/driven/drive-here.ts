@@ -19,7 +19,7 @@ import type { Situation } from '../driven-steps.ts';
 import { call, type Observation, type Steps } from '../host.ts';
 import type { Run } from '../run.ts';
 import { waitForTurn } from '../take-out.ts';
-import type { Report } from './advance.ts';
+import type { Kinds, Report } from './advance.ts';
 import { Driver, isRefusal } from './driver.ts';
 
 const pollMs = 200;
@@ -34,8 +34,8 @@ const situationOf = ({ cib, status, settings, remaining, wall }: Observation, pr
 });
 
 /** Returns the final progress. @throws SystoleError if the procedure can be neither finished nor rolled back. */
-export function* driveHere(run: Run, claim: DrivenClaim): Steps<Progress> {
-  const driver = new Driver(claim.node);
+export function* driveHere(run: Run, claim: DrivenClaim, kinds: Kinds): Steps<Progress> {
+  const driver = new Driver(claim.node, kinds);
   let procedure = newProcedure(claim, { ...run.options, holder: claim.node }, (yield* run.observe()).wall);
   for (let renewAt = 0; ;) {
     const progress = progressOf(procedure) ?? { position: 0 };
@@ -93,7 +93,7 @@ function* commit(run: Run, change: Change, command: string): Steps<boolean | Omi
 }
 
 /** The same with the turn, stored as release 0.6.0 stores that of a deploy, so that its daemons release it if the command dies. */
-export function* driveHereWithTurn(run: Run, claim: DrivenClaim): Steps<Progress> {
+export function* driveHereWithTurn(run: Run, claim: DrivenClaim, kinds: Kinds): Steps<Progress> {
   const { kind, node, command } = claim;
   // A claim of the same kind on the same node would take over the deploy of another service.
   const isOther = ({ cib: { status } }: Observation): boolean =>
@@ -101,5 +101,5 @@ export function* driveHereWithTurn(run: Run, claim: DrivenClaim): Steps<Progress
   if (isOther(yield* run.observe())) yield* call('progress', `waiting for the ${kind} of another service`);
   yield* run.until(`the ${kind} of another service`, (seen) => !isOther(seen));
   yield* waitForTurn(run, { kind, node, command });
-  return yield* run.thenRelease(driveHere(run, claim));
+  return yield* run.thenRelease(driveHere(run, claim, kinds));
 }

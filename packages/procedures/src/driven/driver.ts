@@ -1,20 +1,22 @@
 /** What one daemon or command remembers between the moves of a driven procedure. A new driver can continue without it. */
 import type { ErrorCode } from '@systole/kernel';
 import type { Situation } from '../driven-steps.ts';
-import { advance, type Next, type Report } from './advance.ts';
+import { advance, type Kinds, type Next, type Report } from './advance.ts';
 
 /** A survey makes every member run programs. */
 const requestEveryMs = 500;
 
 export class Driver {
   readonly #self: string;
+  readonly #kinds: Kinds;
   #report: Report | undefined;
   #requestedAt = -Infinity;
   /** Since when each condition has held. */
   #since = new Map<string, number>();
 
-  constructor(self: string) {
+  constructor(self: string, kinds: Kinds) {
     this.#self = self;
+    this.#kinds = kinds;
   }
 
   /** Call it again only when the move has been made, and any result has been reported. */
@@ -27,7 +29,7 @@ export class Driver {
       this.#since.set(condition, since);
       return now - since;
     };
-    const next = advance(situation, { self: this.#self, report: this.#report, lasted });
+    const next = advance(situation, { kinds: this.#kinds, self: this.#self, report: this.#report, lasted });
     if (next === undefined || !('request' in next)) return next;
     if (next.key === this.#report?.key && Math.abs(now - this.#requestedAt) < requestEveryMs) return undefined;
     this.#requestedAt = now;

@@ -1,5 +1,6 @@
 /** The kinds of driven procedures. Stored positions refer to these steps, so a released kind must keep them. */
 import type { Step } from '../driven-steps.ts';
+import { withDeployFailure } from '../service/deploy-failures.ts';
 import {
   additionSteps,
   changeSteps,
@@ -12,6 +13,7 @@ import {
 } from '../service/steps.ts';
 import { type CopyReplacement, replacementSteps } from '../service/volume-replacement.ts';
 import { setupSteps, type VolumeSetup } from '../service/volume-setup.ts';
+import type { Kinds } from './advance.ts';
 import {
   type NewPrimary,
   type NewStandby,
@@ -21,8 +23,7 @@ import {
   standbySteps,
 } from './postgresql.ts';
 
-/** Undefined for a kind of a later release. */
-export function stepsOf(kind: string, input: unknown): readonly Step[] | undefined {
+function stepsOf(kind: string, input: unknown): readonly Step[] | undefined {
   switch (kind) {
     case 'postgresql-primary':
       return primarySteps(input as NewPrimary);
@@ -47,3 +48,5 @@ export function stepsOf(kind: string, input: unknown): readonly Step[] | undefin
       return undefined;
   }
 }
+
+export const kinds: Kinds = { stepsOf, keepResult: withDeployFailure };

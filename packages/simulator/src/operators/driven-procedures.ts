@@ -6,9 +6,10 @@ import { defined } from '@systole/kernel';
 import { isDriven } from '@systole/procedures/driven-record';
 import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
 import { Driver } from '@systole/procedures/driven/driver';
+import { kinds } from '@systole/procedures/driven/kinds';
 import type { Task } from '@systole/procedures/task';
-import type { Machine } from '../world/machines/machine.ts';
 import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
+import type { Machine } from '../world/machines/machine.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
 
 /** The model of the machines on which a procedure acts outside the cluster's control. */
@@ -76,7 +77,7 @@ export class DrivenProcedures {
       const { quorum, isAgreed } = node.controller.state;
       const { procedure } = node.cib.status;
       if (quorum !== 'held' || !isAgreed || procedure === undefined || !isDriven(procedure)) continue;
-      if (own?.daemon !== running.number) own = { daemon: running.number, driver: new Driver(machine.name) };
+      if (own?.daemon !== running.number) own = { daemon: running.number, driver: new Driver(machine.name, kinds) };
       const cib = withQuorum(node.cib, true);
       const remaining = node.isClusterIdle ? [] : node.remainingActions;
       const present = { now: machine.wall(), timeZone: 'UTC' };

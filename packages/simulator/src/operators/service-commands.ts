@@ -10,6 +10,7 @@ import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-
 import { type DrivenClaim, type Progress, progressOf } from '@systole/procedures/driven-record';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
 import { driveHere, driveHereWithTurn } from '@systole/procedures/driven/drive-here';
+import { kinds } from '@systole/procedures/driven/kinds';
 import type { Steps } from '@systole/procedures/host';
 import type { Run } from '@systole/procedures/run';
 import { serviceNamed } from '@systole/procedures/service-parts';
@@ -18,10 +19,10 @@ import { copiesOf } from '@systole/procedures/service/copies';
 import type { ServiceAddition, ServiceChange, ServiceRemoval } from '@systole/procedures/service/steps';
 import { stateOf } from '@systole/procedures/services';
 import type { ResourceCommand, ServiceCommand } from '../plan/operator-command.ts';
+import { runProcedure } from '../world/daemons/procedure.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { withCommand } from './configured-resources.ts';
 import type { DrivenProcedures } from './driven-procedures.ts';
-import { runProcedure } from '../world/daemons/procedure.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
 
 interface Unit {
@@ -56,7 +57,11 @@ export class ServiceCommands {
     });
     function* steps(run: Run): Steps<Progress> {
       if (isDrivenByCommand === true)
-        return yield* (type === 'deploy' ? driveHereWithTurn : driveHere)(run, claimOf((yield* run.observe()).cib));
+        return yield* (type === 'deploy' ? driveHereWithTurn : driveHere)(
+          run,
+          claimOf((yield* run.observe()).cib),
+          kinds,
+        );
       for (;;) {
         const holder = yield* awaitFreeTurn(run, () => true);
         try {

@@ -8,8 +8,7 @@ import { allPrimitives, type Configuration, fenceDevicesIn, isAddressAgent } fro
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { isInformational } from '@systole/diagnostics/findings/unit-hazards';
-import { listed } from '@systole/diagnostics/text/listed';
-import { formatDiagnostic, printable, sh, SystoleError } from '@systole/kernel';
+import { formatDiagnostic, listed, printable, sh, SystoleError } from '@systole/kernel';
 import { configurationFindings } from '../../editing/verify-findings.ts';
 import { clusterHazards } from '../../host/unit-hazards.ts';
 import type { Context } from '../../shell/context.ts';

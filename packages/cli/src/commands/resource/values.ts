@@ -2,14 +2,15 @@
 import type { Cib, Configuration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
+import { assignValue } from '@systole/language/edits/edits';
+import { type Find, findNode, findResource } from '@systole/language/edits/find';
+import { readValues, type ValueField } from '@systole/language/model/values';
 import { didYouMean } from '@systole/language/text/suggest';
 import { changeConfiguration, needNode } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
-import { readValues, type ValueField } from '@systole/language/model/values';
-import { type Find, findNode, findResource } from '@systole/language/edits/find';
-import { assignValue } from '@systole/language/edits/edits';
+import type { Route, Value } from '../service/value-routes.ts';
 
 export const nodeAttribute = (context: Context, args: readonly string[]): Promise<void> =>
   valueOf(context, 'node attribute', 'attributes', args, findNode);
@@ -17,19 +18,6 @@ export const nodeUtilization = (context: Context, args: readonly string[]): Prom
   valueOf(context, 'node utilization', 'utilization', args, findNode);
 export const resourceUtilization = (context: Context, args: readonly string[]): Promise<void> =>
   valueOf(context, 'resource utilization', 'utilization', args, findResource);
-
-export interface Value {
-  readonly subject: string;
-  readonly name: string;
-  /** Otherwise it is shown or deleted. */
-  readonly isSet: boolean;
-}
-
-/** The items that have a value, which may differ from the subject that the operator has named. */
-export interface Route {
-  readonly ids: readonly string[];
-  readonly remark?: string;
-}
 
 type Router = (configuration: Configuration, value: Value) => Route;
 

@@ -1,56 +1,30 @@
 /** `systole service add`: checks the nodes, creates a service from a recipe, and rolls back if it does not start. */
-import type { ServiceSurvey, StatusReport } from '@systole/api';
-import { type Configuration, diff, recoveryClass, resourceIdOf, servicesOfConfiguration } from '@systole/cib';
-import { sh, SystoleError } from '@systole/kernel';
-import { Draft } from '@systole/language/draft/draft';
-import { moveResource } from '@systole/language/edits/placement';
-import { fromConfiguration } from '@systole/language/model/items';
-import { printItems } from '@systole/language/print/print';
+import type { ServiceSurvey } from '@systole/api';
+import { recoveryClass, resourceIdOf } from '@systole/cib';
+import { indented, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '@systole/procedures/service-parts';
-import { endpointsOf } from '@systole/procedures/service/clients';
-import { labelOf, type OutsideCopies } from '@systole/procedures/service/copies-outside';
-import type { ServiceAddition } from '@systole/procedures/service/steps';
-import { fitted } from '../../recipes/fitted.ts';
+import { labelOf } from '@systole/procedures/service/copies-outside';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
-import { startupOf } from './change-plan.ts';
-import { checkService, refuseDuplicates } from './checks.ts';
-import { definitionOf } from './definition.ts';
-import { assign, edited } from './draft-edits.ts';
-import { withSettings } from './edit.ts';
+import { describeSteps, isDefinedAs, nearItsData, planAddition, withNewService } from './addition.ts';
+import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { askAboutLocalData, noteUnknownData, warnOfLocalData } from './local-data.ts';
-import { survey, surveyNodes, targetOf } from './nodes.ts';
-import type { SurveyedProgram } from './preflight.ts';
+import { survey, surveyNodes } from './nodes.ts';
+import { refuseDuplicates, type SurveyedProgram } from './preflight.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
-import { announce, indented, needSuccess } from './report.ts';
-import { readNewService, type ServiceRequest } from './request.ts';
-import {
-  describeDifference,
-  differences,
-  noSettings,
-  readSettings,
-  type Setting,
-  singleOptions,
-  variableName,
-} from './settings.ts';
-import { describeOutside, nodesToDisable, nodesWithData, outsideCopies } from './unit-installation.ts';
+import { announce, needSuccess } from './report.ts';
+import { readNewService } from './request.ts';
+import type { ServiceRequest } from './service-request.ts';
+import { targetOf } from './settings.ts';
+import { nodesToDisable, nodesWithData, outsideCopies } from './unit-installation.ts';
 import { withVolume } from './volume-definition.ts';
-import { describeVolume, needSameVolume, onDataNodes, planVolume, setupOf, shownSteps } from './volume-setup.ts';
+import { describeVolume, onDataNodes, setupOf } from './volume-plan.ts';
+import { needSameVolume, planVolume, shownSteps } from './volume-setup.ts';
 
 const explainEveryMs = 5000;
-
-/** The nodes decide their defaults, or the operator adds them later, so a repeated command compares them only if it names them. */
-const derived: readonly string[] = [
-  'startTimeoutMs',
-  'stopTimeoutMs',
-  'standbyCheck',
-  'standbyFiles',
-  'needs',
-  'hasNoData',
-];
 
 export async function add(context: Context, args: readonly string[]): Promise<void> {
   const requested = readNewService(args);
@@ -110,17 +84,7 @@ async function addService(
     );
   announce(context, `The command will:${indented(steps)}`);
   const status = await context.client.status();
-  const { tops, ids } = serviceNamed(configuration, name);
-  const placed = nearItsData(configuration, name, homes, status);
-  const input: ServiceAddition = {
-    ...startupOf(configuration, name),
-    change: diff(cib, { ...cib, configuration: placed }),
-    tops,
-    ids,
-    outside,
-    canEnable: turn.isUpgraded,
-    endpoints: endpointsOf(configuration, name),
-  };
+  const input = planAddition(cib, nearItsData(configuration, name, homes, status), name, outside, turn.isUpgraded);
   const command = commandLine('add', args, configuration);
   const claim = { kind: 'service-add', node: status.node, command, input };
   const withData = plan && {
@@ -131,7 +95,7 @@ async function addService(
   };
   const watcher = {
     progress: announcing(context, plan === undefined ? /^starting / : shownSteps),
-    poll: explainingTheWait(context, request, ids),
+    poll: explainingTheWait(context, request, input.ids),
   };
   const restored = outside
     .filter(({ running }) => running.length > 0)
@@ -146,98 +110,6 @@ async function addService(
     { ...row, changed: true, text },
     `${describeService(row)}${plan === undefined ? '' : `\n${describeVolume(plan)}`}`,
   );
-}
-
-/** The recipe defines the last program and the first address. The rest is added as `service set` would add it. */
-export function withNewService(
-  before: Configuration,
-  request: ServiceRequest,
-  programs: readonly SurveyedProgram[],
-): { readonly configuration: Configuration; readonly text: string } {
-  const { name, settings } = request;
-  const [last] = programs.slice(-1);
-  const text = last === undefined ? '' : definitionOf(name, settings, last, settings.addresses[0]);
-  const known = new Draft(before);
-  const taken = [...text.matchAll(/^\w+ (\S+)/gm)].find(([, id = '']) => known.find(id) !== undefined)?.[1];
-  if (taken !== undefined)
-    throw refused(
-      `${taken} already exists with other settings. Choose another name, or edit it (${sh`systole configure edit ${taken}`})`,
-    );
-  const plain = fitted(before, name, text);
-  const base =
-    settings.hasNoData === true ? edited(plain, (draft) => assign(draft, name, 'meta', 'data-storage', 'none')) : plain;
-  if (programs.length === 1 && settings.addresses.length <= 1 && settings.needs.length === 0 && base === plain)
-    return { configuration: base, text };
-  const configuration = withSettings(base, request, programs);
-  const items = fromConfiguration(configuration);
-  const added = items.filter(
-    ({ id, kind }) => ['primitive', 'group', 'clone', 'constraint'].includes(kind) && !known.find(id),
-  );
-  return {
-    configuration,
-    text: printItems(added, items)
-      .replaceAll(/ *\\\n\s*/g, ' ')
-      .trimEnd(),
-  };
-}
-
-/** Whether the service exists with these settings. @throws SystoleError if it has others. */
-export function isDefinedAs(
-  configuration: Configuration,
-  request: ServiceRequest,
-  programs: readonly SurveyedProgram[],
-): boolean {
-  const { name, settings } = request;
-  const service = servicesOfConfiguration(configuration).find((one) => one.name === name);
-  if (service === undefined) return false;
-  const current = readSettings(configuration, service);
-  const exists = `${name} already exists with other settings`;
-  const remove = `Choose another name, or remove it first (${sh`systole service remove ${name}`})`;
-  if (current.isStateless !== settings.isStateless || current.programs.length === 0)
-    throw refused(`${exists} (see: ${sh`systole service show ${name}`}). ${remove}`);
-  const all = Object.keys({ ...noSettings, ...singleOptions }) as Setting[];
-  const named = new Set(all.filter((one) => request.named.has(one) || !derived.includes(one)));
-  const after = withSettings(configuration, { ...request, named }, programs);
-  const wanted = readSettings(after, serviceNamed(after, name));
-  const found = differences(current, wanted);
-  if (found.length === 0) return true;
-  const kept = new Set(wanted.environment.map(variableName));
-  const unset = [
-    ...found.flatMap(({ option, after: values }) => (values.length === 0 && option !== 'env' ? option : [])),
-    ...current.environment.map(variableName).flatMap((variable) => (kept.has(variable) ? [] : `env=${variable}`)),
-  ].map((option) => ` --unset ${option}`);
-  throw refused(
-    `${exists}:${indented(found.map(describeDifference))}\n` +
-      `To change it, run ${sh`systole service set ${name}`} with the same options${unset.length === 0 ? '' : `, and add${unset.join('')}`}`,
-  );
-}
-
-function describeSteps(
-  outside: readonly OutsideCopies[],
-  text: string,
-  disablesFirst: boolean,
-  ofVolume: readonly string[] = [],
-): readonly string[] {
-  const { disable, stop } = describeOutside(outside);
-  const start = [
-    ...stop,
-    ...ofVolume,
-    `create these resources:${indented(text.split('\n').map((line) => `  ${line}`))}`,
-  ];
-  return disablesFirst ? [...disable, ...start] : [...start, ...disable];
-}
-
-/** The service stays where it was running, because its data may be there. */
-function nearItsData(
-  configuration: Configuration,
-  name: string,
-  running: readonly string[],
-  status: StatusReport,
-): Configuration {
-  const usable = running.filter((node) => status.nodes.some((row) => row.name === node && row.standby !== true));
-  const node = usable.includes(status.node) ? status.node : usable[0];
-  if (node === undefined) return configuration;
-  return edited(configuration, (draft) => void moveResource(draft, name, { node, at: [], isTemporary: true }));
 }
 
 /** Reports why the health check of a service that is still starting does not pass. */

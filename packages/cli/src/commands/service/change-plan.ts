@@ -23,14 +23,12 @@ import type { ServiceChange } from '@systole/procedures/service/steps';
 import { stateOf } from '@systole/procedures/services';
 import { fitted } from '../../recipes/fitted.ts';
 import { assign, changeMembers, edited, freeId, putPrimitive } from './draft-edits.ts';
-import { withAddresses } from './edit-addresses.ts';
 import { withSettings } from './edit.ts';
-import { targetOf } from './nodes.ts';
+import { withAddresses } from './edit-addresses.ts';
 import type { SurveyedProgram } from './preflight.ts';
-import { isSameIp, type ServiceRequest } from './request.ts';
-import { isSameProgram, layoutOf, programOf, readSettings } from './settings.ts';
+import { isSameIp, type ServiceRequest } from './service-request.ts';
+import { isSameProgram, layoutOf, programOf, readSettings, targetOf, unitsOf } from './settings.ts';
 import { describeOutside, nodesWithData, outsideCopies } from './unit-installation.ts';
-import { unitsOf } from './volume-survey.ts';
 
 /** For probes and the address, in addition to the service's own timeouts. */
 const clusterMarginMs = 120_000;

@@ -1,44 +1,21 @@
 /** The checks that `service add` and `service set` run before they change anything. */
-import { allPrimitives, type Cib, clusterOption, type Configuration, soleCopyOf } from '@systole/cib';
-import { ownUnit } from '@systole/diagnostics/findings/service-units';
+import { type Cib, clusterOption, type Configuration, soleCopyOf } from '@systole/cib';
 import { slowStop, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
-import { formatDiagnostic, printable, sh } from '@systole/kernel';
+import { formatDiagnostic, indented } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
-import { comparedFiles } from './compared-files.ts';
-import { knownChecks } from './definition.ts';
+import { comparisonWarnings } from './comparison-warnings.ts';
 import { warnOfLocalData } from './local-data.ts';
-import { preflight, type SurveyedProgram, type Surveys } from './preflight.ts';
+import { preflight, type Surveys } from './preflight.ts';
 import { allowingReplicatedFiles } from './replicated-files.ts';
-import { indented } from './report.ts';
-import { isSameIp, type ServiceRequest } from './request.ts';
-import { parameterOf } from './settings.ts';
+import type { ServiceRequest } from './service-request.ts';
 
 /** A service that is being changed. */
 interface Existing {
   readonly activeNodes: readonly string[];
-}
-
-/** @throws SystoleError `refused` if another resource has one of the units, projects or addresses. */
-export function refuseDuplicates(
-  { resources }: Configuration,
-  { settings }: ServiceRequest,
-  own: readonly string[] = [],
-): void {
-  for (const primitive of allPrimitives(resources).filter(({ id }) => !own.includes(id))) {
-    const { id, agent } = primitive;
-    const used = [agent && ownUnit(agent), agent?.type === 'compose' && parameterOf(primitive, 'directory')];
-    const program = settings.programs.find(({ kind, value }) => kind !== 'command' && used.includes(value));
-    if (program !== undefined) throw refused(`${program.value} already belongs to the resource ${id}`);
-    const address = settings.addresses.find(({ ip }) => isSameIp(ip, parameterOf(primitive, 'ip') ?? ''));
-    if (address !== undefined)
-      throw refused(
-        `${address.ip} already belongs to the resource ${id}. To run several programs behind one address, put them in one service by repeating --unit or --command (see: systole service set --help)`,
-      );
-  }
 }
 
 /** @throws SystoleError `refused` with all problems, unless the command is forced. */
@@ -84,22 +61,6 @@ export async function checkService(
   // It would also judge a new volume before its first synchronization.
   if (request.storage === undefined && (existing === undefined || !settings.isStateless || !named.has('programs')))
     await warnOfRiskyChange(context, before, after);
-}
-
-/** Names the configuration files that differ now, and says whether they will be compared. */
-export function comparisonWarnings(name: string, { program, nodes }: SurveyedProgram): readonly string[] {
-  const { differing, excluded } = comparedFiles(nodes);
-  if (differing.length === 0) return [];
-  const files = printable(differing.join(', '));
-  if (knownChecks(program) !== undefined) return [`these files differ between the nodes: ${files}`];
-  const settings = [
-    ...(excluded.length > 0 ? ['remove them from the meta attribute standby-files-exclude'] : []),
-    ...(excluded.length < differing.length ? ['add them to standby-files'] : []),
-  ];
-  return [
-    `these files differ between the nodes, and will not be compared: ${files}. ` +
-      `If they should be the same, copy them, and ${settings.join(' or ')} (${sh`systole configure edit ${name}`})`,
-  ];
 }
 
 /** An explicit `--stop-timeout` is evidence that the service needs that long. A unit's timeout is usually systemd's default. */

@@ -1,6 +1,6 @@
 /** `systole service deploy`: runs the procedure, and explains the state in which a failed release has left the service. */
 import type { ServiceParts } from '@systole/cib';
-import { defined, sh, SystoleError } from '@systole/kernel';
+import { defined, indented, sh, SystoleError } from '@systole/kernel';
 import type { Failure } from '@systole/procedures/driven-record';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { deployClaim, planRoll } from '@systole/procedures/service/begin-deploy';
@@ -16,7 +16,7 @@ import { UsageError } from '../../shell/failure.ts';
 import { execute, startRun } from '../../shell/procedure.ts';
 import { serviceRow } from './list.ts';
 import { inTurn, runService } from './procedure.ts';
-import { announce, indented, logOf } from './report.ts';
+import { announce, logOf } from './report.ts';
 
 export async function deploy(context: Context, args: readonly string[]): Promise<void> {
   const { values, positionals } = readCommandOptions(args, deployOptions, { allowPositionals: true });

@@ -7,7 +7,7 @@ import { printItems } from '@systole/language/print/print';
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { definitionOf } from './definition.ts';
 import { assign, changeMembers, edited, freeId, groupOf, primitiveFrom, putPrimitive } from './draft-edits.ts';
-import { isSameIp } from './request.ts';
+import { isSameIp } from './service-request.ts';
 import { type Address, layoutOf, metaOf, parameterOf, type Settings } from './settings.ts';
 
 /** As in the `hot-standby` recipe. */

@@ -8,7 +8,7 @@ import { definitionOf, knownChecks } from './definition.ts';
 import { assign, changeMembers, edited, freeId, primitiveFrom, putPrimitive } from './draft-edits.ts';
 import { withAddresses } from './edit-addresses.ts';
 import type { SurveyedProgram } from './preflight.ts';
-import type { ServiceRequest } from './request.ts';
+import type { ServiceRequest } from './service-request.ts';
 import {
   isSameProgram,
   layoutOf,

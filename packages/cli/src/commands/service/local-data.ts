@@ -11,7 +11,7 @@ import { refused } from '@systole/procedures/run';
 import type { Context } from '../../shell/context.ts';
 import { daemonsDrive } from '../../shell/driven.ts';
 import type { SurveyedProgram } from './preflight.ts';
-import type { ServiceRequest } from './request.ts';
+import type { ServiceRequest } from './service-request.ts';
 import { formatSize } from './volume-checks.ts';
 import { surveyStorage } from './volume-survey.ts';
 

@@ -6,8 +6,8 @@ import type { NodeSurvey } from '@systole/procedures/driven-requests';
 import type { Context } from '../../shell/context.ts';
 import type { SurveyedNode, Surveys } from './preflight.ts';
 import { announce } from './report.ts';
-import { isSameIp, type ServiceRequest } from './request.ts';
-import type { Program, Settings } from './settings.ts';
+import { isSameIp, type ServiceRequest } from './service-request.ts';
+import { type Program, type Settings, targetOf } from './settings.ts';
 import { aliasedUnit } from './unit-installation.ts';
 
 interface Replies {
@@ -45,13 +45,6 @@ export async function survey(context: Context, request: ServiceSurveyRequest): P
       ),
     ],
   };
-}
-
-export function targetOf(name: string, settings: Settings, { kind, value }: Program): ServiceSurveyRequest {
-  const { user, directory, environmentFile, engine } = settings;
-  if (kind === 'unit') return { name, unit: value };
-  if (kind === 'command') return { name, command: value, ...defined({ user, directory, environmentFile }) };
-  return { name, compose: value, ...((engine === 'docker' || engine === 'podman') && { engine }) };
 }
 
 /** A survey reports the networks only together with a program. */

@@ -1,10 +1,12 @@
 /** Judges from the members' surveys whether a service can run on all of them. */
 import type { Installation, ServiceSurvey } from '@systole/api';
+import { allPrimitives, checkedPort, type Configuration } from '@systole/cib';
+import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { byText } from '@systole/procedures/by-text';
-import { checkedPort } from '@systole/cib';
+import { refused } from '@systole/procedures/run';
 import { subnetContains } from '../../host/subnet.ts';
-import { isSameIp } from './request.ts';
-import type { Program, Settings } from './settings.ts';
+import { isSameIp, type ServiceRequest } from './service-request.ts';
+import { parameterOf, type Program, type Settings } from './settings.ts';
 
 export interface SurveyedNode extends ServiceSurvey {
   readonly node: string;
@@ -102,3 +104,22 @@ const portProblems = ({ listeners }: SurveyedNode, ports: ReadonlySet<unknown>):
   listeners
     .filter(({ port, process }) => ports.has(port) && process !== 'systemd')
     .map(({ port, process = 'another process' }) => `port ${port} is in use by ${process}; stop it first`);
+
+/** @throws SystoleError `refused` if another resource has one of the units, projects or addresses. */
+export function refuseDuplicates(
+  { resources }: Configuration,
+  { settings }: ServiceRequest,
+  own: readonly string[] = [],
+): void {
+  for (const primitive of allPrimitives(resources).filter(({ id }) => !own.includes(id))) {
+    const { id, agent } = primitive;
+    const used = [agent && ownUnit(agent), agent?.type === 'compose' && parameterOf(primitive, 'directory')];
+    const program = settings.programs.find(({ kind, value }) => kind !== 'command' && used.includes(value));
+    if (program !== undefined) throw refused(`${program.value} already belongs to the resource ${id}`);
+    const address = settings.addresses.find(({ ip }) => isSameIp(ip, parameterOf(primitive, 'ip') ?? ''));
+    if (address !== undefined)
+      throw refused(
+        `${address.ip} already belongs to the resource ${id}. To run several programs behind one address, put them in one service by repeating --unit or --command (see: systole service set --help)`,
+      );
+  }
+}

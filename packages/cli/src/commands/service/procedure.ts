@@ -14,8 +14,7 @@ import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
 import type { Reply, Request } from '@systole/procedures/driven-requests';
 import { driveHere, driveHereWithTurn } from '@systole/procedures/driven/drive-here';
-import type { Steps } from '@systole/procedures/host';
-import type { Run } from '@systole/procedures/run';
+import { kinds } from '@systole/procedures/driven/kinds';
 import type { ServiceMemory } from '@systole/procedures/service/memory';
 import { tryConnections } from '@systole/ra/connections';
 import { present } from '../../host/time-zone.ts';
@@ -101,9 +100,9 @@ export async function runService(
   };
   // No daemon would continue the steps, so a closed terminal or a timeout of the caller is handled like Ctrl-C.
   const onSignal = (): void => void (interrupts === 0 && interrupt());
-  const here = async (steps: (run: Run, claim: DrivenClaim) => Steps<Progress>): Promise<Progress> => {
+  const here = async (steps: typeof driveHere): Promise<Progress> => {
     process.on('SIGTERM', onSignal).on('SIGHUP', onSignal);
-    return await executeOn(host, steps(startRun(context), claim)).finally(() =>
+    return await executeOn(host, steps(startRun(context), claim, kinds)).finally(() =>
       process.off('SIGTERM', onSignal).off('SIGHUP', onSignal),
     );
   };

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { ReloadResult, ServiceReloadRequest } from '@systole/api';
 import type { ServiceParts } from '@systole/cib';
-import { sh, SystoleError } from '@systole/kernel';
+import { indented, sh, SystoleError } from '@systole/kernel';
 import { noNode } from '@systole/language/edits/operation';
 import { isKnownToRun } from '@systole/pe/services';
 import { serviceNamed } from '@systole/procedures/service-parts';
@@ -12,7 +12,7 @@ import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { until } from '../../shell/until.ts';
-import { indented, markLog } from './report.ts';
+import { markLog } from './report.ts';
 
 /** The members enforce shorter timeouts. This only catches one that hangs. */
 const stepTimeoutMs = 600_000;

@@ -1,50 +1,20 @@
 /** `systole service remove`: stops a service with its own timeouts, and only then deletes it. */
 import { userInfo } from 'node:os';
-import {
-  checkAccess,
-  type Cib,
-  type Configuration,
-  describeProcedure,
-  diff,
-  refusalText,
-  resourceIdOf,
-  servicesOfConfiguration,
-} from '@systole/cib';
+import { describeProcedure, resourceIdOf } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
-import { setRole } from '@systole/language/edits/resource-meta';
 import { progressOf } from '@systole/procedures/driven-record';
-import { operationTimeouts, serviceNamed } from '@systole/procedures/service-parts';
-import { removeService, type ServiceRemoval } from '@systole/procedures/service/steps';
+import { serviceNamed } from '@systole/procedures/service-parts';
+import { removeService } from '@systole/procedures/service/steps';
 import { changeConfiguration, isAgreed, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { needDrivenProcedures } from '../../shell/driven.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
-import { edited } from './draft-edits.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
+import { dependentsOf, needPermission, planRemoval, withStopped } from './removal.ts';
 import { needSuccess } from './report.ts';
 import { readSettings } from './settings.ts';
 import { describeRelease, planRelease } from './volume-removal.ts';
-
-const clusterMarginMs = 60_000;
-
-/** The services that start after this one, each with its order constraint. */
-const dependentsOf = (configuration: Configuration, name: string) =>
-  servicesOfConfiguration(configuration).flatMap(({ name: dependent, needs }) =>
-    needs.filter(({ service }) => service === name).map(({ order }) => ({ dependent, order })),
-  );
-
-/**
- * Refuses before the service is stopped if the ACLs deny its deletion. If they are hidden or use groups, only the daemon can
- * tell, and a denial is rolled back.
- */
-export function needPermission(before: Cib, after: Cib, user: string): void {
-  const { targets, groups } = before.configuration.acls;
-  if (groups.length > 0 || !targets.some(({ id, name = id }) => name === user)) return;
-  const caller = { user, groups: [] };
-  const refusal = checkAccess(before, caller, { type: 'change', after });
-  if (refusal !== undefined) throw new SystoleError('permission', refusalText(caller, refusal));
-}
 
 export async function remove(context: Context, name: string): Promise<void> {
   const {
@@ -79,7 +49,7 @@ export async function remove(context: Context, name: string): Promise<void> {
   await inTurn(context, kind, async (turn) => {
     const [cib, status] = [await liveCib(context), await context.client.status()];
     const service = serviceNamed(cib.configuration, name);
-    const { ids, tops } = service;
+    const { ids } = service;
     const volume = await planRelease(context, cib.configuration, service, status);
     const held = status.resources.find(
       ({ id, managed, nodes }) => ids.includes(resourceIdOf(id)) && !managed && nodes.length > 0,
@@ -89,7 +59,7 @@ export async function remove(context: Context, name: string): Promise<void> {
         'refused',
         `cannot stop ${held.id}, which is unmanaged, blocked or in maintenance; see systole status`,
       );
-    const stopped = { ...cib, configuration: edited(cib.configuration, (draft) => setRole(draft, tops, 'Stopped')) };
+    const stopped = withStopped(cib, service);
     const isAsked = context.terminal.isInteractive && !context.options.isForced;
     if (isAsked && !(await isAgreed(context, cib, stopped, ids))) return;
     const rest = new Draft(cib.configuration);
@@ -98,14 +68,7 @@ export async function remove(context: Context, name: string): Promise<void> {
     removeService(rest, ids);
     const configuration = rest.finish();
     if (configuration.resources.length > 0) await warnOfRiskyChange(context, cib, { ...cib, configuration });
-    const { startMs, stopMs } = operationTimeouts(cib.configuration, name);
-    const input: ServiceRemoval = {
-      name,
-      ids,
-      stop: diff(cib, stopped),
-      timeoutMs: startMs + stopMs + clusterMarginMs,
-      ...(volume !== undefined && { volume }),
-    };
+    const input = planRemoval(cib, service, volume);
     const command = commandLine('remove', [name], cib.configuration);
     const progress = await runService(
       context,

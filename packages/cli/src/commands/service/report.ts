@@ -1,5 +1,5 @@
 /** Output that the `service` commands share. */
-import { defined, printable, SystoleError } from '@systole/kernel';
+import { defined, indented, printable, SystoleError } from '@systole/kernel';
 import type { Progress } from '@systole/procedures/driven-record';
 import { logEndsOf, logsSince, notStarted } from '@systole/procedures/service/health';
 import type { ServiceMemory } from '@systole/procedures/service/memory';
@@ -11,8 +11,6 @@ const logLines = 15;
 /** Prints a step to standard error, also without a terminal, because these commands take a while. */
 export const announce = (context: Context, text: string): void =>
   context.isJson ? undefined : context.terminal.error(`${text}\n`);
-
-export const indented = (lines: readonly string[]): string => lines.map((line) => `\n  ${line}`).join('');
 
 /** Returns a function that reads what the service has logged on the node since this call, as a paragraph to append to an error. */
 export async function markLog(

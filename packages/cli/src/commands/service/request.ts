@@ -1,16 +1,17 @@
 /** Reads the command lines of `service add` and `service set`. */
 import { existsSync } from 'node:fs';
-import { isIP, SocketAddress } from 'node:net';
+import { isIP } from 'node:net';
 import { dirname, resolve } from 'node:path';
+import { isLoopback } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
-import { isLoopback } from '@systole/cib';
 import { unitName } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
 import { addOptions, setOptions } from '../../options/service.ts';
 import { durationArgument, pairArgument } from '../../shell/arguments.ts';
 import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { isSameIp, type ServiceRequest } from './service-request.ts';
 import {
   type Address,
   isSameProgram,
@@ -21,17 +22,7 @@ import {
   singleOptions,
   variableName,
 } from './settings.ts';
-import { readStorage, type StorageRequest } from './volume-request.ts';
-
-export interface ServiceRequest {
-  readonly name: string;
-  readonly settings: Settings;
-  /** The settings that the command line gives or removes. */
-  readonly named: ReadonlySet<Setting>;
-  /** The volume that the command line asks for. */
-  readonly storage?: StorageRequest;
-  readonly grows?: boolean;
-}
+import { readStorage } from './volume-request.ts';
 
 const example = '  For example: systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/';
 const setExample = '  For example: systole service set web --check http://localhost/health';
@@ -172,11 +163,6 @@ function readAddress(text: string): Address {
     throw new UsageError(`--ip: expected an IP address such as 10.0.0.100 or 10.0.0.100/24, not "${text}"`);
   return prefix === undefined ? { ip } : { ip, prefix: Number(prefix) };
 }
-
-const canonical = (address: string): string =>
-  isIP(address) === 6 ? new SocketAddress({ address, family: 'ipv6' }).address : address;
-
-export const isSameIp = (a: string, b: string): boolean => canonical(a) === canonical(b);
 
 function variable(word: string): string {
   const [name, value] = pairArgument(word);

@@ -1,4 +1,5 @@
 /** The settings of a service, as the options of `service add` name them. Its resources are their only store. */
+import type { ServiceSurveyRequest } from '@systole/api';
 import {
   allPrimitives,
   type Configuration,
@@ -249,3 +250,14 @@ export function differences(before: Settings, after: Settings): readonly Differe
 
 export const describeDifference = ({ option, before, after }: Difference): string =>
   `--${option}: ${before.join(', ') || '(none)'} → ${after.join(', ') || '(none)'}`;
+
+export const unitsOf = ({ programs }: Settings): readonly string[] =>
+  programs.flatMap(({ kind, value }) => (kind === 'unit' ? value : []));
+
+/** The survey that asks a node about one of the programs. */
+export function targetOf(name: string, settings: Settings, { kind, value }: Program): ServiceSurveyRequest {
+  const { user, directory, environmentFile, engine } = settings;
+  if (kind === 'unit') return { name, unit: value };
+  if (kind === 'command') return { name, command: value, ...defined({ user, directory, environmentFile }) };
+  return { name, compose: value, ...((engine === 'docker' || engine === 'podman') && { engine }) };
+}

@@ -2,11 +2,10 @@
 import type { ServiceSurveyRequest } from '@systole/api';
 import { allPrimitives, type Configuration } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
-import { SystoleError } from '@systole/kernel';
+import { indented, SystoleError } from '@systole/kernel';
 import { byText } from '@systole/procedures/by-text';
 import { labelOf, type OutsideCopies } from '@systole/procedures/service/copies-outside';
 import type { SurveyedNode } from './preflight.ts';
-import { indented } from './report.ts';
 
 /**
  * The real name if `unit` is an alias on any node. An alias may exist only while its unit is enabled, so a new resource cannot use it.

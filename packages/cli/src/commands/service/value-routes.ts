@@ -2,8 +2,20 @@
 import { allPrimitives, type Configuration, type Primitive, servicesOfConfiguration } from '@systole/cib';
 import type { AgentLookup } from '@systole/diagnostics/lint/parameters';
 import { sh } from '@systole/kernel';
-import type { Route, Value } from '../resource/values.ts';
 import { layoutOf, metaOf, parameterOf } from './settings.ts';
+
+export interface Value {
+  readonly subject: string;
+  readonly name: string;
+  /** Otherwise it is shown or deleted. */
+  readonly isSet: boolean;
+}
+
+/** The items that have a value, which may differ from the subject that the operator has named. */
+export interface Route {
+  readonly ids: readonly string[];
+  readonly remark?: string;
+}
 
 /** These describe one program, and not the group or clone around it. */
 const isCheck = (name: string): boolean => /^(?:health-check|standby-(?:check|files))/.test(name);

@@ -2,12 +2,11 @@
 import type { DirectoryFacts, DiskFacts, StorageSurvey } from '@systole/api';
 import { type Volume, volumeSizeMib } from '@systole/cib';
 import { isWithin } from '@systole/diagnostics/services/service-data';
-import { sh } from '@systole/kernel';
+import { indented, sh } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import { byText } from '@systole/procedures/by-text';
 import { refused } from '@systole/procedures/run';
-import { indented } from './report.ts';
-import { diskOn, type StorageRequest } from './volume-request.ts';
+import { diskOn, type StorageRequest } from './service-request.ts';
 
 export interface StorageNode {
   readonly node: string;

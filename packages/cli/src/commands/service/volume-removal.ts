@@ -5,9 +5,9 @@ import { sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import type { VolumeRelease } from '@systole/procedures/service/volume-tasks';
 import type { Context } from '../../shell/context.ts';
-import { readSettings } from './settings.ts';
+import { readSettings, unitsOf } from './settings.ts';
 import { copyStates, newestCopy } from './volume-copies.ts';
-import { attachedDisks, newSuffix, surveyStorage, unitsOf } from './volume-survey.ts';
+import { attachedDisks, newSuffix, surveyStorage } from './volume-survey.ts';
 
 /** The command tells the operator to mount or erase these disks, and their names may have changed at a reboot. */
 async function withCurrentNames(context: Context, volume: Volume): Promise<Volume> {

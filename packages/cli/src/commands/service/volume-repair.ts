@@ -1,7 +1,7 @@
 /** `systole service replace-disk`, `replace-node` and `promote`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clusterOption, diff } from '@systole/cib';
-import { sh, SystoleError } from '@systole/kernel';
+import { indented, sh, SystoleError } from '@systole/kernel';
 import { byText } from '@systole/procedures/by-text';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '@systole/procedures/service-parts';
@@ -12,11 +12,11 @@ import { needDrivenProcedures } from '../../shell/driven.ts';
 import { startupOf } from './change-plan.ts';
 import { fencingProblem } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
-import { survey, targetOf } from './nodes.ts';
+import { survey } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
 import { withoutReplicatedFiles } from './replicated-files.ts';
-import { announce, indented, needSuccess } from './report.ts';
-import { readSettings } from './settings.ts';
+import { announce, needSuccess } from './report.ts';
+import { readSettings, targetOf, unitsOf } from './settings.ts';
 import { outsideCopies } from './unit-installation.ts';
 import { capacityProblems, copyProblems, describeData, hasData, ownerProblems } from './volume-checks.ts';
 import { copyStates, pairOf, promotionObstacle, replacementObstacle } from './volume-copies.ts';
@@ -25,7 +25,7 @@ import { warnOfMountPoints } from './volume-removal.ts';
 import { readDevice } from './volume-request.ts';
 import { needVolume } from './volume-set.ts';
 import { needNoProblems, shownSteps } from './volume-setup.ts';
-import { firewallProblems, newCopy, newSuffix, surveyStorage, unitsOf } from './volume-survey.ts';
+import { firewallProblems, newCopy, newSuffix, surveyStorage } from './volume-survey.ts';
 
 interface Replacement {
   readonly name: string;

@@ -3,15 +3,7 @@ import { resolve } from 'node:path';
 import { isWithin } from '@systole/diagnostics/services/service-data';
 import { defined, sh } from '@systole/kernel';
 import { UsageError } from '../../shell/failure.ts';
-
-export interface StorageRequest {
-  /** As they were typed, because a word may name a Compose volume. */
-  readonly directories: readonly string[];
-  /** A disk without a node applies to every node that has no other. */
-  readonly disks: readonly { readonly node?: string; readonly path: string }[];
-  /** The node whose data is replicated. */
-  readonly source?: string;
-}
+import type { StorageRequest } from './service-request.ts';
 
 interface StorageOptions {
   readonly data?: readonly string[];
@@ -49,9 +41,6 @@ export function readStorage(options: StorageOptions): StorageRequest | undefined
     );
   return { directories: data, disks, ...defined({ source }) };
 }
-
-export const diskOn = ({ disks }: StorageRequest, node: string): string | undefined =>
-  (disks.find((one) => one.node === node) ?? disks.find((one) => one.node === undefined))?.path;
 
 /** A node cannot run, or be repaired, without these. */
 const vital = [

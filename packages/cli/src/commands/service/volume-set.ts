@@ -1,7 +1,7 @@
 /** `systole service set --data` and `--grow`: gives an existing service a replicated volume, and enlarges it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cib, resourceIdOf, type ServiceParts, type Volume } from '@systole/cib';
-import { sh, SystoleError } from '@systole/kernel';
+import { indented, sh, SystoleError } from '@systole/kernel';
 import { byText } from '@systole/procedures/by-text';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '@systole/procedures/service-parts';
@@ -15,20 +15,13 @@ import { assign } from './draft-edits.ts';
 import { describeService, serviceRow } from './list.ts';
 import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, runService, type Turn } from './procedure.ts';
-import { announce, indented, needSuccess } from './report.ts';
+import { announce, needSuccess } from './report.ts';
+import type { StorageRequest } from './service-request.ts';
 import { readSettings } from './settings.ts';
 import { formatSize, mib, sizeOf } from './volume-checks.ts';
 import { withVolume } from './volume-definition.ts';
-import type { StorageRequest } from './volume-request.ts';
-import {
-  describeVolume,
-  needNoProblems,
-  needSameVolume,
-  onDataNodes,
-  planVolume,
-  setupOf,
-  shownSteps,
-} from './volume-setup.ts';
+import { describeVolume, onDataNodes, setupOf } from './volume-plan.ts';
+import { needNoProblems, needSameVolume, planVolume, shownSteps } from './volume-setup.ts';
 import { attachedDisks } from './volume-survey.ts';
 
 const growTimeoutMs = 120_000;

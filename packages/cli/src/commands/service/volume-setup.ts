@@ -1,31 +1,17 @@
 /** Plans the replicated volume of `service add --data` and `service set --data`, and reports the result. */
 import { randomBytes } from 'node:crypto';
-import type { Ownership } from '@systole/api';
-import {
-  type Cib,
-  clusterOption,
-  type Configuration,
-  diff,
-  type Volume,
-  type VolumeCopy,
-  volumesOf,
-} from '@systole/cib';
-import { sh } from '@systole/kernel';
+import { clusterOption, type Configuration, type Volume, type VolumeCopy, volumesOf } from '@systole/cib';
+import { indented, sh } from '@systole/kernel';
 import { byText } from '@systole/procedures/by-text';
 import { refused } from '@systole/procedures/run';
-import { serviceNamed } from '@systole/procedures/service-parts';
-import { endpointsOf } from '@systole/procedures/service/clients';
-import type { OutsideCopies } from '@systole/procedures/service/copies-outside';
-import type { VolumeSetup } from '@systole/procedures/service/volume-setup';
 import type { Context } from '../../shell/context.ts';
 import { needDrivenProcedures } from '../../shell/driven.ts';
 import { clusterSettings } from '../../shell/procedure.ts';
-import { startupOf } from './change-plan.ts';
 import { fencingProblem } from './checks.ts';
 import type { Surveys } from './preflight.ts';
 import { withoutReplicatedFiles } from './replicated-files.ts';
-import { indented } from './report.ts';
-import type { ServiceRequest } from './request.ts';
+import { diskOn, type ServiceRequest, type StorageRequest } from './service-request.ts';
+import { unitsOf } from './settings.ts';
 import {
   type Candidate,
   chooseNodes,
@@ -41,22 +27,9 @@ import {
   spaceWarnings,
   storageProblems,
 } from './volume-checks.ts';
-import { pinId, withPin, withVolume } from './volume-definition.ts';
-import { directoriesOf, diskOn, type StorageRequest } from './volume-request.ts';
-import { firewallProblems, newCopy, newSuffix, surveyStorage, unitsOf } from './volume-survey.ts';
-
-export interface VolumePlan {
-  readonly volume: Volume;
-  readonly source: VolumeCopy;
-  readonly peer: VolumeCopy;
-  readonly suffix: string;
-  readonly units: readonly string[];
-  readonly parents: readonly Ownership[];
-  /** What the command does, for the operator. */
-  readonly steps: readonly string[];
-  /** The nodes on which an original directory is kept. */
-  readonly kept: readonly string[];
-}
+import type { VolumePlan } from './volume-plan.ts';
+import { directoriesOf } from './volume-request.ts';
+import { firewallProblems, newCopy, newSuffix, surveyStorage } from './volume-survey.ts';
 
 /** The steps of the procedure that take time. */
 export const shownSteps = /^(?:preparing|stopping|copying|starting|waiting) /;
@@ -199,55 +172,6 @@ export async function planVolume(
   ];
   const parents = from.storage.directories.flatMap((one) => one.parents);
   return { volume, source, peer, suffix, units: unitsOf(settings), parents, steps, kept };
-}
-
-/** The service runs only on the nodes that have a copy, so the others need not have it installed. */
-export function onDataNodes(surveys: Surveys, { copies }: Volume): Surveys {
-  const only = <Each extends Surveys['addresses' | 'programs'][number]>(one: Each): Each => ({
-    ...one,
-    nodes: one.nodes.filter(({ node }) => copies.some((copy) => copy.node === node)),
-  });
-  return { ...surveys, programs: surveys.programs.map(only), addresses: surveys.addresses.map(only) };
-}
-
-/** @param configuration Has the service, but not yet its volume. */
-export function setupOf(
-  cib: Cib,
-  configuration: Configuration,
-  { volume, source, peer, suffix, units, parents }: VolumePlan,
-  outside: readonly OutsideCopies[],
-  existing?: VolumeSetup['existing'],
-): VolumeSetup {
-  const { name, clone, primitive } = volume;
-  const after = withPin(withVolume(configuration, volume, source.node), volume, source.node);
-  const startup = startupOf(after, name);
-  const isDataNode = (node: string): boolean => node === source.node || node === peer.node;
-  return {
-    volume,
-    source,
-    peer,
-    suffix,
-    units,
-    parents,
-    change: diff(cib, { ...cib, configuration: after }),
-    pin: pinId(volume),
-    created: existing === undefined ? serviceNamed(after, name).ids : [clone, primitive],
-    startup: { ...startup, primitives: [primitive, ...startup.primitives] },
-    endpoints: endpointsOf(after, name),
-    outside: outside.map((one) => ({ ...one, unused: one.unused.filter(isDataNode) })),
-    ...(existing !== undefined && { existing }),
-  };
-}
-
-export function describeVolume({ source, peer, suffix, kept }: VolumePlan): string {
-  return [
-    `Its data is replicated from ${source.node} to ${peer.node}. It can fail over when the first synchronization has finished; see: systole status`,
-    ...(kept.length === 0
-      ? []
-      : [
-          `The original directories are kept on ${kept.join(' and ')}, with the suffix ${suffix}. Delete them when you no longer need them.`,
-        ]),
-  ].join('\n');
 }
 
 /** For a repeated command. @throws SystoleError `refused` unless the service has the volume that the options describe. */

@@ -2,12 +2,11 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { DiskFacts, StorageSurveyRequest } from '@systole/api';
 import type { Volume, VolumeCopy } from '@systole/cib';
+import { indented } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import type { Context } from '../../shell/context.ts';
 import { firewallAdvice } from '../cluster/firewall.ts';
 import { survey } from './nodes.ts';
-import { indented } from './report.ts';
-import type { Settings } from './settings.ts';
 import type { StorageNode } from './volume-checks.ts';
 
 /** @throws SystoleError `refused` if one of the `needed` nodes does not answer. */
@@ -68,9 +67,6 @@ export const newCopy = ({ node, address = '' }: StorageNode, disk: DiskFacts | u
   id: `D${randomBytes(8).toString('hex').slice(1).toUpperCase()}`,
   disk: disk?.stablePath ?? '',
 });
-
-export const unitsOf = ({ programs }: Settings): readonly string[] =>
-  programs.flatMap(({ kind, value }) => (kind === 'unit' ? value : []));
 
 /** Names the original directories after the time at which they were replaced. */
 export const newSuffix = (): string =>

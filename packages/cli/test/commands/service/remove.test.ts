@@ -1,7 +1,7 @@
 import { emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { edited } from '../../../src/commands/service/draft-edits.ts';
-import { needPermission } from '../../../src/commands/service/remove.ts';
+import { needPermission } from '../../../src/commands/service/removal.ts';
 import { fitted } from '../../../src/recipes/fitted.ts';
 
 test('a removal that the ACLs deny is refused before the service is stopped', () => {

@@ -2,9 +2,10 @@
 import type { Installation } from '@systole/api';
 import { type Configuration, emptyConfiguration } from '@systole/cib';
 import { serviceNamed } from '@systole/procedures/service-parts';
-import { withNewService } from '../../../src/commands/service/add.ts';
+import { withNewService } from '../../../src/commands/service/addition.ts';
 import type { SurveyedNode, SurveyedProgram } from '../../../src/commands/service/preflight.ts';
-import { readChange, readNewService, type ServiceRequest } from '../../../src/commands/service/request.ts';
+import { readChange, readNewService } from '../../../src/commands/service/request.ts';
+import type { ServiceRequest } from '../../../src/commands/service/service-request.ts';
 import { readSettings, type Settings } from '../../../src/commands/service/settings.ts';
 
 export const service = (line: string, ...more: readonly string[]): ServiceRequest =>

@@ -4,6 +4,7 @@ import { applyChange, diff, emptyCib, soleCopyOf, type Volume, volumesOf } from 
 import { serviceNamed } from '@systole/procedures/service-parts';
 import { describe, expect, test } from 'vitest';
 import { edited } from '../../../src/commands/service/draft-edits.ts';
+import type { StorageRequest } from '../../../src/commands/service/service-request.ts';
 import {
   type Candidate,
   capacityProblems,
@@ -21,7 +22,7 @@ import {
   verificationObstacle,
 } from '../../../src/commands/service/volume-copies.ts';
 import { recordSoleCopy, withCopies, withPin, withVolume } from '../../../src/commands/service/volume-definition.ts';
-import { directoriesOf, type StorageRequest } from '../../../src/commands/service/volume-request.ts';
+import { directoriesOf } from '../../../src/commands/service/volume-request.ts';
 import { added, service, settingsOf } from './support.ts';
 
 const storageOf = (options: string): StorageRequest => service(`wiki --unit wiki ${options}`).storage as StorageRequest;

@@ -1,6 +1,7 @@
 /** Describes what the failover of a resource waits for, and why. `verify`, commits and `service list` use the same words. */
-import type { FailoverRequirements } from '@systole/api';
-import { clusterOption, clusterRecoveryClass, type Configuration, type RecoveryClass, recoveryOf } from '@systole/cib';
+import type { Configuration } from '../model/configuration.ts';
+import { clusterOption } from '../options/read.ts';
+import { clusterRecoveryClass, recoveryOf } from './recovery-class.ts';
 
 /** The obstacle at the end of a chain of ties, and the resource that it holds back directly. */
 export function rootObstacle(configuration: Configuration, id: string) {
@@ -40,23 +41,4 @@ export function whyNotStateless(configuration: Configuration, resource: string):
 export function clusterWait(configuration: Configuration): string | undefined {
   if (clusterOption(configuration, 'fencing-enabled')) return 'quorum and fencing';
   return clusterRecoveryClass(configuration) === 'exclusive' ? 'quorum' : undefined;
-}
-
-/** The failover of a service that consists of these top-level resources. */
-export function describeFailover(configuration: Configuration, ids: readonly string[]): FailoverRequirements {
-  const withClass = (wanted: RecoveryClass): string | undefined =>
-    ids.find((id) => recoveryOf(configuration, id).class === wanted);
-  const slowest = withClass('exclusive') ?? withClass('dependent');
-  if (slowest !== undefined) {
-    const waitsFor = clusterWait(configuration);
-    return {
-      recoveryClass: recoveryOf(configuration, slowest).class,
-      ...(waitsFor === undefined ? {} : { waitsFor }),
-      reason: whyNotStateless(configuration, slowest) ?? '',
-    };
-  }
-  const starts = ids
-    .flatMap((id) => recoveryOf(configuration, id).startsAfter ?? [])
-    .map(({ order, other }) => `the order ${order} starts it after ${other}`);
-  return { recoveryClass: 'stateless', reason: ['stateless', ...new Set(starts)].join('; ') };
 }
