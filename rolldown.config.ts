@@ -35,7 +35,7 @@ const entries = {
  * chunk would be parsed, run and kept in memory once more by every thread that needs a part of it.
  */
 const standalone = {
-  'packages/cli/src/task': 'packages/cli/src/task.ts',
+  'packages/machine/src/task': 'packages/machine/src/task.ts',
   'packages/ra/agents/check/resource-check': 'packages/ra/agents/check/resource-check.ts',
   'packages/ra/agents/command/read-environment': 'packages/ra/agents/command/read-environment.ts',
   'packages/ra/agents/check/nfs-check': 'packages/ra/agents/check/nfs-check.ts',
@@ -152,6 +152,9 @@ const assemble: Plugin = {
   name: 'assemble',
   writeBundle: () => {
     for (const path of copied) cpSync(join(import.meta.dirname, path), join(dist, path), { recursive: true });
+    // After an upgrade in place, a daemon of release 0.7.0 still runs its tasks from this path.
+    mkdirSync(join(dist, 'packages/cli/src'), { recursive: true });
+    writeFileSync(join(dist, 'packages/cli/src/task.js'), "import '../../machine/src/task.js';\n");
     mkdirSync(join(dist, 'bin'), { recursive: true });
     const manifest = { name: 'systole', version, private: true, type: 'module', license: 'Apache-2.0' };
     writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);

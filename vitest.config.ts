@@ -47,7 +47,7 @@ const slow = [
   'packages/daemon/test/http/pages.test.ts',
   'packages/daemon/test/option-readers.property.ts',
   'packages/daemon/test/usage.test.ts',
-  'packages/diagnostics/test/admission/own-agents.test.ts',
+  'packages/admission/test/own-agents.test.ts',
   'packages/linux/test/processes/process-{mark,runner}.test.ts',
   'packages/messaging/contract/corosync.test.ts',
   'packages/messaging/test/deferrable.test.ts',

@@ -22,7 +22,7 @@ export const targets: readonly Target[] = [
     tests: [
       'packages/stonith/test/{cancellation,choose-device,confirmations,device-effect,operation,outlets}.test.ts',
       'packages/stonith/test/{device-trust,fencer,next-attempt,power-ons}.test.ts',
-      'packages/diagnostics/test/admission/fence-outlets.test.ts',
+      'packages/admission/test/fence-outlets.test.ts',
     ],
   },
   {
@@ -50,8 +50,8 @@ export const targets: readonly Target[] = [
   },
   {
     name: 'rollback',
-    files: ['packages/procedures/src/driven/advance.ts', 'packages/procedures/src/service/{pin,steps}.ts'],
-    tests: ['packages/procedures/test/{advance,lost-node,service-steps}.test.ts'],
+    files: ['packages/procedures/src/driven/advance.ts', 'packages/services/src/steps/{pin,steps}.ts'],
+    tests: ['packages/services/test/steps/{advance,lost-node,service-steps}.test.ts'],
   },
   {
     name: 'undo',
@@ -65,12 +65,12 @@ export const targets: readonly Target[] = [
   {
     name: 'recovery-class',
     files: ['packages/cib/src/configuration/recovery-{class,ties}.ts'],
-    tests: ['packages/{cib,pe}/test/recovery-class.test.ts', 'packages/diagnostics/test/lint/recovery.test.ts'],
+    tests: ['packages/{cib,pe}/test/recovery-class.test.ts', 'packages/admission/test/lint/recovery.test.ts'],
   },
   {
     name: 'admission',
-    files: ['packages/diagnostics/src/admission/{abandoned-nodes,admit-change,removed-members,tickets,volumes}.ts'],
-    tests: ['packages/diagnostics/test/admission/!(own-agents).test.ts'],
+    files: ['packages/admission/src/{abandoned-nodes,admit-change,removed-members,tickets,volumes}.ts'],
+    tests: ['packages/admission/test/!(own-agents).test.ts'],
   },
   {
     name: 'restore',

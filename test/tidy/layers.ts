@@ -1,4 +1,5 @@
 const core = ['kernel', 'cib', 'messaging', 'quorum', 'ra', 'pe', 'te', 'lrm', 'stonith', 'crm'];
+const operations = ['language', 'admission', 'diagnostics', 'procedures', 'services'];
 
 /** The allowed dependencies of each package. `docs/architecture.md` has a diagram; `imports.test.ts` enforces them. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
@@ -17,30 +18,34 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   alerts: ['kernel', 'cib', 'ra', 'stonith', 'crm', 'api'],
   remote: ['kernel', 'cib', 'lrm', 'crm'],
   language: ['kernel', 'cib', 'pe', 'api'],
-  diagnostics: ['kernel', 'cib', 'ra', 'pe', 'stonith', 'api', 'language'], // shared by the shell and the console
+  admission: ['kernel', 'cib', 'ra', 'pe', 'stonith', 'api', 'language'],
+  diagnostics: ['kernel', 'cib', 'ra', 'pe', 'stonith', 'api', 'language', 'admission'], // shared by the shell and the console
   procedures: ['kernel', 'cib', 'pe', 'api', 'language', 'diagnostics'],
-  takeover: ['kernel', 'cib', 'ra', 'pe', 'api', 'language', 'diagnostics'],
-  node: [...core, 'api', 'dlm', 'alerts', 'remote', 'diagnostics', 'procedures'],
-  status: ['kernel', 'cib', 'messaging', 'quorum', 'pe', 'stonith', 'crm', 'api', 'alerts', 'diagnostics', 'node'],
-  compat: ['kernel', 'cib', 'pe', 'crm', 'api', 'language', 'diagnostics', 'node', 'status'],
-  linux: ['kernel', 'messaging', 'lrm'], // implements their cipher and process interfaces
-  cli: ['kernel', 'cib', 'pe', 'te', 'ra', 'api', 'language', 'diagnostics', 'procedures', 'takeover', 'linux'], // pe and te for "what if"
-  console: ['api'], // exposed to the network, so it has no cluster logic
-  daemon: [
-    ...core,
+  services: ['kernel', 'cib', 'pe', 'api', 'language', 'admission', 'diagnostics', 'procedures'],
+  takeover: ['kernel', 'cib', 'ra', 'pe', 'api', 'language', 'admission', 'diagnostics'],
+  node: [...core, 'api', 'dlm', 'alerts', 'remote', 'admission', 'diagnostics', 'procedures'],
+  status: [
+    'kernel',
+    'cib',
+    'messaging',
+    'quorum',
+    'pe',
+    'stonith',
+    'crm',
     'api',
-    'dlm',
     'alerts',
-    'remote',
-    'language',
+    'admission',
     'diagnostics',
-    'procedures',
+    'services',
     'node',
-    'status',
-    'compat',
-    'linux',
   ],
-  simulator: [...core, 'api', 'dlm', 'alerts', 'remote', 'language', 'diagnostics', 'procedures', 'node', 'status'],
+  compat: ['kernel', 'cib', 'pe', 'crm', 'api', 'language', 'admission', 'diagnostics', 'node', 'status'],
+  linux: ['kernel', 'messaging', 'lrm'], // implements their cipher and process interfaces
+  machine: ['kernel', 'cib', 'ra', 'api', 'diagnostics', 'procedures', 'services', 'linux'],
+  cli: ['kernel', 'cib', 'pe', 'ra', 'api', ...operations, 'takeover', 'machine'], // pe for "what if"
+  console: ['api'], // exposed to the network, so it has no cluster logic
+  daemon: [...core, 'api', 'dlm', 'alerts', 'remote', ...operations, 'node', 'status', 'compat', 'linux', 'machine'],
+  simulator: [...core, 'api', 'dlm', 'alerts', 'remote', ...operations, 'node', 'status'],
 };
 
 /**
@@ -48,17 +53,17 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
  * other directories on its line. `.` is `src` itself. A package that is not listed has no subdirectories.
  */
 export const directories: Readonly<Record<string, readonly string[]>> = {
+  admission: ['.', 'lint'],
   cib: ['acl schema', 'xml', 'changes', 'configuration', 'options', 'rules', 'model'],
   cli: [
     '.',
     'prompt tree',
     'commands commands/backup commands/postgresql commands/report commands/service commands/takeover',
     'commands/cib commands/configure commands/node commands/quorum commands/ra commands/stonith',
-    'commands/cluster commands/history commands/resource interpreter recipes',
+    'commands/cluster commands/history commands/resource interpreter',
     'interpreter/pcs',
     'editing',
     'shell',
-    'host/volume',
     'host',
     'options render',
   ],
@@ -73,15 +78,16 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'host/corosync host/quorum-device http/request',
     'http/sessions',
     'host/answers host/disk host/locks host/names',
-    'host/resources host/takeover host/tasks',
+    'host/resources host/takeover',
     'host/announcer',
     'configuration',
     'host/policy host/replica host/storage',
     'host/runtime',
   ],
-  diagnostics: ['questions incidents services', 'decision', 'admission findings history', 'lint', 'text'],
+  diagnostics: ['questions incidents', 'decision', 'findings history', 'text'],
   language: ['edits', '.', 'draft', 'print', 'grammar', 'model', 'text'],
   linux: ['native', 'processes', 'system'],
+  machine: ['.', 'postgresql survey volume', 'units', 'system'],
   messaging: [
     '. corosync keys',
     'heartbeat',
@@ -109,8 +115,9 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'graph observe',
     'configuration',
   ],
-  procedures: ['driven postgresql reboot', 'service', '.'],
+  procedures: ['driven reboot', '.'],
   quorum: ['arbiter decision tickets witness', 'voters'],
+  services: ['volume', 'definition', 'postgresql recipes state steps', '.'],
   status: ['.', 'resilience', 'standby'],
   simulator: [
     '.',
@@ -147,6 +154,7 @@ export const mainThread = {
 export const mayTouchNode: readonly string[] = [
   'packages/daemon/src/',
   'packages/linux/src/',
+  'packages/machine/src/',
   'packages/ra/src/installed.ts',
   'packages/cli/src/',
   'packages/console/src/',
@@ -159,5 +167,6 @@ export const mayCalculate: Readonly<Record<string, readonly string[]>> = {
   messaging: ['node:crypto', 'node:zlib'],
   quorum: ['node:zlib'],
   node: ['node:zlib'], // storage/records.ts
+  services: ['node:net'], // to compare addresses
   takeover: ['node:net', 'node:path'], // to parse addresses and paths
 };

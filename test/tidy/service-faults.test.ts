@@ -1,8 +1,8 @@
 /** The service fault table covers everything that is published, and its judge notices each violation. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { recipes } from '@systole/services/recipes/recipes';
 import { describe, expect, test } from 'vitest';
-import { recipes } from '../../packages/cli/src/recipes/recipes.ts';
 import { faults } from '../service-faults/faults.ts';
 import { judge, type Observations } from '../service-faults/judge.ts';
 import type { Probe } from '../service-faults/observer.ts';

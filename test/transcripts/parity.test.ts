@@ -1,7 +1,7 @@
 /** An operation has the same effect, and is refused in the same cases, through the shell, the console and Pacemaker's tools. */
+import { ticketAttributesMax, ticketsMax } from '@systole/admission/tickets';
 import type { Draft } from '@systole/api';
 import { diff, pendingOperations } from '@systole/cib';
-import { ticketAttributesMax, ticketsMax } from '@systole/diagnostics/admission/tickets';
 import { describe, expect, test } from 'vitest';
 import { OperatedCluster } from './operated-cluster.ts';
 

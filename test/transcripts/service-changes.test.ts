@@ -5,11 +5,11 @@ import { rolledBack } from '@systole/language/draft/agent-state';
 import { type DrivenClaim, newProcedure, progressOf } from '@systole/procedures/driven-record';
 import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
 import { Driver } from '@systole/procedures/driven/driver';
-import { kinds } from '@systole/procedures/driven/kinds';
-import { deployClaim, planRoll } from '@systole/procedures/service/begin-deploy';
+import { planChange, stagesOf } from '@systole/services/definition/change-plan';
+import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
+import { kinds } from '@systole/services/steps/kinds';
 import { describe, expect, test } from 'vitest';
-import { planChange, stagesOf } from '../../packages/cli/src/commands/service/change-plan.ts';
-import { added, change, service, surveyed } from '../../packages/cli/test/commands/service/support.ts';
+import { added, change, service, surveyed } from '../../packages/services/test/definition/support.ts';
 import { ScriptedCluster } from '../support/scripted-cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'];

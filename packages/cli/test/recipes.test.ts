@@ -1,15 +1,15 @@
+import { lint } from '@systole/admission/lint/lint';
+import { lintTimeouts } from '@systole/admission/lint/timeouts';
 import { allPrimitives, clusterOption, recoveryClass, unconditionalValues } from '@systole/cib';
 import type { AgentDescription } from '@systole/ra';
+import { withRecipe } from '@systole/services/recipes/explicit-settings';
+import { fill, readParameters, type Recipe } from '@systole/services/recipes/recipe';
+import { recipes } from '@systole/services/recipes/recipes';
 import { describe, expect, test } from 'vitest';
-import { lint } from '@systole/diagnostics/lint/lint';
-import { lintTimeouts } from '@systole/diagnostics/lint/timeouts';
-import { withRecipe } from '../src/recipes/explicit-settings.ts';
-import { fill, readParameters, type Recipe } from '../src/recipes/recipe.ts';
-import { recipes } from '../src/recipes/recipes.ts';
-import { linksOf, renderLinks } from '../src/render/network.ts';
-import { find } from '../src/interpreter/find.ts';
-import { root } from '../src/tree/root.ts';
 import { type Command, topOf } from '../src/interpreter/command-tree.ts';
+import { find } from '../src/interpreter/find.ts';
+import { linksOf, renderLinks } from '../src/render/network.ts';
+import { root } from '../src/tree/root.ts';
 import { configured } from './support.ts';
 
 const samples: Readonly<Record<string, string>> = {

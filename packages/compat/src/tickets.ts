@@ -4,6 +4,7 @@
  *
  * Each call is one atomic change, because a granted ticket must never be visible without its `expires` attribute.
  */
+import { ticketValueMax } from '@systole/admission/tickets';
 import {
   type Cib,
   emptyCib,
@@ -15,13 +16,6 @@ import {
   type TicketState,
 } from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
-import type { Arguments } from './call/arguments.ts';
-import { changeCib } from './call/change.ts';
-import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
-import { calendarDate } from './call/dates.ts';
-import { withCibFile } from './call/offline-cib.ts';
-import { type Call, defineProgram } from './call/program.ts';
-import { ticketValueMax } from '@systole/diagnostics/admission/tickets';
 import {
   ticketAttributes,
   type TicketEdit,
@@ -30,6 +24,12 @@ import {
   withTicketEdits,
   ticketManager,
 } from '@systole/language/edits/tickets';
+import type { Arguments } from './call/arguments.ts';
+import { changeCib } from './call/change.ts';
+import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
+import { calendarDate } from './call/dates.ts';
+import { withCibFile } from './call/offline-cib.ts';
+import { type Call, defineProgram } from './call/program.ts';
 
 /** A name must be valid as an XML attribute. `id` is reserved for the ticket's id. */
 const attributeName = /^(?!id$)[A-Za-z_][\w.-]{0,63}$/;

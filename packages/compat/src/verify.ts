@@ -1,6 +1,6 @@
 /** `crm_verify`: checks a configuration for errors. `systole verify` checks more, and suggests remedies. */
+import { configurationViolations } from '@systole/admission/lint/rules';
 import { emptyCib, exportCib, policyInput } from '@systole/cib';
-import { configurationViolations } from '@systole/diagnostics/lint/rules';
 import { readClusterState, readConstraints } from '@systole/pe';
 import { type CommandContext, type CommandOutput, exitCodes, failure, success } from './call/command-context.ts';
 import { cibFromText, inputText, isOffline } from './call/input-cib.ts';

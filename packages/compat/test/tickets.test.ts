@@ -1,7 +1,7 @@
+import { ticketValueMax } from '@systole/admission/tickets';
 import { parseTree } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { runAgentCommand } from '../src/run.ts';
-import { ticketValueMax } from '@systole/diagnostics/admission/tickets';
 import { VirtualContext } from './virtual-context.ts';
 
 const run = (context: VirtualContext, ...argv: readonly string[]) =>

@@ -1,6 +1,6 @@
 /** A fictional web shop cluster for the mock daemon, with a month of history. Used for screenshots and accessibility checks. */
 import type { Dependency, FailureRow, RealServerRow, ResourceRow } from '@systole/api';
-import type { ServiceDefinition } from '../../diagnostics/src/services/service-rows.ts';
+import type { ServiceDefinition } from '@systole/services/state/service-rows';
 import { changeRow, eventRow, failover, type FakeDaemon, finding, plan, resource, status } from './fake-daemon.ts';
 
 const [second, minute, hour, day] = [1000, 60_000, 3_600_000, 86_400_000];

@@ -11,9 +11,6 @@ import type {
   TimelineRow,
   StatusFinding,
 } from '@systole/api';
-import { noFacts } from '../../diagnostics/src/findings/facts.ts';
-import { type ServiceDefinition, serviceRows } from '../../diagnostics/src/services/service-rows.ts';
-import { incidentsOf } from '../../diagnostics/src/incidents/incidents.ts';
 import {
   type Availabilities,
   type ConfigurationText,
@@ -28,7 +25,10 @@ import {
   type Timeline,
   type Why,
 } from '@systole/api/console';
+import { type ServiceDefinition, serviceRows } from '@systole/services/state/service-rows';
 import { Hono } from 'hono';
+import { noFacts } from '../../diagnostics/src/findings/facts.ts';
+import { incidentsOf } from '../../diagnostics/src/incidents/incidents.ts';
 
 type Message = { [Event in keyof StreamMessages]: readonly [Event, StreamMessages[Event]] }[keyof StreamMessages];
 

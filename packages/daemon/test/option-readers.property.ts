@@ -1,7 +1,5 @@
 /** Whatever sets, rules, names and letter case a configuration has, all parts of the cluster read the same options from it. */
-import { clusterOptionsOf } from '@systole/language/model/cluster-options';
-import { fromConfiguration } from '@systole/language/model/items';
-import { lint } from '@systole/diagnostics/lint/lint';
+import { lint } from '@systole/admission/lint/lint';
 import {
   type AttributeSet,
   type Cib,
@@ -16,13 +14,15 @@ import {
   withAssignment,
   withFencingAlias,
 } from '@systole/cib';
+import { clusterOptionsOf } from '@systole/language/model/cluster-options';
+import { fromConfiguration } from '@systole/language/model/items';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { readClusterState } from '../../../test/support/engine.ts';
 import { featureSet } from '../../crm/src/contract/feature-set.ts';
 import { replicatedOption } from '../../crm/src/contract/replicated-options.ts';
 import { fencerOptions } from '../../node/src/routing/fencer-settings.ts';
 import { ticketTimes } from '../../node/src/sites/cib-tickets.ts';
-import { readClusterState } from '../../../test/support/engine.ts';
 
 const booleans = { true: true, yes: true, on: true, '1': true, false: false, no: false, off: false, '0': false };
 

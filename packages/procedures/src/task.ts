@@ -1,4 +1,4 @@
-/** Work on one machine's own files and services, outside the cluster's control. `cli/src/task.ts` implements the tasks. */
+/** Work on one machine's own files and services, outside the cluster's control. `machine/src/task.ts` implements the tasks. */
 import type { Ownership, StorageSurveyRequest } from '@systole/api';
 
 /** A PostgreSQL server, described by its `ocf:systole:pgsql` primitive. */

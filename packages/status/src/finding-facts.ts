@@ -2,11 +2,9 @@
  * Facts beyond the status that findings need: who made a setting, which devices can fence a node, and which links are
  * down.
  */
-import { cibSize, sizeViolation } from '@systole/diagnostics/admission/size';
-import { antiColocationsIn, needsIn } from '@systole/diagnostics/decision/dependencies';
-import { configurationViolations } from '@systole/diagnostics/lint/rules';
-import { type AuthorOf, authorsIn } from '@systole/diagnostics/findings/author';
-import type { Leftover, FindingFacts } from '@systole/diagnostics/findings/facts';
+import { isPlainPair, pairFencingAdvice } from '@systole/admission/lint/pair';
+import { configurationViolations } from '@systole/admission/lint/rules';
+import { cibSize, sizeViolation } from '@systole/admission/size';
 import {
   type Cib,
   clusterOption,
@@ -18,7 +16,9 @@ import {
   temporaryConstraint,
   recoveryClass,
 } from '@systole/cib';
-import { isPlainPair, pairFencingAdvice } from '@systole/diagnostics/lint/pair';
+import { antiColocationsIn, needsIn } from '@systole/diagnostics/decision/dependencies';
+import { type AuthorOf, authorsIn } from '@systole/diagnostics/findings/author';
+import type { Leftover, FindingFacts } from '@systole/diagnostics/findings/facts';
 import { epoch } from '@systole/kernel';
 import type { EngineStatus } from '@systole/messaging';
 import { fenceDevices } from '@systole/node';

@@ -1,8 +1,8 @@
 /** The verdicts of the client probes, with the place of each floating address. */
 import type { ReachabilityRow, StatusReport } from '@systole/api';
 import { type Cib, describeUnreachable, reachabilityIn } from '@systole/cib';
-import { serviceDefinitions } from '@systole/diagnostics/services/service-rows';
 import type { Service } from '@systole/pe/services';
+import { serviceDefinitions } from '@systole/services/state/service-rows';
 
 /** A node withdraws an outage only a moment after the address has left it. */
 export function reachabilityRows(cib: Cib, resources: StatusReport['resources']): readonly ReachabilityRow[] {

@@ -6,26 +6,26 @@
  * Responses are never older than the request. While a large CIB changes constantly, requests wait instead, which limits
  * status evaluation to a tenth of the daemon's time.
  */
+import type { StatusReport } from '@systole/api';
+import { type Cib, leftRunning } from '@systole/cib';
 import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { redisFindings } from '@systole/diagnostics/findings/kept-data';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
-import { type ServiceDefinition, serviceRows } from '@systole/diagnostics/services/service-rows';
-import type { StatusReport } from '@systole/api';
-import { type Cib, leftRunning } from '@systole/cib';
 import { defined } from '@systole/kernel';
+import { type ServiceDefinition, serviceRows } from '@systole/services/state/service-rows';
 import { ChangeTimes, type EventSource } from './change-times.ts';
 import { withoutEmptyProbes } from './empty-probes.ts';
-import { settingsProblems } from './settings-problems.ts';
+import { ConfigurationReader, memberFacts, promotionFacts } from './finding-facts.ts';
 import { networkProblemsOf } from './network-problems.ts';
 import { onlyWith } from './one-resource.ts';
 import { ResilienceMonitor } from './resilience-monitor.ts';
 import { servicesWithData } from './resilience/local-data.ts';
+import { settingsProblems } from './settings-problems.ts';
 import { type CibReading, readCib, statusReport } from './status-report.ts';
 import type { StatusSources } from './status-sources.ts';
-import { ConfigurationReader, memberFacts, promotionFacts } from './finding-facts.ts';
 
 /** Failures expire and date rules take effect without a CIB change. This is how late the status may show that. */
 const rereadMs = 1000;

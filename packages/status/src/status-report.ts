@@ -1,4 +1,5 @@
 /** Builds the response to `GET /v1/status` from the node's state and the policy engine's evaluation of the CIB. */
+import { configuredChecks } from '@systole/admission/lint/health-checks';
 import type { StatusReport } from '@systole/api';
 import {
   type Cib,
@@ -18,31 +19,30 @@ import {
   withoutInput,
   withQuorum,
 } from '@systole/cib';
-import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
 import { degradedResources, movingResources, notedCopies, lastSuperseded } from '@systole/crm';
-import { type ClusterState, hotStandbysIn, impairedStandbysIn, readClusterState, reportRolls } from '@systole/pe';
+import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
 import { defined, printable, sh } from '@systole/kernel';
-import { configuredChecks } from '@systole/diagnostics/lint/health-checks';
+import { version } from '@systole/kernel/version';
+import { type ClusterState, hotStandbysIn, impairedStandbysIn, readClusterState, reportRolls } from '@systole/pe';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
-import { version } from '@systole/kernel/version';
-import { machineWarningsOf } from './machine-warnings.ts';
-import { nameProblemOf } from './name-problems.ts';
-import { pendingRestartOf } from './pending-restart.ts';
 import { failedDeploys } from './failed-deploys.ts';
 import { fencingRow, fencingRows } from './fencing-rows.ts';
 import { lockspaceRows } from './lockspace-rows.ts';
+import { machineWarningsOf } from './machine-warnings.ts';
+import { deviceProblems, peerFacts, quorumReport } from './messaging-facts.ts';
+import { nameProblemOf } from './name-problems.ts';
 import { asObserved, ticketMessages } from './observed.ts';
 import { outdatedCopies } from './outdated-copies.ts';
-import { deviceProblems, peerFacts, quorumReport } from './messaging-facts.ts';
+import { pendingRestartOf } from './pending-restart.ts';
 import { policyMessages } from './policy-problems.ts';
+import { reachabilityRows } from './reachability.ts';
 import { readinessIn } from './resilience/readiness.ts';
 import { failureRows, nodeRows } from './status-rows.ts';
 import type { StatusSources } from './status-sources.ts';
 import { uncleanRebootOf } from './unclean-reboots.ts';
 import { watchdogProblemOf } from './watchdog-problems.ts';
 import { withheldFencing } from './withheld-fencing.ts';
-import { reachabilityRows } from './reachability.ts';
 
 const fencingRowsMax = 20;
 

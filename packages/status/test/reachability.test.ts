@@ -6,7 +6,7 @@ import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { OutageLedger } from '@systole/diagnostics/history/outage-ledger';
 import { statusIncidents } from '@systole/diagnostics/incidents/incidents';
 import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
-import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
+import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
 import { readClusterState, servicesIn } from '@systole/pe';
 import { expect, test } from 'vitest';
 import { withAttributes } from '../../crm/src/status/node-state.ts';

@@ -2,8 +2,8 @@
 import { type Cib, importCib, type OperationRecord, withCrashCount } from '@systole/cib';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { healthOf } from '@systole/diagnostics/incidents/simple-status';
-import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
 import { epoch } from '@systole/kernel';
+import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
 import { describe, expect, test } from 'vitest';
 import { classify, isProblem } from '../../console/page/model/states.ts';
 import { outagesIn } from '../../crm/src/status/outages.ts';

@@ -1,4 +1,5 @@
 /** A replicated volume is reported as a part of its service, with a remedy for each state of its copies. */
+import { lint } from '@systole/admission/lint/lint';
 import type { StatusReport } from '@systole/api';
 import { replicationLabel, replicationNote } from '@systole/api/resource-rows';
 import { type Cib, soleCopyRecord } from '@systole/cib';
@@ -10,11 +11,10 @@ import {
   soleCopiesOn,
 } from '@systole/diagnostics/findings/replicas';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
-import { lint } from '@systole/diagnostics/lint/lint';
 import { refusalOfBrokenPromotion, rowsIn, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
-import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inject } from '@systole/pe';
+import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
 import { expect, test } from 'vitest';
 import { analyzeLosses } from '../src/resilience/losses.ts';
 import { risksOf } from '../src/resilience/risks.ts';

@@ -1,4 +1,6 @@
 /** Takeover checks that need only Pacemaker's CIB and no access to the nodes. */
+import { connections } from '@systole/admission/lint/connections';
+import { unfencedWait } from '@systole/admission/lint/unfenced-wait';
 import {
   type Cib,
   connectedNodes,
@@ -13,8 +15,6 @@ import {
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { readClusterState, resourceRows } from '@systole/pe';
-import { connections } from '@systole/diagnostics/lint/connections';
-import { unfencedWait } from '@systole/diagnostics/lint/unfenced-wait';
 import { attributesOf, stateName } from './adoption.ts';
 import type { TakeoverFinding } from './finding.ts';
 import { sbdDevices } from './sbd.ts';

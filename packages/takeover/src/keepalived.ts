@@ -1,7 +1,7 @@
 /** The decisions of a takeover from keepalived: whether it is safe, what is on hold meanwhile, and which roles are adopted. */
+import { configuredDevices } from '@systole/admission/lint/configured-fencing';
 import type { KeepalivedFacts, VrrpInstance } from '@systole/api';
 import { type Cib, clusterOption, type Configuration, isAddressAgent, policyInput } from '@systole/cib';
-import { configuredDevices } from '@systole/diagnostics/lint/configured-fencing';
 import { readDuration } from '@systole/kernel';
 import { type Instance, parametersOn, readClusterState } from '@systole/pe';
 import { attributesOf, stateName } from './adoption.ts';

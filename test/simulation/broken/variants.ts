@@ -463,7 +463,7 @@ export const variants: readonly Variant[] = [
   },
   {
     name: 'a change is admitted without checking its values',
-    file: 'diagnostics/src/admission/admit-change.ts',
+    file: 'admission/src/admit-change.ts',
     find: '...addedViolations(old, configuration),',
     replace: '',
     seeds: 20,

@@ -2,9 +2,10 @@
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
 import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
-import { serviceData } from '@systole/diagnostics/services/service-data';
+import { serviceData } from '@systole/services/state/service-data';
 import { LocalStandbyChecks } from '../../../packages/daemon/src/host/readiness/local-standby-checks.ts';
 import { launchByFork } from '../../../packages/linux/src/processes/launch.ts';
+import { probedServices } from '../../../packages/node/src/probes/probed-services.ts';
 import { readCib } from '../../../packages/status/src/status-report.ts';
 import {
   factsOf,
@@ -26,7 +27,6 @@ import {
   web,
   when,
 } from './effect.ts';
-import { probedServices } from '../../../packages/node/src/probes/probed-services.ts';
 
 const whereIsWeb: Scenario = (setting) => cluster(web(meta(setting))).where('web');
 

@@ -1,15 +1,15 @@
 /** `systole import`: reads the files, and prints the configuration and the report. It needs no daemon. */
 import { isUtf8 } from 'node:buffer';
 import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
+import { lint } from '@systole/admission/lint/lint';
 import { emptyCib } from '@systole/cib';
-import { lint } from '@systole/diagnostics/lint/lint';
 import { printable, SystoleError } from '@systole/kernel';
 import { Session } from '@systole/language/session';
-import { host } from '../editing/editing-session.ts';
 import { importKeepalived } from '@systole/takeover/import/keepalived/import-keepalived';
 import type { Files } from '@systole/takeover/import/keepalived/preprocess';
 import { importLdirectord, type Names } from '@systole/takeover/import/ldirectord/import-ldirectord';
 import { formatFindings, type ImportResult } from '@systole/takeover/import/report';
+import { host } from '../editing/editing-session.ts';
 import type { Context } from '../shell/context.ts';
 import { UsageError } from '../shell/failure.ts';
 

@@ -1,12 +1,12 @@
 /** Commits, discards, compares, simulates and verifies pending edits. */
-import { formatDiagnostic } from '@systole/kernel';
 import { type Cib, type Configuration, emptyCib, policyInput } from '@systole/cib';
+import { formatDiagnostic } from '@systole/kernel';
 import { changedItems } from '@systole/language/draft/select';
 import type { Session } from '@systole/language/session';
-import { commit } from '../shell/change.ts';
-import type { WantedState } from '../shell/wanted-state.ts';
-import type { Context } from '../shell/context.ts';
 import { clusterTimeZone, present } from '../host/time-zone.ts';
+import { commit } from '../shell/change.ts';
+import type { Context } from '../shell/context.ts';
+import type { WantedState } from '../shell/wanted-state.ts';
 import { isCollecting, openSession } from './editing-session.ts';
 
 export async function commitEdits(context: Context, args: readonly string[]): Promise<void> {
@@ -117,7 +117,7 @@ const MAX_FINDINGS_SHOWN = 8;
  */
 export async function printNewFindings(context: Context, before: Configuration, after: Configuration): Promise<void> {
   const [{ newFindings }, { liveQuorumFacts }] = await Promise.all([
-    import('@systole/diagnostics/lint/lint'),
+    import('@systole/admission/lint/lint'),
     import('../shell/quorum-facts.ts'),
   ]);
   const facts = { ...(await liveQuorumFacts(context)), timeZone: clusterTimeZone() };

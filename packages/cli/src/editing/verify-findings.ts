@@ -3,24 +3,24 @@
  * agents.
  */
 import { readFileSync, statSync } from 'node:fs';
+import type { Finding } from '@systole/admission/lint/finding';
+import { missingGrace } from '@systole/admission/lint/grace';
+import { lint } from '@systole/admission/lint/lint';
+import { postgresqlPairs } from '@systole/admission/lint/postgresql';
+import type { QuorumFacts } from '@systole/admission/lint/split';
+import { slowStops, stopLimit, stopLimitNote } from '@systole/admission/lint/stop-limit';
+import { lintDrbd } from '@systole/admission/lint/storage';
 import type { StatusReport } from '@systole/api';
-import { formatDiagnostic } from '@systole/kernel';
 import { allPrimitives, type Configuration, emptyCib, emptyConfiguration } from '@systole/cib';
+import { formatDiagnostic } from '@systole/kernel';
 import { type AgentDescription, type AgentName, formatAgentName } from '@systole/ra';
-import type { Finding } from '@systole/diagnostics/lint/finding';
-import { missingGrace } from '@systole/diagnostics/lint/grace';
-import { lint } from '@systole/diagnostics/lint/lint';
-import { postgresqlPairs } from '@systole/diagnostics/lint/postgresql';
-import type { QuorumFacts } from '@systole/diagnostics/lint/split';
-import { slowStops, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
-import { lintDrbd } from '@systole/diagnostics/lint/storage';
-import type { Context } from '../shell/context.ts';
 import { drbdSettings } from '../host/drbd-settings.ts';
-import { exitStatus } from '../shell/failure.ts';
 import { detectPlatform } from '../host/platform.ts';
 import { programProblem } from '../host/program-problem.ts';
-import { liveQuorumFacts } from '../shell/quorum-facts.ts';
 import { clusterTimeZone } from '../host/time-zone.ts';
+import type { Context } from '../shell/context.ts';
+import { exitStatus } from '../shell/failure.ts';
+import { liveQuorumFacts } from '../shell/quorum-facts.ts';
 import { statusNow } from '../shell/wait.ts';
 
 export const verifyFindings = (configuration: Configuration, facts: QuorumFacts): readonly Finding[] =>
@@ -114,11 +114,11 @@ async function agentFindings(configuration: Configuration): Promise<readonly Fin
     { describeIfInstalled, agentFileProblem, localValidator },
     own,
   ] = await Promise.all([
-    import('@systole/diagnostics/lint/alerts'),
-    import('@systole/diagnostics/lint/parameters'),
-    import('@systole/diagnostics/lint/timeouts'),
+    import('@systole/admission/lint/alerts'),
+    import('@systole/admission/lint/parameters'),
+    import('@systole/admission/lint/timeouts'),
     import('../host/installed-agents.ts'),
-    import('@systole/diagnostics/lint/own-agents'),
+    import('@systole/admission/lint/own-agents'),
   ]);
   const known = new Map<string, AgentDescription | undefined>();
   const describe = (agent: AgentName): AgentDescription | undefined => {

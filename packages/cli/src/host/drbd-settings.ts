@@ -1,7 +1,7 @@
 /** Reads the DRBD configuration of this machine. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import type { DrbdSettings } from '@systole/diagnostics/lint/storage';
+import type { DrbdSettings } from '@systole/admission/lint/storage';
 
 const versionFile = '/proc/drbd';
 /** Timeout for `drbdadm dump-xml`, which only reads files. */

@@ -2,7 +2,9 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { type AgentMetadata, metadataTimeoutMs } from '@systole/admission/lint/parameters';
 import { type LaunchProblem, SystoleError } from '@systole/kernel';
+import { didYouMean } from '@systole/language/text/suggest';
 import {
   type AgentDescription,
   type AgentName,
@@ -15,8 +17,6 @@ import {
   standardPlaces,
 } from '@systole/ra';
 import { agentsIn, describeLocated, fileProblem, parameterValidator } from '@systole/ra/installed';
-import { didYouMean } from '@systole/language/text/suggest';
-import { type AgentMetadata, metadataTimeoutMs } from '@systole/diagnostics/lint/parameters';
 import { agentDirectories } from './agent-directories.ts';
 
 /** The bundled agents are next to the shell's package. This file's depth differs between the sources and a build. */

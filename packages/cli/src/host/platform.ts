@@ -1,7 +1,7 @@
 /** Detects the hypervisor or cloud that this machine runs on. Only local files are read, never a metadata service. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Platform } from '@systole/diagnostics/lint/grace';
+import type { Platform } from '@systole/admission/lint/grace';
 
 /** Host maintenance in a cloud pauses a machine for up to 30 s. */
 const cloudGraceMs = 35_000;

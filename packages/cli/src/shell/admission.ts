@@ -1,5 +1,5 @@
 /** The shell's side of admission control. The daemon decides; only dry runs and copies of the CIB are checked here. */
-import type { AdmissionFacts } from '@systole/diagnostics/admission/admit-change';
+import type { AdmissionFacts } from '@systole/admission/admit-change';
 import type { Finding, Override } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { defined, formatDiagnostic, SystoleError } from '@systole/kernel';
@@ -19,8 +19,8 @@ export async function admitLocally(
   command?: string,
 ): Promise<readonly Finding[]> {
   const [{ admitChange }, { limited, refusalOf }, { agentMetadata, localValidator }] = await Promise.all([
-    import('@systole/diagnostics/admission/admit-change'),
-    import('@systole/diagnostics/admission/refusal'),
+    import('@systole/admission/admit-change'),
+    import('@systole/admission/refusal'),
     import('../host/installed-agents.ts'),
   ]);
   const facts: AdmissionFacts = {

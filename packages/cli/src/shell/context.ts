@@ -9,6 +9,7 @@ import { Client } from '@systole/api/client';
 import type { Cib } from '@systole/cib';
 import { isJson, printableJson, printableLines, SystoleError } from '@systole/kernel';
 import type { Session } from '@systole/language/session';
+import { socketTransport } from '@systole/machine/system/socket-transport';
 import { setAgentDirectories } from '../host/agent-directories.ts';
 import { guardDryRun } from './dry-run.ts';
 import { UsageError } from './failure.ts';
@@ -16,7 +17,6 @@ import type { HistoryFilter } from './history-filter.ts';
 import type { GlobalOptions } from './options.ts';
 import { page } from './pager.ts';
 import type { Terminal } from './terminal.ts';
-import { socketTransport } from './transport.ts';
 import type { CopyInUse } from './working-copy.ts';
 
 const DEFAULT_SOCKET = '/run/systole/systole.sock';

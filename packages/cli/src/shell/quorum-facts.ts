@@ -2,7 +2,7 @@
  * Fetches the live cluster's quorum settings for lint checks. Every commit calls this, so it must not import anything
  * slow.
  */
-import { type QuorumFacts, quorumFacts } from '@systole/diagnostics/lint/split';
+import { type QuorumFacts, quorumFacts } from '@systole/admission/lint/split';
 import type { Context } from './context.ts';
 import { statusNow } from './wait.ts';
 

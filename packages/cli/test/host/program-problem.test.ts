@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { lintAlerts } from '@systole/admission/lint/alerts';
 import { expect, onTestFinished, test } from 'vitest';
-import { lintAlerts } from '@systole/diagnostics/lint/alerts';
 import { programProblem } from '../../src/host/program-problem.ts';
 import { configured } from '../support.ts';
 

@@ -1,8 +1,8 @@
 /** A running resource cannot be renamed, because the cluster would start a second copy. */
+import { admitChange } from '@systole/admission/admit-change';
 import { type Cib, emptyCib } from '@systole/cib';
-import { expect, test } from 'vitest';
-import { admitChange } from '@systole/diagnostics/admission/admit-change';
 import { refuseRename } from '@systole/language/edits/renamed-resources';
+import { expect, test } from 'vitest';
 import { configured } from '../support.ts';
 
 const ran = (id: string) => ({

@@ -1,4 +1,5 @@
 /** Contexts for commands that work on a CIB file (`CIB_file`) instead of the cluster. */
+import { admitChange } from '@systole/admission/admit-change';
 import type { Override } from '@systole/api';
 import {
   type AclUser,
@@ -15,7 +16,6 @@ import {
   readableCib,
   refusalText,
 } from '@systole/cib';
-import { admitChange } from '@systole/diagnostics/admission/admit-change';
 import { fail, ok, type Result, withAdvice } from '@systole/kernel';
 import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
 import { nodeRows } from '@systole/status/status-rows';

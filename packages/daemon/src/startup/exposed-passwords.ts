@@ -1,12 +1,12 @@
 /** Publishes which of this node's PostgreSQL replication passwords have been in the CIB, until they are replaced. */
+import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import { nodeState, transientAttributes } from '@systole/crm';
 import { exposedPasswordAttribute, isExposedPassword } from '@systole/diagnostics/findings/postgresql';
-import { postgresqlPairs } from '@systole/diagnostics/lint/postgresql';
 import type { Logger } from '@systole/linux/system/log';
-import type { Backend } from '../http/request/backend.ts';
+import type { TaskRunner } from '@systole/machine/task-runner';
 import { readReplicationLogin } from '../host/cluster-query/replication-login.ts';
 import type { PeriodicCheck } from '../host/periodic-check.ts';
-import type { TaskRunner } from '../host/tasks/task-runner.ts';
+import type { Backend } from '../http/request/backend.ts';
 
 const tickMs = 2000;
 /** An operator may replace the password by hand. */

@@ -1,12 +1,12 @@
 /** Executes this node's steps of a driven procedure (`driven/advance.ts` in `procedures`). */
 import { diff, type Procedure, withQuorum } from '@systole/cib';
 import type { Logger } from '@systole/linux/system/log';
+import type { TaskRunner } from '@systole/machine/task-runner';
 import { isDriven, isForced, progressOf } from '@systole/procedures/driven-record';
 import { Driver, isRefusal } from '@systole/procedures/driven/driver';
-import { kinds } from '@systole/procedures/driven/kinds';
+import { kinds } from '@systole/services/steps/kinds';
 import { nodeAddresses } from '@systole/status/membership';
 import type { PeriodicCheck } from '../host/periodic-check.ts';
-import type { TaskRunner } from '../host/tasks/task-runner.ts';
 import type { Backend } from '../http/request/backend.ts';
 import { fulfil } from './procedure-requests.ts';
 

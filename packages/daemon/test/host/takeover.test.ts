@@ -1,8 +1,8 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { systemctlOutput } from '@systole/machine/system/systemctl';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { systemctlOutput } from '../../src/host/takeover/systemctl.ts';
 import { Takeover } from '../../src/host/takeover/takeover.ts';
 
 const path = process.env['PATH'];

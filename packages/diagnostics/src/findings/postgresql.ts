@@ -1,8 +1,8 @@
 /** Findings from the transient node attributes that `ocf:systole:pgsql` and the daemon publish about a PostgreSQL pair. */
+import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { StatusFinding } from '@systole/api';
 import { allPrimitives, type Cib, unconditionalValues } from '@systole/cib';
 import { listed, printable, sh } from '@systole/kernel';
-import { postgresqlPairs } from '../lint/postgresql.ts';
 import { keptDataFindings } from './kept-data.ts';
 
 /** Set on a node whose replication password has been in the CIB. */

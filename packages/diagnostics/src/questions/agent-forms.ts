@@ -1,11 +1,11 @@
 /** Data for the console's resource forms: an agent's parameters and a resource's current values. */
+import type { Validate } from '@systole/admission/lint/own-agents';
 import type { AgentForm, PrimitiveValues } from '@systole/api';
 import { hidden, isSecretName, withoutSecrets } from '@systole/cib';
 import { formatDuration, type Result, SystoleError } from '@systole/kernel';
-import { type AgentDescription, formatAgentName } from '@systole/ra';
 import type { Item } from '@systole/language/model/items';
 import { readValues } from '@systole/language/model/values';
-import type { Validate } from '../lint/own-agents.ts';
+import { type AgentDescription, formatAgentName } from '@systole/ra';
 
 /** The agents installed on the local node. */
 export interface AgentCatalog {

@@ -2,21 +2,21 @@
  * Console queries that need the whole CIB and the policy engine. They run in a separate process, so that they do not
  * slow down the daemon.
  */
+import type { LintFacts } from '@systole/admission/lint/lint';
 import type { AgentForm, AgentNames, ConfigurationText, Draft, Why } from '@systole/api';
 import { type AclUser, type Cib, type Configuration, secretsIn, withoutSecrets } from '@systole/cib';
 import { defined, type ErrorCode, SystoleError } from '@systole/kernel';
-import type { Present } from '../decision/plan.ts';
-import { diffItems } from '../decision/diff.ts';
-import type { Prediction, StrandedServices } from '../decision/prediction.ts';
-import { predict } from '../decision/stranded-services.ts';
-import { why, type WhyQuestion } from '../decision/why.ts';
+import type { OperationStatus } from '@systole/language/edits/operation';
 import { FENCING, fromConfiguration, kindWords } from '@systole/language/model/items';
 import { printItems } from '@systole/language/print/print';
 import { formatProblem, LanguageProblem, LanguageProblems } from '@systole/language/text/problem';
-import type { LintFacts } from '../lint/lint.ts';
+import { diffItems } from '../decision/diff.ts';
+import type { Present } from '../decision/plan.ts';
+import type { Prediction, StrandedServices } from '../decision/prediction.ts';
+import { predict } from '../decision/stranded-services.ts';
+import { why, type WhyQuestion } from '../decision/why.ts';
 import { type AgentCatalog, agentForm, primitiveValues } from './agent-forms.ts';
 import { type DraftPlan, planDraft } from './plan-draft.ts';
-import type { OperationStatus } from '@systole/language/edits/operation';
 
 export type Question =
   | ({ readonly type: 'why' } & WhyQuestion)

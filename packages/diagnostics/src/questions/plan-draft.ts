@@ -1,4 +1,10 @@
 /** Previews a change from the console: the configuration diff, the resulting cluster actions and any new findings. */
+import { admitChange } from '@systole/admission/admit-change';
+import { addedFindings } from '@systole/admission/lint/finding';
+import { type LintFacts, newFindings } from '@systole/admission/lint/lint';
+import type { AgentLookup } from '@systole/admission/lint/parameters';
+import { lintTimeouts } from '@systole/admission/lint/timeouts';
+import { refusalOf } from '@systole/admission/refusal';
 import type { Draft, Finding, Plan, PlanStep } from '@systole/api';
 import {
   type AclUser,
@@ -17,33 +23,27 @@ import {
   withoutSecrets,
 } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
-import { type Change as PlannedChange, explain, inject, readClusterState, schedule } from '@systole/pe';
-import { type AgentDescription, formatAgentName } from '@systole/ra';
-import { admitChange } from '../admission/admit-change.ts';
-import { refusalOf } from '../admission/refusal.ts';
-import { refusalOfBrokenPromotion, rowsIn } from './broken-promotions.ts';
-import { diffItems } from '../decision/diff.ts';
-import { changesIn, changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
-import { commandOf, effectOf } from '@systole/language/edits/remedies';
-import { editByLines } from '@systole/language/edits/line';
 import { type CleanUpTarget, cleanUpTargets } from '@systole/language/edits/clean-up';
+import { editByLines } from '@systole/language/edits/line';
 import { placesOf } from '@systole/language/edits/move';
+import { beyondOperating } from '@systole/language/edits/operating';
 import {
   type AttributeUpdate,
   factsOf,
   type OperationStatus,
   withAttributeUpdate,
 } from '@systole/language/edits/operation';
-import { beyondOperating } from '@systole/language/edits/operating';
+import { commandOf, effectOf } from '@systole/language/edits/remedies';
 import { fromConfiguration, type Item, keyOf, toConfiguration } from '@systole/language/model/items';
 import { mapSets } from '@systole/language/model/walk';
+import { type Change as PlannedChange, explain, inject, readClusterState, schedule } from '@systole/pe';
+import { type AgentDescription, formatAgentName } from '@systole/ra';
+import { diffItems } from '../decision/diff.ts';
+import { changesIn, changeText, isDisturbing, plannedChanges, type Present } from '../decision/plan.ts';
 import { settled } from '../decision/stranded-services.ts';
 import { isOutOfSync, soleCopiesLost } from '../findings/replicas.ts';
-import { addedFindings } from '../lint/finding.ts';
-import { type LintFacts, newFindings } from '../lint/lint.ts';
-import type { AgentLookup } from '../lint/parameters.ts';
-import { lintTimeouts } from '../lint/timeouts.ts';
 import type { AgentCatalog } from './agent-forms.ts';
+import { refusalOfBrokenPromotion, rowsIn } from './broken-promotions.ts';
 
 export interface PlanInput {
   readonly cib: Cib;

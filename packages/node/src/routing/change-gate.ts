@@ -11,9 +11,10 @@ import {
   admitChange,
   agentsToDescribe,
   parametersToValidate,
-} from '@systole/diagnostics/admission/admit-change';
-import { limited, refusalOf } from '@systole/diagnostics/admission/refusal';
-import { type AgentMetadata, metadataTimeoutMs } from '@systole/diagnostics/lint/parameters';
+} from '@systole/admission/admit-change';
+import type { ParameterChange } from '@systole/admission/lint/own-agents';
+import { type AgentMetadata, metadataTimeoutMs } from '@systole/admission/lint/parameters';
+import { limited, refusalOf } from '@systole/admission/refusal';
 import type { Finding } from '@systole/api';
 import {
   type AgentName,
@@ -33,7 +34,6 @@ import type { ChangeRequest, NodeRequest } from '../context/contract.ts';
 import type { NodePorts } from '../context/node-start.ts';
 import type { NodeContext } from './node-context.ts';
 import { ParameterVerdicts } from './parameter-verdicts.ts';
-import type { ParameterChange } from '@systole/diagnostics/lint/own-agents';
 
 /** How long metadata is cached. A script of many changes runs each agent once, and an updated agent is noticed soon. */
 const metadataCacheMs = 30_000;

@@ -1,5 +1,5 @@
 /** Runs the validations that admission control needs from Systole's own agents, and caches their verdicts. */
-import type { ParameterChange } from '@systole/diagnostics/lint/own-agents';
+import type { ParameterChange } from '@systole/admission/lint/own-agents';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
 import {
   type AgentPlaces,

@@ -3,15 +3,15 @@
  * starts at boot unless its unit is disabled.
  */
 import { diff } from '@systole/cib';
+import { editByLines } from '@systole/language/edits/line';
 import { cancel } from '@systole/procedures/cancel';
 import { drive } from '@systole/procedures/driven-command';
-import type { NewPrimary } from '@systole/procedures/driven/postgresql';
 import type { Task } from '@systole/procedures/task';
-import { editByLines } from '@systole/language/edits/line';
+import type { NewPrimary } from '@systole/services/steps/postgresql';
 import type { DatabaseSetupCommand } from '../plan/operator-command.ts';
+import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { withCommand } from './configured-resources.ts';
-import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
 
 const TASK_MS = 1000;

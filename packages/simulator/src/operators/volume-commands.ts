@@ -2,15 +2,15 @@
 import { type Cib, type Configuration, diff, type Volume, volumesOf } from '@systole/cib';
 import { cancel } from '@systole/procedures/cancel';
 import { drive } from '@systole/procedures/driven-command';
-import type { CopyReplacement } from '@systole/procedures/service/volume-replacement';
-import type { VolumeSetup } from '@systole/procedures/service/volume-setup';
 import type { LocalCopy, VolumeTask } from '@systole/procedures/task';
+import type { CopyReplacement } from '@systole/services/steps/volume-replacement';
+import type { VolumeSetup } from '@systole/services/steps/volume-setup';
 import { firstVolume, volumePrimitive, withStatements, withVolume } from '../configuration/volume-configuration.ts';
 import type { VolumeCommand } from '../plan/operator-command.ts';
+import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { blankDisk, diskWith, intactUpTo } from '../world/volumes/backing-disk.ts';
 import type { Volumes } from '../world/volumes/volumes.ts';
-import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
 import { Terminal, type TerminalParts } from './terminal.ts';
 
 const TASK_MS = 1000;

@@ -2,9 +2,9 @@
 import type { Loss, LossProblem, ServiceData, ServiceRow, WeakPoint } from '@systole/api';
 import { type Cib, resourceIdOf } from '@systole/cib';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
-import { declarationAdvice, hasLocalData, isUnknown, serviceData } from '@systole/diagnostics/services/service-data';
-import { type ServiceDefinition, serviceDefinitions } from '@systole/diagnostics/services/service-rows';
 import { defined, sh } from '@systole/kernel';
+import { declarationAdvice, hasLocalData, isUnknown, serviceData } from '@systole/services/state/service-data';
+import { type ServiceDefinition, serviceDefinitions } from '@systole/services/state/service-rows';
 import { listed, type LossFacts } from './loss-facts.ts';
 import { readinessIn } from './readiness.ts';
 

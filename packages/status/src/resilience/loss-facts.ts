@@ -1,7 +1,7 @@
 /** The input of the resilience analysis. */
+import { isPlainPair, pairFencingAdvice } from '@systole/admission/lint/pair';
 import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import { isPlainPair, pairFencingAdvice } from '@systole/diagnostics/lint/pair';
 import type { Epoch } from '@systole/kernel';
 import type { UnusableDevice } from '@systole/stonith';
 import type { Readiness } from './readiness.ts';

@@ -2,9 +2,9 @@
 import type { WeakPoint } from '@systole/api';
 import { type Cib, describeUnreachable, reachabilityIn, resourceIdOf } from '@systole/cib';
 import { standbysWithoutLibraries } from '@systole/diagnostics/findings/postgresql';
-import { sh } from '@systole/kernel';
 import { unreachableFix } from '@systole/diagnostics/findings/unreachable-services';
-import { serviceDefinitions } from '@systole/diagnostics/services/service-rows';
+import { sh } from '@systole/kernel';
+import { serviceDefinitions } from '@systole/services/state/service-rows';
 import { standbyProblems } from '../standby/published-problems.ts';
 import type { LossFacts } from './loss-facts.ts';
 import { bundleProblem } from './unready-bundles.ts';

@@ -1,4 +1,5 @@
 /** Prepares the policy engine's input for a prediction, and turns the stranded services into problems with a fix each. */
+import { notSetUp } from '@systole/admission/lint/postgresql';
 import type { LossProblem } from '@systole/api';
 import { type Cib, clusterOption, temporaryConstraint, type Volume, volumeNodesId, volumesOf } from '@systole/cib';
 import {
@@ -8,7 +9,6 @@ import {
   withBans,
 } from '@systole/diagnostics/decision/prediction';
 import { describeReplicas, replicaAdvice, staleReplicas } from '@systole/diagnostics/findings/replicas';
-import { notSetUp } from '@systole/diagnostics/lint/postgresql';
 import { sh } from '@systole/kernel';
 import { listed, type LossFacts, namesListedMax } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';

@@ -1,8 +1,8 @@
 /** Predicts whether quorum holds after the loss of a node, a link or the quorum device. */
+import { splitBrainFindings } from '@systole/admission/lint/split';
 import type { Loss, LossProblem, WeakPoint } from '@systole/api';
 import { clusterOption, clusterRecoveryClass, fenceDevicesIn } from '@systole/cib';
 import { runsWithoutQuorum } from '@systole/crm';
-import { splitBrainFindings } from '@systole/diagnostics/lint/split';
 import { sh } from '@systole/kernel';
 import { listed, type LossFacts, membersIn, pairFix } from './loss-facts.ts';
 

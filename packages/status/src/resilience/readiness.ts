@@ -5,7 +5,7 @@
 import type { UnitHazard } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { transientAttributes } from '@systole/crm';
-import type { ObservedData } from '@systole/diagnostics/services/service-data';
+import type { ObservedData } from '@systole/services/state/service-data';
 import type { PortFacts } from './port-conflicts.ts';
 import type { UnreadyBundle } from './unready-bundles.ts';
 

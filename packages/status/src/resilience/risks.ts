@@ -1,4 +1,9 @@
 /** Weak points that do not make the loss of a node fatal, but cause an outage or a second copy in another way. */
+import { outletViolations } from '@systole/admission/lint/fence-outlets';
+import { unconfirmedCycles } from '@systole/admission/lint/fence-parameters';
+import { quorumFacts } from '@systole/admission/lint/split';
+import { unfencedWait } from '@systole/admission/lint/unfenced-wait';
+import { splitBrainHazards } from '@systole/admission/lint/volumes';
 import type { WeakPoint } from '@systole/api';
 import {
   type Cib,
@@ -12,11 +17,6 @@ import {
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { describeHazards, isInformational } from '@systole/diagnostics/findings/unit-hazards';
-import { outletViolations } from '@systole/diagnostics/lint/fence-outlets';
-import { unconfirmedCycles } from '@systole/diagnostics/lint/fence-parameters';
-import { quorumFacts } from '@systole/diagnostics/lint/split';
-import { unfencedWait } from '@systole/diagnostics/lint/unfenced-wait';
-import { splitBrainHazards } from '@systole/diagnostics/lint/volumes';
 import { sh } from '@systole/kernel';
 import { standbyProblems } from '../standby/published-problems.ts';
 import { FencingCoverage } from './fencing-coverage.ts';

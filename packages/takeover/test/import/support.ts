@@ -1,11 +1,11 @@
 /** Imports configurations from memory. */
 import { matchesGlob } from 'node:path';
-import { lint } from '@systole/diagnostics/lint/lint';
+import { lint } from '@systole/admission/lint/lint';
 import { expect } from 'vitest';
+import { configured } from '../../../diagnostics/test/support.ts';
 import { parseRules } from '../../../ra/agents/ipvs/checker/rules.ts';
 import { importKeepalived, type KeepalivedImport } from '../../src/import/keepalived/import-keepalived.ts';
 import type { ImportResult } from '../../src/import/report.ts';
-import { configured } from '../../../diagnostics/test/support.ts';
 
 /** Imports `NODE.conf` for each entry of `nodes`, and checks that the result is valid. `others` are further files. */
 export function imported(

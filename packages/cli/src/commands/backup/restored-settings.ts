@@ -1,7 +1,7 @@
 /** Adapts the configuration file in a backup to the machine that it is restored on. */
 import { isIP } from 'node:net';
+import { subnetContains } from '@systole/services/definition/subnet';
 import { isMap, isSeq, parseDocument, visit, type YAMLMap } from 'yaml';
-import { subnetContains } from '../../host/subnet.ts';
 import { UsageError } from '../../shell/failure.ts';
 import type { Backup } from './archive.ts';
 

@@ -2,10 +2,10 @@
  * Safety check for importing a configuration with remote nodes. Unless systole-remote already runs on such a node, the
  * cluster can neither see nor stop the resources there, and would start a second copy on a member.
  */
+import { connections } from '@systole/admission/lint/connections';
+import { addedFindings } from '@systole/admission/lint/finding';
 import { type Configuration, type ConnectedNode, connectedNodes, resourcesPreferring } from '@systole/cib';
 import { formatDiagnostic, SystoleError } from '@systole/kernel';
-import { connections } from '@systole/diagnostics/lint/connections';
-import { addedFindings } from '@systole/diagnostics/lint/finding';
 import type { Context } from '../../shell/context.ts';
 
 /**

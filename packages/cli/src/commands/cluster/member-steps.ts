@@ -1,11 +1,11 @@
 /** What the operator still has to do after `cluster add`, `replace`, `remove` and `join`. */
+import { configuredDevices } from '@systole/admission/lint/configured-fencing';
+import { pairFencingAdvice } from '@systole/admission/lint/pair';
+import { splitBrainFindings } from '@systole/admission/lint/split';
 import { allPrimitives, clusterOption, type Configuration, isFenceHost, volumesOf } from '@systole/cib';
-import { configuredDevices } from '@systole/diagnostics/lint/configured-fencing';
-import { pairFencingAdvice } from '@systole/diagnostics/lint/pair';
-import { splitBrainFindings } from '@systole/diagnostics/lint/split';
 import type { ClusterSettings } from '@systole/procedures/host';
-import { UsageError } from '../../shell/failure.ts';
 import { secretMark } from '../../host/secret-files.ts';
+import { UsageError } from '../../shell/failure.ts';
 
 export interface MemberChange {
   readonly node: string;

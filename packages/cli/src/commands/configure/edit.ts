@@ -4,12 +4,12 @@
  */
 import { optionValue, resourceMeta } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
+import type { Item } from '@systole/language/model/items';
+import { readValue } from '@systole/language/model/values';
 import { commitSession } from '../../editing/commit.ts';
 import { asStatement, isCollecting, openSession } from '../../editing/editing-session.ts';
 import { executeStatement } from '../../editing/execute-statement.ts';
 import type { Level } from '../../interpreter/command-tree.ts';
-import type { Item } from '@systole/language/model/items';
-import { readValue } from '@systole/language/model/values';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { created } from '../../shell/wanted-state.ts';
@@ -43,7 +43,7 @@ export async function configure(context: Context, args: readonly string[], root:
 export async function defaultTimeouts(context: Context, ids: readonly string[]): Promise<void> {
   const session = await openSession(context);
   const { describeAgent } = await import('../../host/installed-agents.ts');
-  const { withRecommendedTimeouts } = await import('@systole/diagnostics/lint/timeouts');
+  const { withRecommendedTimeouts } = await import('@systole/admission/lint/timeouts');
   for (const id of ids) {
     const item = session.draft.need(id);
     if (item.kind !== 'primitive' && item.kind !== 'template')

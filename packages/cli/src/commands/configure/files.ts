@@ -1,16 +1,16 @@
 /** Offline `configure`, which works on files without a daemon: `--base`, `--file`, `--to-xml` and `--from-xml`. */
-import { formatDiagnostic } from '@systole/kernel';
+import { addedViolations } from '@systole/admission/lint/rules';
 import { type Cib, emptyCib, exportCib } from '@systole/cib';
+import { formatDiagnostic } from '@systole/kernel';
 import { Session, withoutPrompt } from '@systole/language/session';
 import { readText } from '@systole/language/text/words';
+import { asStatement, host, printRemarks } from '../../editing/editing-session.ts';
 import { isQuitting } from '../../interpreter/script.ts';
-import { addedViolations } from '@systole/diagnostics/lint/rules';
+import { configureOptions } from '../../options/configure.ts';
 import { readCibXml } from '../../shell/cib-xml.ts';
+import { extractOptions } from '../../shell/command-options.ts';
 import { readTextFile } from '../../shell/compressed-file.ts';
 import type { Context } from '../../shell/context.ts';
-import { asStatement, host, printRemarks } from '../../editing/editing-session.ts';
-import { configureOptions } from '../../options/configure.ts';
-import { extractOptions } from '../../shell/command-options.ts';
 
 export const readCibFile = (path: string): Cib => readCibXml(readTextFile(path), path).cib;
 

@@ -5,9 +5,9 @@ import { SystoleError } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import type { Item, ItemOf } from '@systole/language/model/items';
 import { readValue, readValues, withValue } from '@systole/language/model/values';
+import { configOf } from '@systole/machine/postgresql/debian';
+import { type LocalServer, serverOf } from '@systole/machine/postgresql/local-server';
 import type { PairMember } from '@systole/procedures/task';
-import { configOf } from './debian.ts';
-import { type LocalServer, serverOf } from './local-server.ts';
 
 export type DataStatus = 'LATEST' | 'STREAMING|SYNC' | 'FORCED' | 'DISCONNECT' | 'HOLD' | 'REJOIN';
 

@@ -2,14 +2,7 @@
 import { existsSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { SystoleError } from '@systole/kernel';
-import {
-  checkedSettings,
-  type PrimaryFacts,
-  type StandbyFacts,
-  type Verdict,
-} from '@systole/procedures/postgresql/checks';
-import type { Context } from '../../shell/context.ts';
-import { listensEverywhere, readSetting } from './debian.ts';
+import { listensEverywhere, readSetting } from '@systole/machine/postgresql/debian';
 import {
   askPrimary,
   asRunning,
@@ -19,9 +12,16 @@ import {
   mayWrite,
   query,
   whileRunning,
-} from './local-server.ts';
-import { hasUser, storedPassword } from './replication-user.ts';
-import { startupErrors } from './startup-check.ts';
+} from '@systole/machine/postgresql/local-server';
+import { hasUser, storedPassword } from '@systole/machine/postgresql/replication-user';
+import { startupErrors } from '@systole/machine/postgresql/startup-check';
+import {
+  checkedSettings,
+  type PrimaryFacts,
+  type StandbyFacts,
+  type Verdict,
+} from '@systole/services/postgresql/checks';
+import type { Context } from '../../shell/context.ts';
 
 type ServerFacts = Pick<
   PrimaryFacts,

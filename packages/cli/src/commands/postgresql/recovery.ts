@@ -3,12 +3,12 @@ import type { StatusReport } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
+import { isRunning, needRoot, query } from '@systole/machine/postgresql/local-server';
 import { postgresqlOptions } from '../../options/postgresql.ts';
 import { commit, liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { awaitPrimary, awaitStandby } from './await-role.ts';
-import { isRunning, needRoot, query } from './local-server.ts';
 import { attributeOf, findPair, isCurrent, type Pair, primaryOf, setDataStatus } from './pair.ts';
 
 interface Situation {

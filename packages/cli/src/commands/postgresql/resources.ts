@@ -1,14 +1,14 @@
 /** The changes that `postgresql setup` makes to the cluster's configuration. */
+import { notSetUp } from '@systole/admission/lint/postgresql';
 import { emptyConfiguration } from '@systole/cib';
-import { notSetUp } from '@systole/diagnostics/lint/postgresql';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { readValue, withValue } from '@systole/language/model/values';
 import { quote } from '@systole/language/text/quote';
+import { withRecipe } from '@systole/services/recipes/explicit-settings';
+import { fill, readParameters } from '@systole/services/recipes/recipe';
+import { postgresqlRecipe } from '@systole/services/recipes/services';
 import type { postgresqlSetupOptions } from '../../options/postgresql.ts';
-import { withRecipe } from '../../recipes/explicit-settings.ts';
-import { fill, readParameters } from '../../recipes/recipe.ts';
-import { postgresqlRecipe } from '../../recipes/services.ts';
 import type { OptionValues } from '../../shell/command-options.ts';
 import { UsageError } from '../../shell/failure.ts';
 import type { Pair } from './pair.ts';

@@ -1,12 +1,12 @@
 /** `systole postgresql rotate-password`: gives the replication user a new random password, on both nodes. */
+import { notSetUp } from '@systole/admission/lint/postgresql';
 import { parseBoolean } from '@systole/cib';
-import { notSetUp } from '@systole/diagnostics/lint/postgresql';
 import { SystoleError } from '@systole/kernel';
 import { readValue } from '@systole/language/model/values';
-import type { PasswordRotation } from '@systole/procedures/driven/postgresql';
+import { query } from '@systole/machine/postgresql/local-server';
+import type { PasswordRotation } from '@systole/services/steps/postgresql';
 import type { Context } from '../../shell/context.ts';
 import { runDriven } from '../../shell/driven.ts';
-import { query } from './local-server.ts';
 import { isCurrent, memberOf, primaryOf } from './pair.ts';
 import { readPair } from './recovery.ts';
 

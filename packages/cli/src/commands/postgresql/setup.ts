@@ -2,30 +2,14 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { notSetUp } from '@systole/admission/lint/postgresql';
 import type { StatusReport } from '@systole/api';
 import { type Cib, clusterOption, diff, unconditionalValues } from '@systole/cib';
 import { plannedChanges } from '@systole/diagnostics/decision/plan';
-import { notSetUp } from '@systole/diagnostics/lint/postgresql';
 import { defined, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { readValue, withValue } from '@systole/language/model/values';
-import { resume } from '@systole/procedures/driven-command';
-import { progressOf } from '@systole/procedures/driven-record';
-import { isAttributeOf, type NewPrimary, type NewStandby } from '@systole/procedures/driven/postgresql';
-import { checkPrimary, checkStandby } from '@systole/procedures/postgresql/checks';
-import { missingRules, networkAccess, standbyRules, withRules } from '@systole/procedures/postgresql/hba';
-import { present } from '../../host/time-zone.ts';
-import { postgresqlSetupOptions } from '../../options/postgresql.ts';
-import { oldestPostgresql } from '../../recipes/services.ts';
-import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
-import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
-import { readCommandOptions } from '../../shell/command-options.ts';
-import type { Context } from '../../shell/context.ts';
-import { needDrivenProcedures, runDriven } from '../../shell/driven.ts';
-import { UsageError } from '../../shell/failure.ts';
-import { execute, startRun } from '../../shell/procedure.ts';
-import { hasRecord } from './agent-state.ts';
-import { awaitPrimary, awaitStandby } from './await-role.ts';
+import { hasRecord } from '@systole/machine/postgresql/agent-state';
 import {
   describeCluster,
   disableUnit,
@@ -34,9 +18,33 @@ import {
   readHba,
   standAloneState,
   stopUnit,
-} from './debian.ts';
-import { needRoot } from './local-server.ts';
-import { matchingSelf } from './own-address.ts';
+} from '@systole/machine/postgresql/debian';
+import { needRoot } from '@systole/machine/postgresql/local-server';
+import { matchingSelf } from '@systole/machine/postgresql/own-address';
+import {
+  allowRewind,
+  provideUser,
+  removePassword,
+  storedPassword,
+  storePassword,
+} from '@systole/machine/postgresql/replication-user';
+import { fetchLogin } from '@systole/machine/postgresql/tasks';
+import { resume } from '@systole/procedures/driven-command';
+import { progressOf } from '@systole/procedures/driven-record';
+import { checkPrimary, checkStandby } from '@systole/services/postgresql/checks';
+import { missingRules, networkAccess, standbyRules, withRules } from '@systole/services/postgresql/hba';
+import { oldestPostgresql } from '@systole/services/recipes/services';
+import { isAttributeOf, type NewPrimary, type NewStandby } from '@systole/services/steps/postgresql';
+import { present } from '../../host/time-zone.ts';
+import { postgresqlSetupOptions } from '../../options/postgresql.ts';
+import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
+import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
+import { readCommandOptions } from '../../shell/command-options.ts';
+import type { Context } from '../../shell/context.ts';
+import { needDrivenProcedures, runDriven } from '../../shell/driven.ts';
+import { UsageError } from '../../shell/failure.ts';
+import { execute, startRun } from '../../shell/procedure.ts';
+import { awaitPrimary, awaitStandby } from './await-role.ts';
 import {
   attributeOf,
   findPair,
@@ -48,9 +56,7 @@ import {
   setDataStatus,
 } from './pair.ts';
 import { enforce, inspectPrimary, inspectStandby } from './preflight.ts';
-import { allowRewind, provideUser, removePassword, storedPassword, storePassword } from './replication-user.ts';
 import { idsFor, type SetupOptions, withAutomaticRejoin, withNewPair } from './resources.ts';
-import { fetchLogin } from './tasks.ts';
 
 const command = 'postgresql setup';
 

@@ -1,23 +1,24 @@
 /** `systole resource`, except for moves (`move.ts`) and parameter values (`values.ts`). */
 import type { ResourceRow, StatusReport } from '@systole/api';
 import { failCountName, namedResources, type OperationRecord, resourceIdOf } from '@systole/cib';
+import { rowsNamed } from '@systole/diagnostics/findings/names';
+import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
 import { executionStatusWord, exitCodeWord, sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
-import { fromConfiguration } from '@systole/language/model/items';
-import { printItems } from '@systole/language/print/print';
-import { noSuch } from '@systole/language/text/suggest';
-import { rowsNamed } from '@systole/diagnostics/findings/names';
-import { table } from '../../render/table.ts';
-import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
+import { cleanUpTargets } from '@systole/language/edits/clean-up';
+import { namesWithin, untagged } from '@systole/language/edits/find';
 import {
   type ResourceRole,
   setResourceMaintenance,
   setResourceMeta,
   setRole,
 } from '@systole/language/edits/resource-meta';
-import { namesWithin, untagged } from '@systole/language/edits/find';
-import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { notRestarted, restartResources } from '@systole/language/edits/restart';
+import { fromConfiguration } from '@systole/language/model/items';
+import { printItems } from '@systole/language/print/print';
+import { noSuch } from '@systole/language/text/suggest';
+import { present } from '../../host/time-zone.ts';
+import { table } from '../../render/table.ts';
 import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
@@ -32,7 +33,6 @@ import {
   type WantedState,
   withoutFailures,
 } from '../../shell/wanted-state.ts';
-import { present } from '../../host/time-zone.ts';
 
 // --- queries ---------------------------------------------------------------------------------------------------
 
@@ -164,7 +164,7 @@ async function statusBeforeRestart(context: Context, ids: readonly string[]): Pr
   const report = await context.client.status();
   if (report.impairedStandbys?.some(({ waitsFor }) => waitsFor.length > 0) !== true) return report;
   const { execute, startRun } = await import('../../shell/procedure.ts');
-  const { awaitNeededServices } = await import('@systole/procedures/service/needed-services');
+  const { awaitNeededServices } = await import('@systole/services/steps/needed-services');
   await execute(context, awaitNeededServices(startRun(context), ids));
   return await context.client.status();
 }

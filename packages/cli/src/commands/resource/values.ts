@@ -6,11 +6,11 @@ import { assignValue } from '@systole/language/edits/edits';
 import { type Find, findNode, findResource } from '@systole/language/edits/find';
 import { readValues, type ValueField } from '@systole/language/model/values';
 import { didYouMean } from '@systole/language/text/suggest';
+import type { Route, Value } from '@systole/services/definition/value-routes';
 import { changeConfiguration, needNode } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
-import type { Route, Value } from '../service/value-routes.ts';
 
 export const nodeAttribute = (context: Context, args: readonly string[]): Promise<void> =>
   valueOf(context, 'node attribute', 'attributes', args, findNode);

@@ -3,25 +3,31 @@ import type { ServiceSurvey } from '@systole/api';
 import { recoveryClass, resourceIdOf } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
-import { serviceNamed } from '@systole/procedures/service-parts';
-import { labelOf } from '@systole/procedures/service/copies-outside';
+import {
+  describeSteps,
+  isDefinedAs,
+  nearItsData,
+  planAddition,
+  withNewService,
+} from '@systole/services/definition/addition';
+import { refuseDuplicates, type SurveyedProgram } from '@systole/services/definition/preflight';
+import type { ServiceRequest } from '@systole/services/definition/request';
+import { targetOf } from '@systole/services/definition/settings';
+import { nodesToDisable, nodesWithData, outsideCopies } from '@systole/services/definition/unit-installation';
+import { serviceNamed } from '@systole/services/parts';
+import { labelOf } from '@systole/services/steps/copies-outside';
+import { withVolume } from '@systole/services/volume/definition';
+import { describeVolume, onDataNodes, setupOf } from '@systole/services/volume/plan';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
-import { describeSteps, isDefinedAs, nearItsData, planAddition, withNewService } from './addition.ts';
 import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { askAboutLocalData, noteUnknownData, warnOfLocalData } from './local-data.ts';
 import { survey, surveyNodes } from './nodes.ts';
-import { refuseDuplicates, type SurveyedProgram } from './preflight.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
 import { readNewService } from './request.ts';
-import type { ServiceRequest } from './service-request.ts';
-import { targetOf } from './settings.ts';
-import { nodesToDisable, nodesWithData, outsideCopies } from './unit-installation.ts';
-import { withVolume } from './volume-definition.ts';
-import { describeVolume, onDataNodes, setupOf } from './volume-plan.ts';
 import { needSameVolume, planVolume, shownSteps } from './volume-setup.ts';
 
 const explainEveryMs = 5000;

@@ -1,17 +1,17 @@
 /** The checks that `service add` and `service set` run before they change anything. */
+import { slowStop, stopLimit, stopLimitNote } from '@systole/admission/lint/stop-limit';
 import { type Cib, clusterOption, type Configuration, soleCopyOf } from '@systole/cib';
-import { slowStop, stopLimit, stopLimitNote } from '@systole/diagnostics/lint/stop-limit';
 import { formatDiagnostic, indented } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
-import { serviceNamed } from '@systole/procedures/service-parts';
+import { comparisonWarnings } from '@systole/services/definition/comparison-warnings';
+import { preflight, type Surveys } from '@systole/services/definition/preflight';
+import { allowingReplicatedFiles } from '@systole/services/definition/replicated-files';
+import type { ServiceRequest } from '@systole/services/definition/request';
+import { serviceNamed } from '@systole/services/parts';
 import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.ts';
 import type { Context } from '../../shell/context.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
-import { comparisonWarnings } from './comparison-warnings.ts';
 import { warnOfLocalData } from './local-data.ts';
-import { preflight, type Surveys } from './preflight.ts';
-import { allowingReplicatedFiles } from './replicated-files.ts';
-import type { ServiceRequest } from './service-request.ts';
 
 /** A service that is being changed. */
 interface Existing {

@@ -2,10 +2,10 @@
 import type { ServiceParts } from '@systole/cib';
 import { defined, indented, sh, SystoleError } from '@systole/kernel';
 import type { Failure } from '@systole/procedures/driven-record';
-import { serviceNamed } from '@systole/procedures/service-parts';
-import { deployClaim, planRoll } from '@systole/procedures/service/begin-deploy';
-import { awaitNeededServices } from '@systole/procedures/service/needed-services';
-import { releaseProblems } from '@systole/procedures/service/release-problems';
+import { serviceNamed } from '@systole/services/parts';
+import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
+import { awaitNeededServices } from '@systole/services/steps/needed-services';
+import { releaseProblems } from '@systole/services/steps/release-problems';
 import { present } from '../../host/time-zone.ts';
 import { deployOptions } from '../../options/service.ts';
 import { durationArgument } from '../../shell/arguments.ts';

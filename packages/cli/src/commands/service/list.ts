@@ -2,8 +2,8 @@
 import type { ServiceRow, StatusReport } from '@systole/api';
 import { describeAddresses, isRunning } from '@systole/api/service-rows';
 import type { ServiceParts } from '@systole/cib';
-import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
 import { defined, printableValues, SystoleError } from '@systole/kernel';
+import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
 import { describeInstances } from '../../render/services.ts';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';

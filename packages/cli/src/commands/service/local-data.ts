@@ -1,18 +1,18 @@
 /** Warns, or asks on a terminal, if a service that runs on one node at a time keeps data that a failover would leave behind. */
 import type { ServiceSurvey } from '@systole/api';
+import { printable, sh } from '@systole/kernel';
+import { refused } from '@systole/procedures/run';
+import type { SurveyedProgram } from '@systole/services/definition/preflight';
+import type { ServiceRequest } from '@systole/services/definition/request';
 import {
   declarationAdvice,
   isAnonymousVolume,
   isWithin,
   replicationAdvice,
-} from '@systole/diagnostics/services/service-data';
-import { printable, sh } from '@systole/kernel';
-import { refused } from '@systole/procedures/run';
+} from '@systole/services/state/service-data';
+import { formatSize } from '@systole/services/volume/checks';
 import type { Context } from '../../shell/context.ts';
 import { daemonsDrive } from '../../shell/driven.ts';
-import type { SurveyedProgram } from './preflight.ts';
-import type { ServiceRequest } from './service-request.ts';
-import { formatSize } from './volume-checks.ts';
 import { surveyStorage } from './volume-survey.ts';
 
 const mayLeaveData = ({ settings }: ServiceRequest, nodes: readonly ServiceSurvey[]): boolean =>

@@ -3,12 +3,12 @@ import type { GatheredPart, ServiceSurveyRequest } from '@systole/api';
 import { type Configuration, servicesOfConfiguration } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
+import type { SurveyedNode, Surveys } from '@systole/services/definition/preflight';
+import { isSameIp, type ServiceRequest } from '@systole/services/definition/request';
+import { type Program, type Settings, targetOf } from '@systole/services/definition/settings';
+import { aliasedUnit } from '@systole/services/definition/unit-installation';
 import type { Context } from '../../shell/context.ts';
-import type { SurveyedNode, Surveys } from './preflight.ts';
 import { announce } from './report.ts';
-import { isSameIp, type ServiceRequest } from './service-request.ts';
-import { type Program, type Settings, targetOf } from './settings.ts';
-import { aliasedUnit } from './unit-installation.ts';
 
 interface Replies {
   readonly nodes: readonly NodeSurvey[];

@@ -14,9 +14,9 @@ import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
 import type { Reply, Request } from '@systole/procedures/driven-requests';
 import { driveHere, driveHereWithTurn } from '@systole/procedures/driven/drive-here';
-import { kinds } from '@systole/procedures/driven/kinds';
-import type { ServiceMemory } from '@systole/procedures/service/memory';
 import { tryConnections } from '@systole/ra/connections';
+import { kinds } from '@systole/services/steps/kinds';
+import type { ServiceMemory } from '@systole/services/steps/memory';
 import { present } from '../../host/time-zone.ts';
 import type { Context } from '../../shell/context.ts';
 import { daemonsDrive } from '../../shell/driven.ts';

@@ -4,16 +4,16 @@ import { describeProcedure, resourceIdOf } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { progressOf } from '@systole/procedures/driven-record';
-import { serviceNamed } from '@systole/procedures/service-parts';
-import { removeService } from '@systole/procedures/service/steps';
+import { dependentsOf, needPermission, planRemoval, withStopped } from '@systole/services/definition/removal';
+import { readSettings } from '@systole/services/definition/settings';
+import { serviceNamed } from '@systole/services/parts';
+import { removeService } from '@systole/services/steps/steps';
 import { changeConfiguration, isAgreed, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { needDrivenProcedures } from '../../shell/driven.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
-import { dependentsOf, needPermission, planRemoval, withStopped } from './removal.ts';
 import { needSuccess } from './report.ts';
-import { readSettings } from './settings.ts';
 import { describeRelease, planRelease } from './volume-removal.ts';
 
 export async function remove(context: Context, name: string): Promise<void> {

@@ -1,8 +1,8 @@
 /** Output that the `service` commands share. */
 import { defined, indented, printable, SystoleError } from '@systole/kernel';
 import type { Progress } from '@systole/procedures/driven-record';
-import { logEndsOf, logsSince, notStarted } from '@systole/procedures/service/health';
-import type { ServiceMemory } from '@systole/procedures/service/memory';
+import { logEndsOf, logsSince, notStarted } from '@systole/services/steps/health';
+import type { ServiceMemory } from '@systole/services/steps/memory';
 import type { Context } from '../../shell/context.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
 

@@ -7,11 +7,7 @@ import { defined, sh, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import { unitName } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
-import { addOptions, setOptions } from '../../options/service.ts';
-import { durationArgument, pairArgument } from '../../shell/arguments.ts';
-import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';
-import { UsageError } from '../../shell/failure.ts';
-import { isSameIp, type ServiceRequest } from './service-request.ts';
+import { isSameIp, type ServiceRequest } from '@systole/services/definition/request';
 import {
   type Address,
   isSameProgram,
@@ -21,7 +17,11 @@ import {
   type Settings,
   singleOptions,
   variableName,
-} from './settings.ts';
+} from '@systole/services/definition/settings';
+import { addOptions, setOptions } from '../../options/service.ts';
+import { durationArgument, pairArgument } from '../../shell/arguments.ts';
+import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';
+import { UsageError } from '../../shell/failure.ts';
 import { readStorage } from './volume-request.ts';
 
 const example = '  For example: systole service add web --unit nginx --ip 10.0.0.100 --check http://localhost/';

@@ -1,20 +1,20 @@
 /** `systole service set`: checks the nodes, changes the named settings, and restores the previous ones if the service then fails. */
 import { diff } from '@systole/cib';
 import { indented, SystoleError } from '@systole/kernel';
-import { serviceNamed } from '@systole/procedures/service-parts';
+import { describeEffects, planChange, stagesOf } from '@systole/services/definition/change-plan';
+import { refuseDuplicates } from '@systole/services/definition/preflight';
+import { describeDifference, differences, readSettings } from '@systole/services/definition/settings';
+import { serviceNamed } from '@systole/services/parts';
 import { present } from '../../host/time-zone.ts';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { needDrivenProcedures } from '../../shell/driven.ts';
-import { describeEffects, planChange, stagesOf } from './change-plan.ts';
 import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { surveyNodes } from './nodes.ts';
-import { refuseDuplicates } from './preflight.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
 import { readChange } from './request.ts';
-import { describeDifference, differences, readSettings } from './settings.ts';
 import { grow, type Outcome, replicate } from './volume-set.ts';
 
 export async function set(context: Context, args: readonly string[]): Promise<void> {

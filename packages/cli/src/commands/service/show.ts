@@ -1,11 +1,7 @@
 /** `systole service show`: the settings of one service, under the names of their options. */
 import type { ServiceData } from '@systole/api';
 import type { Configuration, ServiceParts } from '@systole/cib';
-import { declarationAdvice, isUnknown } from '@systole/diagnostics/services/service-data';
 import { defined } from '@systole/kernel';
-import { serviceNamed } from '@systole/procedures/service-parts';
-import { table } from '../../render/table.ts';
-import type { Context } from '../../shell/context.ts';
 import {
   formatAddress,
   layoutOf,
@@ -14,7 +10,11 @@ import {
   readSettings,
   type Settings,
   withoutSecretSettings,
-} from './settings.ts';
+} from '@systole/services/definition/settings';
+import { serviceNamed } from '@systole/services/parts';
+import { declarationAdvice, isUnknown } from '@systole/services/state/service-data';
+import { table } from '../../render/table.ts';
+import type { Context } from '../../shell/context.ts';
 
 type Rows = readonly (readonly string[])[];
 

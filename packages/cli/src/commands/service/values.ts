@@ -1,11 +1,11 @@
 /** `systole resource param` and `resource meta`, whose subject may be the name of a service. */
 import { servicesOfConfiguration } from '@systole/cib';
 import { findResource } from '@systole/language/edits/find';
+import { routeMeta, routeParameter } from '@systole/services/definition/value-routes';
 import { agentMetadata } from '../../host/installed-agents.ts';
 import type { Context } from '../../shell/context.ts';
 import { daemonsDrive } from '../../shell/driven.ts';
 import { valueOf } from '../resource/values.ts';
-import { routeMeta, routeParameter } from './value-routes.ts';
 
 export const resourceMeta = (context: Context, args: readonly string[]): Promise<void> =>
   valueOf(context, 'resource meta', 'meta', args, findResource, routeMeta);

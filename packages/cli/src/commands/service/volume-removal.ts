@@ -3,10 +3,10 @@ import type { StatusReport } from '@systole/api';
 import type { Configuration, ServiceParts, Volume } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
-import type { VolumeRelease } from '@systole/procedures/service/volume-tasks';
+import { readSettings, unitsOf } from '@systole/services/definition/settings';
+import type { VolumeRelease } from '@systole/services/steps/volume-tasks';
+import { copyStates, newestCopy } from '@systole/services/volume/copies';
 import type { Context } from '../../shell/context.ts';
-import { readSettings, unitsOf } from './settings.ts';
-import { copyStates, newestCopy } from './volume-copies.ts';
 import { attachedDisks, newSuffix, surveyStorage } from './volume-survey.ts';
 
 /** The command tells the operator to mount or erase these disks, and their names may have changed at a reboot. */

@@ -1,9 +1,9 @@
 /** Reads the options that describe a replicated volume. */
 import { resolve } from 'node:path';
-import { isWithin } from '@systole/diagnostics/services/service-data';
 import { defined, sh } from '@systole/kernel';
+import type { StorageRequest } from '@systole/services/definition/request';
+import { isWithin } from '@systole/services/state/service-data';
 import { UsageError } from '../../shell/failure.ts';
-import type { StorageRequest } from './service-request.ts';
 
 interface StorageOptions {
   readonly data?: readonly string[];

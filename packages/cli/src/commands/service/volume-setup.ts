@@ -2,16 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import { clusterOption, type Configuration, type Volume, type VolumeCopy, volumesOf } from '@systole/cib';
 import { indented, sh } from '@systole/kernel';
-import { byText } from '@systole/procedures/by-text';
 import { refused } from '@systole/procedures/run';
-import type { Context } from '../../shell/context.ts';
-import { needDrivenProcedures } from '../../shell/driven.ts';
-import { clusterSettings } from '../../shell/procedure.ts';
-import { fencingProblem } from './checks.ts';
-import type { Surveys } from './preflight.ts';
-import { withoutReplicatedFiles } from './replicated-files.ts';
-import { diskOn, type ServiceRequest, type StorageRequest } from './service-request.ts';
-import { unitsOf } from './settings.ts';
+import { byText } from '@systole/services/by-text';
+import type { Surveys } from '@systole/services/definition/preflight';
+import { withoutReplicatedFiles } from '@systole/services/definition/replicated-files';
+import { diskOn, type ServiceRequest, type StorageRequest } from '@systole/services/definition/request';
+import { unitsOf } from '@systole/services/definition/settings';
 import {
   type Candidate,
   chooseNodes,
@@ -26,8 +22,12 @@ import {
   sizeOf,
   spaceWarnings,
   storageProblems,
-} from './volume-checks.ts';
-import type { VolumePlan } from './volume-plan.ts';
+} from '@systole/services/volume/checks';
+import type { VolumePlan } from '@systole/services/volume/plan';
+import type { Context } from '../../shell/context.ts';
+import { needDrivenProcedures } from '../../shell/driven.ts';
+import { clusterSettings } from '../../shell/procedure.ts';
+import { fencingProblem } from './checks.ts';
 import { directoriesOf } from './volume-request.ts';
 import { firewallProblems, newCopy, newSuffix, surveyStorage } from './volume-survey.ts';
 

@@ -4,10 +4,10 @@ import type { DiskFacts, StorageSurveyRequest } from '@systole/api';
 import type { Volume, VolumeCopy } from '@systole/cib';
 import { indented } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
+import type { StorageNode } from '@systole/services/volume/checks';
 import type { Context } from '../../shell/context.ts';
 import { firewallAdvice } from '../cluster/firewall.ts';
 import { survey } from './nodes.ts';
-import type { StorageNode } from './volume-checks.ts';
 
 /** @throws SystoleError `refused` if one of the `needed` nodes does not answer. */
 export async function surveyStorage(

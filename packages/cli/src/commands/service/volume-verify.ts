@@ -3,12 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseVerificationProgress, type VerificationProgress, verifyAttribute, type Volume } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
-import { serviceNamed } from '@systole/procedures/service-parts';
 import { stateOf } from '@systole/procedures/services';
+import { serviceNamed } from '@systole/services/parts';
+import { type CopyState, copyStates, pairOf, verificationObstacle } from '@systole/services/volume/copies';
 import { present } from '../../host/time-zone.ts';
 import type { Context } from '../../shell/context.ts';
 import { announce } from './report.ts';
-import { type CopyState, copyStates, pairOf, verificationObstacle } from './volume-copies.ts';
 import { needVolume } from './volume-set.ts';
 
 const pollMs = 1000;

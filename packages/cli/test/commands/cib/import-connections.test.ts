@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { lint } from '@systole/admission/lint/lint';
 import type { Cib, Change } from '@systole/cib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { importCopy } from '../../../src/commands/cib/import.ts';
-import { lint } from '@systole/diagnostics/lint/lint';
 import type { Context } from '../../../src/shell/context.ts';
 import { configured } from '../../support.ts';
 

@@ -1,8 +1,8 @@
+import { lint } from '@systole/admission/lint/lint';
 import { type Cib, importCib } from '@systole/cib';
 import type { AgentDescription } from '@systole/ra';
 import { expect, test } from 'vitest';
 import { whyNoMigration } from '../../../src/commands/resource/why-no-migration.ts';
-import { lint } from '@systole/diagnostics/lint/lint';
 import { configured } from '../../support.ts';
 
 /** `vm` runs on n1 and prefers n2. */

@@ -19,19 +19,19 @@ import type {
 } from '@systole/api';
 import { eventFilter } from '@systole/diagnostics/history/topics';
 import { defined, type Instant } from '@systole/kernel';
+import { runFile } from '@systole/machine/system/run-file';
+import type { TaskRunner } from '@systole/machine/task-runner';
 import { type ClusterNode, isActiveOnlyElsewhere, partCharactersMax, type ClusterQuery } from '@systole/node';
 import type { AddressProber } from '../announcer/address-prober.ts';
-import { runFile } from '../runtime/run-file.ts';
+import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 import type { EventLog } from '../storage/event-log.ts';
 import type { Takeover } from '../takeover/takeover.ts';
-import type { TaskRunner } from '../tasks/task-runner.ts';
 import { directorReports } from './director-reports.ts';
 import { nodeProfile, type NodeProfileParts } from './node-profile.ts';
 import { readReplicationLogin } from './replication-login.ts';
 import { resourceLogs } from './resource-logs.ts';
 import { restartProblem } from './restart-problem.ts';
 import { type StorageSource, surveyStorage } from './storage-survey.ts';
-import { listInputs, readInputText } from '../policy/policy-inputs.ts';
 
 const compress = promisify(zstdCompress);
 

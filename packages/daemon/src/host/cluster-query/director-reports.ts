@@ -2,9 +2,9 @@
 import process from 'node:process';
 import type { DirectorReport } from '@systole/api';
 import type { Configuration } from '@systole/cib';
+import { runFile } from '@systole/machine/system/run-file';
 import { type AgentPlaces, exitCode, exitReason } from '@systole/ra';
 import { loadBalancersIn } from '@systole/status/load-balancers';
-import { runFile } from '../runtime/run-file.ts';
 
 /** Shorter than the timeout of a cluster query, so that the caller learns the reason. */
 const timeoutMs = 4000;

@@ -1,8 +1,8 @@
 /** Reads this node's replication login for a PostgreSQL pair. */
+import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { ReplicationLogin } from '@systole/api';
 import type { Configuration } from '@systole/cib';
-import { postgresqlPairs } from '@systole/diagnostics/lint/postgresql';
-import type { TaskRunner } from '../tasks/task-runner.ts';
+import type { TaskRunner } from '@systole/machine/task-runner';
 
 /** @throws Error if the resource has no server on this node, or its files cannot be read. */
 export async function readReplicationLogin(

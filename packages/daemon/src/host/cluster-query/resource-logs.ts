@@ -6,10 +6,10 @@ import { type Cib, secretParameters, secretsIn, withoutLoggedSecrets, withoutVal
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { printable } from '@systole/kernel';
 import { readSecrets } from '@systole/linux/processes/secrets';
+import { runFile } from '@systole/machine/system/run-file';
 import { type AgentPlaces, driverPath } from '@systole/ra';
 import { type LoggingService, loggingServices, type LogSource } from '@systole/status/log-sources';
 import { EnvironmentSecrets, relatedUnits } from '../resources/environment-secrets.ts';
-import { runFile } from '../runtime/run-file.ts';
 
 /** For each program. Three run in sequence, within the timeout of a cluster query. */
 const timeoutMs = 2500;

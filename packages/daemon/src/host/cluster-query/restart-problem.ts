@@ -1,8 +1,8 @@
 /** Checks whether this node's server of a PostgreSQL pair would start again. */
+import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { Configuration } from '@systole/cib';
-import { postgresqlPairs } from '@systole/diagnostics/lint/postgresql';
 import { printable } from '@systole/kernel';
-import type { TaskRunner } from '../tasks/task-runner.ts';
+import type { TaskRunner } from '@systole/machine/task-runner';
 
 /** Undefined if it would, or if no server of the resource is running here. */
 export async function restartProblem(

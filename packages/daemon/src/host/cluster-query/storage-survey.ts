@@ -1,8 +1,8 @@
 /** Adds this node's disks, and the addresses of the other members, to a survey that asks about storage. */
 import type { ServiceSurvey, ServiceSurveyRequest, StorageSurvey } from '@systole/api';
 import { defined } from '@systole/kernel';
+import type { TaskRunner } from '@systole/machine/task-runner';
 import { type MembershipSources, membershipOf } from '@systole/status/membership';
-import type { TaskRunner } from '../tasks/task-runner.ts';
 
 export interface StorageSource {
   readonly storage: {

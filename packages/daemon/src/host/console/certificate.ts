@@ -14,10 +14,10 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { existsBounded } from '@systole/linux/system/bounded-files';
 import { SystoleError } from '@systole/kernel';
+import { existsBounded } from '@systole/linux/system/bounded-files';
 import { replaceFile } from '@systole/linux/system/replace-file';
-import { runFile } from '../runtime/run-file.ts';
+import { runFile } from '@systole/machine/system/run-file';
 import { tokenDigest } from './derived-secrets.ts';
 
 const authorityDays = 3650;

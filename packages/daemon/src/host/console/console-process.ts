@@ -8,7 +8,7 @@ import { connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ListenAddress } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
-import { runFile } from '../runtime/run-file.ts';
+import { runFile } from '@systole/machine/system/run-file';
 import { consoleUser } from './console-directory.ts';
 
 const unit = 'systole-console.service';

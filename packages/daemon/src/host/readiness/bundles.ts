@@ -8,9 +8,9 @@ import process from 'node:process';
 import type { Configuration, ResourceHistory } from '@systole/cib';
 import { mayRun } from '@systole/crm';
 import { ignoreCodes } from '@systole/kernel';
+import { runFile } from '@systole/machine/system/run-file';
+import { programMs } from '@systole/machine/system/systemctl';
 import type { UnreadyBundle } from '@systole/status/resilience/unready-bundles';
-import { runFile } from '../runtime/run-file.ts';
-import { programMs } from '../takeover/systemctl.ts';
 
 /** A call of the container engine takes about 50 ms of CPU time. */
 const recheckMs = 15_000;

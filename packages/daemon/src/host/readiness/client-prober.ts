@@ -5,10 +5,10 @@ import { canonicalHost } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { halfOpenSockets, type OpenHalfOpen } from '@systole/linux/native/half-open';
 import type { Native } from '@systole/linux/native/library';
+import type { SocketFinder } from '@systole/machine/survey/socket-finder';
 import { type ProbeEffect, type ProbeInput, type ProbeOutcome, type ProbeTarget, probeTimeoutMs } from '@systole/node';
 import { tryConnection } from '@systole/ra/connections';
 import { checkRemotely } from '@systole/ra/remote-check';
-import type { SocketFinder } from './socket-finder.ts';
 
 /** Further probes wait, so that hundreds of services cannot use up the daemon's file descriptors. */
 const socketsMax = 128;

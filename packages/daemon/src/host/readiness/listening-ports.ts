@@ -1,10 +1,10 @@
 /** Reads this machine's listening sockets, to publish the ports of its services and compare them with the other nodes'. */
 import { allPrimitives, type Cib } from '@systole/cib';
 import { unitsOf } from '@systole/diagnostics/findings/service-units';
+import { runFile } from '@systole/machine/system/run-file';
+import type { ConfiguredService } from '@systole/machine/units/configured-services';
 import { type Listener, parseListeners, type PortFacts, portFacts } from '@systole/status/resilience/port-conflicts';
 import { readinessIn } from '@systole/status/resilience/readiness';
-import { runFile } from '../runtime/run-file.ts';
-import type { ConfiguredService } from './configured-services.ts';
 
 const rereadMs = 15_000;
 const timeoutMs = 3000;

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Cib, type Configuration, localDataPrefix, type NodeState } from '@systole/cib';
 import { attributeChanges, nodeState } from '@systole/crm';
-import { hasLocalData } from '@systole/diagnostics/services/service-data';
 import { replaceFile } from '@systole/linux/system/replace-file';
+import type { ObservedRun } from '@systole/machine/survey/data-watch';
+import { hasLocalData } from '@systole/services/state/service-data';
 import { loadOptionalFile } from '../storage/optional-file.ts';
-import type { ObservedRun } from './data-watch.ts';
 
 const format = 'systole-local-data/1';
 

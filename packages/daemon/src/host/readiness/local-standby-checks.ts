@@ -7,9 +7,9 @@ import type { Present } from '@systole/diagnostics/decision/plan';
 import type { ProcessEnded } from '@systole/kernel';
 import type { Launch } from '@systole/linux/processes/launch';
 import { ProcessRunner } from '@systole/linux/processes/process-runner';
+import { type DigestCache, FileScan } from '@systole/machine/survey/file-facts';
+import { configuredServices, mountedDirectories } from '@systole/machine/units/configured-services';
 import { checksOn, type ConfiguredCheck } from '@systole/status/standby/configured-checks';
-import { configuredServices, mountedDirectories } from './configured-services.ts';
-import { type DigestCache, FileScan } from './file-facts.ts';
 
 /** The default timeout of a resource operation. */
 const commandTimeoutMs = 20_000;

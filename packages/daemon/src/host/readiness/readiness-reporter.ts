@@ -5,6 +5,8 @@ import { nodeState, transientAttributes } from '@systole/crm';
 import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined, epoch } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
+import { DataWatch } from '@systole/machine/survey/data-watch';
+import { type ConfiguredService, configuredServices } from '@systole/machine/units/configured-services';
 import type { AgentPlaces } from '@systole/ra';
 import { memberFacts } from '@systole/status/finding-facts';
 import { fenceChecks, isOnline } from '@systole/status/resilience/fence-checks';
@@ -12,8 +14,6 @@ import { formatReadiness, type Readiness, readinessAttribute } from '@systole/st
 import type { StatusSources } from '@systole/status/status-sources';
 import type { Backend } from '../../http/request/backend.ts';
 import { BundleWatch } from './bundles.ts';
-import { type ConfiguredService, configuredServices } from './configured-services.ts';
-import { DataWatch } from './data-watch.ts';
 import { FenceHostWatch } from './fence-hosts.ts';
 import { PortWatch } from './listening-ports.ts';
 import type { LocalDataMarks } from './local-data-marks.ts';

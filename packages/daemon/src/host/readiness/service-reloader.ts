@@ -8,15 +8,15 @@ import type { Present } from '@systole/diagnostics/decision/plan';
 import { type UnitService, unitServices } from '@systole/diagnostics/findings/service-units';
 import { withParts } from '@systole/diagnostics/findings/unit-facts';
 import { printable } from '@systole/kernel';
-import { serviceNamed } from '@systole/procedures/service-parts';
+import { SlowReplies } from '@systole/machine/survey/slow-replies';
+import { runFile } from '@systole/machine/system/run-file';
+import { inspectionMs } from '@systole/machine/system/systemctl';
+import { healthCheckProblem } from '@systole/machine/units/unit-health-check';
+import { queryUnits } from '@systole/machine/units/units';
 import { type AgentPlaces, checkExitCode, reloadMarkerOf } from '@systole/ra';
-import { runFile } from '../runtime/run-file.ts';
-import { inspectionMs } from '../takeover/systemctl.ts';
+import { serviceNamed } from '@systole/services/parts';
 import type { LocalStandbyChecks } from './local-standby-checks.ts';
-import { SlowReplies } from './slow-replies.ts';
 import { invocationOf } from './stray-copies.ts';
-import { healthCheckProblem } from './unit-health-check.ts';
-import { queryUnits } from './units.ts';
 
 /** A quick step is finished in the same reply. */
 const replyWithinMs = 4000;

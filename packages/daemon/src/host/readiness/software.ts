@@ -7,9 +7,9 @@ import { access, constants, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ResourceHistory } from '@systole/cib';
 import type { Units } from '@systole/diagnostics/findings/unit-facts';
+import { type ConfiguredService, lastAction, mountedDirectories } from '@systole/machine/units/configured-services';
 import { type AgentName, type AgentPlaces, locateAgent, type LocatedAgent, unitName } from '@systole/ra';
 import type { MissingSoftware } from '@systole/status/resilience/readiness';
-import { type ConfiguredService, lastAction, mountedDirectories } from './configured-services.ts';
 
 const programsPerAgentMax = 100;
 const searchPath = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin'];

@@ -7,12 +7,12 @@ import { type Units, withParts } from '@systole/diagnostics/findings/unit-facts'
 import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
 import type { Logger } from '@systole/linux/system/log';
 import type { StraySuspected } from '@systole/lrm';
+import { canGuard, GuardDropIns, type Presence, updateLocks } from '@systole/machine/units/start-guards';
+import { healthCheckProblem } from '@systole/machine/units/unit-health-check';
+import { UnitWatch } from '@systole/machine/units/units';
 import { type AgentPlaces, executionStatus } from '@systole/ra';
 import type { StatusSources } from '@systole/status/status-sources';
-import { canGuard, GuardDropIns, type Presence, updateLocks } from './start-guards.ts';
 import { invocationOf, StrayWatch } from './stray-copies.ts';
-import { healthCheckProblem } from './unit-health-check.ts';
-import { UnitWatch } from './units.ts';
 
 export const daemonUnit = 'systoled.service';
 

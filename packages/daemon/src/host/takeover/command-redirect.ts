@@ -8,7 +8,7 @@
 import { existsSync } from 'node:fs';
 import { lstat, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { runFile } from '../runtime/run-file.ts';
+import { runFile } from '@systole/machine/system/run-file';
 
 const mountTimeoutMs = 5000;
 

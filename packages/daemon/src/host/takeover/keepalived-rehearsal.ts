@@ -7,11 +7,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RehearsedResource } from '@systole/api';
 import { type Cib, policyInput } from '@systole/cib';
+import {
+  describeRoute,
+  describeRule,
+  families,
+  type Interface,
+  listOf,
+  parseList,
+} from '@systole/machine/system/network-state';
+import { runFile } from '@systole/machine/system/run-file';
 import { parametersOn, readClusterState } from '@systole/pe';
 import { type AgentPlaces, baseEnvironment, exitReason } from '@systole/ra';
-import { runFile } from '../runtime/run-file.ts';
 import { processesAboutKeepalived } from './keepalived-process.ts';
-import { describeRoute, describeRule, families, type Interface, listOf, parseList } from './network-state.ts';
 
 /** Long enough for thousands of real servers that do not respond. */
 const timeoutMs = 150_000;

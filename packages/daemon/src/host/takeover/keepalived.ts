@@ -6,7 +6,9 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import type { KeepalivedAct, KeepalivedFacts, RehearsedResource } from '@systole/api';
-import { runFile } from '../runtime/run-file.ts';
+import { networkState } from '@systole/machine/system/network-state';
+import { runFile } from '@systole/machine/system/run-file';
+import { addDropIn, enabledOf, programMs, systemctl, systemctlOutput } from '@systole/machine/system/systemctl';
 import {
   findKeepalived,
   type Invocation,
@@ -18,8 +20,6 @@ import {
   waitForStartup,
 } from './keepalived-process.ts';
 import { rehearse, type Site } from './keepalived-rehearsal.ts';
-import { networkState } from './network-state.ts';
-import { addDropIn, enabledOf, programMs, systemctl, systemctlOutput } from './systemctl.ts';
 
 const unit = 'keepalived.service';
 

@@ -18,11 +18,11 @@ import {
 } from '@systole/api';
 import { defined } from '@systole/kernel';
 import { bootId } from '@systole/linux/system/boot';
-import { runFile } from '../runtime/run-file.ts';
+import { runFile } from '@systole/machine/system/run-file';
+import { addDropIn, enabledOf, programMs, systemctl, systemctlOutput } from '@systole/machine/system/systemctl';
 import type { CommandRedirect } from './command-redirect.ts';
 import { Keepalived } from './keepalived.ts';
 import type { Site } from './keepalived-rehearsal.ts';
-import { addDropIn, enabledOf, programMs, systemctl, systemctlOutput } from './systemctl.ts';
 import { WatchedEntry } from './watched-entry.ts';
 
 /** Larger than any CIB. */

@@ -4,9 +4,9 @@
  * `docs/design/decisions/0006-caller-identity.md`.
  */
 import type { Socket } from 'node:net';
-import { clusterUser } from '@systole/linux/system/cluster-user';
 import { peerUid, type ReadUid } from '@systole/linux/native/socket-peer';
-import { runFile } from '../../host/runtime/run-file.ts';
+import { clusterUser } from '@systole/linux/system/cluster-user';
+import { runFile } from '@systole/machine/system/run-file';
 import type { Caller } from './backend.ts';
 
 /** How long names and groups are cached, and so the longest delay before a new group membership takes effect. */

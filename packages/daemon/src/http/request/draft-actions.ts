@@ -3,21 +3,21 @@
  * and this node's `console.may` setting both limit what is allowed.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
-import { quorumFacts } from '@systole/diagnostics/lint/split';
+import { quorumFacts } from '@systole/admission/lint/split';
 import type { ConsoleCeiling, Done, DoRequest, Draft, Plan, ResourceRow } from '@systole/api';
 import { type AccessRequest, applyChange, formatVersion } from '@systole/cib';
 import type { Answer } from '@systole/crm';
+import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
 import { defined, ok } from '@systole/kernel';
+import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import type { NodeRequest } from '@systole/node';
-import { problemsAhead } from './standby-checks.ts';
 import type { Backend } from './backend.ts';
 import type { CallerAccess } from './caller-access.ts';
 import { isDeploy, planDeploy } from './deploys.ts';
 import { presentOf } from './present.ts';
-import { withoutNames } from './without-names.ts';
-import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { configurationToRestore, interruptsProcedure } from './rollback.ts';
+import { problemsAhead } from './standby-checks.ts';
+import { withoutNames } from './without-names.ts';
 
 type Refusal = Extract<Answer, { ok: false }>;
 

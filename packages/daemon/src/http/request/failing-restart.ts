@@ -1,4 +1,5 @@
 /** Refuses to restart PostgreSQL servers that would not start again, whichever program asks for it. */
+import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { Gathered } from '@systole/api';
 import {
   allPrimitives,
@@ -9,7 +10,6 @@ import {
   restartId,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
-import { postgresqlPairs } from '@systole/diagnostics/lint/postgresql';
 import type { NodeRequest } from '@systole/node';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
 import type { Backend } from './backend.ts';

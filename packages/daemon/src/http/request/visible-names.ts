@@ -3,7 +3,7 @@
  * resources.
  */
 import { type Cib, type Configuration, readableCib } from '@systole/cib';
-import { type ServiceDefinition, serviceDefinitions } from '@systole/diagnostics/services/service-rows';
+import { type ServiceDefinition, serviceDefinitions } from '@systole/services/state/service-rows';
 import { resourceIds } from '@systole/status/configured-resources';
 import type { Caller } from './backend.ts';
 

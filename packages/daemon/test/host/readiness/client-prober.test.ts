@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { parseSockets } from '@systole/machine/survey/socket-finder';
 import type { ProbeInput, ProbeTarget } from '@systole/node';
 import { expect, onTestFinished, test } from 'vitest';
 import { ClientProber } from '../../../src/host/readiness/client-prober.ts';
-import { parseSockets } from '../../../src/host/readiness/socket-finder.ts';
 
 async function serverWith(status: number) {
   const server = createServer((_request, response) => void response.writeHead(status).end());

@@ -1,13 +1,13 @@
-import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { emptyConfiguration, type ResourceHistory } from '@systole/cib';
+import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
 import { Session } from '@systole/language/session';
+import { type ConfiguredService, configuredServices } from '@systole/machine/units/configured-services';
 import { type AgentName, formatAgentName, searchedFirst, standardPlaces } from '@systole/ra';
 import type { FenceDevice } from '@systole/stonith';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type ConfiguredService, configuredServices } from '../../../src/host/readiness/configured-services.ts';
 import { FenceHostWatch } from '../../../src/host/readiness/fence-hosts.ts';
 import { programsIn, SoftwareWatch } from '../../../src/host/readiness/software.ts';
 

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { StandbyReport } from '@systole/api';
 import { launchByFork } from '@systole/linux/processes/launch';
+import { fileBytesMax, filesMax } from '@systole/machine/survey/file-facts';
 import { compareReports, deploymentMs } from '@systole/status/standby/compare-reports';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { cluster, present, web } from '../../../../status/test/resilience-support.ts';
-import { fileBytesMax, filesMax } from '../../../src/host/readiness/file-facts.ts';
 import { LocalStandbyChecks } from '../../../src/host/readiness/local-standby-checks.ts';
 
 let directory = '';

@@ -1,8 +1,8 @@
 /** The services as a simulated daemon's status shows them, computed by the production code. */
 import type { ServiceRow } from '@systole/api';
 import type { Cib } from '@systole/cib';
-import { serviceDefinitions, serviceRows } from '@systole/diagnostics/services/service-rows';
 import type { ClusterNode } from '@systole/node';
+import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
 import { type CibReading, readCib } from '@systole/status/status-report';
 import type { Machine } from '../machines/machine.ts';
 

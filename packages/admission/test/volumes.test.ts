@@ -1,0 +1,105 @@
+import { type Cib, type Configuration, diff, emptyCib, soleCopyOf, soleCopyRecord } from '@systole/cib';
+import { replacementOf, rolledBack } from '@systole/language/draft/agent-state';
+import { describe, expect, test } from 'vitest';
+import { configured } from '../../diagnostics/test/support.ts';
+import { admitChange } from '../src/admit-change.ts';
+import type { ChangeOrigin } from '../src/volumes.ts';
+
+const nodes = 'node n1\nnode n2\nnode n3';
+const service = 'primitive app Dummy\nprimitive helper Dummy\ngroup wiki app helper';
+const definition = `${nodes}\n${service}
+primitive wiki-volume ocf:systole:volume params name=wiki directories=/srv/wiki size=100 minor=100 port=7800 secret=s3cret \
+  copies="n1,10.0.0.1,AAAAAAAAAAAAAAAA,/dev/vdb n2,10.0.0.2,BBBBBBBBBBBBBBBB,/dev/vdb"
+clone wiki-data wiki-volume meta promotable=true clone-max=2
+colocation wiki-with-data inf: wiki wiki-data:Promoted
+order wiki-after-data Mandatory: wiki-data:promote wiki:start`;
+
+const volume = { name: 'wiki', clone: 'wiki-data' };
+const [empty, live] = [configured(nodes), configured(definition)];
+const edited = (from: string | RegExp, to: string): Configuration => configured(definition.replace(from, to));
+const cibOf = (configuration: Configuration): Cib => ({ ...emptyCib, configuration });
+
+function recorded(node: string, suffix: string): Configuration {
+  const record = soleCopyRecord(volume, node, 'created');
+  const rules = record.rules.map((rule) => ({ ...rule, id: `${record.id}-${suffix}` }));
+  return { ...live, constraints: [...live.constraints, { ...record, rules }] };
+}
+
+const refusal = (
+  before: Configuration,
+  after: Configuration,
+  command: string,
+  more: Partial<ChangeOrigin> = {},
+): string =>
+  admitChange(cibOf(before), cibOf(after), { now: 0, override: 'import', origin: { command, ...more } })
+    .errors.map(({ text, advice }) => `${text}; ${advice}`)
+    .join('\n');
+
+describe('the definition of a volume', () => {
+  test.each([
+    ['deleting it', configured(`${nodes}\n${service}`), /would delete .*systole service remove wiki/],
+    ['another disk', edited('BBBBBBBBBBBBBBBB', 'CCCCCCCCCCCCCCCC'), /systole service replace-disk wiki/],
+    ['another node', edited('n2,10', 'n3,10'), /switch the disks/],
+    ['another directory', edited('/srv/wiki', '/srv/other'), /keep directories=\/srv\/wiki/],
+    ['a smaller size', edited('size=100', 'size=50'), /keep size=100/],
+    ['no colocation', edited(/^colocation.*\n/m, ''), /let app, helper start without/],
+    ['an optional order', edited('Mandatory', 'Optional'), /let app, helper start without/],
+    ['a program outside the group', edited('wiki app helper', 'wiki helper'), /let app start without/],
+    ['no service', edited(/^(?:primitive \w+ Dummy|group|colocation|order).*/gm, ''), /without its service/],
+  ])('only a service command may cause %s', (_what, after, message) => {
+    expect(refusal(live, after, 'undo to 7')).toMatch(message);
+    expect(refusal(live, after, 'service remove wiki: deleting wiki')).toBe('');
+  });
+
+  test.each([
+    ['an address', edited('10.0.0.2', '10.0.1.2')],
+    ['the secret', edited('s3cret', 'other')],
+    ['the name of the clone', edited(/wiki-data/g, 'storage')],
+    ['the programs', edited(/helper/g, 'worker')],
+  ])('any command may change %s', (_what, after) => {
+    expect(refusal(live, after, 'configure edit')).toBe('');
+  });
+
+  test('a removed volume does not come back, but a rebuilt cluster accepts it', () => {
+    const history = [{ inverse: diff(cibOf(empty), cibOf(live)) }];
+    expect(refusal(empty, live, 'restore backup', { history })).toMatch(/bring back the removed volume wiki/);
+    expect(refusal(empty, live, 'restore backup', { history: [] })).toBe('');
+  });
+});
+
+describe('the record of the only current copy', () => {
+  const claimed = recorded('n1', '1a');
+
+  test('the agent claims, renews and releases it', () => {
+    expect(refusal(live, claimed, 'cibadmin --create')).toBe('');
+    expect(refusal(claimed, recorded('n1', '2b'), 'cibadmin --replace')).toBe('');
+    expect(refusal(recorded('n1', 'created'), recorded('n1', 'forced2b'), 'cibadmin --replace')).toBe('');
+    expect(refusal(claimed, live, 'cibadmin --delete')).toBe('');
+  });
+
+  test.each([
+    ['cibadmin --replace', live, claimed],
+    ['cibadmin --replace', claimed, live],
+    ['cibadmin --replace', claimed, recorded('n2', '2b')],
+    ['cibadmin --replace', claimed, recorded('n1', 'created')],
+    ['cibadmin --replace', empty, recorded('n1', 'forced')],
+    ['cibadmin --create', live, recorded('n1', 'forced')],
+    ['configure delete', claimed, live],
+  ])('%s may not bring back an old state (%#)', (command, before, after) => {
+    expect(refusal(before, after, command)).toMatch(/systole service promote wiki NODE/);
+    expect(refusal(before, after, 'service promote wiki n1')).toBe('');
+  });
+
+  test.each([
+    [empty, undefined],
+    [configured(`${nodes}\n${service}`), undefined],
+    [live, undefined],
+    [recorded('n2', '2b'), 'n2'],
+  ])('a backup and the history never supply it (%#)', (current, holder) => {
+    const earlier = recorded('n1', 'forced');
+    for (const result of [replacementOf(current, earlier).configuration, rolledBack(current, earlier, [])]) {
+      expect(soleCopyOf(result, volume)).toBe(holder);
+      expect(refusal(current, result, 'restore backup')).toBe('');
+    }
+  });
+});

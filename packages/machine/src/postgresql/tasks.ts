@@ -1,0 +1,114 @@
+/** What the daemon does to this machine's PostgreSQL server during a procedure. Every task can be repeated. */
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Client, ReplicationLogin } from '@systole/api';
+import { defined, SystoleError } from '@systole/kernel';
+import type { PairMember, PrimarySetup, StandbySetup, Task, VolumeTask } from '@systole/procedures/task';
+import { standbyRules, withoutRules, withRules } from '@systole/services/postgresql/hba';
+import { agentDirectories } from './agent-state.ts';
+import { disableUnit, editHba, listenEverywhere, readHba, restoreStandAlone, stopUnit } from './debian.ts';
+import { isRunning, type LocalServer, query, runAs, serverOf, stop, whileRunning } from './local-server.ts';
+import { matchingSelf } from './own-address.ts';
+import { dropUser, provideUser, replacePassword, storedPassword, storePassword } from './replication-user.ts';
+import { startupErrors } from './startup-check.ts';
+
+export interface TaskHost {
+  readonly client: Client;
+  /** The daemon's state directory. */
+  readonly state: string;
+}
+
+export async function runTask(
+  task: Exclude<Task, VolumeTask>,
+  host: TaskHost,
+): Promise<ReplicationLogin | readonly string[] | void> {
+  const server = serverOf(new Map(Object.entries(task.input.parameters)));
+  switch (task.name) {
+    case 'postgresql-read-login':
+      return defined({ password: storedPassword(server), hba: readableHba(server) });
+    case 'postgresql-check-restart':
+      return isRunning(server) ? startupErrors(server, task.input.parameters['start_opt']) : [];
+    case 'postgresql-prepare-primary':
+      whileRunning(server, () => provideUser(server));
+      listenEverywhere(server);
+      return editHba(server, (text) => withRules(text, task.input.rules));
+    case 'postgresql-restore-primary':
+      return restorePrimary(server, task.input);
+    case 'postgresql-prepare-standby':
+      return await prepareStandby(server, task.input, host);
+    case 'postgresql-restore-standby': {
+      const saved = savedHba(task.input, host);
+      if (existsSync(saved)) editHba(server, () => readFileSync(saved, 'utf8'));
+      return restoreStandAlone(server, task.input.before);
+    }
+    case 'postgresql-stop':
+      stopUnit(server);
+      if (task.input.before.isRunning) stop(server);
+      return disableUnit(server);
+    case 'postgresql-new-password':
+      return replacePassword(server);
+    case 'postgresql-fetch-password':
+      return void (await fetchLogin(host.client, server, task.input));
+  }
+}
+
+/** The password is needed even while the server's configuration has an error. */
+function readableHba(server: LocalServer): string | undefined {
+  try {
+    return readHba(server);
+  } catch (error) {
+    if (error instanceof SystoleError) return undefined;
+    throw error;
+  }
+}
+
+/** Stores the other node's password on this one. */
+export async function fetchLogin(
+  client: Client,
+  server: LocalServer,
+  { resource, peer }: Pick<PairMember, 'resource' | 'peer'>,
+): Promise<ReplicationLogin> {
+  const login = await client.fetchReplicationLogin({ resource, node: peer });
+  if (login.password !== undefined) storePassword(server, login.password);
+  return login;
+}
+
+/** Not next to the file, because that directory must be the same on both nodes. */
+const savedHba = ({ resource, startedAt }: StandbySetup, { state }: TaskHost): string =>
+  join(state, 'postgresql', `${resource}-${startedAt}.pg_hba.conf`);
+
+async function prepareStandby(server: LocalServer, setup: StandbySetup, host: TaskHost): Promise<void> {
+  const own = readHba(server);
+  const saved = savedHba(setup, host);
+  const save = (): void => {
+    mkdirSync(dirname(saved), { recursive: true });
+    writeFileSync(saved, own, { flush: true, mode: 0o600 });
+  };
+  const { hba = own } = await fetchLogin(host.client, server, setup);
+  const wanted = standbyRules(own, hba, { user: server.user, includesSelf: matchingSelf(server) });
+  // A repeated run finds the file already changed, and must not replace the saved one.
+  if (wanted !== own) save();
+  editHba(server, () => wanted);
+  listenEverywhere(server);
+}
+
+function restorePrimary(server: LocalServer, { resource, before, rules, hasRole, standbyNames }: PrimarySetup): void {
+  editHba(server, (text) => withoutRules(text, rules));
+  // The checks have made sure that the server was not a standby before.
+  if (!isRunning(server)) runAs(server.owner, ['rm', '-f', join(server.data, 'standby.signal')]);
+  const [disk, run] = agentDirectories(resource);
+  for (const directory of before.hasAgentState ? [run] : [disk, run])
+    rmSync(directory, { recursive: true, force: true });
+  restoreStandAlone(server, before);
+  whileRunning(server, () => {
+    // The slot would retain WAL until the disk is full.
+    query(
+      server,
+      "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = 'systole_standby'",
+    );
+    if (!hasRole) dropUser(server);
+    if (standbyNames === undefined) return;
+    const value = `'${standbyNames.replaceAll("'", "''")}'`;
+    query(server, `ALTER SYSTEM SET synchronous_standby_names = ${value};\nSELECT pg_reload_conf()`);
+  });
+}

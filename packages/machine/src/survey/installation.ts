@@ -1,0 +1,299 @@
+/** Inspects how a unit, command or Compose project that is about to become a service is installed on this machine. */
+import { createSocket } from 'node:dgram';
+import { existsSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { BlockList, isIPv6 } from 'node:net';
+import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Installation, ServiceSurveyRequest } from '@systole/api';
+import { withParts } from '@systole/diagnostics/findings/unit-facts';
+import { persistentTimerWarning, timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
+import { defined, ignoreCodes } from '@systole/kernel';
+import { separateStorageOf } from '@systole/linux/system/separate-storage';
+import { type Interface, listOf } from '../system/network-state.ts';
+import { runFile } from '../system/run-file.ts';
+import { inspectionMs, systemctlOutput } from '../system/systemctl.ts';
+import { isLinked } from '../units/unit-links.ts';
+import { queryUnits } from '../units/units.ts';
+import { digestConfiguration, usualConfiguration } from './configuration-files.ts';
+import {
+  likelyState,
+  localStateDirectories,
+  mayBeState,
+  processesOfSession,
+  processesOfUnits,
+  type StateClues,
+} from './local-state.ts';
+import { configurationOfPackage, packageOfUnit } from './package-files.ts';
+import { withProcessClues } from './process-clues.ts';
+
+/** How long a neighbour may take to respond. The kernel repeats its request after a second. */
+const neighbourMs = 1200;
+/** Timeout for the Compose agent's survey. It runs Compose and the engine many times, which is slow on a busy node. */
+export const composeSurveyMs = 60_000;
+
+/** What a program needs in order to start. */
+interface Needs {
+  readonly program?: string | undefined;
+  readonly user?: string | undefined;
+  readonly directory?: string | undefined;
+  readonly environmentFiles: readonly string[];
+  readonly args: readonly string[];
+}
+
+interface Problem {
+  readonly text: string;
+  readonly missingPath?: string;
+}
+
+type Software = Omit<Installation, 'networks' | 'addressOwner'>;
+
+/** Runs an action of the Compose agent, and returns its output. @throws Error with the agent's reason. */
+type ComposeAgent = (action: string) => Promise<string>;
+
+export async function installation(
+  request: ServiceSurveyRequest,
+  compose: ComposeAgent,
+  agentState = '/run/resource-agents',
+): Promise<Installation> {
+  const { unit, command, address } = request;
+  const networks = (await listOf<Interface>('address')).flatMap(({ ifname: nic, addr_info: all }) =>
+    all.map(({ local, prefixlen: prefix }) => ({ nic, address: local, prefix })),
+  );
+  const software = (): Promise<Software> => {
+    if (unit !== undefined) return installedUnit(unit);
+    return command === undefined ? installedProject(compose) : installedCommand(command, request, agentState);
+  };
+  const [found, addressOwner] = await Promise.all([software(), address && ownerOf(address, networks)]);
+  return { ...found, networks, ...defined({ addressOwner }) };
+}
+
+const nothing: Software = {
+  problems: [],
+  warnings: [],
+  isRunning: false,
+  isSetUp: false,
+  namedFiles: [],
+  configuration: {},
+  configurationFiles: {},
+};
+
+/** The unit, its parts, and the service that a timer, socket or path starts. */
+export async function unitsOfService(unit: string, timeoutMs: number): Promise<readonly string[]> {
+  const units = await queryUnits([unit], timeoutMs);
+  return [...withParts(unit, units), ...(units.get(unit)?.triggers ?? [])];
+}
+
+const unitProperties =
+  'Id,Persistent,LoadState,ActiveState,UnitFileState,Type,RemainAfterExit,TriggeredBy,ExecStart,User,DynamicUser,RootDirectory,RootImage,' +
+  'WorkingDirectory,EnvironmentFiles,FragmentPath,TimeoutStartUSec,TimeoutStopUSec,StateDirectory,ReadWritePaths';
+
+async function showUnit(name: string) {
+  const text = await systemctlOutput(inspectionMs, 'show', `--property=${unitProperties}`, '--', name);
+  const value = (key: string): string | undefined => new RegExp(`^${key}=(.+)$`, 'm').exec(text)?.[1];
+  const isConfined = (value('RootDirectory') ?? value('RootImage')) !== undefined;
+  const needs: Needs = {
+    program: isConfined ? undefined : /^ExecStart=\{ path=(\/\S+) ;.*ignore_errors=no/m.exec(text)?.[1],
+    user: value('DynamicUser') === 'yes' ? undefined : value('User'),
+    // systemd itself creates the directories of RuntimeDirectory=, StateDirectory= and their like.
+    directory: /^\/(?!run\/|var\/(?:lib|cache|log)\/).*/.exec(isConfined ? '' : (value('WorkingDirectory') ?? ''))?.[0],
+    environmentFiles: [...text.matchAll(/^EnvironmentFiles=(\/etc\/[^*?]+) \(ignore_errors=no\)$/gm)].map(
+      ([, path = '']) => path,
+    ),
+    args: /argv\[\]=(.*?) ; /.exec(text)?.[1]?.split(' ').slice(1) ?? [],
+  };
+  return { name, value, needs };
+}
+
+async function installedUnit(unit: string): Promise<Software> {
+  if (!existsSync('/run/systemd/system')) return { ...nothing, problems: ['systemd is not running; use --command'] };
+  const [own, ...others] = await Promise.all((await unitsOfService(unit, inspectionMs)).map(showUnit));
+  if (own?.value('LoadState') === undefined) return { ...nothing, problems: [`systemd cannot describe ${unit}`] };
+  const all = [own, ...others];
+  const problems = await Promise.all(
+    all.map(async ({ name, value, needs }): Promise<readonly Problem[]> => {
+      const state = value('LoadState');
+      if (state === 'loaded') return await unmet(needs);
+      if (state === 'not-found') return [{ text: `the unit ${name} is not installed` }];
+      if (state === 'masked') return [{ text: `the unit ${name} is masked; run: systemctl unmask ${name}` }];
+      return [{ text: `the unit ${name} cannot be loaded (${state}); see: systemctl status ${name}` }];
+    }),
+  );
+  if (own.value('Type') === 'oneshot' && own.value('RemainAfterExit') !== 'yes')
+    problems.push([
+      {
+        text: `${unit} runs once and exits; add its timer instead, with --unit ${own.value('TriggeredBy') ?? unit.replace(/service$/, 'timer')}`,
+      },
+    ]);
+  // A timer's start and stop do not wait for its service.
+  const timed = unit.endsWith('.timer') ? [own] : all;
+  const longest = (key: string): number | undefined => {
+    const spans = timed.flatMap(({ value }) => value(key) ?? []).map(timeSpanMs);
+    return spans.length > 0 && spans.every(Number.isFinite) ? Math.max(...spans) : undefined;
+  };
+  const baseName = unit.replace(/(?:@.*)?\.\w+$/, '');
+  const packaged = await packageOfUnit(own.value('FragmentPath') ?? unit);
+  const paths = [
+    ...all.flatMap(({ value, needs }) => [value('FragmentPath') ?? '', ...needs.environmentFiles]),
+    ...(packaged === undefined ? [] : configurationOfPackage(packaged, baseName)),
+  ];
+  const pids = await processesOfUnits(all.map(({ name }) => name));
+  const state = await withProcessClues({ ...cluesOfUnits(all), pids });
+  return {
+    ...nothing,
+    stateDirectories: await localStateDirectories(state, mayBeState),
+    ...describeProblems(problems.flat()),
+    warnings: all
+      .filter(({ value }) => value('Persistent') === 'yes')
+      .map(({ name }) => `${persistentTimerWarning(name)}; set Persistent=false, unless the job is safe to repeat`),
+    unitId: own.value('Id') ?? unit,
+    ...((await isLinked(own.value('Id') ?? unit)) && { isLinked: true }),
+    isRunning: timed.some(({ value }) => /^(?:active|activating|reloading)$/.test(value('ActiveState') ?? '')),
+    isSetUp: own.value('UnitFileState') === 'enabled',
+    ...defined({ startTimeoutMs: longest('TimeoutStartUSec'), stopTimeoutMs: longest('TimeoutStopUSec') }),
+    ...(await filesOf(
+      baseName,
+      all.map(({ needs }) => needs),
+      paths,
+    )),
+  };
+}
+
+function cluesOfUnits(all: readonly Awaited<ReturnType<typeof showUnit>>[]): Omit<StateClues, 'pids'> {
+  const words = (key: string): readonly string[] => all.flatMap(({ value }) => value(key)?.split(' ') ?? []);
+  return {
+    declared: [
+      ...words('StateDirectory').map((name) => `/var/lib/${name.replace(/:.*/, '')}`),
+      ...words('ReadWritePaths')
+        .map((path) => path.replace(/^[-+]+/, ''))
+        .filter((path) => separateStorageOf(path) !== undefined || existsSync(path)),
+    ],
+    likely: all.flatMap(({ name, needs }) => likelyState(name.replace(/(?:@.*)?\.\w+$/, ''), needs.user)),
+    searched: words('WorkingDirectory').filter((path) => path.startsWith('/')),
+  };
+}
+
+/** Where the units of a service may keep state, and their names. */
+export async function stateCluesOf(unit: string): Promise<Omit<StateClues, 'pids'> & { units: readonly string[] }> {
+  const units = await unitsOfService(unit, inspectionMs);
+  return { ...cluesOfUnits(await Promise.all(units.map(showUnit))), units };
+}
+
+async function installedCommand(command: string, request: ServiceSurveyRequest, agentState: string): Promise<Software> {
+  const { name, user, directory, environmentFile } = request;
+  const [first = '', ...args] = command.split(/\s+/);
+  // Only the shell can tell what anything but a plain word runs, and an environment file may set PATH.
+  const isKnown = /^[\w./+-]+$/.test(first) && (first.includes('/') || environmentFile === undefined);
+  const environmentFiles = environmentFile === undefined ? [] : [environmentFile];
+  const needs = { program: isKnown ? first : undefined, user, directory, environmentFiles, args };
+  const pids = await processesOfSession(`${agentState}/command-${name}-server/pid`);
+  const stateDirectories = await localStateDirectories(
+    await withProcessClues({
+      declared: [],
+      likely: likelyState(name, user),
+      searched: directory === undefined ? [] : [directory],
+      pids,
+    }),
+    mayBeState,
+  );
+  return {
+    ...nothing,
+    ...describeProblems(await unmet(needs)),
+    stateDirectories,
+    ...(await filesOf(name, [needs], environmentFiles)),
+  };
+}
+
+/** Images also declare volumes for caches and sockets, so an anonymous volume counts by its mount point and its content. */
+export const volumesInSurvey = (report: string): Readonly<Record<'named' | 'anonymous', readonly string[]>> => ({
+  named: [...report.matchAll(/^volume (.+)$/gm)].map(([, path = '']) => path),
+  anonymous: [...report.matchAll(/^anonymous-volume (.+)\t(.+)$/gm)].flatMap(([, path = '', target = '']) =>
+    mayBeState(target) ? path : [],
+  ),
+});
+
+async function installedProject(compose: ComposeAgent): Promise<Software> {
+  try {
+    const report = await compose('survey');
+    const images = [...report.matchAll(/^missing-image (\S+)$/gm)].map(([, image]) => image);
+    const { named: declared, anonymous: likely } = volumesInSurvey(report);
+    return {
+      ...nothing,
+      stateDirectories: await localStateDirectories({ declared, likely, pids: [] }, mayBeState),
+      warnings: images.map((image) => `the image ${image} is missing, so a failover would have to pull or build it`),
+      isRunning: /^running$/m.test(report),
+      isSetUp: /^created$/m.test(report),
+    };
+  } catch (error) {
+    return { ...nothing, problems: [(error as Error).message] };
+  }
+}
+
+/** Whether a program exits with 0. @throws if it cannot run. */
+const succeeds = (program: string, ...args: readonly string[]): Promise<boolean> =>
+  runFile(program, args, { timeout: inspectionMs }).then(
+    () => true,
+    (error: { readonly code?: unknown }) => (typeof error.code === 'number' ? false : Promise.reject(error)),
+  );
+
+const statOf = (path: string) => stat(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'ENAMETOOLONG', 'ELOOP'));
+
+async function unmet({ program, user, directory = '/', environmentFiles }: Needs): Promise<readonly Problem[]> {
+  const problems: Problem[] = [];
+  const addMissing = (what: string, path: string): void =>
+    void problems.push({ text: `the ${what} ${path} does not exist`, missingPath: resolve(directory, path) });
+  if (user !== undefined && !/^\d+$/.test(user) && !(await succeeds('id', '--', user)))
+    problems.push({ text: `the user ${user} does not exist` });
+  if ((await statOf(directory))?.isDirectory() !== true) addMissing('directory', directory);
+  if (program?.includes('/') === true) {
+    const found = await statOf(resolve(directory, program));
+    if (found === undefined) addMissing('program', program);
+    else if (!found.isFile() || (found.mode & 0o111) === 0)
+      problems.push({ text: `the program ${program} is not executable` });
+  } else if (program !== undefined && !(await succeeds('sh', '-c', 'command -v -- "$0"', program)))
+    problems.push({ text: `the program ${program} is not in the daemon's PATH; install it, or specify its full path` });
+  for (const path of environmentFiles) if ((await statOf(path)) === undefined) addMissing('environment file', path);
+  return problems;
+}
+
+function describeProblems(problems: readonly Problem[]): Pick<Software, 'problems' | 'missingPaths'> {
+  const paths = problems.flatMap(({ text, missingPath }) =>
+    missingPath === undefined ? [] : [[text, missingPath] as const],
+  );
+  return {
+    problems: problems.map(({ text }) => text),
+    ...(paths.length > 0 && { missingPaths: Object.fromEntries(paths) }),
+  };
+}
+
+/** A service creates such files itself, so they exist only where it has run. */
+const generated = /^\/(?:run|tmp|dev|proc|sys|var\/(?:run|tmp|lib|log|cache|spool))\/|\.(?:log|pid|db|sqlite3?)$/;
+
+async function filesOf(
+  name: string,
+  all: readonly Needs[],
+  known: readonly string[],
+): Promise<Pick<Software, 'namedFiles' | 'configuration' | 'configurationFiles'>> {
+  const named = all.flatMap(({ args, directory = '/' }) =>
+    args.map((arg) => resolve(directory, arg.replace(/^-[\w-]+=/, ''))).filter((path) => !generated.test(path)),
+  );
+  const namedFiles: string[] = [];
+  for (const path of named) if ((await statOf(path))?.isFile() === true) namedFiles.push(path);
+  return { namedFiles, ...(await digestConfiguration(name, [...known, ...namedFiles, ...usualConfiguration(name)])) };
+}
+
+/** A datagram makes the kernel resolve the address, which works for both families and through any firewall. */
+async function ownerOf(address: string, networks: Installation['networks']): Promise<string | undefined> {
+  const family = isIPv6(address) ? 'ipv6' : 'ipv4';
+  const connected = new BlockList();
+  for (const one of networks) connected.addSubnet(one.address, one.prefix, isIPv6(one.address) ? 'ipv6' : 'ipv4');
+  if (!connected.check(address, family)) return undefined;
+  await succeeds('ip', 'neighbour', 'flush', 'to', address);
+  const socket = createSocket(family === 'ipv6' ? 'udp6' : 'udp4');
+  // An error, such as "host unreachable", says no more than the neighbour table does.
+  socket.on('error', () => undefined).send('', 9, address, () => undefined);
+  await sleep(neighbourMs);
+  socket.close();
+  const entries = await listOf<{ readonly lladdr?: string }>('neighbour', 'show', 'to', address, 'nud', 'reachable');
+  return entries[0]?.lladdr;
+}

@@ -1,0 +1,63 @@
+/** Runs tasks, each in a process of its own (`task.ts`), so that a hung disk or a crash cannot affect the daemon. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import process from 'node:process';
+import { printable } from '@systole/kernel';
+import type { Task } from '@systole/procedures/task';
+import { runFile } from './system/run-file.ts';
+
+/** A query only reads a few files. */
+const queryTimeoutMs = 30_000;
+
+interface TaskPlaces {
+  /** The directory that contains all packages. */
+  readonly packages: string;
+  readonly socket: string;
+  /** The daemon's directory in `/run`. */
+  readonly run: string;
+  readonly state: string;
+}
+
+export class TaskRunner {
+  readonly #places: TaskPlaces;
+  /** The number of tasks that may have changed this machine. */
+  executed = 0;
+
+  constructor(places: TaskPlaces) {
+    this.#places = places;
+  }
+
+  /** Runs a task that only reads. @throws Error with the task's message. */
+  async query<Result>(task: Task): Promise<Result> {
+    return JSON.parse(await this.#run([], task, queryTimeoutMs)) as Result;
+  }
+
+  /**
+   * Runs a task of a procedure, for as long as it takes. The lock makes it wait for one that an earlier daemon has left running.
+   *
+   * @throws Error with the task's message.
+   */
+  async execute(task: Task): Promise<void> {
+    await this.#run(['flock', '--close', join(this.#places.run, 'task.lock')], task, 0).finally(
+      () => (this.executed += 1),
+    );
+  }
+
+  /** Input and output use pipes, because they may contain secrets. */
+  async #run(prefix: readonly string[], task: Task, timeout: number): Promise<string> {
+    const { packages, socket, state } = this.#places;
+    const script = ['src', 'bin'].map((directory) => join(packages, 'machine', directory, 'task.js')).find(existsSync);
+    const [program, ...args] = [...prefix, process.execPath, '--', script ?? ''];
+    const { PATH, HA_RSCTMP } = process.env;
+    const running = runFile(program, args, { env: { PATH, HA_RSCTMP }, timeout });
+    running.child.stdin
+      ?.on('error', () => running.child.kill())
+      .end(JSON.stringify({ task, socket, state, agents: join(packages, 'ra', 'agents') }));
+    try {
+      return (await running).stdout;
+    } catch (error) {
+      const { stderr = '', message } = error as Error & { readonly stderr?: string };
+      throw new Error(printable(stderr.trim().replaceAll('\n', '; ') || message), { cause: error });
+    }
+  }
+}

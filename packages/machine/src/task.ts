@@ -1,0 +1,24 @@
+/** Runs one task for the daemon. The request is JSON on standard input, and the result is JSON on standard output. */
+import process from 'node:process';
+import { json } from 'node:stream/consumers';
+import { Client } from '@systole/api/client';
+import { isVolumeTask, type Task } from '@systole/procedures/task';
+import { runTask } from './postgresql/tasks.ts';
+import { socketTransport } from './system/socket-transport.ts';
+import { runVolumeTask } from './volume/tasks.ts';
+
+const { task, socket, state, agents } = (await json(process.stdin)) as {
+  task: Task;
+  socket: string;
+  state: string;
+  agents: string;
+};
+try {
+  const result = isVolumeTask(task)
+    ? runVolumeTask(task, agents)
+    : await runTask(task, { client: new Client(socketTransport(socket)), state });
+  process.stdout.write(JSON.stringify(result ?? null));
+} catch (error) {
+  process.stderr.write(`${(error as Error).message}\n`);
+  process.exitCode = 1;
+}

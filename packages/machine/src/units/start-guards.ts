@@ -1,0 +1,81 @@
+/**
+ * Enforces `prevent-external-start`. A persistent drop-in makes systemd skip a unit's start while a lock file exists.
+ * The lock files belong to `systole-guard.service`, which creates them at boot and removes them when the daemon stops.
+ * A drop-in that is left behind therefore has no effect. `ra/drivers/systemd-unit` unlocks a unit to start it.
+ */
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { glob, mkdir, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { guardDirectory } from '@systole/diagnostics/findings/unit-hazards';
+import { reloadUnits } from '../system/systemctl.ts';
+
+export const guardDropInOf = (unit: string): string => `/etc/systemd/system/${unit}.d/50-systole-guard.conf`;
+
+const dropInText = (
+  unit: string,
+): string => `# The cluster manages this unit (prevent-external-start). To start it here, use "systole resource move".
+# To start it with systemctl, first run "systole node maintenance" or "systole cluster stop".
+[Unit]
+After=systole-guard.service
+ConditionPathExists=!${join(guardDirectory, unit)}
+`;
+
+export const canGuard = (): boolean => existsSync(guardDirectory);
+
+/** `unknown` leaves the lock as it is, while the resource is being probed, started or stopped. */
+export type Presence = 'running' | 'stopped' | 'unknown';
+
+/**
+ * The locks to create and to remove. A unit that is not in `guarded` must not stay locked. `isStarted`: the driver has begun to
+ * start the unit, which the result of an earlier probe does not reflect.
+ */
+export const lockChanges = (
+  guarded: ReadonlyMap<string, Presence>,
+  locked: readonly string[],
+  isStarted: (unit: string) => boolean,
+): { readonly lock: readonly string[]; readonly unlock: readonly string[] } => ({
+  lock: [...guarded.keys()].filter(
+    (unit) => guarded.get(unit) === 'stopped' && !locked.includes(unit) && !isStarted(unit),
+  ),
+  unlock: locked.filter((unit) => (guarded.get(unit) ?? 'running') === 'running'),
+});
+
+/** Synchronous, so that the locks always follow the current CIB. They are in memory. */
+export function updateLocks(guarded: ReadonlyMap<string, Presence>): void {
+  if (!canGuard()) return;
+  const isStarted = (unit: string): boolean => existsSync(`/run/systemd/system/${unit}.d/50-systole.conf`);
+  const { lock, unlock } = lockChanges(guarded, readdirSync(guardDirectory), isStarted);
+  for (const unit of unlock) rmSync(join(guardDirectory, unit), { force: true });
+  for (const unit of lock) writeFileSync(join(guardDirectory, unit), '');
+}
+
+const failed = '?';
+
+export class GuardDropIns {
+  /** The units whose drop-ins systemd has loaded, or `failed`. */
+  #applied: string | undefined;
+
+  async update(units: readonly string[]): Promise<void> {
+    const key = units.toSorted().join();
+    // `systemctl revert` deletes all drop-ins of a unit.
+    const isApplied = key === this.#applied && units.every((unit) => existsSync(guardDropInOf(unit)));
+    if (isApplied || !canGuard()) return;
+    const isRetry = this.#applied === failed;
+    this.#applied = failed;
+    const present = (await Array.fromAsync(glob(guardDropInOf('*')))).map((path) => basename(dirname(path), '.d'));
+    const removed = present.filter((unit) => !units.includes(unit));
+    const added = units.filter((unit) => !present.includes(unit));
+    for (const path of removed.map(guardDropInOf)) {
+      await rm(path);
+      if ((await readdir(dirname(path))).length === 0) await rmdir(dirname(path));
+    }
+    for (const unit of added) {
+      await mkdir(dirname(guardDropInOf(unit)), { recursive: true });
+      // A full disk or a power cut must not leave an empty drop-in, which would count as installed.
+      await writeFile(`${guardDropInOf(unit)}.new`, dropInText(unit), { flush: true, mode: 0o644 });
+      await rename(`${guardDropInOf(unit)}.new`, guardDropInOf(unit));
+    }
+    if (isRetry || removed.length + added.length > 0) await reloadUnits();
+    this.#applied = key;
+  }
+}

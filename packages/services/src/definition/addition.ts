@@ -1,0 +1,152 @@
+/** Plans `service add`: the resources of the new service, and the input of its procedure. */
+import type { StatusReport } from '@systole/api';
+import { type Cib, type Configuration, diff, servicesOfConfiguration } from '@systole/cib';
+import { indented, sh } from '@systole/kernel';
+import { Draft } from '@systole/language/draft/draft';
+import { moveResource } from '@systole/language/edits/placement';
+import { fromConfiguration } from '@systole/language/model/items';
+import { printItems } from '@systole/language/print/print';
+import { refused } from '@systole/procedures/run';
+import { serviceNamed } from '../parts.ts';
+import { fitted } from '../recipes/fitted.ts';
+import { endpointsOf } from '../steps/clients.ts';
+import type { OutsideCopies } from '../steps/copies-outside.ts';
+import type { ServiceAddition } from '../steps/steps.ts';
+import { startupOf } from './change-plan.ts';
+import { assign, edited } from './draft-edits.ts';
+import { withSettings } from './edit.ts';
+import type { SurveyedProgram } from './preflight.ts';
+import { definitionOf } from './recipe.ts';
+import type { ServiceRequest } from './request.ts';
+import {
+  describeDifference,
+  differences,
+  noSettings,
+  readSettings,
+  type Setting,
+  singleOptions,
+  variableName,
+} from './settings.ts';
+import { describeOutside } from './unit-installation.ts';
+
+/** The nodes decide their defaults, or the operator adds them later, so a repeated command compares them only if it names them. */
+const derived: readonly string[] = [
+  'startTimeoutMs',
+  'stopTimeoutMs',
+  'standbyCheck',
+  'standbyFiles',
+  'needs',
+  'hasNoData',
+];
+
+/** The recipe defines the last program and the first address. The rest is added as `service set` would add it. */
+export function withNewService(
+  before: Configuration,
+  request: ServiceRequest,
+  programs: readonly SurveyedProgram[],
+): { readonly configuration: Configuration; readonly text: string } {
+  const { name, settings } = request;
+  const [last] = programs.slice(-1);
+  const text = last === undefined ? '' : definitionOf(name, settings, last, settings.addresses[0]);
+  const known = new Draft(before);
+  const taken = [...text.matchAll(/^\w+ (\S+)/gm)].find(([, id = '']) => known.find(id) !== undefined)?.[1];
+  if (taken !== undefined)
+    throw refused(
+      `${taken} already exists with other settings. Choose another name, or edit it (${sh`systole configure edit ${taken}`})`,
+    );
+  const plain = fitted(before, name, text);
+  const base =
+    settings.hasNoData === true ? edited(plain, (draft) => assign(draft, name, 'meta', 'data-storage', 'none')) : plain;
+  if (programs.length === 1 && settings.addresses.length <= 1 && settings.needs.length === 0 && base === plain)
+    return { configuration: base, text };
+  const configuration = withSettings(base, request, programs);
+  const items = fromConfiguration(configuration);
+  const added = items.filter(
+    ({ id, kind }) => ['primitive', 'group', 'clone', 'constraint'].includes(kind) && !known.find(id),
+  );
+  return {
+    configuration,
+    text: printItems(added, items)
+      .replaceAll(/ *\\\n\s*/g, ' ')
+      .trimEnd(),
+  };
+}
+
+/** Whether the service exists with these settings. @throws SystoleError if it has others. */
+export function isDefinedAs(
+  configuration: Configuration,
+  request: ServiceRequest,
+  programs: readonly SurveyedProgram[],
+): boolean {
+  const { name, settings } = request;
+  const service = servicesOfConfiguration(configuration).find((one) => one.name === name);
+  if (service === undefined) return false;
+  const current = readSettings(configuration, service);
+  const exists = `${name} already exists with other settings`;
+  const remove = `Choose another name, or remove it first (${sh`systole service remove ${name}`})`;
+  if (current.isStateless !== settings.isStateless || current.programs.length === 0)
+    throw refused(`${exists} (see: ${sh`systole service show ${name}`}). ${remove}`);
+  const all = Object.keys({ ...noSettings, ...singleOptions }) as Setting[];
+  const named = new Set(all.filter((one) => request.named.has(one) || !derived.includes(one)));
+  const after = withSettings(configuration, { ...request, named }, programs);
+  const wanted = readSettings(after, serviceNamed(after, name));
+  const found = differences(current, wanted);
+  if (found.length === 0) return true;
+  const kept = new Set(wanted.environment.map(variableName));
+  const unset = [
+    ...found.flatMap(({ option, after: values }) => (values.length === 0 && option !== 'env' ? option : [])),
+    ...current.environment.map(variableName).flatMap((variable) => (kept.has(variable) ? [] : `env=${variable}`)),
+  ].map((option) => ` --unset ${option}`);
+  throw refused(
+    `${exists}:${indented(found.map(describeDifference))}\n` +
+      `To change it, run ${sh`systole service set ${name}`} with the same options${unset.length === 0 ? '' : `, and add${unset.join('')}`}`,
+  );
+}
+
+export function describeSteps(
+  outside: readonly OutsideCopies[],
+  text: string,
+  disablesFirst: boolean,
+  ofVolume: readonly string[] = [],
+): readonly string[] {
+  const { disable, stop } = describeOutside(outside);
+  const start = [
+    ...stop,
+    ...ofVolume,
+    `create these resources:${indented(text.split('\n').map((line) => `  ${line}`))}`,
+  ];
+  return disablesFirst ? [...disable, ...start] : [...start, ...disable];
+}
+
+/** The service stays where it was running, because its data may be there. */
+export function nearItsData(
+  configuration: Configuration,
+  name: string,
+  running: readonly string[],
+  status: Pick<StatusReport, 'node' | 'nodes'>,
+): Configuration {
+  const usable = running.filter((node) => status.nodes.some((row) => row.name === node && row.standby !== true));
+  const node = usable.includes(status.node) ? status.node : usable[0];
+  if (node === undefined) return configuration;
+  return edited(configuration, (draft) => void moveResource(draft, name, { node, at: [], isTemporary: true }));
+}
+
+/** @param configuration Has the new service. */
+export function planAddition(
+  cib: Cib,
+  configuration: Configuration,
+  name: string,
+  outside: readonly OutsideCopies[],
+  canEnable: boolean,
+): ServiceAddition {
+  const { tops, ids } = serviceNamed(configuration, name);
+  return {
+    ...startupOf(configuration, name),
+    change: diff(cib, { ...cib, configuration }),
+    tops,
+    ids,
+    outside,
+    canEnable,
+    endpoints: endpointsOf(configuration, name),
+  };
+}

@@ -1,0 +1,179 @@
+/** Divides the change of a service into the stages of its procedure, and decides how each is verified. */
+import {
+  allPrimitives,
+  type Cib,
+  type Configuration,
+  diff,
+  isEqual,
+  type Json,
+  pinMarker,
+  resourceIdOf,
+  unconditionalValues,
+} from '@systole/cib';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import { SystoleError } from '@systole/kernel';
+import { Draft } from '@systole/language/draft/draft';
+import { observedRows } from '@systole/pe';
+import { stateOf } from '@systole/procedures/services';
+import { crashDetectionMs, operationTimeouts, serviceNamed } from '../parts.ts';
+import { fitted } from '../recipes/fitted.ts';
+import { isHotStandby, planRoll } from '../steps/begin-deploy.ts';
+import { endpointsOf } from '../steps/clients.ts';
+import type { Startup } from '../steps/health.ts';
+import { restartOrder } from '../steps/restart-order.ts';
+import type { ServiceChange } from '../steps/steps.ts';
+import { assign, changeMembers, edited, freeId, putPrimitive } from './draft-edits.ts';
+import { withSettings } from './edit.ts';
+import { withAddresses } from './edit-addresses.ts';
+import type { SurveyedProgram } from './preflight.ts';
+import { isSameIp, type ServiceRequest } from './request.ts';
+import { isSameProgram, layoutOf, programOf, readSettings, targetOf, unitsOf } from './settings.ts';
+import { describeOutside, nodesWithData, outsideCopies } from './unit-installation.ts';
+
+/** For probes and the address, in addition to the service's own timeouts. */
+const clusterMarginMs = 120_000;
+/** A change and its rollback each wait for a stop and for a start. */
+const pinFactor = 2;
+/** A service that has passed its check needs no long observation. */
+const checkedStableMs = 1000;
+
+export function startupOf(configuration: Configuration, name: string): Startup {
+  const service = serviceNamed(configuration, name);
+  const { startMs, stopMs } = operationTimeouts(configuration, name);
+  return {
+    name,
+    primitives: [...service.servers, ...service.addresses.map(({ id }) => id)],
+    ...(service.volume !== undefined && { nodes: service.volume.copies.map(({ node }) => node) }),
+    stableMs:
+      layoutOf(configuration, service).check === undefined ? crashDetectionMs(configuration, name) : checkedStableMs,
+    timeoutMs: startMs + stopMs + clusterMarginMs,
+  };
+}
+
+/** What the running servers depend on. Their checks and timeouts can change without a restart. */
+function runtimeOf(configuration: Configuration, name: string): Json {
+  const { servers } = serviceNamed(configuration, name);
+  return allPrimitives(configuration.resources)
+    .filter(({ id }) => servers.includes(id))
+    .map(({ id, agent, parameters }) => [id, { ...agent }, Object.fromEntries(unconditionalValues(parameters))]);
+}
+
+interface Stages {
+  /** Has the new settings, and also what is removed only when they work. */
+  readonly interim: Configuration;
+  readonly final: Configuration;
+}
+
+export function stagesOf(before: Configuration, request: ServiceRequest, programs: readonly SurveyedProgram[]): Stages {
+  const { name, settings } = request;
+  const service = serviceNamed(before, name);
+  if (service.isCloned) {
+    const old = readSettings(before, service).addresses.filter(
+      ({ ip }) => !settings.addresses.some((one) => isSameIp(one.ip, ip)),
+    );
+    const both = { ...settings, addresses: [...old, ...settings.addresses] };
+    const interim = withSettings(before, { ...request, settings: both }, programs);
+    return { interim, final: old.length === 0 ? interim : withAddresses(interim, name, settings) };
+  }
+  const final = withSettings(before, request, programs);
+  const { ids } = serviceNamed(final, name);
+  const retired = layoutOf(before, service).own.filter(({ id }) => !ids.includes(id));
+  if (retired.length === 0) return { interim: final, final };
+  // A server that is no longer configured would be stopped without its own timeout.
+  const interim = edited(final, (draft) => {
+    for (const primitive of retired) {
+      putPrimitive(draft, primitive);
+      assign(draft, primitive.id, 'meta', 'target-role', 'Stopped');
+    }
+    changeMembers(draft, name, (members) => [...members, ...retired.map(({ id }) => id)]);
+  });
+  return { interim, final: edited(interim, (draft) => draft.remove(retired.map(({ id }) => id))) };
+}
+
+/** `cib` must say whether the cluster has quorum. @throws SystoleError `refused` if the cluster would not apply the change. */
+export function planChange(
+  cib: Cib,
+  present: Present,
+  { name, settings }: ServiceRequest,
+  programs: readonly SurveyedProgram[],
+  { interim, final }: Stages,
+  isForced = false,
+): ServiceChange {
+  const before = cib.configuration;
+  const service = serviceNamed(before, name);
+  const state = stateOf(cib, present);
+  const rows = observedRows(state).filter(({ id }) => service.ids.includes(resourceIdOf(id)));
+  if (rows.some(({ managed }) => !managed))
+    throw new SystoleError('refused', `${name} is unmanaged, blocked or in maintenance; see systole status`);
+  const between = (from: Configuration, to: Configuration) =>
+    diff({ ...cib, configuration: from }, { ...cib, configuration: to });
+  const current = readSettings(before, service).programs;
+  const outside = programs
+    .filter(({ program }) => !current.some((one) => isSameProgram(one, program)))
+    .flatMap(({ program, nodes }) => outsideCopies(targetOf(name, settings, program), nodes));
+  const units = unitsOf(settings);
+  const guard = service.volume && {
+    name: service.volume.name,
+    directories: service.volume.directories,
+    units,
+    nodes: service.volume.copies.map(({ node }) => node).filter((node) => state.nodeByName.get(node)?.isOnline),
+  };
+  const hasSameUnits = isEqual(units, unitsOf(readSettings(before, service)));
+  const common = { name, outside, change: between(before, interim), ...(guard && !hasSameUnits && { guard }) };
+  const finish = interim === final ? {} : { finish: between(interim, final) };
+  const nodes = restartOrder(state, service);
+  const isActive = rows.some((row) => row.nodes.length > 0) || (service.servers.length > 0 && nodes.length > 0);
+  if (!isActive || rows.some(({ flags }) => flags.includes('disabled'))) return { ...common, ...finish };
+
+  const [old, wanted] = [endpointsOf(before, name), endpointsOf(final, name)];
+  // The check may move to a private port.
+  const endpoints = { ...wanted, ports: [...new Set([...wanted.ports, ...old.ports])] };
+  const running = {
+    before: { ...startupOf(before, name), endpoints: old },
+    after: { ...startupOf(final, name), endpoints },
+  };
+  if (isHotStandby(cib, name) && !isEqual(runtimeOf(before, name), runtimeOf(final, name))) {
+    const { startMs, stopMs } = operationTimeouts(final, name);
+    const plan = planRoll(cib, present, { name });
+    const roll = { ...plan, endpoints, timeoutMs: plan.timeoutMs + startMs + stopMs };
+    const primitives = serviceNamed(final, name).addresses.map(({ id }) => id);
+    return { ...common, ...finish, running: { ...running, after: { ...running.after, primitives }, roll } };
+  }
+  if (service.isCloned) return { ...common, ...finish, running };
+  const primitives = layoutOf(interim, serviceNamed(interim, name))
+    .own.filter((one) => programOf(one) !== undefined && !current.some((old) => isSameProgram(programOf(one), old)))
+    .map(({ id }) => id);
+  const stopped = edited(interim, (draft) => {
+    for (const id of primitives) assign(draft, id, 'meta', 'target-role', 'Stopped');
+  });
+  const stop = primitives.length === 0 ? {} : { stop: { primitives, change: between(interim, stopped) } };
+  const [home] = rows.flatMap((row) => row.nodes);
+  nodesWithData(name, outside, isForced, home);
+  if (home === undefined) return { ...common, ...finish, ...stop, running };
+  const constraint = freeId(new Draft(before), `${name}-stays-on-${home}`);
+  const until = new Date(present.now + pinFactor * (running.before.timeoutMs + running.after.timeoutMs)).toISOString();
+  const ban = `location ${constraint} ${name} rule -inf: #uname ne ${home} and date lt ${until.replace(/\.\d+Z$/, 'Z')}`;
+  const banned = fitted(before, name, ban);
+  const constraints = banned.constraints.map((one) =>
+    one.id === constraint ? { ...one, comments: [pinMarker] } : one,
+  );
+  const pin = { node: home, constraint, change: between(before, { ...banned, constraints }) };
+  return { ...common, ...finish, ...stop, pin, running };
+}
+
+/** What the change does besides editing the configuration, as lines to append to its summary. */
+export function describeEffects({
+  name,
+  outside,
+  running,
+}: Pick<ServiceChange, 'name' | 'outside' | 'running'>): string {
+  const { disable, stop } = describeOutside(outside);
+  // A rolling restart stops a running unit only together with its instance.
+  const steps = running === undefined || running.roll !== undefined ? disable : [...disable, ...stop];
+  const also = steps.map((step) => `\nIt will also ${step}.`).join('');
+  if (running === undefined)
+    return `${also}\n${name} is not running, so the change is not tested before its next start.`;
+  return running.roll === undefined
+    ? also
+    : `${also}\nIt restarts ${name} on ${running.roll.nodes.join(', then on ')}.`;
+}

@@ -1,0 +1,257 @@
+/** Writes settings to the resources of a service. It changes only the named ones, so manual edits are kept. */
+import { type Configuration, type Primitive, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
+import { defined } from '@systole/kernel';
+import type { Draft } from '@systole/language/draft/draft';
+import { refused } from '@systole/procedures/run';
+import { serviceNamed } from '../parts.ts';
+import { assign, changeMembers, edited, freeId, primitiveFrom, putPrimitive } from './draft-edits.ts';
+import { withAddresses } from './edit-addresses.ts';
+import type { SurveyedProgram } from './preflight.ts';
+import { definitionOf, knownChecks } from './recipe.ts';
+import type { ServiceRequest } from './request.ts';
+import {
+  isSameProgram,
+  layoutOf,
+  metaOf,
+  ownNeeds,
+  parameterOf,
+  type Program,
+  programOf,
+  readSettings,
+  type Setting,
+  type Settings,
+  timeoutOf,
+} from './settings.ts';
+
+/** The primitive that `service add` would create for a program. */
+type Fresh = (id: string, program: Program) => Primitive;
+
+const parameters = {
+  user: 'user',
+  directory: 'directory',
+  environment: 'environment',
+  environmentFile: 'environment_file',
+  isForking: 'forking',
+  stopTimeoutMs: 'kill_after',
+} as const;
+
+const checks = { check: 'health-check', standbyCheck: 'standby-check', standbyFiles: 'standby-files' } as const;
+
+export function withSettings(
+  before: Configuration,
+  request: ServiceRequest,
+  surveyed: readonly SurveyedProgram[],
+): Configuration {
+  const { name, settings, named } = request;
+  const own = (setting: 'startTimeoutMs' | 'stopTimeoutMs') => (named.has(setting) ? settings[setting] : undefined);
+  const defaults: Settings = {
+    ...settings,
+    startTimeoutMs: own('startTimeoutMs'),
+    stopTimeoutMs: own('stopTimeoutMs'),
+    check: undefined,
+    standbyCheck: undefined,
+    standbyFiles: undefined,
+  };
+  const fresh: Fresh = (id, program) => {
+    const nodes = surveyed.find((one) => isSameProgram(one.program, program))?.nodes ?? [];
+    return primitiveFrom(definitionOf(name, defaults, { program, nodes }).split('\n')[0] ?? '', id);
+  };
+  const steps: readonly (readonly [boolean, (configuration: Configuration) => Configuration])[] = [
+    [named.has('programs'), (one) => withPrograms(one, name, settings.programs, fresh)],
+    [named.has('addresses'), (one) => withAddresses(one, name, settings)],
+    [named.has('needs'), (one) => withNeeds(one, name, settings.needs)],
+    [true, (one) => withValues(one, request, fresh)],
+  ];
+  return steps.reduce((configuration, [applies, step]) => (applies ? step(configuration) : configuration), before);
+}
+
+/** A program that is replaced keeps its primitive, with its ID, its operations and its constraints. */
+function withPrograms(
+  configuration: Configuration,
+  name: string,
+  wanted: readonly Program[],
+  fresh: Fresh,
+): Configuration {
+  const { own, main } = layoutOf(configuration, serviceNamed(configuration, name));
+  const current = own.filter((one) => programOf(one) !== undefined);
+  if (current.length === 0)
+    throw refused(
+      `${name} does not run a unit, a command or a Compose project; change it with: systole configure edit`,
+    );
+  if (
+    current.length === wanted.length &&
+    wanted.every((one, at) => current[at] && isSameProgram(programOf(current[at]), one))
+  )
+    return configuration;
+  const spare = current.filter((one) => !wanted.some((program) => isSameProgram(programOf(one), program)));
+  return edited(configuration, (draft) => {
+    const ids = wanted.map((program) => {
+      const kept = current.find((one) => isSameProgram(programOf(one), program));
+      if (kept !== undefined) return kept.id;
+      const old = spare.shift();
+      const id = old?.id ?? freeId(draft, `${name}-server`);
+      if (old === undefined) putPrimitive(draft, fresh(id, program));
+      else replaceProgram(draft, old, fresh(id, program));
+      return id;
+    });
+    const isProgram = (id: string): boolean => current.some((one) => one.id === id);
+    changeMembers(draft, name, (members) => {
+      const slots = members.filter(isProgram);
+      const filled = members.flatMap((id) => {
+        const slot = slots.indexOf(id);
+        return slot < 0 ? id : ids.slice(slot, slot === slots.length - 1 ? undefined : slot + 1);
+      });
+      return [...filled, ...spare.map(({ id }) => id)];
+    });
+    // The check can pass only when all programs have started.
+    const last = ids.at(-1) ?? '';
+    if (main !== undefined && main.id !== last)
+      for (const meta of ['health-check', 'health-check-timeout', 'health-check-tolerance']) {
+        if (metaOf(main, meta) === undefined) continue;
+        assign(draft, last, 'meta', meta, metaOf(main, meta));
+        assign(draft, main.id, 'meta', meta, undefined);
+      }
+    draft.remove(spare.map(({ id }) => id));
+  });
+}
+
+/** The new program's files take the place of the old unit's file. The others may be the operator's, so they stay. */
+function replaceUnitFile(draft: Draft, old: Primitive, unit: string, fresh: Primitive): void {
+  const [before = [], added = []] = [old, fresh].map((one) => metaOf(one, 'standby-files')?.split(' '));
+  const kept = before.filter((path) => !path.endsWith(`/${unit}`));
+  if (kept.length < before.length)
+    assign(draft, old.id, 'meta', 'standby-files', [...new Set([...added, ...kept])].join(' ') || undefined);
+}
+
+/** The default standby checks describe the previous program, so they change with it. */
+function replaceProgram(draft: Draft, old: Primitive, fresh: Primitive): void {
+  const [before, after] = [programOf(old), programOf(fresh)];
+  const parameter = after?.kind === 'compose' ? 'directory' : 'command';
+  if (before?.kind === after?.kind && after?.kind !== 'unit')
+    assign(draft, old.id, 'parameters', parameter, after?.value);
+  else putPrimitive(draft, { ...old, ...defined({ agent: fresh.agent }), parameters: fresh.parameters });
+  if (before?.kind !== after?.kind)
+    assign(draft, old.id, 'meta', 'prevent-external-start', metaOf(fresh, 'prevent-external-start'));
+  const known = before && knownChecks(before);
+  if (known !== undefined && metaOf(old, 'standby-files') === known.files)
+    assign(draft, old.id, 'meta', 'standby-files', metaOf(fresh, 'standby-files'));
+  else if (before?.kind === 'unit') replaceUnitFile(draft, old, before.value, fresh);
+  const excluded = [old, fresh].flatMap((one) => metaOf(one, 'standby-files-exclude') ?? []);
+  if (metaOf(fresh, 'standby-files-exclude') !== undefined)
+    assign(draft, old.id, 'meta', 'standby-files-exclude', [...new Set(excluded)].join(' '));
+  if (hasDefaultCheck(old)) assign(draft, old.id, 'meta', 'standby-check', metaOf(fresh, 'standby-check'));
+}
+
+function hasDefaultCheck(primitive: Primitive): boolean {
+  const [check, program] = [metaOf(primitive, 'standby-check'), programOf(primitive)];
+  if (check === undefined || program === undefined) return false;
+  return check === knownChecks(program)?.check || check.startsWith('$SYSTOLE_AGENTS/compose/compose check ');
+}
+
+function withValues(
+  configuration: Configuration,
+  { name, settings, named }: ServiceRequest,
+  fresh: Fresh,
+): Configuration {
+  const service = serviceNamed(configuration, name);
+  const { own, main, addresses, containers } = layoutOf(configuration, service);
+  const current = readSettings(configuration, service);
+  const isChanged = (setting: Setting): boolean =>
+    named.has(setting) && (settings[setting] || undefined) !== current[setting];
+  return edited(configuration, (draft) => {
+    if (isChanged('hasNoData'))
+      for (const id of new Set([name, ...[...containers, ...own].map((one) => one.id)]))
+        assign(draft, id, 'meta', 'data-storage', id === name && settings.hasNoData === true ? 'none' : undefined);
+    if (named.has('nic')) for (const { id } of addresses) assign(draft, id, 'parameters', 'nic', settings.nic);
+    for (const primitive of own) {
+      const { id } = primitive;
+      // Any other agent gets the timeouts of a unit.
+      const program = programOf(primitive) ?? { kind: 'unit', value: id };
+      const wanted = fresh(id, program);
+      if (named.has('startTimeoutMs')) setTimeoutOf(draft, id, 'start', wanted);
+      if (named.has('stopTimeoutMs')) setTimeoutOf(draft, id, 'stop', wanted);
+      for (const [setting, parameter] of program.kind === 'command' ? Object.entries(parameters) : [])
+        if (named.has(setting as Setting) && !isSameValue(setting as Setting, current, settings))
+          assign(draft, id, 'parameters', parameter, parameterOf(wanted, parameter));
+      if (program.kind !== 'compose' || !isChanged('engine')) continue;
+      assign(draft, id, 'parameters', 'engine', settings.engine);
+      if (hasDefaultCheck(primitive)) assign(draft, id, 'meta', 'standby-check', metaOf(wanted, 'standby-check'));
+    }
+    for (const [setting, meta] of Object.entries(checks) as [keyof typeof checks, string][]) {
+      if (!isChanged(setting)) continue;
+      const holder = main ?? addresses.at(-1);
+      // The other programs may have health checks of their own.
+      for (const { id } of [...(setting === 'check' ? [] : own), ...containers])
+        if (id !== holder?.id) assign(draft, id, 'meta', meta, undefined);
+      if (holder !== undefined) assign(draft, holder.id, 'meta', meta, settings[setting] || undefined);
+    }
+  });
+}
+
+/** A parameter that only has another spelling or order would restart the service for nothing. */
+const isSameValue = (setting: Setting, a: Settings, b: Settings): boolean =>
+  setting === 'environment'
+    ? a.environment.toSorted().join('\n') === b.environment.toSorted().join('\n')
+    : setting === 'isForking' && a.isForking === b.isForking;
+
+function setTimeoutOf(draft: Draft, id: string, action: 'start' | 'stop', wanted: Primitive): void {
+  const item = draft.need(id);
+  const model = wanted.operations.list.find(({ name }) => name === action);
+  if (item.kind !== 'primitive' || model === undefined || timeoutOf(item.value, action) === timeoutOf(wanted, action))
+    return;
+  const { operations } = item.value;
+  const list = operations.list.some(({ name }) => name === action)
+    ? operations.list.map((one) => (one.name === action ? { ...one, ...defined({ timeout: model.timeout }) } : one))
+    : [...operations.list, model];
+  putPrimitive(draft, { ...item.value, operations: { ...operations, list } });
+}
+
+/**
+ * An order that is not symmetrical delays only starts. Instances that are running keep running, and keep their address, while
+ * the other service fails over.
+ */
+function withNeeds(configuration: Configuration, name: string, wanted: readonly string[]): Configuration {
+  const services = servicesOfConfiguration(configuration);
+  // Release 0.7.0 ordered a service after the volume of the one that it needs, which has no effect.
+  const isAfterVolume = (order: string): boolean =>
+    configuration.constraints.some(
+      (one) =>
+        one.id === order &&
+        one.kind === 'order' &&
+        services.some(({ volume }) => volume !== undefined && volume.clone === one.first),
+    );
+  const current = ownNeeds(configuration, serviceNamed(configuration, name));
+  const needs = current.filter(({ service, order }) => wanted.includes(service) && !isAfterVolume(order));
+  return edited(configuration, (draft) => {
+    draft.remove(current.filter((one) => !needs.includes(one)).map(({ order }) => order));
+    for (const other of wanted.filter((one) => !needs.some(({ service }) => service === one))) {
+      if (other === name) throw refused(`${name} cannot need itself`);
+      const needed = serviceNamed(configuration, other);
+      if (prerequisitesOf(other, services).has(name))
+        throw refused(`${name} cannot need ${other}, which needs ${name}`);
+      // Clients reach a clone at its address, which follows a healthy instance or the primary.
+      const first = needed.isCloned ? (needed.tops.findLast((id) => id !== needed.volume?.clone) ?? other) : other;
+      const isPromotable = first === other && needed.isCloned && !readSettings(configuration, needed).isStateless;
+      const id = freeId(draft, `${name}-after-${other}`);
+      const actions = isPromotable ? ({ firstAction: 'promote', thenAction: 'start' } as const) : {};
+      // oxlint-disable-next-line no-thenable -- the name of a field of an order constraint
+      const value = {
+        kind: 'order',
+        id,
+        orderKind: 'Mandatory',
+        first,
+        then: name,
+        ...actions,
+        symmetrical: false,
+      } as const;
+      draft.update({ kind: 'constraint', id, value });
+    }
+  });
+}
+
+function prerequisitesOf(name: string, services: readonly ServiceParts[]): ReadonlySet<string> {
+  const found = new Set([name]);
+  for (const one of found)
+    for (const { service } of services.find((each) => each.name === one)?.needs ?? []) found.add(service);
+  return found;
+}

@@ -1,0 +1,60 @@
+/** Fills in the recipe for one program and one address, from the settings and from what the nodes have installed. */
+import { application, compose } from '../recipes/application.ts';
+import { hotStandby } from '../recipes/hot-standby.ts';
+import { fill, readParameters } from '../recipes/recipe.ts';
+import { standbyChecks } from '../recipes/recipes.ts';
+import { comparedFiles } from './compared-files.ts';
+import type { SurveyedNode } from './preflight.ts';
+import { type Address, type Program, type Settings, stopFactor, unitMarginMs } from './settings.ts';
+
+/** systemd's default of 90 s, and the margin. */
+const defaultTimeoutMs = 100_000;
+/** A database asks for a far longer timeout so that it is never killed. That is no estimate of how long it takes. */
+const unitTimeoutMaxMs = 900_000;
+
+const seconds = (ms: number): number => Math.ceil(ms / 1000);
+
+export const knownChecks = ({ kind, value }: Program): ReturnType<typeof standbyChecks.get> =>
+  kind === 'unit' ? standbyChecks.get(value.replace(/\.service$/, '')) : undefined;
+
+export function definitionOf(
+  name: string,
+  settings: Settings,
+  { program, nodes }: { readonly program: Program; readonly nodes: readonly SurveyedNode[] },
+  address?: Address,
+): string {
+  const { isStateless, startTimeoutMs, stopTimeoutMs } = settings;
+  const { kind, value } = program;
+  const installations = nodes.map(({ installation }) => installation);
+  const fromUnit = (key: 'startTimeoutMs' | 'stopTimeoutMs'): number =>
+    Math.max(defaultTimeoutMs, ...installations.map((one) => Math.min(one[key] ?? 0, unitTimeoutMaxMs) + unitMarginMs));
+  const known = knownChecks(program);
+  const files = settings.standbyFiles ?? known?.files;
+  const { compared, excluded } = comparedFiles(nodes);
+  const stopMs = stopTimeoutMs && (kind === 'unit' ? stopTimeoutMs + unitMarginMs : stopTimeoutMs * stopFactor);
+  const values = {
+    id: name,
+    ...(kind === 'unit' && { unit: value.replace(/\.service$/, '') }),
+    ...(kind === 'compose' && { [isStateless ? 'compose' : 'directory']: value, engine: settings.engine }),
+    ...(kind === 'command' && {
+      command: value,
+      user: settings.user,
+      directory: settings.directory,
+      environment: settings.environment.join(' '),
+      environment_file: settings.environmentFile,
+      forking: settings.isForking,
+      kill_after: stopTimeoutMs && seconds(stopTimeoutMs),
+    }),
+    url: settings.check,
+    files: files ?? compared.join(' '),
+    except: files === undefined ? excluded.join(' ') : undefined,
+    check: settings.standbyCheck ?? known?.check,
+    start_timeout: `${seconds(startTimeoutMs ?? fromUnit('startTimeoutMs'))}s`,
+    stop_timeout: `${seconds(stopMs === undefined ? fromUnit('stopTimeoutMs') : Math.max(stopMs, defaultTimeoutMs))}s`,
+    ...(address && { ip: address.ip, cidr_netmask: address.prefix, nic: settings.nic }),
+  };
+  const single = kind === 'compose' ? compose : application;
+  const recipe = isStateless ? hotStandby : single;
+  const words = Object.entries(values).flatMap(([key, text]) => (text === undefined ? [] : `${key}=${text}`));
+  return fill(recipe, readParameters(recipe, words));
+}

@@ -1,0 +1,210 @@
+/** The state of each service. The status, `service list`, the metrics and the console all show these rows. */
+import type {
+  FailoverRequirements,
+  ImpairedStandby,
+  ReachabilityRow,
+  ResourceRow,
+  ServiceData,
+  ServiceInstance,
+  ServiceRow,
+  StatusReport,
+} from '@systole/api';
+import { replicationLabel } from '@systole/api/resource-rows';
+import { isRunning } from '@systole/api/service-rows';
+import {
+  type Configuration,
+  metaAttribute,
+  resourceIdOf,
+  type ServiceParts,
+  servicesOfConfiguration,
+  unconditionalValues,
+} from '@systole/cib';
+import { isSteady } from '@systole/diagnostics/findings/running';
+import { defined, listed } from '@systole/kernel';
+import { isMeantToRun, keepsFailingCheck, type Service, servicesOf, type ServiceState } from '@systole/pe/services';
+import { clientsOf, withReachability } from './clients.ts';
+import { describeFailover } from './failover.ts';
+import { activeInstances, byNode, type Servers, stoppedInstance } from './instances.ts';
+
+/** What the configuration specifies about a service. */
+export interface ServiceDefinition extends ServiceParts {
+  readonly failover?: FailoverRequirements;
+  readonly instancesMax?: number;
+  /** Also depends on what the nodes have found. */
+  readonly data?: ServiceData;
+}
+
+type Report = Pick<
+  StatusReport,
+  | 'quorate'
+  | 'nodes'
+  | 'resources'
+  | 'failures'
+  | 'degraded'
+  | 'modes'
+  | 'transition'
+  | 'impairedStandbys'
+  | 'reachability'
+>;
+type Primitive = Service<ResourceRow>;
+type Verdict = Pick<ServiceRow, 'state' | 'reason'>;
+
+const definitions = new WeakMap<Configuration, readonly ServiceDefinition[]>();
+
+export function serviceDefinitions(configuration: Configuration): readonly ServiceDefinition[] {
+  const known = definitions.get(configuration);
+  if (known !== undefined) return known;
+  const limits = new Map(
+    configuration.resources
+      .filter(({ kind }) => kind === 'clone')
+      .map(({ id, meta }) => [id, metaAttribute(unconditionalValues(meta), 'clone-max')]),
+  );
+  const found = servicesOfConfiguration(configuration).map((parts) => ({
+    ...parts,
+    failover: describeFailover(configuration, parts.tops),
+    ...defined({ instancesMax: limits.get(parts.name) }),
+  }));
+  definitions.set(configuration, found);
+  return found;
+}
+
+/** `now` is Unix time in milliseconds. */
+export function serviceRows(
+  services: readonly ServiceDefinition[],
+  report: Report,
+  now: number,
+): readonly ServiceRow[] {
+  const primitives = servicesOf(report);
+  const failures = Map.groupBy(report.failures, ({ resource }) => resourceIdOf(resource));
+  const degraded = Map.groupBy(report.degraded ?? [], ({ resource }) => resourceIdOf(resource));
+  const reachability = Map.groupBy(report.reachability ?? [], ({ service }) => service);
+  const available = report.nodes
+    .filter(({ state, standby }) => state === 'online' && standby !== true)
+    .map(({ name }) => name);
+  const about = (own: readonly Primitive[]): Servers => {
+    // The rows of a bundle are named after its replicas.
+    const ids = [...new Set(own.flatMap(({ name, rows }) => [name, ...rows.map(({ id }) => resourceIdOf(id))]))];
+    return {
+      primitives: own,
+      failures: ids.flatMap((id) => failures.get(id) ?? []),
+      degraded: ids.flatMap((id) => degraded.get(id) ?? []),
+      isSteady: isSteady(report),
+    };
+  };
+  return services.flatMap((service): readonly ServiceRow[] => {
+    const own = service.ids.flatMap((id) => primitives.get(id) ?? []);
+    // A group of fence devices, or one that is defined by a template.
+    if (own.length > 0 && own.every(({ isFenceDevice }) => isFenceDevice)) return [];
+    const volume = own.find(({ name }) => name === service.volume?.primitive);
+    const programs = own.filter((one) => one !== volume && !service.addresses.some(({ id }) => id === one.name));
+    const servers = about(programs.length > 0 ? programs : own);
+    const isStopped = servers.primitives.every(({ state }) => state === 'unwanted');
+    const verdicts = reachability.get(service.name) ?? [];
+    const active = activeInstances(servers).map((one) => withReachability(one, verdicts));
+    const vacant = available.filter((node) => !active.some((one) => one.node === node));
+    const isShort = service.isCloned && !isStopped && active.length < (service.instancesMax ?? Infinity);
+    const impaired = report.impairedStandbys?.find(({ resource }) => resource === service.name);
+    const stopped = vacant.flatMap((node) => stoppedInstance(servers, node, impaired) ?? []);
+    const row = {
+      name: service.name,
+      isCloned: service.isCloned,
+      resources: service.ids,
+      addresses: service.addresses.map(({ id, ip }) => ({
+        resource: id,
+        ip,
+        ...defined({ node: primitives.get(id)?.servers[0] }),
+      })),
+      instances: [...active, ...(isShort ? stopped : [])].toSorted(byNode),
+      ...defined({ clients: clientsOf(verdicts), failover: service.failover, data: service.data }),
+    };
+    const verdict: Verdict = isStopped
+      ? { state: 'stopped' }
+      : (outage([...new Set([...(volume ? [volume] : []), ...servers.primitives, ...own])], report.quorate) ??
+        failingCheck(servers, now) ??
+        lostClients(verdicts) ??
+        impairment(row, about(own), missingOn(row.instances, impaired, report), [
+          ...lostRedundancy(service, volume),
+          ...about(volume ? [volume] : []).degraded.map(({ reason }) => reason),
+        ]));
+    return [{ ...row, ...verdict }];
+  });
+}
+
+/** The states in which a primitive is unavailable. The first that any primitive has decides the state of its service. */
+const outages: readonly (readonly [ServiceState, ServiceRow['state'], string])[] = [
+  ['crash-loop', 'down', 'is in a crash loop'],
+  ['unknown', 'unknown', 'may still be running'],
+  ['changing', 'changing', 'is starting, stopping or changing its role'],
+  ['no-primary', 'down', 'has no primary'],
+  ['down', 'down', 'is not running'],
+];
+
+function outage(primitives: readonly Primitive[], isQuorate: boolean): Verdict | undefined {
+  for (const [cause, state, text] of outages) {
+    const affected = primitives.find((one) => one.state === cause);
+    if (affected === undefined) continue;
+    if (state === 'down' && !isQuorate) return { state: 'unknown', reason: 'no quorum; it may be running elsewhere' };
+    return { state, reason: `${affected.name} ${text}` };
+  }
+  return undefined;
+}
+
+function failingCheck({ primitives, degraded }: Servers, now: number): Verdict | undefined {
+  const failing = primitives.find((one) => keepsFailingCheck(one, degraded, now));
+  return failing && { state: 'down', reason: `${failing.name} keeps failing its health check` };
+}
+
+function lostClients(verdicts: readonly ReachabilityRow[]): Verdict | undefined {
+  const [cause] = verdicts.flatMap((one) => (one.state === 'unreachable' && one.isOutage === true ? one.cause : []));
+  return cause === undefined ? undefined : { state: 'down', reason: `clients cannot connect: ${cause}` };
+}
+
+/** The nodes on which a hot standby has no instance, without a failure. A busy cluster may be about to start one. */
+const missingOn = (
+  instances: readonly ServiceInstance[],
+  impaired: ImpairedStandby | undefined,
+  report: Report,
+): readonly string[] =>
+  impaired !== undefined && (isSteady(report) || impaired.waitsFor.length > 0)
+    ? impaired.missing.filter((node) => !instances.some((one) => one.node === node))
+    : [];
+
+/** The copies of a service's volume that could not take over. */
+const lostRedundancy = ({ volume }: ServiceParts, primitive: Primitive | undefined): readonly string[] =>
+  (volume?.copies ?? []).flatMap(({ node }) => {
+    const { replication } = primitive?.rows.find(({ nodes }) => nodes.includes(node)) ?? {};
+    if (replication?.state === 'in-sync') return [];
+    const cause = replication === undefined ? 'not running' : (replication.cause ?? replicationLabel(replication));
+    return `no redundancy (${node}: ${cause})`;
+  });
+
+/** For a service that is available. */
+function impairment(
+  { instances, addresses }: Pick<ServiceRow, 'instances' | 'addresses'>,
+  { primitives, degraded }: Servers,
+  missing: readonly string[],
+  storage: readonly string[],
+): Verdict {
+  const isFaulty = ({ state }: ServiceInstance): boolean => state !== 'healthy' && state !== 'changing';
+  const reasons = [
+    ...[...Map.groupBy(instances.filter(isFaulty), ({ state }) => state)].map(
+      ([state, own]) => `${state} on ${listed(own.map(({ node }) => node))}`,
+    ),
+    ...(missing.length === 0 ? [] : [`not running on ${listed(missing)}`]),
+    ...storage,
+    // Each replica of a bundle can have an address of its own.
+    ...primitives
+      .flatMap(({ rows }) => rows)
+      .filter((row) => row.parts !== undefined && row.role === 'Stopped' && isMeantToRun(row))
+      .map(({ id }) => `${id} is not running`),
+    ...primitives
+      .filter(({ state, rows }) => state === 'unwanted' && rows.some(({ flags }) => flags.includes('disabled')))
+      .map(({ name }) => `${name} is disabled`),
+    ...addresses.flatMap(({ resource, ip, node }) => {
+      if (node !== undefined && !instances.some((one) => one.node === node && isRunning(one)))
+        return `${ip} is on a node without a running instance`;
+      return degraded.some((one) => one.resource === resource) ? `${resource} is degraded` : [];
+    }),
+  ];
+  return reasons.length === 0 ? { state: 'healthy' } : { state: 'degraded', reason: reasons.join('; ') };
+}

@@ -1,0 +1,52 @@
+/** The kinds of driven procedures. Stored positions refer to these steps, so a released kind must keep them. */
+import type { Step } from '@systole/procedures/driven-steps';
+import type { Kinds } from '@systole/procedures/driven/advance';
+import { withDeployFailure } from './deploy-failures.ts';
+import {
+  type NewPrimary,
+  type NewStandby,
+  type PasswordRotation,
+  primarySteps,
+  rotationSteps,
+  standbySteps,
+} from './postgresql.ts';
+import {
+  additionSteps,
+  changeSteps,
+  deploySteps,
+  removalSteps,
+  type ServiceAddition,
+  type ServiceChange,
+  type ServiceDeploy,
+  type ServiceRemoval,
+} from './steps.ts';
+import { type CopyReplacement, replacementSteps } from './volume-replacement.ts';
+import { setupSteps, type VolumeSetup } from './volume-setup.ts';
+
+function stepsOf(kind: string, input: unknown): readonly Step[] | undefined {
+  switch (kind) {
+    case 'postgresql-primary':
+      return primarySteps(input as NewPrimary);
+    case 'postgresql-standby':
+      return standbySteps(input as NewStandby);
+    case 'postgresql-password':
+      return rotationSteps(input as PasswordRotation);
+    case 'service-add':
+      return additionSteps(input as ServiceAddition);
+    case 'service-set':
+      return changeSteps(input as ServiceChange);
+    case 'deploy':
+      return deploySteps(input as ServiceDeploy);
+    case 'service-remove':
+    case 'service-remove-volume':
+      return removalSteps(input as ServiceRemoval);
+    case 'service-replicate':
+      return setupSteps(input as VolumeSetup);
+    case 'service-replace-copy':
+      return replacementSteps(input as CopyReplacement);
+    default:
+      return undefined;
+  }
+}
+
+export const kinds: Kinds = { stepsOf, keepResult: withDeployFailure };

@@ -1,0 +1,132 @@
+/** The steps of `postgresql setup` on each of the two nodes, and of `postgresql rotate-password`. */
+import { type Change, type Procedure, resourceIdOf } from '@systole/cib';
+import type { Draft } from '@systole/language/draft/draft';
+import type { Item } from '@systole/language/model/items';
+import { readValues, withValue } from '@systole/language/model/values';
+import { observedRows } from '@systole/pe';
+import { applying, type Situation, type Step, stopAndRemove } from '@systole/procedures/driven-steps';
+import { failedTakeovers, stateOf } from '@systole/procedures/services';
+import type { PairMember, PrimarySetup, ServerSetup, StandbySetup } from '@systole/procedures/task';
+
+export interface NewPrimary {
+  readonly server: PrimarySetup;
+  readonly clone: string;
+  readonly address: string;
+  /** Creates the resources. */
+  readonly change: Change;
+  /** The cluster properties that it adds. */
+  readonly properties: readonly string[];
+  /** The attributes of an earlier pair with the same name, by node. */
+  readonly attributes: Readonly<Record<string, Readonly<Record<string, string>>>>;
+}
+
+export interface NewStandby {
+  readonly server: StandbySetup;
+  /** Lets the cluster start the server, and replace its data. */
+  readonly change: Change;
+}
+
+export interface PasswordRotation extends PairMember {
+  readonly primary: string;
+  readonly hasStandby: boolean;
+}
+
+/** A shutdown checkpoint or a start of a large database. */
+const serverTimeoutMs = 600_000;
+const promotionTimeoutMs = 180_000;
+
+/** The node attributes of a pair are named after its primitive. */
+export const isAttributeOf = (resource: string, name: string): boolean =>
+  ['data-status', 'alone-since', 'setup-password', 'setup-strict'].some((suffix) => name === `${resource}-${suffix}`);
+
+const stopServer = (input: ServerSetup): Step => ({
+  text: 'stopping the stand-alone server',
+  task: { name: 'postgresql-stop', input },
+  timeoutMs: serverTimeoutMs,
+});
+
+const restoring = { text: 'restoring the stand-alone server', timeoutMs: serverTimeoutMs };
+
+export function primarySteps(setup: NewPrimary): readonly Step[] {
+  const { server, clone, address, change } = setup;
+  return [
+    {
+      text: 'preparing the server for replication',
+      task: { name: 'postgresql-prepare-primary', input: server },
+      undo: [{ ...restoring, task: { name: 'postgresql-restore-primary', input: server } }],
+    },
+    stopServer(server),
+    {
+      text: 'creating the resources',
+      edit: applying(change),
+      undo: stopAndRemove({
+        resources: [clone, address],
+        primitives: [server.resource, address],
+        remove: (draft) => removePair(draft, setup),
+      }),
+    },
+    {
+      text: 'waiting for the cluster to start the primary',
+      until: (situation, procedure) => isServing(situation, procedure, setup),
+      timeoutMs: promotionTimeoutMs,
+    },
+  ];
+}
+
+function isServing({ cib, present }: Situation, procedure: Procedure, setup: NewPrimary): boolean | string {
+  const { server, address } = setup;
+  const state = stateOf(cib, present);
+  const rows = observedRows(state).filter(({ nodes, failed }) => nodes.includes(procedure.node) && !failed);
+  const has = (id: string, role: string): boolean => rows.some((row) => row.id === id && row.role === role);
+  if (has(server.resource, 'Promoted') && has(address, 'Started')) return true;
+  const failed = failedTakeovers(procedure, state).find((id) => id === server.resource || id === address);
+  if (failed === undefined) return false;
+  const reason = cib.status.nodes
+    .flatMap(({ history }) => history)
+    .flatMap(({ id, operations }) => (resourceIdOf(id) === failed ? operations : []))
+    .find(({ operation, exitReason }) => ['start', 'promote'].includes(operation) && Boolean(exitReason))?.exitReason;
+  return `the cluster could not start ${failed}${reason === undefined ? '' : `: ${reason}`}`;
+}
+
+function removePair(draft: Draft, { server: { resource }, clone, address, properties, attributes }: NewPrimary): void {
+  draft.remove([clone, resource, address].filter((id) => draft.find(id) !== undefined));
+  for (const item of draft.items) {
+    if (item.kind === 'options') {
+      const pairs = item.value.pairs.filter(({ name = '' }) => !properties.includes(name));
+      draft.update({ ...item, value: { ...item.value, pairs } });
+    } else if (item.kind === 'node') {
+      const earlier = attributes[item.id] ?? {};
+      const names = [...readValues(item, 'attributes').keys(), ...Object.keys(earlier)];
+      const own = names.filter((name) => isAttributeOf(resource, name));
+      draft.update(own.reduce<Item>((node, name) => withValue(node, 'attributes', name, earlier[name]), item));
+    }
+  }
+}
+
+/** The copy itself can take hours, so it is left to the agent, and does not hold up other procedures. */
+export const standbySteps = ({ server, change }: NewStandby): readonly Step[] => [
+  {
+    text: 'preparing the server for replication',
+    task: { name: 'postgresql-prepare-standby', input: server },
+    undo: [{ ...restoring, task: { name: 'postgresql-restore-standby', input: server } }],
+  },
+  stopServer(server),
+  { text: 'adding the standby to the pair', edit: applying(change) },
+];
+
+/** Established connections stay open, so replication continues while the nodes have different passwords. */
+export function rotationSteps({ primary, hasStandby, ...member }: PasswordRotation): readonly Step[] {
+  const change: Step = {
+    text: `changing the password on ${primary}`,
+    node: primary,
+    task: { name: 'postgresql-new-password', input: member },
+    remains:
+      'The standby may be unable to reconnect until you run "systole postgresql rotate-password" on the primary.',
+  };
+  const fetch: Step = {
+    text: `copying the password to ${member.peer}`,
+    node: member.peer,
+    task: { name: 'postgresql-fetch-password', input: { ...member, peer: primary } },
+  };
+  return hasStandby ? [change, fetch] : [change];
+}

@@ -1,0 +1,84 @@
+/** Whether a service may be restarted, and in which order its nodes are restarted or reloaded. */
+import type { ResourceRow } from '@systole/api';
+import { resourceIdOf, type ServiceParts, unreachableNodes } from '@systole/cib';
+import { sh } from '@systole/kernel';
+import { noNode } from '@systole/language/edits/operation';
+import { type ClusterState, observedRows } from '@systole/pe';
+import { refused } from '@systole/procedures/run';
+import { serviceNamed } from '../parts.ts';
+import { copiesOf, holdersOf } from './copies.ts';
+import { needStartable } from './needed-services.ts';
+
+/** @throws SystoleError `refused` unless the cluster would restart the service. */
+export function needRestartable(state: ClusterState, { name, servers }: ServiceParts): void {
+  const rows = observedRows(state).filter(({ id }) => servers.includes(resourceIdOf(id)));
+  if (rows.length === 0)
+    throw refused(`${name} has no server to restart; use: ${sh`systole resource restart ${name}`}`);
+  if (state.instancesByConfigId.get(name)?.some((one) => one.kind === 'clone' && one.isPromotable) === true)
+    throw refused(
+      `${name} has a primary and replicas; update one node at a time with: systole node reboot --run COMMAND`,
+    );
+  if (rows.some(({ managed }) => !managed))
+    throw refused(`${name} is unmanaged, blocked or in maintenance; see systole status`);
+  if (rows.some(({ flags }) => flags.includes('disabled')))
+    throw refused(`${name} is stopped; start it with: ${sh`systole resource start ${name}`}`);
+  needStartable(state, name);
+}
+
+interface Candidate {
+  readonly node: string;
+  readonly isHealthy: boolean;
+  readonly hasClients: boolean;
+}
+
+/** Sorts nodes by the harm that a bad release or configuration would do there. */
+function byImpact(candidates: readonly Candidate[]): readonly string[] {
+  const impact = ({ isHealthy, hasClients }: Candidate): number => Number(isHealthy) + 2 * Number(hasClients);
+  return candidates.toSorted((a, b) => impact(a) - impact(b) || (a.node < b.node ? -1 : 1)).map(({ node }) => node);
+}
+
+/** The nodes that run the whole service: first the standbys, and then those with an address or the promoted role. */
+export function reloadOrder(
+  { servers, addresses, followers }: Pick<ServiceParts, 'servers' | 'addresses' | 'followers'>,
+  running: readonly Pick<ResourceRow, 'id' | 'role' | 'nodes'>[],
+): readonly string[] {
+  const rowsOf = (...ids: readonly string[]) => running.filter(({ id }) => ids.includes(resourceIdOf(id)));
+  const [first = [], ...others] = servers.map((id) => rowsOf(id).flatMap(({ nodes }) => nodes));
+  const active = [
+    ...rowsOf(...addresses.map(({ id }) => id), ...followers),
+    ...rowsOf(...servers).filter(({ role }) => role === 'Promoted'),
+  ].flatMap(({ nodes }) => nodes);
+  const complete = [...new Set(first)].filter((node) => others.every((nodes) => nodes.includes(node)));
+  return byImpact(complete.map((node) => ({ node, isHealthy: true, hasClients: active.includes(node) })));
+}
+
+/** The nodes where the service is broken, then the standbys, and then those with its address. */
+export function restartOrder(state: ClusterState, service: ServiceParts): readonly string[] {
+  const holders = holdersOf(state, service);
+  const banned = unreachableNodes(state.cib.configuration, service.name);
+  const all = copiesOf(state, service).filter(
+    ({ node, isActive, hasFailed, isAvailable }) => isActive || (isAvailable && (hasFailed || banned.includes(node))),
+  );
+  const copies =
+    service.isCloned || all.every(({ isActive }) => !isActive) ? all : all.filter(({ isActive }) => isActive);
+  return byImpact(
+    copies.map(({ node, isServing, hasFailed }) => ({
+      node,
+      isHealthy: isServing && !hasFailed,
+      hasClients: holders.includes(node),
+    })),
+  );
+}
+
+/** The nodes that a deploy would restart, in order. `node` limits it to one instance. @throws SystoleError if it cannot run. */
+export function planDeploy(state: ClusterState, name: string, node?: string): readonly string[] {
+  const service = serviceNamed(state.cib.configuration, name);
+  needRestartable(state, service);
+  const names = state.nodes.map((one) => one.name);
+  if (node !== undefined && !names.includes(node)) throw noNode(node, names);
+  if (node !== undefined && !service.isCloned)
+    throw refused(`${name} runs on one node at a time, so --node does not apply`);
+  const order = restartOrder(state, service);
+  if (order.length === 0) throw refused(`${name} is not running; to find out why: ${sh`systole explain ${name}`}`);
+  return order.filter((one) => (node ?? one) === one);
+}

@@ -1,0 +1,80 @@
+/** The resources and constraints of a service's replicated volume. */
+import {
+  type Configuration,
+  pinMarker,
+  soleCopyId,
+  soleCopyRecord,
+  type Volume,
+  volumeParameters,
+  volumeNodesId,
+} from '@systole/cib';
+import { Draft } from '@systole/language/draft/draft';
+import { refused } from '@systole/procedures/run';
+import { assign, edited } from '../definition/draft-edits.ts';
+import { fitted } from '../recipes/fitted.ts';
+
+const operations = [
+  'op start timeout=60s interval=0 op stop timeout=90s interval=0',
+  'op promote timeout=90s interval=0 op demote timeout=90s interval=0',
+  'op monitor role=Promoted interval=4s timeout=60s op monitor role=Unpromoted interval=5s timeout=60s',
+].join(' ');
+
+/** The other nodes need neither DRBD nor a probe. */
+const nodesStatement = (volume: Volume): string =>
+  `location ${volumeNodesId(volume)} ${volume.clone} resource-discovery=never rule -inf: ${volume.copies.map(({ node }) => `#uname ne ${node}`).join(' and ')}`;
+
+export const pinId = ({ clone }: Volume): string => `${clone}-in-progress`;
+
+/** Allows promotion only on one node, while a procedure changes the volume. The marker keeps a restore from bringing it back. */
+export function withPin(configuration: Configuration, volume: Volume, node: string): Configuration {
+  const id = pinId(volume);
+  const pinned = fitted(
+    configuration,
+    volume.name,
+    `location ${id} ${volume.clone} rule $role=Promoted -inf: #uname ne ${node}`,
+  );
+  const constraints = pinned.constraints.map((one) => (one.id === id ? { ...one, comments: [pinMarker] } : one));
+  return { ...pinned, constraints };
+}
+
+const withParameters = (configuration: Configuration, volume: Volume): Configuration =>
+  edited(configuration, (draft) => {
+    for (const [name, value] of Object.entries(volumeParameters(volume)))
+      assign(draft, volume.primitive, 'parameters', name, value);
+  });
+
+/** The constraint keeps its position, because a change that reorders the constraints conflicts with every other change to them. */
+export function withCopies(configuration: Configuration, volume: Volume): Configuration {
+  const id = volumeNodesId(volume);
+  const index = configuration.constraints.findIndex((one) => one.id === id);
+  const others = configuration.constraints.filter((one) => one.id !== id);
+  const added = fitted({ ...configuration, constraints: others }, volume.name, nodesStatement(volume));
+  const own = added.constraints.filter((one) => one.id === id);
+  const constraints = others.toSpliced(index < 0 ? others.length : index, 0, ...own);
+  return withParameters({ ...added, constraints }, volume);
+}
+
+export function recordSoleCopy(draft: Draft, volume: Volume, node: string, cause: 'created' | 'forced'): void {
+  draft.update({ kind: 'constraint', id: soleCopyId(volume.name), value: soleCopyRecord(volume, node, cause) });
+}
+
+/** Adds the volume to the service of the same name. Only `source` has data. */
+export function withVolume(configuration: Configuration, volume: Volume, source: string): Configuration {
+  const { name, clone, primitive } = volume;
+  const [colocation, order] = [`${name}-with-data`, `${name}-after-data`];
+  const known = new Draft(configuration);
+  const taken = [clone, primitive, colocation, order, volumeNodesId(volume), pinId(volume)].find((id) =>
+    known.find(id),
+  );
+  if (taken !== undefined) throw refused(`${taken} already exists, and the volume of ${name} needs that ID; rename it`);
+  const statements = [
+    `primitive ${primitive} ocf:systole:volume ${operations}`,
+    `clone ${clone} ${primitive} meta promotable=true clone-max=2 interleave=true`,
+    `colocation ${colocation} inf: ${name} ${clone}:Promoted`,
+    `order ${order} Mandatory: ${clone}:promote ${name}:start`,
+  ];
+  return edited(withCopies(fitted(configuration, name, statements.join('\n')), volume), (draft) => {
+    recordSoleCopy(draft, volume, source, 'created');
+    assign(draft, name, 'meta', 'data-storage', undefined);
+  });
+}

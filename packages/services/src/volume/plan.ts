@@ -1,0 +1,72 @@
+/** The plan for a new replicated volume, and the input of the procedure that creates it. */
+import type { Ownership } from '@systole/api';
+import { type Cib, type Configuration, diff, type Volume, type VolumeCopy } from '@systole/cib';
+import { startupOf } from '../definition/change-plan.ts';
+import type { Surveys } from '../definition/preflight.ts';
+import { serviceNamed } from '../parts.ts';
+import { endpointsOf } from '../steps/clients.ts';
+import type { OutsideCopies } from '../steps/copies-outside.ts';
+import type { VolumeSetup } from '../steps/volume-setup.ts';
+import { pinId, withPin, withVolume } from './definition.ts';
+
+export interface VolumePlan {
+  readonly volume: Volume;
+  readonly source: VolumeCopy;
+  readonly peer: VolumeCopy;
+  readonly suffix: string;
+  readonly units: readonly string[];
+  readonly parents: readonly Ownership[];
+  /** What the command does, for the operator. */
+  readonly steps: readonly string[];
+  /** The nodes on which an original directory is kept. */
+  readonly kept: readonly string[];
+}
+
+/** The service runs only on the nodes that have a copy, so the others need not have it installed. */
+export function onDataNodes(surveys: Surveys, { copies }: Volume): Surveys {
+  const only = <Each extends Surveys['addresses' | 'programs'][number]>(one: Each): Each => ({
+    ...one,
+    nodes: one.nodes.filter(({ node }) => copies.some((copy) => copy.node === node)),
+  });
+  return { ...surveys, programs: surveys.programs.map(only), addresses: surveys.addresses.map(only) };
+}
+
+/** @param configuration Has the service, but not yet its volume. */
+export function setupOf(
+  cib: Cib,
+  configuration: Configuration,
+  { volume, source, peer, suffix, units, parents }: VolumePlan,
+  outside: readonly OutsideCopies[],
+  existing?: VolumeSetup['existing'],
+): VolumeSetup {
+  const { name, clone, primitive } = volume;
+  const after = withPin(withVolume(configuration, volume, source.node), volume, source.node);
+  const startup = startupOf(after, name);
+  const isDataNode = (node: string): boolean => node === source.node || node === peer.node;
+  return {
+    volume,
+    source,
+    peer,
+    suffix,
+    units,
+    parents,
+    change: diff(cib, { ...cib, configuration: after }),
+    pin: pinId(volume),
+    created: existing === undefined ? serviceNamed(after, name).ids : [clone, primitive],
+    startup: { ...startup, primitives: [primitive, ...startup.primitives] },
+    endpoints: endpointsOf(after, name),
+    outside: outside.map((one) => ({ ...one, unused: one.unused.filter(isDataNode) })),
+    ...(existing !== undefined && { existing }),
+  };
+}
+
+export function describeVolume({ source, peer, suffix, kept }: VolumePlan): string {
+  return [
+    `Its data is replicated from ${source.node} to ${peer.node}. It can fail over when the first synchronization has finished; see: systole status`,
+    ...(kept.length === 0
+      ? []
+      : [
+          `The original directories are kept on ${kept.join(' and ')}, with the suffix ${suffix}. Delete them when you no longer need them.`,
+        ]),
+  ].join('\n');
+}

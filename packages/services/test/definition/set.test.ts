@@ -1,0 +1,182 @@
+import { type Configuration, recoveryOf, servicesOfConfiguration } from '@systole/cib';
+import { fromConfiguration } from '@systole/language/model/items';
+import { printItems } from '@systole/language/print/print';
+import { describe, expect, test } from 'vitest';
+import { commandLine } from '../../../cli/src/commands/service/procedure.ts';
+import { configured } from '../../../cli/test/support.ts';
+import { describeEffects, stagesOf, startupOf } from '../../src/definition/change-plan.ts';
+import { optionsOf, withoutSecretSettings } from '../../src/definition/settings.ts';
+import { outsideCopies } from '../../src/definition/unit-installation.ts';
+import { routeMeta, routeParameter } from '../../src/definition/value-routes.ts';
+import { fitted } from '../../src/recipes/fitted.ts';
+import { endpointsOf } from '../../src/steps/clients.ts';
+import { added, change, node, service, settingsOf, surveyed } from './support.ts';
+
+const create = (line: string, before?: Configuration): Configuration => added(service(line), before).configuration;
+const printed = (configuration: Configuration): string =>
+  printItems(fromConfiguration(configuration)).replaceAll(/ *\\\n\s*/g, ' ');
+const shown = (configuration: Configuration, name = 'web'): string =>
+  optionsOf(withoutSecretSettings(settingsOf(configuration, name)))
+    .map(([option, value]) => `${option}=${value}`)
+    .join(' ');
+
+function stages(before: Configuration, line: string, ...more: readonly string[]) {
+  const request = change(before, line, ...more);
+  return stagesOf(before, request, surveyed(request));
+}
+const set = (before: Configuration, line: string, ...more: readonly string[]): Configuration =>
+  stages(before, line, ...more).final;
+
+const web = create('web --unit shop --ip 10.0.0.100 --check http://localhost/ --stateless');
+const single = create('web --command a --command b --user u --env A=1 --env PASSWORD=hunter2 --ip 10.0.0.100/24');
+
+describe('the settings of a service', () => {
+  test('are read back in order, without secrets', () => {
+    expect(shown(single)).toBe(
+      'command=a command=b ip=10.0.0.100/24 start-timeout=100s user=u env=A=1 env=PASSWORD=******',
+    );
+    expect(commandLine('set', ['web', '--env', 'KEY=x', '--unset', 'ip=10.0.0.1'], single)).toBe(
+      "service set web --env 'KEY=***' --unset ip=10.0.0.1",
+    );
+  });
+
+  test('belong to its program if it has other parts', () => {
+    const db = configured(`primitive fs ocf:heartbeat:Filesystem meta health-check=check-disk-space
+      primitive pg systemd:postgresql
+      primitive ip ocf:heartbeat:IPaddr2 params ip=10.0.0.9
+      group db fs pg ip`);
+    const after = printed(set(db, 'db --check true --ip 10.0.0.8'));
+    expect(after).toMatch(
+      /fs .*health-check=check-disk-space\n.*pg .*health-check=true\n.*IPaddr2 params ip=10.0.0.8\n/,
+    );
+    expect(after).toContain('group db fs pg ip');
+  });
+});
+
+describe('service set', () => {
+  test.each([
+    [web, 'web --unit shop --ip 10.0.0.100 --check http://localhost/ --stateless --start-timeout 100s'],
+    [web, 'web --unset needs=db --unset nic'],
+    [single, 'web --env PASSWORD=hunter2 --env A=1 --ip 10.0.0.100 --user u'],
+  ])('changes nothing if the settings are the same: %#', (before, line) => expect(set(before, line)).toEqual(before));
+
+  test("stops comparing a replaced unit's file, and keeps the others", () => {
+    const before = set(web, 'web --standby-files', '/etc/systemd/system/shop.service /srv/site.crt');
+    expect(settingsOf(set(before, 'web --unit other'), 'web').standbyFiles).toBe('/srv/site.crt');
+  });
+
+  test('announces that it disables the new unit, and whether it stops it', () => {
+    const nodes = [node('n1', { isSetUp: true }), node('n2', { isSetUp: true, isRunning: true })];
+    const plan = { name: 'web', outside: outsideCopies({ name: 'web', unit: 'other.service' }, nodes) };
+    const startup = { ...startupOf(web, 'web'), endpoints: endpointsOf(web, 'web') };
+    expect(describeEffects({ ...plan, running: { before: startup, after: startup } })).toMatch(
+      /disable other.service on n1, n2,.*\n.*stop other.service on n2,/,
+    );
+    expect(describeEffects(plan)).toMatch(/disable other.service on n1, n2,.*\nweb is not running/);
+  });
+
+  test('keeps manual edits, also those of a replaced address', () => {
+    const edited = fitted(
+      web,
+      'test',
+      'set web-server.monitor.interval 7s\nset web-ip.resource-stickiness 5\nlocation home web-ip 50: n1',
+    );
+    const after = printed(set(edited, 'web --unit other --ip 10.0.0.101'));
+    expect(after).toMatch(/web-server systemd:other .*interval=7s/);
+    expect(after).toMatch(/web-ip2 .*ip=10.0.0.101 .*resource-stickiness=5/);
+    expect(after).toContain('location home web-ip2 50: n1');
+    expect(after).toContain('1000: web-ip2 web');
+  });
+
+  test('gives a stateless service its new address before it takes the old one', () => {
+    const { interim, final } = stages(web, 'web --ip 10.0.0.101');
+    expect(printed(interim)).toContain('group web-ips web-ip web-ip2');
+    expect(recoveryOf(interim, 'web-ips').class).toBe('stateless');
+    expect(settingsOf(final, 'web').addresses).toEqual([{ ip: '10.0.0.101' }]);
+  });
+
+  test('moves the check to the program that starts last', () => {
+    const after = printed(set(web, 'web --unit shop --unit nginx'));
+    expect(after).toContain('group web-servers web-server web-server2');
+    expect(after.match(/^primitive (\S+) .*health-check=/gm)).toEqual([expect.stringContaining('web-server2')]);
+  });
+
+  test('stops a program with its own timeout before it deletes it', () => {
+    const { interim, final } = stages(single, 'web --unset command=a');
+    expect(printed(interim)).toMatch(/command=a .*target-role=Stopped/);
+    expect(shown(final)).toMatch(/^command=b ip=/);
+  });
+
+  test('changes single variables, and replaces only the named kind of program', () => {
+    expect(shown(set(single, 'web --env B=2 --unset env=A --unset user'))).toMatch(/100s env=PASSWORD=\S+ env=B=2$/);
+    const mixed = create('web --command a --unit nginx');
+    expect(shown(set(mixed, 'web --command b --command c'))).toMatch(/^command=b command=c unit=nginx.service/);
+  });
+
+  test('orders a start after another service, without making the address wait for fencing', () => {
+    const both = set(create('db --unit db', web), 'web --needs db');
+    expect(printed(both)).toContain('order web-after-db Mandatory: db web symmetrical=false');
+    expect(['web', 'web-ip'].map((id) => recoveryOf(both, id).class)).toEqual(['stateless', 'stateless']);
+    expect(() => set(both, 'db --needs web')).toThrow('which needs db');
+    expect(printed(set(both, 'web --unset needs=db'))).not.toContain('order');
+    const manual = fitted(create('fs --unit fs', both), 'test', 'order fs-first Mandatory: fs web');
+    expect(printed(set(manual, 'web --needs db'))).toContain('order fs-first');
+  });
+
+  test.each([
+    [single, 'web --stateless', 'and add it again'],
+    [web, 'web --unset unit', 'needs a unit'],
+    [web, 'web --user u', '--user requires --command'],
+    [web, 'web --unset chek', 'there is no option "chek"'],
+    [web, 'web --check true --unset check', 'contradicts'],
+    [web, 'web --needs nothing', 'nothing'],
+    [create('web --unit a --ip 10.0.0.9 --check http://10.0.0.9/'), 'web --ip 10.0.0.8', 'also specify --check'],
+  ])('refuses %#', (before, line, message) => expect(() => set(before, line)).toThrow(message));
+});
+
+describe('a service with a volume', () => {
+  const volume = `primitive db-volume ocf:systole:volume params name=db
+clone db-data db-volume meta promotable=true
+colocation db-with-data inf: db db-data:Promoted`;
+  const both = fitted(create('db --unit db', web), 'test', volume);
+
+  test('is awaited itself by a service that needs it', () => {
+    const expected = 'order web-after-db Mandatory: db web symmetrical=false';
+    expect(printed(set(both, 'web --needs db'))).toContain(expected);
+    const released = fitted(both, 'test', 'order web-after-db Mandatory: db-data web symmetrical=false');
+    expect(printed(set(released, 'web --needs db'))).toContain(expected);
+  });
+
+  test('keeps it if an older service is colocated with it too', () => {
+    const shared = fitted(both, 'test', 'colocation backup inf: web db-data:Promoted');
+    const owners = servicesOfConfiguration(shared).filter((one) => one.volume !== undefined);
+    expect(owners.map(({ name }) => name)).toEqual(['db']);
+  });
+});
+
+describe("a value under a service's name", () => {
+  const value = (name: string) => ({ subject: 'web', name, isSet: true });
+  const noMetadata = () => ({ type: 'failed', reason: '' }) as const;
+
+  test('goes to the part that has it', () => {
+    expect(routeMeta(web, value('health-check')).ids).toEqual(['web-server']);
+    expect(routeParameter(web, value('ip'), noMetadata).ids).toEqual(['web-ip']);
+    expect(routeMeta(web, value('clone-max'))).toEqual({ ids: ['web'] });
+  });
+
+  test('is reported if a part overrides it, or if no part would use it', () => {
+    const own = fitted(web, 'test', 'primitive p systemd:p meta priority=1\ngroup g p');
+    expect(routeMeta(own, { ...value('priority'), subject: 'g' }).remark).toContain('does not affect p');
+    const unused = routeParameter(own, { ...value('port'), subject: 'g' }, noMetadata);
+    expect(unused).toEqual({ ids: ['g'], remark: expect.stringMatching(/^warning: .* no part of g/) as string });
+  });
+
+  test('is stored with a warning if several parts have their own', () => {
+    const route = routeParameter(
+      create('web --command a --ip 10.0.0.8 --ip 10.0.0.9 --stateless'),
+      value('ip'),
+      () => ({ type: 'described', description: { parameters: [] } }) as never,
+    );
+    expect(route).toEqual({ ids: ['web'], remark: expect.stringContaining('does not affect web-ip') as string });
+  });
+});

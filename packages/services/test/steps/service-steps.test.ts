@@ -1,0 +1,395 @@
+/** The decisions of the service procedures. `test/simulation/service-changes.test.ts` runs them through faults. */
+import type { ServiceListener } from '@systole/api';
+import { type Cib, diff, pendingOperations, unreachableNodes, withoutOperations, withProcedure } from '@systole/cib';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { rolledBack } from '@systole/language/draft/agent-state';
+import { banUnreachable } from '@systole/language/edits/placement';
+import { inject } from '@systole/pe';
+import { inputOf, newProcedure, progressOf } from '@systole/procedures/driven-record';
+import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
+import { editing } from '@systole/procedures/driven-steps';
+import { Driver } from '@systole/procedures/driven/driver';
+import { turnIsTaken } from '@systole/procedures/run';
+import { stateOf } from '@systole/procedures/services';
+import { needsSupervision } from '@systole/procedures/supervise';
+import { failedDeploys } from '@systole/status/failed-deploys';
+import { describe, expect, test } from 'vitest';
+import { cluster, edited, fence, names, present } from '../../../status/test/resilience-support.ts';
+import { serviceNamed } from '../../src/parts.ts';
+import { beginDeploy, planRoll } from '../../src/steps/begin-deploy.ts';
+import { loopbackOnly } from '../../src/steps/clients.ts';
+import { activeNodeOf } from '../../src/steps/copies.ts';
+import { fingerprints, linesSince } from '../../src/steps/health.ts';
+import { kinds } from '../../src/steps/kinds.ts';
+import { closedPorts, socketsBefore, withdrawn } from '../../src/steps/listeners.ts';
+import { additionSteps, type ServiceAddition, type ServiceChange } from '../../src/steps/steps.ts';
+
+const web = cluster([
+  fence,
+  'primitive web-server ocf:heartbeat:Dummy',
+  'clone web web-server meta hot-standby=true',
+  'primitive web-ip ocf:systole:vip params ip=10.0.0.100',
+  'colocation web-ip-with-web 1000: web-ip web',
+]);
+const author = { runId: 'a', user: 'root', node: 'n1' };
+const endpoints = { name: 'web', addresses: ['10.0.0.100'], ports: [80] };
+const startup = { name: 'web', primitives: ['web-server'], stableMs: 0, timeoutMs: 60_000, endpoints };
+
+const socket = (text: string): ServiceListener => ({
+  address: text.replace(/:\d+$/, ''),
+  port: Number(/\d+$/.exec(text)),
+});
+const surveyOf = (node: string, ...sockets: readonly string[]): NodeSurvey => ({
+  node,
+  isBusy: false,
+  listeners: sockets.map(socket),
+});
+
+const listening = (): Reply => ({ surveys: names.map((node) => surveyOf(node, '*:80')), logs: [] });
+
+const without = (cib: Cib, node: string): Cib => {
+  const down = inject(cib, { nodesDown: [node] }, present.now);
+  if (!down.ok) throw new Error(down.error.join());
+  return down.value;
+};
+
+/** Drives a procedure for up to 100 s. The cluster does nothing but `react` to a commit. Returns the orders and the steps. */
+function drive(
+  start: Cib,
+  self: string,
+  reply: (request: Request, cib: Cib) => Reply,
+  until?: string,
+  react = (cib: Cib): Cib => cib,
+) {
+  const driver = new Driver(self, kinds);
+  const orders: string[] = [];
+  let cib = start;
+  let ms = 0;
+  for (; ms < 100_000 && cib.status.procedure && progressOf(cib.status.procedure)?.hasEnded !== true; ms += 1000) {
+    if (cib.status.procedure.step === until) break;
+    const next = driver.next({
+      cib,
+      present: { ...present, now: present.now + ms },
+      remaining: [],
+      addressOf: (node) => node,
+    });
+    if (next !== undefined && 'cib' in next) cib = react(next.cib);
+    if (next === undefined || !('request' in next)) continue;
+    if (next.request.type === 'survey')
+      orders.push(...(next.request.survey.orders ?? []).map(({ node, action }) => `${action} ${node}`));
+    driver.report({ key: next.key, reply: reply(next.request, cib) });
+  }
+  const { procedure } = cib.status;
+  return { cib, orders, ms, step: procedure?.step, ...(procedure && progressOf(procedure)) };
+}
+
+const begun = (cib: Cib, kind: string, input: unknown): Cib =>
+  withProcedure(
+    cib,
+    newProcedure({ kind, node: 'n1', command: kind, input }, { ...author, holder: 'n1' }, present.now),
+  );
+
+describe('service add', () => {
+  const adding = (cib: Cib, running: readonly string[]): Cib => {
+    const outside = [{ target: { name: 'new', unit: 'new' }, running, enabled: running, unused: [], problems: [] }];
+    const change = diff(web, edited(web, ['configure primitive new ocf:heartbeat:Dummy']));
+    const input: ServiceAddition = {
+      ...startup,
+      name: 'new',
+      primitives: ['new'],
+      tops: ['new'],
+      ids: ['new'],
+      change,
+      outside,
+      canEnable: true,
+      endpoints: { ...endpoints, addresses: [] },
+    };
+    return begun(cib, 'service-add', input);
+  };
+  const answers = (nodes: readonly string[]) => (): Reply => ({ surveys: nodes.map((node) => surveyOf(node)) });
+
+  test('disables and stops a unit before the cluster starts it, and restores both if it does not start', () => {
+    const { orders, step, cib } = drive(adding(web, ['n2']), 'n1', answers(names));
+    expect(orders).toEqual(['disable n2', 'stop n2', 'restore n2', 'enable n2']);
+    expect([step, cib.configuration]).toEqual(['rolled back', web.configuration]);
+  });
+
+  test('verifies the service last, after its units have been disabled', () => {
+    const input = inputOf(adding(web, ['n2']).status.procedure ?? expect.unreachable()) as ServiceAddition;
+    expect(additionSteps(input).at(-1)?.text).toMatch(/^testing .* from other nodes$/);
+  });
+
+  test('touches no unit if another command has created the service', () => {
+    const taken = edited(web, ['configure primitive new systemd:new']);
+    expect(drive(adding(taken, ['n2']), 'n1', answers(names))).toMatchObject({ orders: [], step: 'rolled back' });
+  });
+
+  test('leaves the units alone in its rollback if another command has created the service meanwhile', () => {
+    const stopped = drive(adding(web, ['n2']), 'n1', answers(names), 'listing the open ports').cib;
+    const taken = edited(stopped, ['configure primitive new systemd:new']);
+    expect(drive(taken, 'n1', answers(names))).toMatchObject({ orders: [], step: 'rolled back' });
+  });
+
+  test('is taken over by one member if its node is lost, and does not leave an enabled unit on that node', () => {
+    const cib = without(adding(web, ['n1', 'n2']), 'n1');
+    expect(drive(cib, 'n3', answers([])).step).toBe('starting');
+    const { step, rollback, warnings } = drive(cib, 'n2', answers(['n2', 'n3']));
+    expect([step, rollback?.cause]).toEqual(['rolled back', 'cannot disable new on n1: the node is offline']);
+    expect(warnings).toEqual(
+      ['started', 'enabled'].map((verb) => `new was not ${verb} again on n1: the node is offline`),
+    );
+  });
+});
+
+test('service set keeps the old address until another node can connect to the new one', () => {
+  const changed = edited(web, ['configure primitive marker ocf:heartbeat:Dummy']);
+  const final = edited(changed, ['configure primitive finished ocf:heartbeat:Dummy']);
+  const after = { ...startup, endpoints: { ...endpoints, addresses: ['10.0.0.101'] } };
+  const input: ServiceChange = {
+    name: 'web',
+    outside: [],
+    change: diff(web, changed),
+    finish: diff(changed, final),
+    running: { before: startup, after },
+  };
+  const run = (closed: string) =>
+    drive(begun(web, 'service-set', input), 'n1', (request) => {
+      const connections = (request.type === 'survey' ? (request.survey.connect ?? []) : []).map((one) => ({
+        ...one,
+        isOpen: one.host !== closed,
+      }));
+      return { surveys: names.map((node) => ({ ...surveyOf(node, '*:80'), connections })) };
+    });
+  expect(run('').cib.configuration).toEqual(final.configuration);
+  const { cib, rollback } = run('10.0.0.101');
+  expect(rollback?.cause).toContain('cannot connect to port 80 of 10.0.0.101');
+  expect(cib.configuration).toEqual(web.configuration);
+});
+
+describe('the rollback of service set', () => {
+  const change = diff(web, edited(web, ['configure primitive marker ocf:heartbeat:Dummy']));
+  const running = { before: startup, after: { ...startup, primitives: ['marker'] } };
+  const reply = (): Reply => ({ surveys: names.map((node) => surveyOf(node)) });
+
+  test("does not start a unit while the cluster's copy may be running", () => {
+    const outside = [{ target: { name: 'web', unit: 'new' }, running: ['n2'], enabled: [], unused: [], problems: [] }];
+    const stop = { change: diff(web, web), primitives: ['web-server'] };
+    const input: ServiceChange = { name: 'web', change, stop, outside, running };
+    const { orders, step } = drive(begun(web, 'service-set', input), 'n1', reply);
+    expect([orders, step]).toEqual([['stop n2'], 'rolling back: stopping web-server']);
+  });
+
+  test('restores the configuration of a hot standby whose roll has failed', () => {
+    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
+    const input: ServiceChange = { name: 'web', change, outside: [], running: { ...running, roll } };
+    const { step, cib } = drive(begun(web, 'service-set', input), 'n1', reply);
+    expect([step, cib.configuration]).toEqual(['rolled back', web.configuration]);
+  });
+
+  test('ends even if the service can no longer be restarted', () => {
+    const unmanaged = edited(web, ['resource unmanage web']);
+    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
+    const outside = [{ target: { name: 'web', unit: 'new' }, running: ['n2'], enabled: [], unused: [], problems: [] }];
+    const input: ServiceChange = { name: 'web', change, outside, running: { ...running, roll } };
+    const { step, warnings } = drive(begun(unmanaged, 'service-set', input), 'n1', reply);
+    expect([step, warnings]).toEqual(['rolled back', [expect.stringContaining('web is unmanaged')]]);
+  });
+
+  test('lets the service leave its node only if that is lost', () => {
+    const banned = edited(web, ['configure location stay web-ip rule -inf: #uname ne n3']);
+    const input: ServiceChange = {
+      name: 'web',
+      change,
+      outside: [],
+      pin: { node: 'n3', constraint: 'stay', change: diff(web, banned) },
+      running,
+    };
+    const isPinned = (cib: Cib, until?: string): boolean =>
+      drive(begun(cib, 'service-set', input), 'n1', reply, until).cib.configuration.constraints.some(
+        ({ id }) => id === 'stay',
+      );
+    const recovering = 'rolling back: starting web';
+    expect([isPinned(web, recovering), isPinned(without(web, 'n3'), recovering), isPinned(web)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+});
+
+test('a deploy holds back the rolling restart of the policy engine, and keeps its turn without a command', () => {
+  const cib = beginDeploy(web, present, { name: 'web' }, author);
+  const { procedure } = cib.status;
+  expect(procedure?.data?.['rolls']).toBe('web');
+  expect(procedure && needsSupervision(procedure, 'n1')).toBe(false);
+  expect(() => beginDeploy(cib, present, { name: 'web' }, author)).toThrow('only one procedure');
+  expect(JSON.stringify(procedure && turnIsTaken(procedure).details)).not.toContain('input');
+});
+
+test('a deploy that cannot move the address waits until a lost node has been fenced', () => {
+  const holder = activeNodeOf(stateOf(web, present), serviceNamed(web.configuration, 'web')) ?? '';
+  const other = names.find((node) => node !== holder) ?? '';
+  const lost = inject(web, { nodesFailed: [other] }, present.now);
+  if (!lost.ok) throw new Error(lost.error.join());
+  const reply = (): Reply => ({ surveys: names.map((node) => surveyOf(node)), settled: web });
+  const deploying = beginDeploy(lost.value, present, { name: 'web', node: holder }, { ...author, node: holder });
+  const waiting = `waiting for ${other} to be fenced`;
+  const { cib, step } = drive(deploying, holder, reply, waiting);
+  expect(step).toBe(waiting);
+  const fenced = withProcedure(without(web, other), cib.status.procedure);
+  const driver = new Driver(holder, kinds);
+  const nextIn = (seen: Cib) => driver.next({ cib: seen, present, remaining: [], addressOf: (node) => node });
+  expect(nextIn(cib)).toBeUndefined();
+  expect(nextIn(fenced)).toMatchObject({ cib: { status: { procedure: { step: 'preparing to restart web' } } } });
+});
+
+describe('a deploy on a cluster that acts', () => {
+  const holder = activeNodeOf(stateOf(web, present), serviceNamed(web.configuration, 'web')) ?? '';
+  const [first = '', second] = names.filter((node) => node !== holder);
+
+  const deploying = beginDeploy(web, present, { name: 'web', minUptimeMs: 0 }, author);
+
+  /** `release` says what is wrong with the instances that have been restarted. */
+  function timedDeploy(release: 'good' | 'crashes' | 'private', start: Cib) {
+    const restarted: string[] = [];
+    const reply = (request: Request): Reply => {
+      if (request.type === 'settle') return { settled: settled(request.cib, present) };
+      const isPrivate = (node: string): boolean => release === 'private' && restarted.includes(node);
+      return { surveys: names.map((node) => surveyOf(node, isPrivate(node) ? '127.0.0.1:80' : '*:80')) };
+    };
+    const restart = (cib: Cib): Cib => {
+      const operations = pendingOperations(cib.configuration);
+      if (operations.length === 0) return cib;
+      const node = cib.status.procedure?.step.split(' ').at(-1) ?? '';
+      restarted.push(node);
+      const configuration = withoutOperations(cib.configuration, operations);
+      const started = settled({ ...settled(cib, present), configuration }, present);
+      const results = release === 'crashes' ? [`web-server_monitor_2000@${node}=7`] : [];
+      const after = inject(started, { results }, present.now);
+      return withProcedure(after.ok ? after.value : expect.unreachable(), cib.status.procedure);
+    };
+    const { cib, step, ms } = drive(start, 'n1', reply, undefined, restart);
+    return { ms, result: { step, restarted, banned: unreachableNodes(cib.configuration, 'web') } };
+  }
+  const deploy = (release: 'good' | 'crashes' | 'private', start = deploying) => timedDeploy(release, start).result;
+
+  test('watches each of the three instances for the minimum uptime', () => {
+    const timed = (minUptimeMs: number) =>
+      timedDeploy('good', beginDeploy(web, present, { name: 'web', minUptimeMs }, author));
+    const [short, long] = [timed(10_000), timed(20_000)];
+    expect([long.result.step, long.ms - short.ms]).toEqual(['finished', 30_000]);
+  });
+
+  test('restarts the node with the address last', () => {
+    expect(deploy('good')).toEqual({ step: 'finished', restarted: [first, second, holder], banned: [] });
+  });
+
+  test('stops at the first instance that fails', () => {
+    expect(deploy('crashes')).toEqual({ step: 'failed', restarted: [first], banned: [] });
+  });
+
+  test('bans the first instance that other nodes cannot reach', () => {
+    expect(deploy('private')).toEqual({ step: 'failed', restarted: [first], banned: [first] });
+  });
+
+  test('also bans an instance that is still unreachable after the rollback of a change', () => {
+    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
+    const input: ServiceChange = {
+      name: 'web',
+      change: diff(web, web),
+      outside: [],
+      running: { before: startup, after: startup, roll },
+    };
+    expect(deploy('private', begun(web, 'service-set', input))).toEqual({
+      step: 'rolled back',
+      restarted: [first, first],
+      banned: [first],
+    });
+  });
+
+  test('has its ban kept, and not brought back, by a return to an earlier configuration', () => {
+    const { configuration } = editing((draft) => banUnreachable(draft, 'web', first))(web);
+    expect(rolledBack(configuration, web.configuration, [])).toEqual(configuration);
+    expect(rolledBack(web.configuration, configuration, [])).toEqual(web.configuration);
+  });
+
+  test('watches an instance for longer than its monitor interval', () => {
+    const slow = cluster([fence, 'primitive wiki ocf:heartbeat:Dummy op monitor interval=10s']);
+    expect(planRoll(slow, present, { name: 'wiki' }).minUptimeMs).toBe(13_000);
+  });
+});
+
+test('a deploy is refused while a needed service is down', () => {
+  const needy = edited(web, [
+    'configure primitive db ocf:heartbeat:Dummy meta target-role=Stopped',
+    'configure order web-after-db Mandatory: db web symmetrical=false',
+  ]);
+  expect(() => beginDeploy(needy, present, { name: 'web' }, author)).toThrow('while db is down');
+});
+
+test('a deploy waits for a needed service while the cluster is busy, and stops no instance', () => {
+  const deploying = edited(beginDeploy(web, present, { name: 'web' }, author), [
+    'configure primitive db ocf:heartbeat:Dummy',
+    'configure order web-after-db Mandatory: db web symmetrical=false',
+  ]);
+  const { cib } = drive(deploying, 'n1', listening, 'preparing to restart web');
+  const driver = new Driver('n1', kinds);
+  const remaining = [{ operation: 'start', resource: 'db', node: 'n1' }];
+  for (const now of [present.now, present.now + 20_000])
+    expect(driver.next({ cib, present: { ...present, now }, remaining, addressOf: (node) => node })).toBeUndefined();
+  const idle = drive(cib, 'n1', listening);
+  expect(idle.rollback?.cause).toContain('while db is down');
+  expect(idle.cib.configuration).toEqual(deploying.configuration);
+});
+
+test('the status reports a failed deploy that no command has seen, until the next deploy', () => {
+  const deploying = edited(beginDeploy(web, present, { name: 'web' }, author), ['resource unmanage web']);
+  const { cib } = drive(deploying, 'n1', listening);
+  const later = { ...present, now: present.now + 200_000 };
+  const next = new Driver('n1', kinds).next({ cib, present: later, remaining: [], addressOf: (node) => node });
+  const released = next !== undefined && 'cib' in next ? next.cib : expect.unreachable();
+  const warningsIn = (one: Cib): string => failedDeploys(stateOf(one, present))[0]?.text ?? '';
+  expect(warningsIn(released)).toMatch(/^the last deploy of web failed: web is unmanaged/);
+  const again = beginDeploy({ ...released, configuration: web.configuration }, present, { name: 'web' }, author);
+  expect(warningsIn(drive(again, 'n1', listening, 'preparing to restart web').cib)).toBe('');
+});
+
+describe('a restarted instance', () => {
+  const holder = surveyOf('n1', '0.0.0.0:80', '[::]:80', '*:443', '*:5432', '127.0.0.1:9000');
+  const before = socketsBefore(holder, [holder, surveyOf('n2', '*:80', '*:443', '127.0.0.1:5432')]);
+
+  test.for([
+    ['keeps its ports', 80, '*:80 0.0.0.0:443 [::]:443 127.0.0.1:9000 127.0.0.1:5432', '', ''],
+    ['adds a loopback socket', 80, '127.0.0.1:80 10.0.0.100:80 [::]:80', '', ''],
+    ['moves the checked port to loopback', 80, '127.0.0.1:80 [::]:80', '127.0.0.1:80 [::]:80', ''],
+    ['moves IPv6 to loopback', 80, '0.0.0.0:80 [::1]:80', '', '0.0.0.0:80 [::1]:80'],
+    ['drops IPv6', 80, '0.0.0.0:80', '', '0.0.0.0:80'],
+    ['moves another port to loopback', 80, '*:80 127.0.0.1:443', '127.0.0.1:443', '127.0.0.1:443'],
+    ['has a private check', 9000, '127.0.0.1:9000 *:80', '', ''],
+    ['has a private check, and withdraws a port', 9000, '127.0.0.1:9000 [::1]:80', '[::1]:80', '[::1]:80'],
+  ] as const)('that %s is compared in each address family', ([, checked, sockets, ipv4, ipv6]) => {
+    const after = surveyOf('n2', ...sockets.split(' '));
+    const lost = (['IPv4', 'IPv6'] as const).map((family) => withdrawn(before, [checked], after, family).join(' '));
+    expect(lost).toEqual([ipv4, ipv6]);
+  });
+
+  test('may close a port, which is only reported', () => {
+    const surveys = [surveyOf('n1', '*:80', '*:5432'), surveyOf('n2', '*:80')];
+    expect(surveys.flatMap((one) => withdrawn(before, [80], one, 'IPv4'))).toEqual([]);
+    expect(closedPorts(before, 'n2', surveys)).toEqual([443]);
+  });
+});
+
+test('a new service must not listen only on the loopback interface', () => {
+  expect(loopbackOnly(['*:22'], ['*:22', '127.0.0.1:80'].map(socket))).toEqual(['127.0.0.1:80']);
+  expect(loopbackOnly(['*:22'], ['127.0.0.1:80', '10.0.0.100:80'].map(socket))).toEqual([]);
+});
+
+test("the log of a failure omits an earlier release's lines", () => {
+  const lines = ['2026-01-01T10:00:00+0000 old error', '  its trace', '2026-01-01T10:05:00+0000 started', '  more'];
+  const since = Date.parse('2026-01-01T10:05:00.600Z');
+  expect(linesSince(lines, since)).toEqual(lines.slice(2));
+  expect(linesSince(lines.slice(0, 2), since)).toEqual([]);
+  expect(linesSince(['b', 'c', 'new'], since, fingerprints(['a', 'b', 'c']))).toEqual(['new']);
+  expect(linesSince(['new'], since, fingerprints(['rotated']))).toEqual(['new']);
+});
