@@ -1,6 +1,6 @@
 /**
  * The one definition of whether a primitive is up, over all its instances. It works on status rows, so the daemon and its
- * clients get the same answer. It imports nothing, so the shell can load it cheaply. `diagnostics/src/services` combines
+ * clients get the same answer. It imports nothing, so the shell can load it cheaply. `services/src/state` combines
  * these states for the services that `cib` defines.
  */
 
