@@ -217,7 +217,7 @@ test('while Pacemaker is running, resources are admitted only in maintenance mod
   expect(admit('primitive a Dummy\nproperty maintenance-mode=true', facts)).toEqual(admitted);
 });
 
-const examples = `${import.meta.dirname}/../../../../examples`;
+const examples = `${import.meta.dirname}/../../../examples`;
 
 test.for(readdirSync(examples, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.crm')))(
   'the example %s is admitted',
