@@ -7,7 +7,7 @@ import { configured } from '../../diagnostics/test/support.ts';
 import { admitChange, type AdmissionFacts } from '../src/admit-change.ts';
 
 const places = {
-  ...standardPlaces({ ra: `${import.meta.dirname}/../../../ra`, stonith: '/nowhere' }),
+  ...standardPlaces({ ra: `${import.meta.dirname}/../../ra`, stonith: '/nowhere' }),
   node: process.execPath,
 };
 const cibOf = (script: string): Cib => ({ ...emptyCib, configuration: configured(script) });
