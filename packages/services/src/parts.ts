@@ -8,9 +8,11 @@ import {
   type ServiceParts,
   servicesOfConfiguration,
   unconditionalValues,
+  type Volume,
 } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { sh, SystoleError } from '@systole/kernel';
 import { noSuch } from '@systole/language/text/suggest';
+import { refused } from '@systole/procedures/run';
 
 /** @throws SystoleError if there is no such service. */
 export function serviceNamed(configuration: Configuration, name: string): ServiceParts {
@@ -54,4 +56,12 @@ export function crashDetectionMs(configuration: Configuration, name: string): nu
     .flatMap(({ operations }) => operations.list.filter((one) => one.name === 'monitor'))
     .map(({ interval }) => optionValue(operationAttributes.interval, interval));
   return Math.max(0, ...intervals.filter((ms) => ms <= awaitedIntervalMaxMs)) + monitorMarginMs;
+}
+
+/** @throws SystoleError `refused` if the service has none. */
+export function needVolume({ name, volume }: ServiceParts): Volume {
+  if (volume !== undefined) return volume;
+  throw refused(
+    `${name} has no replicated volume. To create one, run: ${sh`systole service set ${name}`} --data DIRECTORY --disk DEVICE`,
+  );
 }

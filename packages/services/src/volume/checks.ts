@@ -1,7 +1,7 @@
 /** Chooses the nodes of a new volume from the members' surveys, and judges whether they can hold it. */
 import type { DirectoryFacts, DiskFacts, StorageSurvey } from '@systole/api';
-import { type Volume, volumeSizeMib } from '@systole/cib';
-import { indented, sh } from '@systole/kernel';
+import { type Volume, type VolumeCopy, volumeSizeMib } from '@systole/cib';
+import { indented, sh, type SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import { refused } from '@systole/procedures/run';
 import { byText } from '../by-text.ts';
@@ -206,3 +206,19 @@ export const spaceWarnings = ({ node, storage }: StorageNode): readonly string[]
       ({ path }) =>
         `${node} has no room for a second copy of ${path}. If the service changes its data and then fails to start, the rollback waits until you have freed space`,
     );
+
+export interface VolumeObjections {
+  readonly problems: readonly string[];
+  /** `--force` turns these into warnings. */
+  readonly risks: readonly string[];
+}
+
+export const unchanged = (what: string, problems: readonly string[]): SystoleError =>
+  refused(`cannot ${what}; nothing was changed:${indented(problems)}`, { problems });
+
+export const newCopy = ({ node, address = '' }: StorageNode, disk: DiskFacts | undefined, id: string): VolumeCopy => ({
+  node,
+  address,
+  id,
+  disk: disk?.stablePath ?? '',
+});

@@ -1,5 +1,5 @@
 /** The checks and definitions of replicated volumes. `test/netns/replicated-data.test.ts` runs the commands on real disks. */
-import type { DirectoryFacts, StorageSurvey } from '@systole/api';
+import type { DirectoryFacts, StatusReport, StorageSurvey } from '@systole/api';
 import { applyChange, diff, emptyCib, soleCopyOf, type Volume, volumesOf } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { directoriesOf } from '../../../cli/src/commands/service/volume-request.ts';
@@ -23,7 +23,9 @@ import {
   verificationObstacle,
 } from '../../src/volume/copies.ts';
 import { recordSoleCopy, withCopies, withPin, withVolume } from '../../src/volume/definition.ts';
-import { added, service, settingsOf } from './support.ts';
+import { planReplacement, replacedCopy, replacementObjections } from '../../src/volume/replacement.ts';
+import { chooseSetup, planSetup, type SetupFacts, setupObjections } from '../../src/volume/setup-choice.ts';
+import { added, node as surveyOf, service, settingsOf, surveyed } from './support.ts';
 
 const storageOf = (options: string): StorageRequest => service(`wiki --unit wiki ${options}`).storage as StorageRequest;
 const request = storageOf('--data /var/lib/wiki --disk /dev/vdb');
@@ -233,5 +235,77 @@ describe('the copies', () => {
     expect(newestCopy([copy('n1'), copy('n2', { isPrimary: true })])?.node).toBe('n2');
     expect(newestCopy([copy('n1'), copy('n2')])).toBeUndefined();
     expect(newestCopy([copy('n1'), copy('n2', { isOnline: false })])).toBeUndefined();
+  });
+});
+
+describe('the plan for a new volume', () => {
+  const wiki = service('wiki --unit wiki');
+  const facts: SetupFacts = {
+    configuration: emptyCib.configuration,
+    request: wiki,
+    storage: request,
+    directories: ['/var/lib/wiki'],
+    surveys: { programs: surveyed(wiki, [surveyOf('n1'), surveyOf('n2')]), addresses: [], unchecked: [] },
+    members: [{ name: 'n1' }, { name: 'n2' }],
+    found: [candidate('n1'), candidate('n2', data)],
+    active: undefined,
+  };
+  const problems = (changes: Partial<SetupFacts>) => setupObjections(chooseSetup({ ...facts, ...changes })).problems;
+
+  test('copies from the node that has the data, and gives each copy its own ID', () => {
+    const { source, peer } = planSetup(chooseSetup(facts), { suffix: '.original', ids: ['D1', 'D2'] });
+    expect([source, peer]).toMatchObject([
+      { node: 'n2', id: 'D1' },
+      { node: 'n1', id: 'D2' },
+    ]);
+    expect(problems({})).toEqual([]);
+  });
+
+  test('is refused while a node that may have the data cannot be checked', () => {
+    const surveys = { ...facts.surveys, unchecked: ['n3 cannot be checked: it is offline'] };
+    expect(() => chooseSetup({ ...facts, surveys })).toThrow('n3 cannot be checked');
+    expect(problems({ surveys, storage: { ...request, source: 'n2' } })).toEqual([]);
+  });
+
+  test('is refused while the service runs away from the data, or its node is in standby', () => {
+    expect(problems({ active: ['n1'] })).toEqual([expect.stringContaining('is running on n1, but the data is on n2')]);
+    expect(problems({ members: [{ name: 'n1' }, { name: 'n2', standby: true }] })).toEqual([
+      expect.stringContaining('on n2: the node is in standby'),
+    ]);
+  });
+});
+
+describe('the replacement of a copy', () => {
+  const configuration = withVolume(added(service('wiki --unit wiki')).configuration, volume, 'n1');
+  const status = (state = 'online') =>
+    ({
+      nodes: ['n1', 'n2', 'n3'].map((name) => ({ name, kind: 'member', state: name === 'n1' ? state : 'online' })),
+      resources: [{ id: 'wiki-volume', role: 'Promoted', nodes: ['n1'] }],
+    }) as unknown as StatusReport;
+  const replaced = (from: string, to: string, state?: string) =>
+    replacedCopy(configuration, status(state), { name: 'wiki', from, to, device: '/dev/vdb' });
+
+  test('never gives up the only current copy', () => {
+    expect(() => replaced('n1', 'n3')).toThrow('the copy on n2 is not known to be current');
+    expect(() => replaced('n2', 'n3', 'offline')).toThrow('n1, which has the other copy, is offline');
+    expect(() => replaced('n2', 'n1')).toThrow('n1 already has the other copy');
+    expect(() => replaced('n2', 'n4')).toThrow('n4 is not a member');
+  });
+
+  test('keeps the other copy, and requires the device number to be free on a new node', () => {
+    const facts = { ...replaced('n2', 'n3'), found: [candidate('n1', data), candidate('n3')], programs: [] };
+    expect(replacementObjections(facts, undefined)).toEqual({ problems: [], risks: [] });
+    const { input } = planReplacement({ ...emptyCib, configuration }, facts, {
+      id: 'D3',
+      suffix: '.original',
+      isRunning: true,
+    });
+    expect(input).toMatchObject({
+      keeper: 'n1',
+      former: 'n2',
+      volume: { copies: [copyOn('n1'), { node: 'n3', id: 'D3' }] },
+    });
+    const taken = { ...facts, found: [candidate('n1', data), candidate('n3', {}, { minors: [100] })] };
+    expect(replacementObjections(taken, undefined).problems).toEqual([expect.stringContaining('/dev/drbd100')]);
   });
 });

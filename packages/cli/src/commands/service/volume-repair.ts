@@ -1,18 +1,21 @@
 /** `systole service replace-disk`, `replace-node` and `promote`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clusterOption, diff } from '@systole/cib';
+import { clusterOption } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
-import { byText } from '@systole/services/by-text';
 import { startupOf } from '@systole/services/definition/change-plan';
-import { withoutReplicatedFiles } from '@systole/services/definition/replicated-files';
-import { readSettings, targetOf, unitsOf } from '@systole/services/definition/settings';
-import { outsideCopies } from '@systole/services/definition/unit-installation';
-import { serviceNamed } from '@systole/services/parts';
+import { targetOf } from '@systole/services/definition/settings';
+import { needVolume, serviceNamed } from '@systole/services/parts';
 import type { CopyReplacement } from '@systole/services/steps/volume-replacement';
-import { capacityProblems, copyProblems, describeData, hasData, ownerProblems } from '@systole/services/volume/checks';
-import { copyStates, pairOf, promotionObstacle, replacementObstacle } from '@systole/services/volume/copies';
-import { pinId, recordSoleCopy, withCopies, withPin } from '@systole/services/volume/definition';
+import { copyStates, pairOf, promotionObstacle } from '@systole/services/volume/copies';
+import { recordSoleCopy } from '@systole/services/volume/definition';
+import {
+  planReplacement,
+  replacedCopy,
+  type Replacement,
+  replacementNodes,
+  replacementObjections,
+} from '@systole/services/volume/replacement';
 import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { needDrivenProcedures } from '../../shell/driven.ts';
@@ -23,16 +26,8 @@ import { announcing, commandLine, inTurn, runService, type Turn } from './proced
 import { announce, needSuccess } from './report.ts';
 import { warnOfMountPoints } from './volume-removal.ts';
 import { readDevice } from './volume-request.ts';
-import { needVolume } from './volume-set.ts';
 import { needNoProblems, shownSteps } from './volume-setup.ts';
-import { firewallProblems, newCopy, newSuffix, surveyStorage } from './volume-survey.ts';
-
-interface Replacement {
-  readonly name: string;
-  readonly from: string;
-  readonly to: string;
-  readonly device: string;
-}
+import { firewallProblems, newCopyId, newSuffix, surveyStorage } from './volume-survey.ts';
 
 export async function replaceCopy(
   context: Context,
@@ -43,7 +38,7 @@ export async function replaceCopy(
   const request = { ...given, device: readDevice(given.device) };
   await needDrivenProcedures(context);
   await inTurn(context, 'service-replace-copy', async (turn) => {
-    const { input, steps } = await planReplacement(context, request);
+    const { input, steps } = await prepare(context, request);
     const facts = { service: request.name, changed: true, node: request.to, disk: input.copy.disk };
     if (context.options.isDryRun) return context.answer(facts, `The command would:${indented(steps)}`);
     announce(context, `The command will:${indented(steps)}`);
@@ -61,92 +56,38 @@ async function run(context: Context, turn: Turn, command: string, input: CopyRep
   await needSuccess(context, input.volume.name, progress, { verb: 'changed' });
 }
 
-async function planReplacement(context: Context, { name, from, to, device }: Replacement) {
+async function prepare(context: Context, request: Replacement) {
   const [cib, status] = [await liveCib(context), await context.client.status()];
-  const { configuration } = cib;
-  const service = serviceNamed(configuration, name);
-  const [before, settings] = [needVolume(service), readSettings(configuration, service)];
-  const [old, keeper] = pairOf(name, copyStates(configuration, before, status), from);
-  const what = `replace the copy on ${from}`;
-  if (to === keeper.node) throw refused(`${to} already has the other copy`);
-  const row = status.nodes.find((one) => one.name === to && one.kind === 'member');
-  if (row === undefined) throw refused(`${to} is not a member of the cluster; see: systole cluster add --help`);
-  needNoProblems(context, what, [replacementObstacle(name, old, keeper) ?? []].flat(), []);
-
-  const found = await surveyStorage(context, name, { directories: before.directories, disks: [device] }, [
+  const replaced = replacedCopy(cib.configuration, status, request);
+  const { name, from, to, device, volume, settings, old, keeper, isInService } = replaced;
+  const found = await surveyStorage(context, name, { directories: volume.directories, disks: [device] }, [
     to,
     keeper.node,
   ]);
-  const target = found.find(({ node }) => node === to);
-  const primary = found.find(({ node }) => node === (old.isPrimary ? from : keeper.node));
-  if (target === undefined || primary === undefined) throw refused(`cannot inspect the data on ${from}; try again`);
-  const isNewNode = to !== from;
-  const [disk] = target.storage.disks;
-  // On the primary, the directories are mounted from the volume, and the cluster runs the programs.
-  const isInService = old.isPrimary && !isNewNode;
   const programs = await Promise.all(
     (isInService ? [] : settings.programs).map(async (program) => {
-      const question = targetOf(name, settings, program);
-      const { nodes } = await survey(context, { ...question, isFull: true });
-      const own = nodes.flatMap(({ installation, ...rest }) =>
-        installation && rest.node === to ? { ...rest, installation } : [],
-      );
+      const { nodes } = await survey(context, { ...targetOf(name, settings, program), isFull: true });
       return {
-        problems: byText(own, ({ installation }) => withoutReplicatedFiles(installation, before.directories).problems),
-        outside: outsideCopies(question, own),
+        program,
+        nodes: nodes.flatMap(({ installation, ...rest }) =>
+          installation && rest.node === to ? { ...rest, installation } : [],
+        ),
       };
     }),
   );
-  const deviceBytes = Math.max(...found.map(({ storage }) => storage.attached?.[before.minor]?.deviceBytes ?? 0));
-  const isTaken =
-    isNewNode && (target.storage.minors.includes(before.minor) || target.listeningPorts.includes(before.port));
-  const inspected = isInService ? { ...target, storage: { ...target.storage, directories: [] } } : target;
-  const fencing =
-    isNewNode && clusterOption(configuration, 'fencing-enabled') ? await fencingProblem(context, [to]) : undefined;
-  const problems = byText([inspected], (one) => [
-    ...copyProblems(one, disk),
-    ...capacityProblems(disk, before.sizeMib, deviceBytes),
-    ...(isTaken ? [`/dev/drbd${before.minor} or TCP port ${before.port} is in use`] : []),
-    ...(fencing === undefined ? [] : [fencing.text]),
-  ]);
-  const isCompose = settings.programs.some(({ kind }) => kind === 'compose');
-  needNoProblems(context, what, problems, [
-    ...programs.flatMap((one) => one.problems),
-    ...(isCompose ? [] : ownerProblems(primary, target)),
-    ...(isNewNode ? await firewallProblems(context, name, before.port, [keeper, target], [to]) : []),
-  ]);
-
+  const facts = { ...replaced, found, programs };
+  const isNewNode = to !== from;
+  const fencing = await fencingProblem(
+    context,
+    isNewNode && clusterOption(cib.configuration, 'fencing-enabled') ? [to] : [],
+  );
+  const { problems, risks } = replacementObjections(facts, fencing);
+  const pair = [keeper, replacementNodes(facts).target];
+  const blocked = isNewNode ? await firewallProblems(context, name, volume.port, pair, [to]) : [];
+  needNoProblems(context, `replace the copy on ${from}`, problems, [...risks, ...blocked]);
   if (isNewNode && !old.isOnline) warnOfMountPoints(context, from);
-  const copy = newCopy(target, disk);
-  const volume = { ...before, copies: before.copies.map((one) => (one.node === from ? copy : one)) };
-  const [suffix, startup] = [newSuffix(), startupOf(configuration, name)];
-  const input: CopyReplacement = {
-    volume,
-    copy,
-    keeper: keeper.node,
-    suffix,
-    units: unitsOf(settings),
-    ...(isNewNode && old.isOnline && { former: from }),
-    parents: primary.storage.directories.flatMap(({ parents }) => parents),
-    outside: programs.flatMap(({ outside }) => outside).map((one) => ({ ...one, unused: [] })),
-    hasMountPoints: isInService || (!isNewNode && target.storage.directories.every(({ isPrepared }) => isPrepared)),
-    pin: {
-      id: pinId(volume),
-      change: diff(cib, { ...cib, configuration: withPin(configuration, volume, keeper.node) }),
-    },
-    change: diff(cib, { ...cib, configuration: withCopies(configuration, volume) }),
-    ...(old.isPrimary && serviceRow(service, status).nodes.length > 0 && { startup }),
-    timeoutMs: startup.timeoutMs,
-  };
-  const steps = [
-    ...(old.isPrimary ? [`move ${name} to ${keeper.node}`] : []),
-    ...(hasData(inspected)
-      ? [`keep the data on ${to} (${describeData(target)}) in directories with the suffix ${suffix}`]
-      : []),
-    `stop using ${old.disk} on ${from}, without erasing it`,
-    `copy the volume from ${keeper.node} to ${device} on ${to}`,
-  ];
-  return { input, steps };
+  const isRunning = serviceRow(serviceNamed(cib.configuration, name), status).nodes.length > 0;
+  return planReplacement(cib, facts, { id: newCopyId(), suffix: newSuffix(), isRunning });
 }
 
 export async function promote(context: Context, name: string, node: string): Promise<void> {

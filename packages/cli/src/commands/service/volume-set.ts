@@ -1,6 +1,6 @@
 /** `systole service set --data` and `--grow`: gives an existing service a replicated volume, and enlarges it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Cib, resourceIdOf, type ServiceParts, type Volume } from '@systole/cib';
+import { type Cib, resourceIdOf, type Volume } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
@@ -9,7 +9,7 @@ import { startupOf } from '@systole/services/definition/change-plan';
 import { assign } from '@systole/services/definition/draft-edits';
 import type { StorageRequest } from '@systole/services/definition/request';
 import { readSettings } from '@systole/services/definition/settings';
-import { serviceNamed } from '@systole/services/parts';
+import { needVolume, serviceNamed } from '@systole/services/parts';
 import { formatSize, mib, sizeOf } from '@systole/services/volume/checks';
 import { withVolume } from '@systole/services/volume/definition';
 import { describeVolume, onDataNodes, setupOf } from '@systole/services/volume/plan';
@@ -29,13 +29,6 @@ const growTimeoutMs = 120_000;
 export interface Outcome {
   readonly facts: { readonly changed: boolean };
   readonly text: string;
-}
-
-export function needVolume({ name, volume }: ServiceParts): Volume {
-  if (volume !== undefined) return volume;
-  throw refused(
-    `${name} has no replicated volume. To create one, run: ${sh`systole service set ${name}`} --data DIRECTORY --disk DEVICE`,
-  );
 }
 
 export async function replicate(

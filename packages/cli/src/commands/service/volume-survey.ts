@@ -1,7 +1,7 @@
 /** Asks the members about their disks and directories, and tests the replication port between two of them. */
 import { randomBytes, randomUUID } from 'node:crypto';
-import type { DiskFacts, StorageSurveyRequest } from '@systole/api';
-import type { Volume, VolumeCopy } from '@systole/cib';
+import type { StorageSurveyRequest } from '@systole/api';
+import type { Volume } from '@systole/cib';
 import { indented } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import type { StorageNode } from '@systole/services/volume/checks';
@@ -60,14 +60,9 @@ export async function firewallProblems(
   });
 }
 
-export const newCopy = ({ node, address = '' }: StorageNode, disk: DiskFacts | undefined): VolumeCopy => ({
-  node,
-  address,
-  // Other tools print the ID without leading zeros.
-  id: `D${randomBytes(8).toString('hex').slice(1).toUpperCase()}`,
-  disk: disk?.stablePath ?? '',
-});
-
 /** Names the original directories after the time at which they were replaced. */
 export const newSuffix = (): string =>
   `.original-${new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
+
+/** Other tools print the ID without leading zeros. */
+export const newCopyId = (): string => `D${randomBytes(8).toString('hex').slice(1).toUpperCase()}`;

@@ -4,12 +4,11 @@ import { parseVerificationProgress, type VerificationProgress, verifyAttribute, 
 import { SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
-import { serviceNamed } from '@systole/services/parts';
+import { needVolume, serviceNamed } from '@systole/services/parts';
 import { type CopyState, copyStates, pairOf, verificationObstacle } from '@systole/services/volume/copies';
 import { present } from '../../host/time-zone.ts';
 import type { Context } from '../../shell/context.ts';
 import { announce } from './report.ts';
-import { needVolume } from './volume-set.ts';
 
 const pollMs = 1000;
 /** The agent looks for a request at every second monitor, and a monitor may take a minute. */
