@@ -27,7 +27,6 @@ import {
   singleOptions,
   variableName,
 } from './settings.ts';
-import { describeOutside } from './unit-installation.ts';
 
 /** The nodes decide their defaults, or the operator adds them later, so a repeated command compares them only if it names them. */
 const derived: readonly string[] = [
@@ -101,21 +100,6 @@ export function isDefinedAs(
     `${exists}:${indented(found.map(describeDifference))}\n` +
       `To change it, run ${sh`systole service set ${name}`} with the same options${unset.length === 0 ? '' : `, and add${unset.join('')}`}`,
   );
-}
-
-export function describeSteps(
-  outside: readonly OutsideCopies[],
-  text: string,
-  disablesFirst: boolean,
-  ofVolume: readonly string[] = [],
-): readonly string[] {
-  const { disable, stop } = describeOutside(outside);
-  const start = [
-    ...stop,
-    ...ofVolume,
-    `create these resources:${indented(text.split('\n').map((line) => `  ${line}`))}`,
-  ];
-  return disablesFirst ? [...disable, ...start] : [...start, ...disable];
 }
 
 /** The service stays where it was running, because its data may be there. */

@@ -3,13 +3,9 @@ import type { ServiceSurvey } from '@systole/api';
 import { recoveryClass, resourceIdOf } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
-import {
-  describeSteps,
-  isDefinedAs,
-  nearItsData,
-  planAddition,
-  withNewService,
-} from '@systole/services/definition/addition';
+import { isDefinedAs, nearItsData, planAddition, withNewService } from '@systole/services/definition/addition';
+import { describeSteps } from '@systole/services/definition/announcement';
+import { surveyedNodes } from '@systole/services/definition/objections';
 import { refuseDuplicates, type SurveyedProgram } from '@systole/services/definition/preflight';
 import type { ServiceRequest } from '@systole/services/definition/request';
 import { targetOf } from '@systole/services/definition/settings';
@@ -81,12 +77,18 @@ async function addService(
   );
   const homes =
     settings.isStateless || plan !== undefined ? [] : nodesWithData(name, outside, context.options.isForced);
-  const steps = describeSteps(outside, text, turn.isUpgraded, plan?.steps);
+  const steps = describeSteps({
+    settings,
+    nodes: surveyedNodes(surveys),
+    outside,
+    disablesFirst: turn.isUpgraded,
+    volumeSteps: plan?.steps,
+  });
   const all = (key: 'running' | 'enabled'): readonly string[] => [...new Set(outside.flatMap((one) => one[key]))];
   if (context.options.isDryRun)
     return context.answer(
       { service: name, changed: true, text, stops: all('running'), disables: all('enabled') },
-      `The command would:${indented(steps)}`,
+      `The command would:${indented(steps)}\nIt would add this configuration:${indented(text.split('\n'))}`,
     );
   announce(context, `The command will:${indented(steps)}`);
   const status = await context.client.status();
