@@ -96,7 +96,7 @@ function service(
     needs: [],
     addresses: [{ id, ip }],
   };
-  return { name, isCloned: false, ...parts, failover, ...more };
+  return { name, isCloned: false, isMarked: true, addressTops: [], ...parts, failover, ...more };
 }
 
 const services = [

@@ -52,7 +52,8 @@ function servicesIn(
     if (known.some(({ tops }) => tops.includes(name))) return known.filter((one) => one.name === name);
     const servers = rows.map(({ id }) => id);
     const ids = [...new Set([name, ...servers])];
-    return { name, isCloned: false, tops: [name], ids, servers, followers: [], needs: [], addresses: [] };
+    const parts = { tops: [name], addressTops: [], ids, servers, followers: [], needs: [], addresses: [] };
+    return { name, isCloned: false, isMarked: false, ...parts };
   });
 }
 

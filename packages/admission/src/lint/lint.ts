@@ -31,6 +31,7 @@ import { noLongerStateless, recoveryWaits } from './recovery.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { configurationViolations } from './rules.ts';
 import { unsafeRetries } from './self-healing.ts';
+import { serviceHazards } from './services.ts';
 import { type QuorumFacts, split } from './split.ts';
 import { sharedLocks } from './storage.ts';
 import { tickets } from './tickets.ts';
@@ -89,6 +90,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...primitives.flatMap((primitive) => scriptChecks(primitive, facts.readFile)),
     ...migrations(items, primitives),
     ...sharedLocks(items, primitives),
+    ...serviceHazards(configuration),
     ...volumeHazards(configuration, facts),
     ...promotable(configuration.resources, checks),
     ...unsafeRetries(configuration),

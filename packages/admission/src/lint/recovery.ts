@@ -2,6 +2,7 @@
 import {
   clusterWait,
   type Configuration,
+  constraintPurpose,
   type Recovery,
   recoveryClass,
   recoveryOf,
@@ -40,11 +41,10 @@ function slowFailovers(configuration: Configuration, resources: readonly Resourc
 
 function orderedStarts(configuration: Configuration, { id }: Resource): readonly Finding[] {
   return (recoveryOf(configuration, id).startsAfter ?? []).flatMap(({ order, other }) => {
-    const isOneWay = configuration.constraints.some(
-      (one) => one.id === order && one.kind === 'order' && one.symmetrical === false,
-    );
-    // `service set --needs` creates this order, and waiting is its purpose.
-    if (isOneWay && order.startsWith(`${id}-after-`)) return [];
+    const constraint = configuration.constraints.find((one) => one.id === order);
+    const isOneWay = constraint?.kind === 'order' && constraint.symmetrical === false;
+    // Waiting is the purpose of `--needs`.
+    if (isOneWay && constraintPurpose(constraint) === 'needs') return [];
     const stops = isOneWay ? '' : `, and stops on every node whenever ${other} stops or moves`;
     return warning(
       order,

@@ -7,12 +7,7 @@ import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
 import type { Constraint } from '../model/constraints.ts';
 import { type Resource, resourcesWithin } from '../model/resources.ts';
-
-/** The comment that distinguishes the constraints of a move in progress from those that are meant to stay. */
-export const moveMarker = 'temporary-move';
-
-/** The comment on the constraint that keeps a service on its node while `service set` changes it. */
-export const pinMarker = 'temporary-pin';
+import { constraintPurpose, withPurpose } from './constraint-purpose.ts';
 
 /** The id of the attribute set that stops a resource or, with a node, of the constraint that stops one instance. */
 export const restartId = (resource: string, node?: string): string =>
@@ -54,16 +49,14 @@ export function pendingOperations(configuration: Configuration): readonly Pendin
     if (id === relocateId()) add('', { kind: 'relocate', resources: [], ids: [id] });
   for (const constraint of configuration.constraints) {
     if (constraint.kind !== 'location' || constraint.resource === undefined) continue;
-    const { id, resource, comments = [] } = constraint;
+    const { id, resource } = constraint;
     const elements = { resources: [resource], ids: [id] };
     const prefix = restartId(resource, '');
     if (id.startsWith(prefix)) add(id, { kind: 'restart', node: id.slice(prefix.length), ...elements });
-    else if (comments.some(isMoveMarker)) add(resource, { kind: 'move', ...elements });
+    else if (constraintPurpose(constraint) === 'move') add(resource, { kind: 'move', ...elements });
   }
   return [...found.values()];
 }
-
-const isMoveMarker = (comment: string): boolean => comment.trim() === moveMarker;
 
 /** Removes the temporary elements of operations. Everything else keeps its identity. */
 export function withoutOperations(
@@ -90,19 +83,16 @@ export function withoutOperations(
 
 /** An earlier configuration without its pending operations, and without the pins that `live` no longer has. */
 export function withoutTemporaryElements(earlier: Configuration, live: Configuration): Configuration {
-  const isReleasedPin = ({ id, comments = [] }: Constraint): boolean =>
-    comments.some((comment) => comment.trim() === pinMarker) && !live.constraints.some((one) => one.id === id);
+  const isReleasedPin = (constraint: Constraint): boolean =>
+    constraintPurpose(constraint) === 'pin' && !live.constraints.some(({ id }) => id === constraint.id);
   const finished = withoutOperations(earlier, pendingOperations(earlier));
   return { ...finished, constraints: finished.constraints.filter((constraint) => !isReleasedPin(constraint)) };
 }
 
 /** Finishes a move by making its constraints permanent, because the resource would not stay without them. */
 export function withMoveKept(configuration: Configuration, { ids }: PendingOperation): Configuration {
-  const constraints = configuration.constraints.map((constraint): Constraint => {
-    if (!ids.includes(constraint.id)) return constraint;
-    const { comments = [], ...rest } = constraint;
-    const others = comments.filter((comment) => !isMoveMarker(comment));
-    return others.length === 0 ? rest : { ...rest, comments: others };
-  });
+  const constraints = configuration.constraints.map((one) =>
+    ids.includes(one.id) ? withPurpose(one, undefined) : one,
+  );
   return { ...configuration, constraints };
 }

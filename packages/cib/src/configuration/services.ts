@@ -1,100 +1,105 @@
 /** What an operator means by a service: a resource, the addresses that only follow it, and its replicated volume. */
 import type { Configuration } from '../model/configuration.ts';
-import { type Resource, resourcesWithin } from '../model/resources.ts';
+import type { Order } from '../model/constraints.ts';
+import { resourcesWithin } from '../model/resources.ts';
 import { unconditionalValues } from '../options/read.ts';
+import { constraintPurpose } from './constraint-purpose.ts';
 import { allPrimitives } from './primitives.ts';
-import { isVolumePrimitive, type Volume, volumeOf } from './volumes.ts';
+import type { ServiceRole } from './service-marks.ts';
+import { attractionsOf, isAddress, isMarkedAsMain, serviceMembers } from './service-members.ts';
+import { isVolumePrimitive, type Volume, volumeOf, volumesOf } from './volumes.ts';
+
+/** Another service that starts first. */
+export interface Need {
+  readonly service: string;
+  /** The ID of the order constraint. */
+  readonly order: string;
+  /** The order is the value of `--needs`. Any other belongs to whoever wrote it. */
+  readonly isSetting: boolean;
+  /** It waits only for the service's volume. Release 0.7.0 wrote such orders for `--needs`, where they have no effect. */
+  readonly isAfterVolume: boolean;
+}
 
 export interface ServiceParts {
   readonly name: string;
   readonly isCloned: boolean;
+  /** Its resources state that they belong to it. Otherwise its parts are inferred. */
+  readonly isMarked: boolean;
   /** The top-level resources, starting with the one that has the name. */
   readonly tops: readonly string[];
-  /** Those and everything in them. */
+  /** For a clone: those of them that hold its addresses. */
+  readonly addressTops: readonly string[];
+  /** The top-level resources and everything in them. */
   readonly ids: readonly string[];
   /** The primitives that are neither addresses nor the volume. */
   readonly servers: readonly string[];
   /** For a clone: the resources that are colocated with it, whether or not they belong to it. */
   readonly followers: readonly string[];
   readonly addresses: readonly { readonly id: string; readonly ip: string }[];
-  /** The other services that start before it, each with the order constraint that says so. */
-  readonly needs: readonly { readonly service: string; readonly order: string }[];
+  readonly needs: readonly Need[];
   /** Its clone is one of `tops`. */
   readonly volume?: Volume;
 }
 
-/** The types of the OCF agents that manage a floating IP address. */
-export const addressAgentTypes: ReadonlySet<string> = new Set(['vip', 'IPaddr', 'IPaddr2', 'IPv6addr']);
+/** An order that was edited into another form no longer has the effect of `--needs`. */
+const isNeedsSetting = (order: Order, name: string, isMarked: boolean): boolean =>
+  order.then === name &&
+  order.orderKind === 'Mandatory' &&
+  order.symmetrical === false &&
+  (!isMarked || constraintPurpose(order) === 'needs');
 
-const isAddress = (resource: Resource): boolean =>
-  resource.kind === 'primitive' && addressAgentTypes.has(resource.agent?.type ?? '');
-
-/** An address, or a group that keeps several addresses on one node. */
-const hasOnlyAddresses = (resource: Resource): boolean =>
-  resource.kind === 'group' ? resource.members.length > 0 && resource.members.every(isAddress) : isAddress(resource);
-
-export function servicesOfConfiguration({ resources, constraints }: Configuration): readonly ServiceParts[] {
-  const clones = new Set(resources.filter(({ kind }) => kind === 'clone').map(({ id }) => id));
-  const volumes = new Set(resources.flatMap((one) => volumeOf(one)?.clone ?? []));
-  const colocations = Map.groupBy(
-    constraints.flatMap((one) => (one.kind === 'colocation' && Number(one.score) > 0 ? one : [])),
-    ({ dependent }) => dependent,
-  );
-  const primariesOf = ({ id }: Resource): readonly string[] =>
-    (colocations.get(id) ?? []).flatMap(({ primary }) => primary ?? []);
-  // A volume has its service's name. If that was renamed, only a sole user can be the owner.
-  const ownerOf = ({ name, clone }: Volume): string | undefined => {
-    const users = resources.filter((one) => primariesOf(one).includes(clone)).map(({ id }) => id);
-    return users.find((id) => id === name || users.length === 1);
-  };
-  const leaderOf = (resource: Resource): string => {
-    const volume = volumeOf(resource);
-    if (volume !== undefined) return ownerOf(volume) ?? resource.id;
-    const primaries = primariesOf(resource);
-    const [only = ''] = primaries;
-    const followsClone = primaries.length === 1 && clones.has(only) && !volumes.has(only);
-    return hasOnlyAddresses(resource) && followsClone ? only : resource.id;
-  };
-  const services = resources.filter(
-    (one) => one.kind !== 'template' && (one.kind !== 'primitive' || one.agent?.class !== 'stonith'),
-  );
-  const byName = [...Map.groupBy(services, leaderOf)];
-  const followersOf = Map.groupBy(
-    services
-      .filter(({ id }) => !clones.has(id))
-      .flatMap((one) => [...clones.intersection(new Set(primariesOf(one)))].map((clone) => ({ id: one.id, clone }))),
-    ({ clone }) => clone,
-  );
+export function servicesOfConfiguration(configuration: Configuration): readonly ServiceParts[] {
+  const members = [...serviceMembers(configuration)];
+  const colocatedWith = Map.groupBy(attractionsOf(configuration), ({ primary }) => primary);
+  const uncloned = new Set(members.flatMap(([, tops]) => tops.flatMap(({ id, kind }) => (kind === 'clone' ? [] : id))));
+  const volumeClones = new Set(volumesOf(configuration).map(({ clone }) => clone));
   const owners = new Map(
-    byName.flatMap(([name, tops]) => tops.flatMap(resourcesWithin).map(({ id }) => [id, name] as const)),
+    members.flatMap(([main, tops]) => tops.flatMap(resourcesWithin).map(({ id }) => [id, main.id] as const)),
   );
   const needsOf = Map.groupBy(
-    constraints.flatMap((one) => {
-      if (one.kind !== 'order' || one.orderKind === 'Serialize') return [];
-      const { id: order, first = '', then = '', firstAction = 'start', thenAction = firstAction } = one;
+    configuration.constraints.flatMap((order) => {
+      if (order.kind !== 'order' || order.orderKind === 'Serialize') return [];
+      const { first = '', then = '', firstAction = 'start', thenAction = firstAction } = order;
       const [service, dependent] = [owners.get(first), owners.get(then)];
       const isStart = thenAction === 'start' && (firstAction === 'start' || firstAction === 'promote');
       return isStart && service !== undefined && service !== dependent ? { dependent, service, order } : [];
     }),
     ({ dependent }) => dependent,
   );
-  return byName.map(([name, found]) => {
-    const tops = found.toSorted((a, b) => Number(b.id === name) - Number(a.id === name));
+  return members.map(([main, found]) => {
+    const { id: name } = main;
+    const [isCloned, isMarked] = [main.kind === 'clone', isMarkedAsMain(main)];
+    const parts = found.filter((one) => one !== main);
+    const tops = [main, ...parts];
     const primitives = allPrimitives(tops);
-    const [volume] = tops.flatMap((one) => volumeOf(one) ?? []);
+    const volumes = tops.flatMap((one) => volumeOf(one) ?? []);
+    const volume = volumes.find((one) => one.name === name) ?? volumes[0];
+    const colocated = isCloned ? (colocatedWith.get(name) ?? []).map(({ dependent = '' }) => dependent) : [];
     return {
       name,
-      isCloned: clones.has(name),
+      isCloned,
+      isMarked,
       tops: tops.map(({ id }) => id),
+      addressTops: parts.filter((one) => volumeOf(one) === undefined).map(({ id }) => id),
       ids: tops.flatMap(resourcesWithin).map(({ id }) => id),
       servers: primitives.filter((one) => !isAddress(one) && !isVolumePrimitive(one)).map(({ id }) => id),
-      followers: (followersOf.get(name) ?? []).map(({ id }) => id),
+      followers: [...new Set(colocated)].filter((id) => uncloned.has(id)),
       addresses: primitives.filter(isAddress).map(({ id, parameters }) => {
         const values = unconditionalValues(parameters);
         return { id, ip: values.get('ip') ?? values.get('ipv6addr') ?? id };
       }),
-      needs: (needsOf.get(name) ?? []).map(({ service, order }) => ({ service, order })),
+      needs: (needsOf.get(name) ?? []).map(({ service, order }) => ({
+        service,
+        order: order.id,
+        isSetting: isNeedsSetting(order, name, isMarked),
+        isAfterVolume:
+          order.first !== service && order.firstAction !== 'promote' && volumeClones.has(order.first ?? ''),
+      })),
       ...(volume !== undefined && { volume }),
     };
   });
 }
+
+/** The role of one of a service's top-level resources. */
+export const roleInService = ({ name, addressTops }: ServiceParts, top: string): ServiceRole =>
+  top === name ? 'main' : addressTops.includes(top) ? 'address' : 'volume';

@@ -5,6 +5,7 @@ import type { Location } from '../model/constraints.ts';
 import type { Resource } from '../model/resources.ts';
 import { INFINITY } from '../model/score.ts';
 import { unconditionalValues } from '../options/read.ts';
+import { constraintPurpose } from './constraint-purpose.ts';
 
 export interface VolumeCopy {
   readonly node: string;
@@ -88,17 +89,19 @@ export const volumesOf = ({ resources }: Configuration): readonly Volume[] =>
   resources.flatMap((one) => volumeOf(one) ?? []);
 
 /** The constraint that keeps a volume on the nodes that have its copies. */
-export const volumeNodesId = ({ clone }: Pick<Volume, 'clone'>): string => `${clone}-nodes`;
+export const volumeNodesOf = ({ constraints }: Configuration, { clone }: Pick<Volume, 'clone'>): Location | undefined =>
+  constraints.find(
+    (one): one is Location =>
+      one.kind === 'location' && one.resource === clone && constraintPurpose(one) === 'volume-nodes',
+  );
 
 /** The prefix makes undo, load and restore treat the constraint as an agent's state. */
 export const soleCopyId = (name: string): string => `drbd-fence-by-systole-${name}.record`;
 
-export const isSoleCopyId = (id: string): boolean => /^drbd-fence-by-systole-.+\.record$/.test(id);
-
 /** Whether the record allows the promotion of its node even if that copy is outdated. */
 export function isSoleCopyForced({ constraints }: Configuration, { name }: Pick<Volume, 'name'>): boolean {
   const record = constraints.find(({ id }) => id === soleCopyId(name));
-  return record?.kind === 'location' && record.rules.some(({ id = '' }) => /\.record-(?:created$|forced)/.test(id));
+  return record !== undefined && constraintPurpose(record) === 'forced-copy';
 }
 
 /** The node that has the only current copy. Without such a record, no node has written without its peer. */

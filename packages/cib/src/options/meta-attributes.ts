@@ -125,6 +125,14 @@ export const resourceMeta = {
     default: 'auto',
     help: 'Where the service keeps its data. With auto, the nodes look for data on local disks, which a failover would leave behind. The other values declare that it has none, or that it is shared or replicated outside the cluster',
   },
+  'systole-service': {
+    type: text,
+    help: 'The service to which the resource belongs. The service commands set it. It is not inherited, and does not affect placement',
+  },
+  'systole-role': {
+    type: choice(['main', 'address', 'volume']),
+    help: "The resource's role in the service that systole-service names",
+  },
   requires: {
     type: requires,
     defaultHelp: 'fencing if it is enabled, otherwise quorum',

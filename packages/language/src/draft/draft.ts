@@ -15,7 +15,8 @@ import {
   withPairsChanged,
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
-import { checkItems } from './checks.ts';
+import type { ChangePlaces, GroupChange } from '../grammar/edits.ts';
+import { refuseImpossibleDates } from '../grammar/rule-dates.ts';
 import { completeIds, forEachId, Namer } from '../model/ids.ts';
 import {
   defaultSetIds,
@@ -31,19 +32,18 @@ import {
   type OptionsKind,
   toConfiguration,
 } from '../model/items.ts';
-import { LanguageProblem, type Place } from '../text/problem.ts';
-import { followRename } from './rename.ts';
-import { resolveReferences } from './resolve.ts';
-import { refuseImpossibleDates } from '../grammar/rule-dates.ts';
-import { didYouMean } from '../text/suggest.ts';
-import { setOperation, setPair } from './set-value.ts';
-import type { Snapshot } from './snapshot.ts';
 import { withDefault } from '../model/values.ts';
 import { mapList } from '../model/walk.ts';
-import { ItemStore } from './item-store.ts';
-import type { ChangePlaces, GroupChange } from '../grammar/edits.ts';
+import { LanguageProblem, type Place } from '../text/problem.ts';
+import { didYouMean } from '../text/suggest.ts';
+import { checkItems } from './checks.ts';
 import { changeGroup } from './group-members.ts';
+import { ItemStore } from './item-store.ts';
 import { redirect, removeOthers, removeWithContainer } from './removal.ts';
+import { followRename } from './rename.ts';
+import { resolveReferences } from './resolve.ts';
+import { setOperation, setPair } from './set-value.ts';
+import type { Snapshot } from './snapshot.ts';
 
 /** Members are loaded before their containers, and both before anything that refers to them. */
 const loadOrder: readonly ItemKind[] = ['node', 'template', 'primitive', 'group', 'bundle', 'clone'];
@@ -332,7 +332,7 @@ export class Draft {
     for (const other of this.items) {
       const changed = followRename(other, from, to);
       if (changed === undefined) continue;
-      this.#store.remarks.push(`${kindWords[other.kind]} ${other.id} now refers to ${to}`);
+      if (other.id !== to) this.#store.remarks.push(`${kindWords[other.kind]} ${other.id} now refers to ${to}`);
       if (changed.id === other.id) this.#store.put(changed);
       else this.#store.substitute(other, changed);
     }

@@ -1,11 +1,18 @@
 /** Updates references to a renamed item. */
-import { namedResources } from '@systole/cib';
+import { namedResources, serviceMetaName } from '@systole/cib';
 import { withFenceIdsRenamed } from '../model/drbd-fence.ts';
-import type { Item } from '../model/items.ts';
+import { isResource, type Item } from '../model/items.ts';
+import { readValue, withValue } from '../model/values.ts';
 import { renameIn } from './references.ts';
 
 /** Returns the item with `from` replaced by `to`, or undefined if it does not refer to `from`. */
 export function followRename(item: Item, from: string, to: string): Item | undefined {
+  const renamed = withReferencesRenamed(item, from, to);
+  if (!isResource(item) || readValue(item, 'meta', serviceMetaName) !== from) return renamed;
+  return withValue(renamed ?? item, 'meta', serviceMetaName, to);
+}
+
+function withReferencesRenamed(item: Item, from: string, to: string): Item | undefined {
   const swap = (name: string): string => (name === from ? to : name);
   switch (item.kind) {
     case 'primitive':

@@ -4,12 +4,12 @@ import {
   type DateExpression,
   INFINITY,
   isUnreachableBan,
-  moveMarker,
   optionValue,
   resourceMeta,
   restartId,
   type Rule,
   unreachableMarker,
+  withPurpose,
 } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import type { Draft } from '../draft/draft.ts';
@@ -163,14 +163,11 @@ function locationOf(
   id = score > 0 ? preferId(item.id) : banId(item.id, node),
 ): Constraint {
   const resource = item.id;
-  const location = {
-    kind: 'location',
-    id,
-    resource,
-    ...(role === undefined ? roleOf(item) : { role }),
-    ...(isTemporary ? { comments: [moveMarker] } : {}),
-  } as const;
-  if (until === undefined) return { ...location, node, score, rules: [] };
+  const location = withPurpose(
+    { kind: 'location', id, resource, ...(role === undefined ? roleOf(item) : { role }), rules: [] },
+    isTemporary ? 'move' : undefined,
+  );
+  if (until === undefined) return { ...location, node, score };
   const [ruleId, expressionId, lifetimeId] =
     score > 0
       ? ([preferId(`rule-${resource}`), preferId(`expr-${resource}`), preferId(`lifetime-end-${resource}`)] as const)

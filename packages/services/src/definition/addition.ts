@@ -15,6 +15,7 @@ import type { ServiceAddition } from '../steps/steps.ts';
 import { startupOf } from './change-plan.ts';
 import { assign, edited } from './draft-edits.ts';
 import { withSettings } from './edit.ts';
+import { withMarks } from './marks.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { definitionOf } from './recipe.ts';
 import type { ServiceRequest } from './request.ts';
@@ -57,8 +58,8 @@ export function withNewService(
   const base =
     settings.hasNoData === true ? edited(plain, (draft) => assign(draft, name, 'meta', 'data-storage', 'none')) : plain;
   if (programs.length === 1 && settings.addresses.length <= 1 && settings.needs.length === 0 && base === plain)
-    return { configuration: base, text };
-  const configuration = withSettings(base, request, programs);
+    return { configuration: withMarks(base, name), text };
+  const configuration = withMarks(withSettings(base, request, programs), name);
   const items = fromConfiguration(configuration);
   const added = items.filter(
     ({ id, kind }) => ['primitive', 'group', 'clone', 'constraint'].includes(kind) && !known.find(id),

@@ -6,7 +6,8 @@ import {
   diff,
   isEqual,
   type Json,
-  pinMarker,
+  withPurpose,
+  emptyCib,
   resourceIdOf,
   unconditionalValues,
 } from '@systole/cib';
@@ -25,6 +26,7 @@ import type { ServiceChange } from '../steps/steps.ts';
 import { assign, changeMembers, edited, freeId, putPrimitive } from './draft-edits.ts';
 import { withSettings } from './edit.ts';
 import { withAddresses } from './edit-addresses.ts';
+import { withMarks } from './marks.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { isSameIp, type ServiceRequest } from './request.ts';
 import { isSameProgram, layoutOf, programOf, readSettings, targetOf, unitsOf } from './settings.ts';
@@ -64,7 +66,16 @@ interface Stages {
   readonly final: Configuration;
 }
 
+/** A change also marks a service that is not marked yet. That is never a change by itself, so a repeated command does nothing. */
 export function stagesOf(before: Configuration, request: ServiceRequest, programs: readonly SurveyedProgram[]): Stages {
+  const stages = editedStages(before, request, programs);
+  if (diff({ ...emptyCib, configuration: before }, { ...emptyCib, configuration: stages.final }).edits.length === 0)
+    return stages;
+  const interim = withMarks(stages.interim, request.name);
+  return { interim, final: stages.final === stages.interim ? interim : withMarks(stages.final, request.name) };
+}
+
+function editedStages(before: Configuration, request: ServiceRequest, programs: readonly SurveyedProgram[]): Stages {
   const { name, settings } = request;
   const service = serviceNamed(before, name);
   if (service.isCloned) {
@@ -154,9 +165,7 @@ export function planChange(
   const until = new Date(present.now + pinFactor * (running.before.timeoutMs + running.after.timeoutMs)).toISOString();
   const ban = `location ${constraint} ${name} rule -inf: #uname ne ${home} and date lt ${until.replace(/\.\d+Z$/, 'Z')}`;
   const banned = fitted(before, name, ban);
-  const constraints = banned.constraints.map((one) =>
-    one.id === constraint ? { ...one, comments: [pinMarker] } : one,
-  );
+  const constraints = banned.constraints.map((one) => (one.id === constraint ? withPurpose(one, 'pin') : one));
   const pin = { node: home, constraint, change: between(before, { ...banned, constraints }) };
   return { ...common, ...finish, ...stop, pin, running };
 }

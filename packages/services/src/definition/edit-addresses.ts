@@ -1,11 +1,13 @@
 /** Gives a service the addresses that it should have. Several addresses of a clone form a group, so that they stay on one node. */
-import type { Configuration, Primitive } from '@systole/cib';
+import { type Configuration, isUnmarkedAddressGroup, type Primitive, serviceMarkOf, withPurpose } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { readValue, withValue } from '@systole/language/model/values';
 import { printItems } from '@systole/language/print/print';
 import { serviceNamed } from '../parts.ts';
 import { assign, changeMembers, edited, freeId, groupOf, primitiveFrom, putPrimitive } from './draft-edits.ts';
+import { redirectNeeds } from './edit-needs.ts';
+import { mark } from './marks.ts';
 import { definitionOf } from './recipe.ts';
 import { isSameIp } from './request.ts';
 import { type Address, layoutOf, metaOf, parameterOf, type Settings } from './settings.ts';
@@ -61,6 +63,7 @@ export function withAddresses(configuration: Configuration, name: string, settin
       if (address.ip.includes(':')) assign(draft, id, 'parameters', 'preferred_lft', '0');
       assign(draft, id, 'parameters', 'cidr_netmask', address.prefix?.toString());
     }
+    if (settings.addresses.length === 0) redirectNeeds(draft, configuration, service);
     for (const { id } of dropped.filter((one) => !reusable.slice(0, added.length).includes(one))) drop(draft, name, id);
   });
 }
@@ -77,6 +80,7 @@ const insert = (draft: Draft, name: string, id: string, previous = ''): void =>
   changeMembers(draft, name, (members) => members.toSpliced(members.indexOf(previous) + 1, 0, id));
 
 function follow(draft: Draft, name: string, id: string, previous: string | undefined): void {
+  mark(draft, id, name, 'address');
   if (previous === undefined) {
     const value = {
       kind: 'colocation',
@@ -85,21 +89,25 @@ function follow(draft: Draft, name: string, id: string, previous: string | undef
       dependent: id,
       primary: name,
     } as const;
-    draft.update({ kind: 'constraint', id: value.id, value });
+    draft.update({ kind: 'constraint', id: value.id, value: withPurpose(value, 'address') });
     return;
   }
   const container = draft.containerOf(previous);
   if (container !== undefined) return insert(draft, container.id, id, previous);
   // The group takes over the constraints of its first member.
   const allowance = readValue(draft.need(previous), 'meta', 'allow-duplicates');
-  draft.add(withValue(groupOf(freeId(draft, `${name}-ips`), [previous, id]), 'meta', 'allow-duplicates', allowance));
+  const group = groupOf(freeId(draft, `${name}-ips`), [previous, id]);
+  draft.add(withValue(group, 'meta', 'allow-duplicates', allowance));
+  mark(draft, group.id, name, 'address');
 }
 
 function drop(draft: Draft, name: string, id: string): void {
   const container = draft.containerOf(id);
-  // The remaining address takes over the constraints of the group.
+  // The remaining address takes over the constraints of the group. A group that the operator has written stays.
   const dissolves =
-    container?.kind === 'group' && container.id === `${name}-ips` && container.value.members.length === 2;
+    container?.kind === 'group' &&
+    container.value.members.length === 2 &&
+    (serviceMarkOf(container.value)?.role === 'address' || isUnmarkedAddressGroup(container.id, name));
   draft.remove([id]);
   if (dissolves) draft.remove([container.id]);
 }

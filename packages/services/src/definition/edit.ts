@@ -1,11 +1,12 @@
 /** Writes settings to the resources of a service. It changes only the named ones, so manual edits are kept. */
-import { type Configuration, type Primitive, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
+import type { Configuration, Primitive } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
 import { assign, changeMembers, edited, freeId, primitiveFrom, putPrimitive } from './draft-edits.ts';
 import { withAddresses } from './edit-addresses.ts';
+import { withNeeds } from './edit-needs.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { definitionOf, knownChecks } from './recipe.ts';
 import type { ServiceRequest } from './request.ts';
@@ -13,7 +14,6 @@ import {
   isSameProgram,
   layoutOf,
   metaOf,
-  ownNeeds,
   parameterOf,
   type Program,
   programOf,
@@ -204,54 +204,4 @@ function setTimeoutOf(draft: Draft, id: string, action: 'start' | 'stop', wanted
     ? operations.list.map((one) => (one.name === action ? { ...one, ...defined({ timeout: model.timeout }) } : one))
     : [...operations.list, model];
   putPrimitive(draft, { ...item.value, operations: { ...operations, list } });
-}
-
-/**
- * An order that is not symmetrical delays only starts. Instances that are running keep running, and keep their address, while
- * the other service fails over.
- */
-function withNeeds(configuration: Configuration, name: string, wanted: readonly string[]): Configuration {
-  const services = servicesOfConfiguration(configuration);
-  // Release 0.7.0 ordered a service after the volume of the one that it needs, which has no effect.
-  const isAfterVolume = (order: string): boolean =>
-    configuration.constraints.some(
-      (one) =>
-        one.id === order &&
-        one.kind === 'order' &&
-        services.some(({ volume }) => volume !== undefined && volume.clone === one.first),
-    );
-  const current = ownNeeds(configuration, serviceNamed(configuration, name));
-  const needs = current.filter(({ service, order }) => wanted.includes(service) && !isAfterVolume(order));
-  return edited(configuration, (draft) => {
-    draft.remove(current.filter((one) => !needs.includes(one)).map(({ order }) => order));
-    for (const other of wanted.filter((one) => !needs.some(({ service }) => service === one))) {
-      if (other === name) throw refused(`${name} cannot need itself`);
-      const needed = serviceNamed(configuration, other);
-      if (prerequisitesOf(other, services).has(name))
-        throw refused(`${name} cannot need ${other}, which needs ${name}`);
-      // Clients reach a clone at its address, which follows a healthy instance or the primary.
-      const first = needed.isCloned ? (needed.tops.findLast((id) => id !== needed.volume?.clone) ?? other) : other;
-      const isPromotable = first === other && needed.isCloned && !readSettings(configuration, needed).isStateless;
-      const id = freeId(draft, `${name}-after-${other}`);
-      const actions = isPromotable ? ({ firstAction: 'promote', thenAction: 'start' } as const) : {};
-      // oxlint-disable-next-line no-thenable -- the name of a field of an order constraint
-      const value = {
-        kind: 'order',
-        id,
-        orderKind: 'Mandatory',
-        first,
-        then: name,
-        ...actions,
-        symmetrical: false,
-      } as const;
-      draft.update({ kind: 'constraint', id, value });
-    }
-  });
-}
-
-function prerequisitesOf(name: string, services: readonly ServiceParts[]): ReadonlySet<string> {
-  const found = new Set([name]);
-  for (const one of found)
-    for (const { service } of services.find((each) => each.name === one)?.needs ?? []) found.add(service);
-  return found;
 }

@@ -145,19 +145,6 @@ const longest = (all: readonly (number | undefined)[]): number | undefined =>
 
 const shellWords = (text = ''): readonly string[] => text.match(/(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+/gs) ?? [];
 
-/** The orders that have the form of `--needs`. Any other has another effect, and belongs to whoever wrote it. */
-export const ownNeeds = ({ constraints }: Configuration, { name, needs }: ServiceParts): ServiceParts['needs'] =>
-  needs.filter(({ order }) =>
-    constraints.some(
-      (one) =>
-        one.id === order &&
-        one.kind === 'order' &&
-        one.then === name &&
-        one.orderKind === 'Mandatory' &&
-        one.symmetrical === false,
-    ),
-  );
-
 export function readSettings(configuration: Configuration, service: ServiceParts): Settings {
   const { own, addresses, containers, check } = layoutOf(configuration, service);
   const [command, compose] = ['command', 'compose'].map((kind) => own.find((one) => programOf(one)?.kind === kind));
@@ -174,7 +161,7 @@ export function readSettings(configuration: Configuration, service: ServiceParts
     check,
     isStateless: service.isCloned && !isPromotable,
     hasNoData: [...containers, ...own].some((one) => metaOf(one, 'data-storage') === 'none') || undefined,
-    needs: [...new Set(ownNeeds(configuration, service).map((one) => one.service))],
+    needs: [...new Set(service.needs.flatMap((one) => (one.isSetting ? one.service : [])))],
     startTimeoutMs: longest(own.map((one) => timeoutOf(one, 'start'))),
     stopTimeoutMs: longest(own.map(stopTimeOf)),
     standbyCheck: joined('standby-check', ' && '),

@@ -1,7 +1,7 @@
 /** Prepares the policy engine's input for a prediction, and turns the stranded services into problems with a fix each. */
 import { notSetUp } from '@systole/admission/lint/postgresql';
 import type { LossProblem } from '@systole/api';
-import { type Cib, clusterOption, temporaryConstraint, type Volume, volumeNodesId, volumesOf } from '@systole/cib';
+import { type Cib, clusterOption, temporaryConstraint, type Volume, volumeNodesOf, volumesOf } from '@systole/cib';
 import {
   type Obstacle,
   type StrandedCause,
@@ -191,7 +191,9 @@ function obstacleFix(
       // The constraint keeps the resource off nodes that cannot serve it, so removing it is never the fix.
       if (check !== undefined)
         return `make the check ${check} pass on ${node}; if it passes on only one node by design, run: ${sh`systole resource meta ${check} set role-check true`}`;
-      const volume = volumesOf(cib.configuration).find((one) => volumeNodesId(one) === constraint);
+      const volume = volumesOf(cib.configuration).find(
+        (one) => volumeNodesOf(cib.configuration, one)?.id === constraint,
+      );
       if (volume !== undefined) return absentCopyFix(volume, report, node);
       if (constraint.endsWith(notSetUp('', node))) return `add the standby: on ${node}, run: systole postgresql setup`;
       const left = temporaryConstraint(constraint);

@@ -5,6 +5,7 @@ import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { readValue, withValue } from '@systole/language/model/values';
 import { quote } from '@systole/language/text/quote';
+import { withMarks } from '@systole/services/definition/marks';
 import { withRecipe } from '@systole/services/recipes/explicit-settings';
 import { fill, readParameters } from '@systole/services/recipes/recipe';
 import { postgresqlRecipe } from '@systole/services/recipes/services';
@@ -60,7 +61,7 @@ export function withNewPair(draft: Draft, self: string, options: SetupOptions, s
       const id = node === standby ? notSetUp(clone, node) : `${clone}-not-on-${node}`;
       return `location ${quote(id)} ${clone} resource-discovery=never -inf: ${quote(node)}`;
     });
-  return new Draft(withRecipe(base, 'postgresql', [text, ...bans].join('\n')));
+  return new Draft(withMarks(withRecipe(base, 'postgresql', [text, ...bans].join('\n')), clone));
 }
 
 /** Gives a resource with `rep_mode` the recipe's operations and priority. Its other parameters stay. */
