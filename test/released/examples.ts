@@ -15,12 +15,12 @@ import type { TransitionAction } from '@systole/pe';
 import type { ArbiterReport, ArbiterVerdict, GrantRecord } from '@systole/quorum';
 import type { FencerMessage, FencingEvent } from '@systole/stonith';
 import type { WatchdogNote } from '../../packages/daemon/src/host/disk/watchdog-notes.ts';
+import type { KeyMessage } from '../../packages/messaging/src/keys/key-messages.ts';
 import type { CibRecord, ClusterQuery, SettingsRevision } from '../../packages/node/src/index.ts';
 import type { FileMessage } from '../../packages/node/src/network/file-change.ts';
 import type { Introduction } from '../../packages/node/src/network/introductions.ts';
 import type { Announcement } from '../../packages/node/src/network/settings-replica.ts';
 import type { Envelope } from '../../packages/node/src/routing/submissions.ts';
-import type { KeyMessage } from '../../packages/messaging/src/keys/key-messages.ts';
 
 /** Makes all fields required, recursively. The CIB has its own schema (`configuration.test.ts`). */
 type Whole<Value> = Value extends Cib | Change | Configuration | ReplicaState
@@ -160,7 +160,15 @@ const controller = {
     begunAlone: [{ resource: 'web', operation: 'start' }],
     watchdogMs: 10_000,
   },
-  change: { type: 'change', change, user: 'root', command: 'x', at: 1, ifEpoch: 12 },
+  change: {
+    type: 'change',
+    change,
+    user: 'root',
+    command: 'x',
+    origin: { type: 'undo', epoch: 11 },
+    at: 1,
+    ifEpoch: 12,
+  },
   perform: { type: 'perform', to: 'n1', operationId: 'o1', transitionKey: '1:2:0:tr_1', action },
   migrating: { type: 'migrating', to: 'n1', operationId: 'o1', transitionKey: '1:2:0:tr_1', action },
   result: {

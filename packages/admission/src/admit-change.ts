@@ -21,7 +21,7 @@ import { suspicious, type Violation } from './lint/violation.ts';
 import { removedMembers } from './removed-members.ts';
 import { bytesOf, growthOf, growthViolations, messageViolations } from './size.ts';
 import { ticketViolations } from './tickets.ts';
-import { type ChangeOrigin, volumeViolations } from './volumes.ts';
+import { type ChangeSource, volumeViolations } from './volumes.ts';
 
 /** What the decision depends on besides the two CIBs. */
 export interface AdmissionFacts {
@@ -39,7 +39,7 @@ export interface AdmissionFacts {
   readonly validate?: Validate;
   readonly override?: Override;
   /** Absent: changes of replicated volumes are not checked. */
-  readonly origin?: ChangeOrigin;
+  readonly source?: ChangeSource;
   /** Present if the configuration has changed since the author read it: returns the result that they expected. */
   readonly intended?: () => Configuration | undefined;
 }
@@ -188,13 +188,13 @@ function sizeViolations(before: Cib, after: Cib, { messageBytesMax }: AdmissionF
 function guards(
   before: Cib,
   after: Cib,
-  { isBesidePacemaker = false, now, origin }: AdmissionFacts,
+  { isBesidePacemaker = false, now, source }: AdmissionFacts,
 ): readonly Violation[] {
   if (before.configuration === after.configuration) return [];
   return [
     ...(isBesidePacemaker ? secondManager(after) : []),
     ...secondNames(before, after, now),
-    ...(origin === undefined ? [] : volumeViolations(before, after, origin)),
+    ...(source === undefined ? [] : volumeViolations(before.configuration, after.configuration, source)),
   ];
 }
 

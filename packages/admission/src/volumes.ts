@@ -1,14 +1,12 @@
 /**
- * Only the `service` commands change a replicated volume. Its definition and its record describe what is on the disks, and only
+ * Only the `service` commands of its own service change a replicated volume. Its definition and its record describe what is on the disks, and only
  * those commands change the disks as well. No override applies, because restoring a backup always uses one.
  */
 import {
   allPrimitives,
-  type Cib,
   type Configuration,
-  type ConfigurationRecord,
-  isServiceProcedure,
   isSoleCopyForced,
+  type Origin,
   resourcesWithin,
   servicesOfConfiguration,
   soleCopyId,
@@ -20,35 +18,31 @@ import { sh } from '@systole/kernel';
 import { error, type Violation } from './lint/violation.ts';
 import { isColocatedWithVolume, isOrderedAfterVolume } from './lint/volumes.ts';
 
-export interface ChangeOrigin {
-  /** The text that the history will record. */
-  readonly command: string;
-  /** Absent: a removed volume is not recognized. */
-  readonly history?: readonly Pick<ConfigurationRecord, 'inverse'>[];
+export interface ChangeSource {
+  readonly origin: Origin;
+  /** The configurations in the history. Absent: a removed volume is not recognized. */
+  readonly earlier?: () => Iterable<Configuration>;
 }
 
 export function volumeViolations(
-  before: Cib,
-  after: Cib,
-  { command, history = [] }: ChangeOrigin,
+  old: Configuration,
+  next: Configuration,
+  { origin, earlier = () => [] }: ChangeSource,
 ): readonly Violation[] {
-  if (command.startsWith('service ') || isServiceStep(before, after)) return [];
-  const [old, next] = [before.configuration, after.configuration];
-  const [live, wanted] = [volumesOf(old), volumesOf(next)];
+  // A volume keeps its name when its service is renamed.
+  const isOwn = (volume: Volume): boolean =>
+    origin.type === 'service' &&
+    (volume.name === origin.service || [old, next].some((one) => serviceOf(one, volume)?.name === origin.service));
+  const guarded = (configuration: Configuration) => volumesOf(configuration).filter((volume) => !isOwn(volume));
+  const [live, wanted] = [guarded(old), guarded(next)];
   const changed = live.flatMap((volume) => {
-    const successor = wanted.find(({ name }) => name === volume.name);
+    const successor = volumesOf(next).find(({ name }) => name === volume.name);
     if (successor === undefined) return deletion(old, volume);
     return [...redefinition(old, volume, successor), ...separation(old, next, volume, successor)];
   });
-  const added = wanted.filter(({ name }) => !live.some((one) => one.name === name));
-  const violations = [...changed, ...added.flatMap((volume) => revival(volume, history))];
-  return violations.length > 0 ? violations : wanted.flatMap((volume) => recordChange(old, next, volume, command));
-}
-
-/** A procedure commits its progress together with each edit. Its command may have been masked. */
-function isServiceStep({ status: { procedure: from } }: Cib, { status: { procedure: to } }: Cib): boolean {
-  if (from === undefined || from.runId !== to?.runId) return false;
-  return isServiceProcedure(from) && from.data?.['progress'] !== to.data?.['progress'];
+  const added = wanted.filter(({ name }) => !volumesOf(old).some((one) => one.name === name));
+  const violations = [...changed, ...added.flatMap((volume) => revival(volume, earlier()))];
+  return violations.length > 0 ? violations : wanted.flatMap((volume) => recordChange(old, next, volume, origin));
 }
 
 const serviceOf = (configuration: Configuration, { clone }: Volume) =>
@@ -125,11 +119,10 @@ function separation(live: Configuration, next: Configuration, from: Volume, to: 
 }
 
 /** A rebuilt cluster has no history of the disks, so it accepts the volume. */
-function revival(volume: Volume, history: NonNullable<ChangeOrigin['history']>): readonly Violation[] {
-  const isKnown = history.some(({ inverse }) => {
-    const text = JSON.stringify(inverse.edits);
-    return volume.copies.some(({ id }) => text.includes(`,${id},`));
-  });
+function revival(volume: Volume, earlier: Iterable<Configuration>): readonly Violation[] {
+  const isKnown = Iterator.from(earlier)
+    .flatMap((configuration) => volumesOf(configuration).flatMap(({ copies }) => copies))
+    .some(({ id }) => volume.copies.some((copy) => copy.id === id));
   if (!isKnown) return [];
   return [
     error(
@@ -144,12 +137,11 @@ function revival(volume: Volume, history: NonNullable<ChangeOrigin['history']>):
  * The agent creates and deletes the record with `cibadmin`. It never transfers it to the other node, and never turns it into a
  * permission to promote an outdated copy.
  */
-function recordChange(live: Configuration, next: Configuration, volume: Volume, command: string): readonly Violation[] {
+function recordChange(live: Configuration, next: Configuration, volume: Volume, origin: Origin): readonly Violation[] {
   const [from, to] = [soleCopyOf(live, volume), soleCopyOf(next, volume)];
+  const action = origin.type === 'cibadmin' ? origin.action : undefined;
   const isHolderAllowed =
-    from === to ||
-    (from === undefined && command.startsWith('cibadmin --create')) ||
-    (to === undefined && command.startsWith('cibadmin --delete'));
+    from === to || (from === undefined && action === 'create') || (to === undefined && action === 'delete');
   if (isHolderAllowed && (isSoleCopyForced(live, volume) || !isSoleCopyForced(next, volume))) return [];
   const id = soleCopyId(volume.name);
   return [

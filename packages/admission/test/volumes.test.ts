@@ -1,9 +1,9 @@
-import { type Cib, type Configuration, diff, emptyCib, soleCopyOf, soleCopyRecord } from '@systole/cib';
+import { type Cib, type Configuration, emptyCib, type Origin, soleCopyOf, soleCopyRecord } from '@systole/cib';
 import { replacementOf, rolledBack } from '@systole/language/draft/agent-state';
 import { describe, expect, test } from 'vitest';
 import { configured } from '../../diagnostics/test/support.ts';
 import { admitChange } from '../src/admit-change.ts';
-import type { ChangeOrigin } from '../src/volumes.ts';
+import type { ChangeSource } from '../src/volumes.ts';
 
 const nodes = 'node n1\nnode n2\nnode n3';
 const service = 'primitive app Dummy\nprimitive helper Dummy\ngroup wiki app helper';
@@ -25,13 +25,17 @@ function recorded(node: string, suffix: string): Configuration {
   return { ...live, constraints: [...live.constraints, { ...record, rules }] };
 }
 
+const other: Origin = { type: 'other' };
+const serviceCommand = (name: string): Origin => ({ type: 'service', verb: 'set', service: name });
+const cibadmin = (action: 'create' | 'delete' | 'edit'): Origin => ({ type: 'cibadmin', action });
+
 const refusal = (
   before: Configuration,
   after: Configuration,
-  command: string,
-  more: Partial<ChangeOrigin> = {},
+  origin: Origin,
+  more: Partial<ChangeSource> = {},
 ): string =>
-  admitChange(cibOf(before), cibOf(after), { now: 0, override: 'import', origin: { command, ...more } })
+  admitChange(cibOf(before), cibOf(after), { now: 0, override: 'import', source: { origin, ...more } })
     .errors.map(({ text, advice }) => `${text}; ${advice}`)
     .join('\n');
 
@@ -46,9 +50,10 @@ describe('the definition of a volume', () => {
     ['an optional order', edited('Mandatory', 'Optional'), /let app, helper start without/],
     ['a program outside the group', edited('wiki app helper', 'wiki helper'), /let app start without/],
     ['no service', edited(/^(?:primitive \w+ Dummy|group|colocation|order).*/gm, ''), /without its service/],
-  ])('only a service command may cause %s', (_what, after, message) => {
-    expect(refusal(live, after, 'undo to 7')).toMatch(message);
-    expect(refusal(live, after, 'service remove wiki: deleting wiki')).toBe('');
+  ])('only a command for its own service may cause %s', (_what, after, message) => {
+    expect(refusal(live, after, { type: 'undo', epoch: 7 })).toMatch(message);
+    expect(refusal(live, after, serviceCommand('backup'))).toMatch(message);
+    expect(refusal(live, after, serviceCommand('wiki'))).toBe('');
   });
 
   test.each([
@@ -57,13 +62,17 @@ describe('the definition of a volume', () => {
     ['the name of the clone', edited(/wiki-data/g, 'storage')],
     ['the programs', edited(/helper/g, 'worker')],
   ])('any command may change %s', (_what, after) => {
-    expect(refusal(live, after, 'configure edit')).toBe('');
+    expect(refusal(live, after, other)).toBe('');
+  });
+
+  test('the volume of a renamed service belongs to the new name', () => {
+    const renamed = configured(definition.replaceAll(/(?<=group |inf: |promote )wiki(?![-\w])/g, 'docs'));
+    expect(refusal(renamed, empty, serviceCommand('docs'))).toBe('');
   });
 
   test('a removed volume does not come back, but a rebuilt cluster accepts it', () => {
-    const history = [{ inverse: diff(cibOf(empty), cibOf(live)) }];
-    expect(refusal(empty, live, 'restore backup', { history })).toMatch(/bring back the removed volume wiki/);
-    expect(refusal(empty, live, 'restore backup', { history: [] })).toBe('');
+    expect(refusal(empty, live, other, { earlier: () => [empty, live] })).toMatch(/bring back the removed volume wiki/);
+    expect(refusal(empty, live, other, { earlier: () => [empty] })).toBe('');
   });
 });
 
@@ -71,23 +80,24 @@ describe('the record of the only current copy', () => {
   const claimed = recorded('n1', '1a');
 
   test('the agent claims, renews and releases it', () => {
-    expect(refusal(live, claimed, 'cibadmin --create')).toBe('');
-    expect(refusal(claimed, recorded('n1', '2b'), 'cibadmin --replace')).toBe('');
-    expect(refusal(recorded('n1', 'created'), recorded('n1', 'forced2b'), 'cibadmin --replace')).toBe('');
-    expect(refusal(claimed, live, 'cibadmin --delete')).toBe('');
+    expect(refusal(live, claimed, cibadmin('create'))).toBe('');
+    expect(refusal(claimed, recorded('n1', '2b'), cibadmin('edit'))).toBe('');
+    expect(refusal(recorded('n1', 'created'), recorded('n1', 'forced2b'), cibadmin('edit'))).toBe('');
+    expect(refusal(claimed, live, cibadmin('delete'))).toBe('');
   });
 
   test.each([
-    ['cibadmin --replace', live, claimed],
-    ['cibadmin --replace', claimed, live],
-    ['cibadmin --replace', claimed, recorded('n2', '2b')],
-    ['cibadmin --replace', claimed, recorded('n1', 'created')],
-    ['cibadmin --replace', empty, recorded('n1', 'forced')],
-    ['cibadmin --create', live, recorded('n1', 'forced')],
-    ['configure delete', claimed, live],
-  ])('%s may not bring back an old state (%#)', (command, before, after) => {
-    expect(refusal(before, after, command)).toMatch(/systole service promote wiki NODE/);
-    expect(refusal(before, after, 'service promote wiki n1')).toBe('');
+    [cibadmin('edit'), live, claimed],
+    [cibadmin('edit'), claimed, live],
+    [cibadmin('edit'), claimed, recorded('n2', '2b')],
+    [cibadmin('edit'), claimed, recorded('n1', 'created')],
+    [cibadmin('edit'), empty, recorded('n1', 'forced')],
+    [cibadmin('create'), live, recorded('n1', 'forced')],
+    [other, claimed, live],
+    [serviceCommand('backup'), claimed, live],
+  ])('%j may not bring back an old state (%#)', (origin, before, after) => {
+    expect(refusal(before, after, origin)).toMatch(/systole service promote wiki NODE/);
+    expect(refusal(before, after, serviceCommand('wiki'))).toBe('');
   });
 
   test.each([
@@ -99,7 +109,7 @@ describe('the record of the only current copy', () => {
     const earlier = recorded('n1', 'forced');
     for (const result of [replacementOf(current, earlier).configuration, rolledBack(current, earlier, [])]) {
       expect(soleCopyOf(result, volume)).toBe(holder);
-      expect(refusal(current, result, 'restore backup')).toBe('');
+      expect(refusal(current, result, other)).toBe('');
     }
   });
 });

@@ -2,7 +2,7 @@
  * Typed client for the daemon's HTTP API, with one method for each JSON route in `routes.ts`. The caller supplies the
  * transport (a Unix socket in the shell, `app.request` in tests), so this package does no I/O.
  */
-import type { Change, Cib, Configuration } from '@systole/cib';
+import type { Change, Cib, Configuration, ServiceOrigin } from '@systole/cib';
 import { type ErrorCode, SystoleError } from '@systole/kernel';
 import type { ErrorBody } from './errors.ts';
 import type { HistoryTopic } from './history.ts';
@@ -52,7 +52,7 @@ const RouteClient = function (this: Record<string, unknown>, transport: Transpor
     if (route.response !== undefined) this[id] = (input = {}) => send(transport, route, input);
 } as unknown as new (transport: Transport) => RouteMethods;
 
-type ChangeOptions = Omit<Input<'changeConfiguration'>, 'change'>;
+type ChangeOptions = Omit<Input<'changeConfiguration'>, 'change' | 'origin'>;
 
 /**
  * The methods declared here are shorthands for the most frequent calls. If the daemon rejects a request, the method
@@ -74,8 +74,11 @@ export class Client extends RouteClient {
     return (await this.getCib()).cib;
   }
 
-  change(change: Change, options: ChangeOptions = {}): Promise<Versioned> {
-    return this.changeConfiguration({ change, ...options });
+  change(
+    change: Change,
+    { origin, ...options }: ChangeOptions & { readonly origin?: ServiceOrigin | undefined } = {},
+  ): Promise<Versioned> {
+    return this.changeConfiguration({ change, origin: origin && JSON.stringify(origin), ...options });
   }
 
   replace(configuration: Configuration, options: ChangeOptions = {}): Promise<Versioned> {

@@ -2,7 +2,7 @@
  * Cluster history derived from the events of all nodes: a merged timeline, failovers with their phases, and resource
  * availability.
  */
-import type { CibVersion } from '@systole/cib';
+import type { CibVersion, Origin, ProcedureRun } from '@systole/cib';
 import type { Outage } from './availability.ts';
 import type { EventRow } from './status.ts';
 
@@ -41,8 +41,10 @@ export interface ConfigurationRow {
   readonly at: number;
   readonly user: string;
   readonly command?: string;
+  /** What kind of command it was. Absent before release 0.8.0. */
+  readonly origin?: Origin;
   /** The run of a procedure that the change was a step of. */
-  readonly procedure?: { readonly runId: string; readonly command: string };
+  readonly procedure?: ProcedureRun;
 }
 
 /** The periods in which a node was not a member of the cluster. */

@@ -213,6 +213,12 @@ export const requestSchemas = {
     ifEpoch: Type.Optional(whole),
     command: Type.Optional(Type.String({ maxLength: 4096 })),
   }),
+  origin: strictObject({
+    type: Type.Literal('service'),
+    verb: name,
+    service: name,
+    run: Type.Optional(strictObject({ runId: name, command: Type.String({ maxLength: 4096 }) })),
+  }),
   resiliencePreview: strictObject({
     change: Type.Optional(change),
     stoppedNode: optionalName,

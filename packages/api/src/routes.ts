@@ -5,6 +5,7 @@
  * The shell loads this file at startup, so it imports only types from the files that contain schemas.
  */
 import type { Cib, CibVersion, Configuration } from '@systole/cib';
+import type { Finding } from './console.ts';
 import type {
   ConsoleAccess,
   ConsoleLink,
@@ -15,8 +16,8 @@ import type {
   RevokeSessionsRequest,
   SessionsRevoked,
 } from './console-settings.ts';
-import type { Finding } from './console.ts';
 import type { ConfigurationRow, HistoryTopic } from './history.ts';
+import type { ReplicationLogin, ReplicationLoginRequest } from './replication-login.ts';
 import type {
   AttributesRequest,
   ChangeRequest,
@@ -35,6 +36,8 @@ import type {
 import type { FencingMeans, Resilience, ResiliencePreview, ResiliencePreviewRequest } from './resilience.ts';
 import type { ResourceLogs } from './resource-logs.ts';
 import { body, json, parameters, type Route, type TypeOf } from './route.ts';
+import type { ServiceReloadRequest } from './service-reload.ts';
+import type { ServiceSurveyRequest } from './service-survey.ts';
 import type {
   AlertTestRow,
   EventRow,
@@ -46,9 +49,6 @@ import type {
   StatusReport,
   TransitionRow,
 } from './status.ts';
-import type { ReplicationLogin, ReplicationLoginRequest } from './replication-login.ts';
-import type { ServiceReloadRequest } from './service-reload.ts';
-import type { ServiceSurveyRequest } from './service-survey.ts';
 import type { TakeoverRequest } from './takeover.ts';
 
 export interface Versioned {
@@ -152,7 +152,12 @@ export const routes = {
     path: '/v1/cib/change',
     summary: 'Apply edits to the configuration',
     permission: 'targets',
-    parameters: overridable,
+    // Earlier releases ignore an unknown parameter, but refuse an unknown field of the body.
+    parameters: parameters<{ override?: Override | undefined; origin?: string | undefined }>({
+      ...overridable.descriptions,
+      origin:
+        'For a `service` command, the JSON object `{"type": "service", "verb": VERB, "service": NAME}`. It allows changes to the replicated volume of that service, and grants no permission.',
+    }),
     request: body<ChangeRequest>('change'),
     response: json<Versioned>(),
   },

@@ -20,10 +20,13 @@ export {
 } from './changes/change.ts';
 export { changedElements } from './changes/changed-elements.ts';
 export { cibDigest, md5 } from './changes/digest.ts';
+export { operatorSuffix, originOf } from './changes/legacy-origin.ts';
+export { mayWriteAgentState, type Origin, type ProcedureRun, type ServiceOrigin } from './changes/origin.ts';
 export { digestOf, digestOfPairs, digestWithout, operationDigest } from './changes/parameter-digest.ts';
 export {
   changesMissingIn,
   type ConfigurationRecord,
+  earlierConfigurations,
   earlierConfigurationsMax,
   Replica,
   type ReplicaState,
@@ -150,8 +153,6 @@ export {
   claimTurn,
   describeProcedure,
   isServiceProcedure,
-  commandOfStep,
-  stepCommit,
   type TurnClaim,
   withoutInput,
   withProcedure,

@@ -27,11 +27,11 @@ import {
 } from './contract/reports.ts';
 import type { DcLoop } from './dc/dc-loop.ts';
 import type { DcTransitions } from './dc/dc-transitions.ts';
-import { clearedCauses } from './dc/transition-history.ts';
 import type { OutageWatch } from './dc/outage-watch.ts';
 import { affectsPlanning } from './dc/planning-attributes.ts';
 import type { PlanningReadiness } from './dc/planning-readiness.ts';
 import { isTicketRenewal } from './dc/ticket-expiry.ts';
+import { clearedCauses } from './dc/transition-history.ts';
 import type { ClientRequests } from './member/client-requests.ts';
 import type { FencingGrace } from './member/fencing-grace.ts';
 import type { GracefulLeave } from './member/graceful-leave.ts';
@@ -47,8 +47,8 @@ import {
   unappliedMessages,
   withNewNodes,
 } from './replication/apply-message.ts';
-import { recordSuperseded } from './replication/superseded.ts';
 import type { MessageQueue } from './replication/message-queue.ts';
+import { recordSuperseded } from './replication/superseded.ts';
 import { alertEvents } from './status/alert-events.ts';
 import { clusterStopTime } from './status/cluster-stop.ts';
 import { isConflictFree } from './status/conflicting-starts.ts';
@@ -205,6 +205,7 @@ export class MessageApplier {
       at: message.at as Epoch,
       user: message.user,
       ...(message.command === undefined ? {} : { command: message.command }),
+      ...(message.origin === undefined ? {} : { origin: message.origin }),
     };
     const accepted = isOfEpoch
       ? this.#deps.replica.accept(message.change, author)

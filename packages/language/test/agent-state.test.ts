@@ -2,8 +2,7 @@ import type { Configuration } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { configured } from '../../diagnostics/test/support.ts';
 import {
-  externalCommand,
-  mayWriteAgentState,
+  overridesAgentState,
   overridesIn,
   replacementOf,
   rolledBack,
@@ -61,13 +60,12 @@ describe("a change through Pacemaker's tools", () => {
     ['hana_db_site_a=1 db-data-status=LATEST', true],
     ['rack=1', true],
   ] as const)('that sets %s may come from a hook: %s', ([pairs, isHook]) => {
-    const command = externalCommand('crm_attribute x', empty, cluster(`node n1 attributes ${pairs}`));
-    expect(mayWriteAgentState(command)).toBe(isHook);
+    expect(overridesAgentState(empty, cluster(`node n1 attributes ${pairs}`))).toBe(!isHook);
   });
 
   test("that overwrites an agent's value is the operator's", () => {
     const after = withAgentMarks(empty, cluster('node n1 attributes position=3', 'property primary=n1', ban), true);
-    expect(externalCommand('cibadmin x', written, after)).toBe('cibadmin x (operator)');
+    expect(overridesAgentState(written, after)).toBe(true);
   });
 });
 
@@ -138,16 +136,22 @@ describe('a rollback', () => {
   const earlier = cluster('node n1 attributes position=1', 'property primary=n2');
 
   test('restores everything if no agent can have written since', () => {
-    expect(textOf(rolledBack(written, earlier, ['configure edit', undefined]))).toBe(textOf(earlier));
+    expect(textOf(rolledBack(written, earlier, [{ type: 'other' }]))).toBe(textOf(earlier));
   });
 
   test('keeps the value that crm_attribute has written, and reverts the others', () => {
-    expect(textOf(rolledBack(written, earlier, ['crm_attribute other=1', 'crm_attribute position=2']))).toMatch(
-      /position=2[^]*primary=n2/u,
-    );
+    expect(
+      textOf(
+        rolledBack(
+          written,
+          earlier,
+          ['other', 'position'].map((name) => ({ type: 'attribute', name })),
+        ),
+      ),
+    ).toMatch(/position=2[^]*primary=n2/u);
   });
 
   test('keeps all state after cibadmin, which may have written any of it', () => {
-    expect(textOf(rolledBack(written, earlier, ['cibadmin --create']))).toBe(textOf(written));
+    expect(textOf(rolledBack(written, earlier, [{ type: 'cibadmin', action: 'create' }]))).toBe(textOf(written));
   });
 });

@@ -9,10 +9,13 @@
  * Messaging runs first. After a pause of the whole node, quorum is updated before any other input is handled, so that
  * nothing acts on stale state.
  */
-import { selfHealingGroup } from '@systole/pe';
+import { Alerts } from '@systole/alerts/alerts';
 import type { AlertResult, AlertsOptions } from '@systole/alerts/context';
-import { type Cib, emptyCib, recoveryClass } from '@systole/cib';
+import { type WaitingAction } from '@systole/api';
+import { type Cib, emptyCib, recoveryClass, earlierConfigurations } from '@systole/cib';
 import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
+import { isRecovery } from '@systole/diagnostics/decision/remaining-actions';
+import { LockManager } from '@systole/dlm/lock-manager';
 import {
   elapsed,
   type Instant,
@@ -36,39 +39,36 @@ import {
   windowBytes,
   windowEntries,
 } from '@systole/messaging';
+import { selfHealingGroup } from '@systole/pe';
+import { RemoteLinks } from '@systole/remote/remote-links';
 import { Fencer, type FencingAssessment, type FencingEvent, historyLengthMax, targetOf } from '@systole/stonith';
-import { Alerts } from '@systole/alerts/alerts';
-import { type WaitingAction } from '@systole/api';
-import { isRecovery } from '@systole/diagnostics/decision/remaining-actions';
-import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
 import { cibFormat, type NodeEffect, type NodeInput, type ProcessOwner } from './context/contract.ts';
+import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
+import { localMessaging } from './messaging/local-messaging.ts';
+import { allNames, messagingSetup } from './messaging/messaging-setup.ts';
+import { Network, type NetworkSettings } from './network/network.ts';
+import { CleanDepartures } from './quorum/clean-departures.ts';
+import { departureProblem, haveQuorum } from './quorum/departure.ts';
 import { AddressRouter, addressRouterId } from './routing/address-router.ts';
+import { routeAlertsEffect } from './routing/alerts-router.ts';
 import { ChangeGate } from './routing/change-gate.ts';
 import { CrmRouter } from './routing/crm-router.ts';
-import { LockManager } from '@systole/dlm/lock-manager';
-import { type LockspaceReport, LocksRouter } from './routing/locks-router.ts';
-import { restored } from './storage/durable-cib.ts';
 import { FencerRouter } from './routing/fencer-router.ts';
-import { routeAlertsEffect } from './routing/alerts-router.ts';
 import { routeLinksEffect } from './routing/links-router.ts';
+import { type LockspaceReport, LocksRouter } from './routing/locks-router.ts';
 import { routeLrmEffect } from './routing/lrm-router.ts';
-import { RemoteLinks } from '@systole/remote/remote-links';
 import { MessagingRouter } from './routing/messaging-router.ts';
-import { allNames, messagingSetup } from './messaging/messaging-setup.ts';
-import { localMessaging } from './messaging/local-messaging.ts';
 import { MessagingSettings } from './routing/messaging-settings.ts';
-import { CleanDepartures } from './quorum/clean-departures.ts';
-import { Network, type NetworkSettings } from './network/network.ts';
 import type { NodeContext, RoutedInput } from './routing/node-context.ts';
+import { OperationFinisher } from './routing/operation-finisher.ts';
 import { Persistence } from './routing/persistence.ts';
 import { ProbeRouter, probeRouterId } from './routing/probe-router.ts';
+import { ProcedureSupervisor, supervisorId } from './routing/procedure-supervisor.ts';
+import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
 import { RemoteNodesRequirement } from './routing/remote-nodes-requirement.ts';
 import { RequestRouter } from './routing/request-router.ts';
-import { QuorumGracePeriod } from './routing/quorum-grace-period.ts';
 import { StartedConfigurations } from './routing/started-configurations.ts';
-import { departureProblem, haveQuorum } from './quorum/departure.ts';
-import { ProcedureSupervisor, supervisorId } from './routing/procedure-supervisor.ts';
-import { OperationFinisher } from './routing/operation-finisher.ts';
+import { restored } from './storage/durable-cib.ts';
 
 const nothingSaved = { cib: emptyCib, records: [] } as const;
 
@@ -308,7 +308,7 @@ export class ClusterNode {
         network: this.#network,
         cib: () => this.#crm.cib,
         configurationAt: (at) => this.#crm.replica.configurationAt(at),
-        history: () => this.#crm.replica.state.records,
+        earlierConfigurations: () => earlierConfigurations(this.#crm.replica.state),
         departureProblem: (node, cib) => {
           const [settings, status] = [this.quorumSettings, this.messagingStatus(this.#context.now())];
           const votes = { cib, members: members().map(shared.nameOf), fencing: this.fencingHistory, settings, status };

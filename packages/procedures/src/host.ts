@@ -4,7 +4,7 @@
  * against a daemon, and the simulator against a simulated node.
  */
 import type { Loss, NetworkChange, NetworkReport, StandbyProblem, StatusReport, WaitingAction } from '@systole/api';
-import type { Change, Cib } from '@systole/cib';
+import type { Change, Cib, ServiceOrigin } from '@systole/cib';
 import type { Reply, Request } from './driven-requests.ts';
 
 export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'members' | 'quorum'>>;
@@ -30,7 +30,7 @@ export interface ProcedureHost {
   /** What the loss of a node would cause, or why that is unknown. */
   readonly assess: (node: string) => Loss | string;
   /** Returns the new version of the CIB. */
-  readonly change: (change: Change, command: string) => string;
+  readonly change: (change: Change, command: string, origin?: ServiceOrigin) => string;
   readonly changeSettings: (change: NetworkChange, isDryRun: boolean) => void;
   /** Makes the DC stop another node's daemon. */
   readonly shutDown: (node: string) => void;

@@ -4,12 +4,13 @@
  * I/O: its owner saves and sends the state.
  */
 import { fail, ok, type Epoch, type Result } from '@systole/kernel';
-import { applyChange, type Change, type Conflict, diff, invertChange, touchesConfiguration } from './change.ts';
-import { cibDigest } from './digest.ts';
 import { emptyCib } from '../configuration/empty.ts';
 import type { Cib } from '../model/cib.ts';
 import type { Configuration } from '../model/configuration.ts';
 import { compareVersions, type CibVersion, formatVersion } from '../model/version.ts';
+import { applyChange, type Change, type Conflict, diff, invertChange, touchesConfiguration } from './change.ts';
+import { cibDigest } from './digest.ts';
+import type { Origin } from './origin.ts';
 
 /** Number of earlier configurations that can be restored. */
 export const earlierConfigurationsMax = 100;
@@ -23,6 +24,8 @@ export interface ConfigurationRecord {
   readonly user: string;
   /** The command that made the change, if any. */
   readonly command?: string;
+  /** Read it with `originOf`. */
+  readonly origin?: Origin;
   readonly inverse: Change;
 }
 
@@ -42,7 +45,8 @@ export function changesMissingIn(
   ours: ReplicaState,
   except?: string,
 ): readonly ConfigurationRecord[] {
-  const textOf = (record: ConfigurationRecord): string => JSON.stringify(record);
+  // A member of an earlier release stores the same record without its origin.
+  const textOf = (record: ConfigurationRecord): string => JSON.stringify({ ...record, origin: undefined });
   const known = new Set(theirs.records.map(textOf));
   // If their history is full, changes older than its first record cannot be compared, so assume that both sides have
   // them.
@@ -56,6 +60,7 @@ export interface Author {
   readonly at: Epoch;
   readonly user: string;
   readonly command?: string;
+  readonly origin?: Origin;
 }
 
 export class Replica {
@@ -126,9 +131,7 @@ export class Replica {
     let cib = this.cib;
     for (const record of this.#state.records.toReversed()) {
       if (record.version.epoch <= epoch) break;
-      // A procedure commits its step together with an edit, and the status section has changed since.
-      const edits = record.inverse.edits.filter(({ path }) => path[0] === 'configuration');
-      const undone = applyChange(cib, { ...record.inverse, edits });
+      const undone = undo(cib, record);
       if (!undone.ok)
         return fail(`configuration ${record.version.epoch} cannot be rolled back: its history record does not apply`);
       cib = { ...undone.value, version: record.inverse.base };
@@ -140,5 +143,20 @@ export class Replica {
       );
     }
     return ok(cib.configuration);
+  }
+}
+
+/** A procedure commits its step together with an edit, and the status section has changed since. */
+const undo = (cib: Cib, { inverse }: ConfigurationRecord): Result<Cib, readonly Conflict[]> =>
+  applyChange(cib, { ...inverse, edits: inverse.edits.filter(({ path }) => path[0] === 'configuration') });
+
+/** The configuration before each change in the history, newest first. */
+export function* earlierConfigurations({ cib: current, records }: ReplicaState): Generator<Configuration> {
+  let cib = current;
+  for (const record of records.toReversed()) {
+    const undone = undo(cib, record);
+    if (!undone.ok) return;
+    cib = undone.value;
+    yield cib.configuration;
   }
 }

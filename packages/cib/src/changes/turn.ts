@@ -44,10 +44,3 @@ export function withoutInput(procedure: Procedure): Procedure {
 /** For example: `"cluster remove n3 --drain" (started by root on n1)`. */
 export const describeProcedure = ({ command, user, holder }: Procedure): string =>
   `"${command}" (started by ${user} on ${holder})`;
-
-/** The name in the history of a commit that is one step of a procedure. */
-export const stepCommit = (command: string, step: string): string => `${command}: ${step}`;
-
-/** The inverse of `stepCommit`, for the service commands that can execute their steps without a stored procedure. */
-export const commandOfStep = (name: string): string | undefined =>
-  /^(service (?:add|remove|deploy) .*?): /.exec(name)?.[1];

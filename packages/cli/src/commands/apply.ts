@@ -2,18 +2,18 @@
 import type { Cib } from '@systole/cib';
 import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
+import { ignoredText } from '@systole/language/draft/agent-state';
 import { declaredState } from '@systole/language/edits/declared-state';
 import { isResource } from '@systole/language/model/items';
 import { Session } from '@systole/language/session';
 import { printNewFindings } from '../editing/commit.ts';
 import { host } from '../editing/editing-session.ts';
+import { present } from '../host/time-zone.ts';
 import { admitLocally, overrideOf, printWarnings } from '../shell/admission.ts';
 import { commit, liveCib } from '../shell/change.ts';
 import type { Context } from '../shell/context.ts';
 import { exitStatus } from '../shell/failure.ts';
 import { warnOfRiskyChange } from '../shell/resilience.ts';
-import { present } from '../host/time-zone.ts';
-import { ignoredText } from '@systole/language/draft/agent-state';
 
 interface Comparison {
   readonly before: Cib;
@@ -47,7 +47,7 @@ function textOf({ before, after, preserved }: Comparison): string {
 async function preview(context: Context, comparison: Comparison): Promise<void> {
   const { before, after } = comparison;
   if (after !== before) {
-    printWarnings(context, await admitLocally(before, after, overrideOf(context), 'apply'));
+    printWarnings(context, await admitLocally(before, after, overrideOf(context), { type: 'other' }));
     await printNewFindings(context, before.configuration, after.configuration);
     await warnOfRiskyChange(context, before, after);
   }

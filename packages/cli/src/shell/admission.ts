@@ -1,7 +1,7 @@
 /** The shell's side of admission control. The daemon decides; only dry runs and copies of the CIB are checked here. */
 import type { AdmissionFacts } from '@systole/admission/admit-change';
 import type { Finding, Override } from '@systole/api';
-import type { Cib } from '@systole/cib';
+import type { Cib, Origin } from '@systole/cib';
 import { defined, formatDiagnostic, SystoleError } from '@systole/kernel';
 import type { Context } from './context.ts';
 
@@ -16,7 +16,7 @@ export async function admitLocally(
   before: Cib,
   after: Cib,
   override: Override | undefined,
-  command?: string,
+  origin?: Origin,
 ): Promise<readonly Finding[]> {
   const [{ admitChange }, { limited, refusalOf }, { agentMetadata, localValidator }] = await Promise.all([
     import('@systole/admission/admit-change'),
@@ -27,7 +27,7 @@ export async function admitLocally(
     now: Date.now(),
     agents: agentMetadata,
     validate: localValidator(),
-    ...defined({ override, origin: command === undefined ? undefined : { command } }),
+    ...defined({ override, source: origin && { origin } }),
   };
   const admission = admitChange(before, after, facts);
   const refusal = refusalOf(admission);

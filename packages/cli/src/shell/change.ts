@@ -1,17 +1,17 @@
 /** Changes to the live configuration: edits a draft, previews or confirms the effect, and commits it atomically. */
 import type { Override } from '@systole/api';
-import { type Cib, diff, secretsIn, withoutSecrets, withQuorum } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { type Cib, diff, secretsIn, withoutSecrets, withQuorum, type ServiceOrigin } from '@systole/cib';
+import { SystoleError, sh } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { namesWithin, untagged } from '@systole/language/edits/find';
-import type { Context } from './context.ts';
+import { type AttributeUpdate, factsOf, namedNodes, withAttributeUpdate } from '@systole/language/edits/operation';
 import { present, setTimeZone } from '../host/time-zone.ts';
 import { admitLocally, overrideOf, printWarnings } from './admission.ts';
+import type { Context } from './context.ts';
 import { warnOfRiskyChange } from './resilience.ts';
 import { findOut } from './unknown-outcome.ts';
 import { waitIfAsked } from './wait.ts';
 import { type Subject, subjectsOf, type WantedState } from './wanted-state.ts';
-import { type AttributeUpdate, factsOf, namedNodes, withAttributeUpdate } from '@systole/language/edits/operation';
 
 /** Maximum length of the command line recorded in the history. The daemon rejects more than 4096 characters. */
 const COMMAND_CHARACTERS = 4000;
@@ -20,6 +20,17 @@ export interface Committed {
   readonly version: string;
   readonly cib: Cib;
 }
+
+/** A command line for the history, of a command that may change its service's volume. */
+interface ServiceCommand {
+  readonly command: string;
+  readonly origin: ServiceOrigin;
+}
+
+export const serviceCommand = (verb: string, service: string, ...args: readonly string[]): ServiceCommand => ({
+  command: ['service', verb, service, ...args].map((word) => sh`${word}`).join(' '),
+  origin: { type: 'service', verb, service },
+});
 
 /** Edits the configuration, and returns any transient attributes that must change with it. */
 export type Edit = (draft: Draft, cib: Cib) => readonly AttributeUpdate[] | void;
@@ -42,7 +53,7 @@ export async function liveCib(context: Context): Promise<Cib> {
  */
 export async function changeConfiguration(
   context: Context,
-  command: string,
+  command: string | ServiceCommand,
   edit: Edit,
   about: readonly string[] = [],
   wants?: (subjects: readonly Subject[]) => WantedState,
@@ -81,12 +92,13 @@ export async function isAgreed(context: Context, before: Cib, after: Cib, own: r
 /** Sends the difference between `before` and `after`. Returns undefined if there is none, or for a dry run. */
 export async function commit(
   context: Context,
-  command: string,
+  given: string | ServiceCommand,
   before: Cib,
   after: Cib,
   wanted?: WantedState,
   override: Override | undefined = overrideOf(context),
 ): Promise<Committed | undefined> {
+  const { command, origin } = typeof given === 'string' ? { command: given, origin: undefined } : given;
   const change = diff(before, after);
   if (change.edits.length === 0) {
     context.remark('nothing to change');
@@ -96,14 +108,14 @@ export async function commit(
   }
   await warnOfRiskyChange(context, before, after);
   if (context.options.isDryRun && context.isJson) {
-    printWarnings(context, await admitLocally(before, after, override, command));
+    printWarnings(context, await admitLocally(before, after, override, origin ?? { type: 'other' }));
     await answerDryRun(context, before, after);
     return undefined;
   }
   if (context.options.isDryRun) {
     const { renderPlan } = await import('@systole/diagnostics/decision/plan');
     context.out(renderPlan(before, after, present()));
-    printWarnings(context, await admitLocally(before, after, override, command));
+    printWarnings(context, await admitLocally(before, after, override, origin ?? { type: 'other' }));
     return undefined;
   }
   // A copy may be incomplete for a while; the daemon decides when it is committed.
@@ -113,7 +125,7 @@ export async function commit(
   try {
     const answer = await context.client.change(change, {
       command: redacted,
-      ...(context.copy === undefined ? { override } : {}),
+      ...(context.copy === undefined ? { override, origin } : {}),
     });
     printWarnings(context, answer.warnings);
     text = answer.text;

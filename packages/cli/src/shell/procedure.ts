@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type CibVersion, compareVersions } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Calls, ClusterSettings, ProcedureHost, Steps } from '@systole/procedures/host';
+import { isOnlyRetrying } from '@systole/procedures/retries';
 import { Run } from '@systole/procedures/run';
 import { warnOfDeparture } from '@systole/procedures/take-out';
-import { isOnlyRetrying } from '@systole/procedures/retries';
 import type { Context } from './context.ts';
 import { interruptible } from './interrupt.ts';
 import { runIdentity } from './turn.ts';
@@ -65,8 +65,8 @@ export function hostOf(context: Context, act: Host['act'] = () => undefined): Ho
       const { losses, summary } = await client.getResilience({ wait: true });
       return losses.find(({ kind, name }) => kind === 'node' && name === node) ?? summary;
     },
-    change: async (change, command) => {
-      const { text } = await client.change(change, { command });
+    change: async (change, command, origin) => {
+      const { text } = await client.change(change, { command, origin });
       written = versionOf(text);
       return text;
     },

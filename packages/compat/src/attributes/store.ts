@@ -91,7 +91,7 @@ export async function writeAt(
     others.length === 0 && found?.pair.value === value && (found === undefined || place.section !== 'crm_config');
   if (context.isCurrent && isUnchanged && !value?.startsWith('value+')) return success();
   const command = `crm_attribute ${name}${value === undefined ? ' removed' : `=${maskValue(name, value)}`}${'node' in place ? ` on ${place.node}` : ''}`;
-  const output = await changeCib(context, { command, isUsedByHooks: true }, (cib) => {
+  const output = await changeCib(context, { command, origin: { type: 'attribute', name } }, (cib) => {
     const matches = findAt(cib, place, address);
     if (matches.length > 1) return multipleMatches(name, matches, '--id');
     const expanded = value && expandIncrement('value', value, matches[0]?.pair.value);

@@ -1,7 +1,8 @@
 /** How the tools change the CIB: on the cluster through the node's admission control, or in the file that `CIB_file` names. */
 import type { Override } from '@systole/api';
-import { type Cib, diff } from '@systole/cib';
+import { type Cib, diff, operatorSuffix, type Origin } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
+import { overridesAgentState, withAgentMarks } from '@systole/language/draft/agent-state';
 import { Draft } from '@systole/language/draft/draft';
 import { LanguageProblem, LanguageProblems } from '@systole/language/text/problem';
 import {
@@ -13,7 +14,6 @@ import {
   success,
   unnamedCaller,
 } from './command-context.ts';
-import { externalCommand, withAgentMarks } from '@systole/language/draft/agent-state';
 
 /** How often a change is attempted if it conflicts with a concurrent one. */
 const attemptsMax = 5;
@@ -21,10 +21,9 @@ const attemptsMax = 5;
 export interface ChangeOptions {
   /** Describes the change in the history. */
   readonly command: string;
+  readonly origin?: Origin;
   /** Overrides admission control (`--force`). */
   readonly override?: Override | undefined;
-  /** Hooks store their state with this command. They cannot be told from operators. */
-  readonly isUsedByHooks?: true;
 }
 
 /**
@@ -33,7 +32,7 @@ export interface ChangeOptions {
  */
 export async function changeCib(
   context: CommandContext,
-  { command, override, isUsedByHooks }: ChangeOptions,
+  { command, origin = { type: 'other' }, override }: ChangeOptions,
   edit: (cib: Cib) => Cib | CommandOutput,
 ): Promise<CommandOutput> {
   for (let attempt = 1; ; attempt++) {
@@ -41,17 +40,22 @@ export async function changeCib(
     const after = edit(cib);
     if ('code' in after) return after;
     if (context.saveFile !== undefined) return context.saveFile(after, override);
+    // Hooks store their state with `crm_attribute`, and cannot be told from operators.
     // A caller with limited permissions may not be allowed to write the marks.
     const isMarked =
-      (isAgent || isUsedByHooks === true) && context.refusesFiles !== true && after.configuration !== cib.configuration;
+      (isAgent || origin.type === 'attribute') &&
+      context.refusesFiles !== true &&
+      after.configuration !== cib.configuration;
     const configuration = isMarked
       ? withAgentMarks(cib.configuration, after.configuration, isAgent)
       : after.configuration;
+    const isOverride = !isAgent && overridesAgentState(cib.configuration, configuration);
     const request = {
       type: 'change',
       change: diff(cib, { ...after, configuration }),
       user: unnamedCaller,
-      command: isAgent ? command : externalCommand(command, cib.configuration, configuration),
+      command: isOverride ? command + operatorSuffix : command,
+      origin: isOverride ? ({ type: 'other' } as const) : origin,
     } as const;
     const answer = await context.request(override === undefined ? request : { ...request, override });
     if (answer.ok || answer.code !== 'conflict' || attempt === attemptsMax) return outputOf(answer);

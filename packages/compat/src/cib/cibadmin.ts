@@ -42,6 +42,12 @@ const commands = {
   versionedDigest: ['flag', '-6', '--md5-sum-versioned'],
 } as const;
 
+const originActions: Partial<Record<keyof typeof commands, 'create' | 'delete'>> = {
+  create: 'create',
+  delete: 'delete',
+  deleteAll: 'delete',
+};
+
 const options = {
   ...commands,
   empty: ['flag', '-a', '--empty'],
@@ -90,7 +96,8 @@ async function run(call: CibCall, live: CommandContext): Promise<CommandOutput> 
   const change = (edit: (cib: Cib) => Cib | CommandOutput): Promise<CommandOutput> => {
     // `--replace --force` is how a backup is restored, so it counts as an import.
     const override = isForced ? (command === 'replace' ? 'import' : 'force') : undefined;
-    return changeCib(context, { command: `cibadmin ${commands[command][2]}`, override }, edit);
+    const origin = { type: 'cibadmin', action: originActions[command] ?? 'edit' } as const;
+    return changeCib(context, { command: `cibadmin ${commands[command][2]}`, origin, override }, edit);
   };
   // The copies on a running cluster cannot diverge, so there this only reports whether the CIB can be written.
   if (command === 'bump')

@@ -4,7 +4,7 @@
  * It identifies nodes by name and treats messages as plain JSON. It knows nothing of datagrams, processes, fence
  * devices or files: `crm-router.ts` in package `node` turns its effects into inputs for the subsystems that do.
  */
-import type { AgentName, Change, Cib, OperationResult, ReplicaState, ResourceHistory } from '@systole/cib';
+import type { AgentName, Change, Cib, OperationResult, ReplicaState, ResourceHistory, Origin } from '@systole/cib';
 import type { Epoch, ErrorCode, Instant, Random, Report, StartTimer, StopTimer, TimerExpired } from '@systole/kernel';
 import type { Transition } from '@systole/pe';
 import type { AlertEvent } from './alert-event.ts';
@@ -129,6 +129,7 @@ export type ClientRequest =
       readonly change: Change;
       readonly user: string;
       readonly command?: string;
+      readonly origin?: Origin;
       /** The change is rejected unless the configuration still has this epoch. */
       readonly ifEpoch?: number;
     }

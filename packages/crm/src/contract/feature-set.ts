@@ -145,3 +145,6 @@ export const derivesVolumeSecrets = 15;
 
 /** Members reply to the query that tests their ARP probes. */
 export const testsProbes = 15;
+
+/** Members store the origin of a change in its history record. */
+export const storesOrigins = 15;

@@ -28,7 +28,15 @@
  *
  * The DC has the lowest feature set, so all members understand every message that it sends.
  */
-import type { Change, CibVersion, Configuration, OperationResult, ReplicaState, ResourceHistory } from '@systole/cib';
+import type {
+  Change,
+  CibVersion,
+  Configuration,
+  OperationResult,
+  Origin,
+  ReplicaState,
+  ResourceHistory,
+} from '@systole/cib';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { TransitionAction } from '@systole/pe';
 import { Ajv } from 'ajv';
@@ -100,6 +108,7 @@ export interface ChangeMessage {
   readonly change: Change;
   readonly user: string;
   readonly command?: string;
+  readonly origin?: Origin;
   /** The sender's time, in seconds since the Unix epoch. */
   readonly at: number;
   readonly ifEpoch?: number;
@@ -390,6 +399,7 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
     }),
     user: text,
     at: Type.Number(),
+    origin: Type.Optional(Type.Object({ type: text })),
   }),
   perform: order,
   migrating: order,

@@ -17,9 +17,9 @@ import {
 } from '@systole/cib';
 import { timeoutMessage, unreachable } from '@systole/kernel';
 import type { Answer, ClientRequest, CrmInput, CrmOptions } from '../contract/contract.ts';
-import { type ChangeMessage, clusterAuthor, type ControllerMessage } from '../contract/messages.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
-import { stopsWholeCluster } from '../contract/feature-set.ts';
+import { stopsWholeCluster, storesOrigins } from '../contract/feature-set.ts';
+import { type ChangeMessage, clusterAuthor, type ControllerMessage } from '../contract/messages.ts';
 import { targetIncarnation, nodeState } from '../status/node-state.ts';
 import { AttributeDampening, dampenedMax } from './attribute-dampening.ts';
 import { outcomeIn } from './request-outcome.ts';
@@ -280,13 +280,14 @@ export class ClientRequests {
     }
     // A change without edits is ordered too, and acts as a barrier. Once it is answered, everything that this node sent
     // earlier is either in its CIB or never will be.
-    const { change, user, command, ifEpoch } = request;
+    const { change, user, command, origin, ifEpoch } = request;
     const message: ChangeMessage = {
       type: 'change',
       change,
       user,
       at: Math.floor(this.#options.wallClock() / 1000),
       ...(command === undefined ? {} : { command }),
+      ...(origin !== undefined && this.#commonFeatureSet() >= storesOrigins && { origin }),
       ...(ifEpoch === undefined ? {} : { ifEpoch }),
     };
     this.#post(requestId, message);

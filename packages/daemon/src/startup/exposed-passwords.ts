@@ -1,5 +1,6 @@
 /** Publishes which of this node's PostgreSQL replication passwords have been in the CIB, until they are replaced. */
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
+import { earlierConfigurations } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
 import { exposedPasswordAttribute, isExposedPassword } from '@systole/diagnostics/findings/postgresql';
 import type { Logger } from '@systole/linux/system/log';
@@ -26,12 +27,12 @@ export function exposedPasswordCheck(
   async function read(): Promise<void> {
     last = { at: performance.now(), executed: tasks.executed };
     const { configuration } = node.cib;
-    const stored = [configuration.nodes, ...node.controller.replica.state.records];
     const values = Object.fromEntries(Object.keys(wanted ?? {}).map((name): [string, string | null] => [name, null]));
     for (const { id, nodes, parameters } of postgresqlPairs(configuration)) {
       // Setup never passed the password of a resource with rep_mode.
       if (!nodes.includes(node.self) || parameters.has('rep_mode')) continue;
       const { password } = await readReplicationLogin(tasks, configuration, id, node.self);
+      const stored = [configuration, ...earlierConfigurations(node.controller.replica.state)];
       if (password !== undefined && isExposedPassword(password, stored)) values[exposedPasswordAttribute(id)] = 'true';
     }
     wanted = values;

@@ -3,7 +3,7 @@ import { diff, type Procedure, withQuorum } from '@systole/cib';
 import type { Logger } from '@systole/linux/system/log';
 import type { TaskRunner } from '@systole/machine/task-runner';
 import { isDriven, isForced, progressOf } from '@systole/procedures/driven-record';
-import { Driver, isRefusal } from '@systole/procedures/driven/driver';
+import { Driver, isRefusal, stepOrigin } from '@systole/procedures/driven/driver';
 import { kinds } from '@systole/services/steps/kinds';
 import { nodeAddresses } from '@systole/status/membership';
 import type { PeriodicCheck } from '../host/periodic-check.ts';
@@ -49,6 +49,7 @@ export function procedureDriver(
       change: diff(cib, next.cib),
       user: procedure.user,
       command: `${procedure.command}: ${procedure.step}`.slice(0, 4000),
+      origin: stepOrigin(procedure, kinds) ?? { type: 'other' },
       ...(isForced(procedure) && { override: 'force' }),
     });
     if (answer.ok && after !== undefined) recordResult(after);

@@ -1,5 +1,5 @@
 /** Finds who last changed a setting, using the stored configuration history. */
-import type { AttributeSet, Configuration, ReplicaState } from '@systole/cib';
+import type { AttributeSet, Configuration, Edit, ReplicaState } from '@systole/cib';
 import { fromConfiguration } from '@systole/language/model/items';
 import { mapSets } from '@systole/language/model/walk';
 
@@ -15,18 +15,26 @@ export type AuthorOf = (owner: string | undefined, setting: string) => Author | 
 
 export function authorsIn({ cib: { configuration }, records }: ReplicaState): AuthorOf {
   return (owner, setting) => {
-    const ids = pairIds(configuration, owner, setting).map((id) => JSON.stringify(id));
+    const ids = pairIds(configuration, owner, setting);
     const record = records.findLast(({ inverse }) =>
-      inverse.edits.some((edit) => {
-        const text = JSON.stringify(edit);
-        return ids.some((id) => text.includes(id));
-      }),
+      inverse.edits.some((edit) => partsOf(edit).some((part) => containsId(part, ids))),
     );
     if (record === undefined) return undefined;
     const { user, at, command } = record;
     return { user, at: at * 1000, ...(command === undefined ? {} : { command }) };
   };
 }
+
+const partsOf = (edit: Edit): readonly unknown[] =>
+  edit.type === 'set' ? [edit.path, edit.before, edit.after] : [edit.path, edit.value];
+
+/** Whether a path or a value has an element with one of these IDs. */
+const containsId = (value: unknown, ids: readonly string[]): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  Object.entries(value).some(([field, inner]) =>
+    field === 'id' ? ids.includes(inner as string) : containsId(inner, ids),
+  );
 
 /** Returns the IDs of the name-value pairs for a setting. A change that touches a pair contains its ID. */
 function pairIds(configuration: Configuration, owner: string | undefined, setting: string): readonly string[] {

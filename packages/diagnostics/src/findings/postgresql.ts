@@ -1,7 +1,7 @@
 /** Findings from the transient node attributes that `ocf:systole:pgsql` and the daemon publish about a PostgreSQL pair. */
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { StatusFinding } from '@systole/api';
-import { allPrimitives, type Cib, unconditionalValues } from '@systole/cib';
+import { allPrimitives, type Cib, unconditionalValues, type Configuration } from '@systole/cib';
 import { listed, printable, sh } from '@systole/kernel';
 import { keptDataFindings } from './kept-data.ts';
 
@@ -9,12 +9,11 @@ import { keptDataFindings } from './kept-data.ts';
 export const exposedPasswordAttribute = (resource: string): string => `#password-exposed-${resource}`;
 
 /** Release 0.6.0 generated 48 hexadecimal digits, and stored any password in a node attribute until the standby was set up. */
-export const isExposedPassword = (password: string, stored: readonly unknown[]): boolean =>
+export const isExposedPassword = (password: string, configurations: Iterable<Configuration>): boolean =>
   /^[\da-f]{48}$/.test(password) ||
-  stored.some((one) => {
-    const text = JSON.stringify(one);
-    return text.includes('-setup-password') && text.includes(JSON.stringify(password));
-  });
+  Iterator.from(configurations)
+    .flatMap(({ nodes }) => nodes.flatMap(({ attributes }) => attributes.flatMap(({ pairs }) => pairs)))
+    .some(({ name = '', value }) => name.endsWith('-setup-password') && value === password);
 
 interface Server {
   readonly resource: string;

@@ -1,7 +1,6 @@
 /** Groups the configuration history into commands, the unit that `configure undo` and the console revert. */
 import type { ConfigurationRow } from '@systole/api';
-import { commandOfStep } from '@systole/cib';
-import { mayWriteAgentState } from '@systole/language/draft/agent-state';
+import { mayWriteAgentState, type Origin, originOf, type ProcedureRun } from '@systole/cib';
 
 interface UndoCandidate {
   /** The command's last commit. */
@@ -9,7 +8,7 @@ interface UndoCandidate {
   readonly command: string | undefined;
   /** The configuration before the command's first commit. */
   readonly epochBefore: number;
-  readonly commandsSince: readonly (string | undefined)[];
+  readonly originsSince: readonly Origin[];
   readonly isAutomatic: boolean;
   /** Another command was committed between two of its commits. */
   readonly isInterleaved: boolean;
@@ -26,7 +25,7 @@ export function* undoCandidates(rows: readonly ConfigurationRow[]): Generator<Un
       row,
       command: runOf(row)?.command ?? row.command,
       epochBefore: before.version.epoch,
-      commandsSince: rows.slice(first).map(({ command }) => command),
+      originsSince: rows.slice(first).map(originOf),
       isAutomatic: isAutomatic(start),
       isInterleaved: runId !== undefined && rows.slice(0, first).some(({ procedure }) => procedure?.runId === runId),
     };
@@ -35,17 +34,13 @@ export function* undoCandidates(rows: readonly ConfigurationRow[]): Generator<Un
 }
 
 /** Whether a change may come from an agent, a hook, the cluster itself or its ticket manager. */
-const isAutomatic = ({ user, command }: ConfigurationRow): boolean =>
-  user === 'systole' || user === 'sites' || mayWriteAgentState(command);
+const isAutomatic = (row: ConfigurationRow): boolean =>
+  row.user === 'systole' || row.user === 'sites' || mayWriteAgentState(originOf(row));
 
-/**
- * A command that executes its own steps stores no procedure, because the daemons of release 0.6.0 cannot. Its commits
- * can be recognized only by their names.
- */
-function runOf(row: ConfigurationRow | undefined): ConfigurationRow['procedure'] {
-  if (row?.procedure !== undefined) return row.procedure;
-  const command = commandOfStep(row?.command ?? '');
-  return command === undefined ? undefined : { runId: command, command };
+/** A command that executes its own steps stores no procedure, so only the origin of its commits names the run. */
+function runOf(row: ConfigurationRow | undefined): ProcedureRun | undefined {
+  const origin = originOf(row ?? {});
+  return row?.procedure ?? (origin.type === 'service' ? origin.run : undefined);
 }
 
 /** The configuration that an undo of the commit at `index` restores. A procedure is never reverted in part. */
@@ -70,8 +65,8 @@ function firstCommit(rows: readonly ConfigurationRow[], last: number): number {
  * targets.
  */
 function followUndo(rows: readonly ConfigurationRow[], index: number): number {
-  const epoch = /^undo to (\d+)$/.exec(rows[index]?.command ?? '')?.[1];
-  if (epoch === undefined) return index;
-  const target = rows.findIndex(({ version }) => String(version.epoch) === epoch);
+  const origin = originOf(rows[index] ?? {});
+  if (origin.type !== 'undo') return index;
+  const target = rows.findIndex(({ version }) => version.epoch === origin.epoch);
   return target === -1 || target >= index ? index : followUndo(rows, target);
 }

@@ -81,7 +81,7 @@ export function planDraft(draft: Draft, input: PlanInput): DraftPlan {
     { ...cib, configuration },
     {
       now: present.now,
-      origin: { command: 'console' },
+      source: { origin: { type: 'other' } },
       ...(agents === undefined ? {} : { agents: lookUpIn(agents) }),
       ...(agents?.validator === undefined ? {} : { validate: agents.validator() }),
     },

@@ -91,11 +91,11 @@ test("the primary's logical slots are reported by verify, and leave the status h
 });
 
 test('a password is exposed if release 0.6.0 generated it, or passed it in an attribute', () => {
-  const passed = { name: 'db-setup-password', value: 'chosen' };
+  const passed = configured('node n1 attributes db-setup-password=chosen');
   expect(isExposedPassword('0a'.repeat(24), [])).toBe(true);
   expect(isExposedPassword('chosen', [passed])).toBe(true);
   expect(isExposedPassword('other', [passed])).toBe(false);
-  expect(isExposedPassword('chosen', [{ name: 'password', value: 'chosen' }])).toBe(false);
+  expect(isExposedPassword('chosen', [configured('node n1 attributes password=chosen')])).toBe(false);
 });
 
 test('data that Redis has kept is reported in the same way', () => {

@@ -1,3 +1,4 @@
+import { type Origin } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { undoCandidates, undoEpoch } from '../../src/history/undo-candidates.ts';
 
@@ -50,8 +51,29 @@ test('changes by the cluster, the ticket manager and agents are automatic', () =
 
 test("a run includes automatic changes between its commits, but is split by an operator's", () => {
   expect(candidatesOf('a', 'one/root/run', 'b/systole', 'two/root/run')).toMatchObject([
-    { command: 'run', epochBefore: 2, commandsSince: ['one', 'b', 'two'], isInterleaved: false },
+    { command: 'run', epochBefore: 2, originsSince: { length: 3 }, isInterleaved: false },
     { command: 'a', epochBefore: 1, isInterleaved: false },
   ]);
   expect(candidatesOf('one/root/run', 'b', 'two/root/run')[0]).toMatchObject({ epochBefore: 3, isInterleaved: true });
+});
+
+test('the origin of a commit counts, and not its text', () => {
+  const run = { runId: 'a', command: 'service remove web' };
+  const origins: readonly Origin[] = [
+    { type: 'other' },
+    { type: 'other' },
+    { type: 'undo', epoch: 1 },
+    { type: 'service', verb: 'remove', service: 'web', run },
+    { type: 'attribute', name: 'position' },
+    { type: 'service', verb: 'remove', service: 'web', run },
+    { type: 'other' },
+  ];
+  const rows = origins.map((origin, index) => {
+    const version = { adminEpoch: 0, epoch: index + 1, updates: 0 };
+    return { version, at: 0, user: 'root', command: 'cibadmin --create', origin };
+  });
+  expect([...undoCandidates(rows)]).toMatchObject([
+    { epochBefore: 6, isAutomatic: false },
+    { epochBefore: 3, isAutomatic: false, command: run.command },
+  ]);
 });

@@ -12,7 +12,9 @@ import {
   findOption,
   isSoleCopyId,
   isTemporary,
+  mayWriteAgentState,
   namedResources,
+  type Origin,
   volumesOf,
   withCurrentUnreachableBans,
   withoutTemporaryElements,
@@ -27,8 +29,8 @@ import {
   keyOf,
   toConfiguration,
 } from '../model/items.ts';
-import { followRename } from './rename.ts';
 import { readValue, readValues, withValue } from '../model/values.ts';
+import { followRename } from './rename.ts';
 
 /** A comment that begins with this word marks a constraint, or lists the names that agents own in a set or a node. */
 const mark = 'agent-state';
@@ -37,9 +39,6 @@ const mark = 'agent-state';
 const knownName = /^(?:hana|lpa)_|_REPL_INFO$|-data-status$/;
 /** The part of that state that SAP HANA's hooks write. */
 const hookName = /^hana_.*_(?:site_|glob_|gsh$)|srHook/i;
-
-/** Ends the command in the history if an operator has changed such state with Pacemaker's tools. */
-const operatorSuffix = ' (operator)';
 
 const nodeFields = ['attributes', 'utilization'] as const;
 
@@ -83,20 +82,16 @@ function writtenNames(before: Item | undefined, after: Item): readonly string[] 
   return [...from.keys(), ...to.keys()].filter((name) => from.get(name) !== to.get(name));
 }
 
-/** The history's text for a change through Pacemaker's tools whose caller is not an agent. */
-export function externalCommand(command: string, before: Configuration, after: Configuration): string {
+/** Whether a caller of Pacemaker's tools that is not an agent has changed the state of agents, other than what hooks write. */
+export function overridesAgentState(before: Configuration, after: Configuration): boolean {
   const earlier = byKey(relevant(before));
   const written = relevant(after).flatMap((item) =>
     writtenNames(earlier.get(keyOf(item.kind, item.id)), item).filter(
       (name) => knownName.test(name) || markedNames(item).includes(name),
     ),
   );
-  return written.length === 0 || written.some((name) => hookName.test(name)) ? command : command + operatorSuffix;
+  return written.length > 0 && !written.some((name) => hookName.test(name));
 }
-
-/** Whether a command in the history may come from an agent or a hook. They use only Pacemaker's tools. */
-export const mayWriteAgentState = (command = ''): boolean =>
-  /^(?:cibadmin|crm_attribute) /.test(command) && !command.endsWith(operatorSuffix);
 
 /**
  * Marks what a change through Pacemaker's tools has written. A property that Systole does not know counts even if the
@@ -257,21 +252,17 @@ export function replacementOf(
 }
 
 /**
- * The result of a rollback to `earlier`. `commands` are those of the changes since. It keeps the state that agents and
+ * The result of a rollback to `earlier`. `origins` are those of the changes since. It keeps the state that agents and
  * hooks may have written since, and reverts what an operator has done to the rest.
  */
-export function rolledBack(
-  live: Configuration,
-  earlier: Configuration,
-  commands: readonly (string | undefined)[],
-): Configuration {
-  const writes = commands.filter(mayWriteAgentState);
+export function rolledBack(live: Configuration, earlier: Configuration, origins: readonly Origin[]): Configuration {
+  const writes = origins.filter(mayWriteAgentState);
   // The service commands write the record of a volume too.
   const hasVolumes = [live, earlier].some((one) => volumesOf(one).length > 0);
   if (writes.length === 0 && !hasVolumes)
     return withCurrentUnreachableBans(withoutTemporaryElements(earlier, live), live);
   const isWritten = (name: string): boolean =>
-    writes.some((command = '') => command.startsWith('cibadmin ') || command.split(/[ =]/)[1] === name);
+    writes.some((origin) => origin.type !== 'attribute' || origin.name === name);
   const { configuration } = replacementOf(live, earlier, (_owner, name) => !isWritten(name));
   return withCurrentUnreachableBans(configuration, live);
 }

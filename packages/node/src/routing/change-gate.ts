@@ -21,8 +21,8 @@ import {
   applyChange,
   type Cib,
   type Configuration,
-  type ConfigurationRecord,
   type Conflict,
+  originOf,
   touchesConfiguration,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
@@ -53,7 +53,7 @@ const attemptsTimeoutMs = 25_000;
 interface GateParts {
   readonly cib: () => Cib;
   readonly configurationAt: (epoch: number) => Result<Configuration, string>;
-  readonly history: () => readonly ConfigurationRecord[];
+  readonly earlierConfigurations: () => Iterable<Configuration>;
   readonly messageBytesMax: number;
   readonly places: AgentPlaces;
   readonly network: { readonly listedNodes: readonly string[] };
@@ -245,7 +245,7 @@ export class ChangeGate {
         messageBytesMax,
         isBesidePacemaker: ports.isBesidePacemaker?.() ?? false,
         listedNodes: this.#parts.network.listedNodes,
-        origin: { command: request.command ?? '', history: this.#parts.history() },
+        source: { origin: originOf(request), earlier: this.#parts.earlierConfigurations },
         agents: (agent) => this.#metadataOf(agent),
         validate: (validation) => this.#verdicts.of(validation),
         ...(request.change.base.epoch < before.version.epoch ? { intended: () => this.#intended(request) } : {}),

@@ -1,5 +1,5 @@
 /** Decides the next move of a driven procedure. Each daemon that has quorum asks for it, one move at a time (`driver.ts`). */
-import { type Cib, type Procedure, withProcedure } from '@systole/cib';
+import { type Cib, type Procedure, type ServiceOrigin, withProcedure } from '@systole/cib';
 import { defined, type ErrorCode, SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { type Failure, inputOf, type Progress, progressOf, withProgress } from '../driven-record.ts';
@@ -35,6 +35,8 @@ export type Next = { readonly key: string } & (
 export interface Kinds {
   /** Undefined for a kind of a later release. */
   readonly stepsOf: (kind: string, input: unknown) => readonly Step[] | undefined;
+  /** The service that the procedure changes, if any, and the subcommand. */
+  readonly subjectOf: (kind: string, input: unknown) => Pick<ServiceOrigin, 'verb' | 'service'> | undefined;
   /** Keeps what operators must know about a result that no command has read. */
   readonly keepResult: (cib: Cib, progress: Progress, node: string) => Cib;
 }

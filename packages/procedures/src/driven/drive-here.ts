@@ -8,7 +8,7 @@ import {
   diff,
   invertChange,
   type Procedure,
-  stepCommit,
+  type ServiceOrigin,
   withProcedure,
   withQuorum,
 } from '@systole/cib';
@@ -20,7 +20,7 @@ import { call, type Observation, type Steps } from '../host.ts';
 import type { Run } from '../run.ts';
 import { waitForTurn } from '../take-out.ts';
 import type { Kinds, Report } from './advance.ts';
-import { Driver, isRefusal } from './driver.ts';
+import { Driver, isRefusal, stepOrigin } from './driver.ts';
 
 const pollMs = 200;
 /** A run that has the turn renews it this often. `supervise.ts` releases it soon after the renewals end. */
@@ -58,7 +58,7 @@ export function* driveHere(run: Run, claim: DrivenClaim, kinds: Kinds): Steps<Pr
     else if (next !== undefined && 'cib' in next) {
       const after: Procedure = next.cib.status.procedure ?? procedure;
       const change = diff(seen.cib, { ...seen.cib, configuration: next.cib.configuration });
-      const result = yield* commit(run, change, stepCommit(claim.command, step));
+      const result = yield* commit(run, change, `${claim.command}: ${step}`, stepOrigin(procedure, kinds));
       if (typeof result === 'object') driver.report({ key: next.key, ...result });
       if (result === true) {
         procedure = after;
@@ -76,10 +76,15 @@ export function* driveHere(run: Run, claim: DrivenClaim, kinds: Kinds): Steps<Pr
 }
 
 /** Returns whether the change was committed, or why it never will be. */
-function* commit(run: Run, change: Change, command: string): Steps<boolean | Omit<Report, 'key'>> {
+function* commit(
+  run: Run,
+  change: Change,
+  command: string,
+  origin: ServiceOrigin | undefined,
+): Steps<boolean | Omit<Report, 'key'>> {
   if (change.edits.length === 0) return true;
   try {
-    yield* call('change', change, command);
+    yield* call('change', change, command, origin);
     return true;
   } catch (error) {
     if (!(error instanceof SystoleError) || error.code === 'unavailable') throw error;

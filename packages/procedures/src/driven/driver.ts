@@ -1,10 +1,14 @@
 /** What one daemon or command remembers between the moves of a driven procedure. A new driver can continue without it. */
+import type { Procedure, ServiceOrigin } from '@systole/cib';
 import type { ErrorCode } from '@systole/kernel';
+import { inputOf } from '../driven-record.ts';
 import type { Situation } from '../driven-steps.ts';
 import { advance, type Kinds, type Next, type Report } from './advance.ts';
 
 /** A survey makes every member run programs. */
 const requestEveryMs = 500;
+/** A command sends the origin in a URL. */
+const originCommandMax = 1000;
 
 export class Driver {
   readonly #self: string;
@@ -39,6 +43,15 @@ export class Driver {
   report(report: Report): void {
     this.#report = report;
   }
+}
+
+/** The origin of the changes that the steps of a procedure make. */
+export function stepOrigin(procedure: Procedure, kinds: Kinds): ServiceOrigin | undefined {
+  // The input is dropped when the procedure ends.
+  const input = inputOf(procedure);
+  const subject = input === null ? undefined : kinds.subjectOf(procedure.kind, input);
+  const run = { runId: procedure.runId, command: procedure.command.slice(0, originCommandMax) };
+  return subject && { type: 'service', ...subject, run };
 }
 
 /** Whether a change that has failed in this way would fail again. Any other is decided again. */

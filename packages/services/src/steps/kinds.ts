@@ -49,4 +49,26 @@ function stepsOf(kind: string, input: unknown): readonly Step[] | undefined {
   }
 }
 
-export const kinds: Kinds = { stepsOf, keepResult: withDeployFailure };
+const subjectOf: Kinds['subjectOf'] = (kind, input) => {
+  switch (kind) {
+    case 'service-add':
+      return { verb: 'add', service: (input as ServiceAddition).name };
+    case 'service-set':
+      return { verb: 'set', service: (input as ServiceChange).name };
+    case 'deploy':
+      return { verb: 'deploy', service: (input as ServiceDeploy).endpoints.name };
+    case 'service-remove':
+    case 'service-remove-volume':
+      return { verb: 'remove', service: (input as ServiceRemoval).name };
+    case 'service-replicate': {
+      const { volume, existing } = input as VolumeSetup;
+      return { verb: existing === undefined ? 'add' : 'set', service: volume.name };
+    }
+    case 'service-replace-copy':
+      return { verb: 'replace-disk', service: (input as CopyReplacement).volume.name };
+    default:
+      return undefined;
+  }
+};
+
+export const kinds: Kinds = { stepsOf, subjectOf, keepResult: withDeployFailure };

@@ -5,7 +5,7 @@ import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { defined } from '@systole/kernel';
 import { isDriven } from '@systole/procedures/driven-record';
 import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
-import { Driver } from '@systole/procedures/driven/driver';
+import { Driver, stepOrigin } from '@systole/procedures/driven/driver';
 import type { Task } from '@systole/procedures/task';
 import { kinds } from '@systole/services/steps/kinds';
 import { type Procedure, runProcedure, sleep } from '../world/daemons/procedure.ts';
@@ -89,7 +89,8 @@ export class DrivenProcedures {
       else if ('request' in next) own.driver.report({ key, reply: yield* this.fulfil(machine, next.request) });
       else {
         const command = `${procedure.command}: ${next.cib.status.procedure?.step ?? 'released'}`;
-        const request = { type: 'change', change: diff(cib, next.cib), user: 'root', command } as const;
+        const origin = stepOrigin(procedure, kinds) ?? ({ type: 'other' } as const);
+        const request = { type: 'change', change: diff(cib, next.cib), user: 'root', command, origin } as const;
         yield* new Terminal(this.#parts, machine.id).request(command, request);
       }
     }

@@ -7,31 +7,31 @@ import type { Cib } from '@systole/cib';
 import { clusterStopAttribute, diff, fencingFailures, volumesOf, whyNotFenced } from '@systole/cib';
 import { nodeIdOf } from '@systole/kernel';
 import type { KeyRing } from '@systole/messaging';
-import { firstMachines } from '../plan/machine-numbers.ts';
-import type { Arbiter } from '../world/quorum-device/arbiter.ts';
+import { isVolumeTask } from '@systole/procedures/task';
 import { configurationFor } from '../configuration/cluster-configuration.ts';
-import { firstCopy, machineName } from '../world/machines/machine-names.ts';
-import type { Running } from '../world/daemons/daemons.ts';
 import { between, pick } from '../determinism/random-choices.ts';
-import { applyCommand, commandsToEndMaintenance, requestOf } from './operator-commands.ts';
+import type { Fault } from '../plan/fault.ts';
+import { firstMachines } from '../plan/machine-numbers.ts';
 import { intendedStatements, mistakeLastsMs } from '../plan/mistaken-operator.ts';
 import { mistakeIn } from '../plan/mistakes.ts';
-import { resourcesOf, withStatement } from '../plan/statement.ts';
-import type { Fault } from '../plan/fault.ts';
 import { isCarelessCommand, isLinkCommand, isMemberCommand, type OperatorCommand } from '../plan/operator-command.ts';
 import { foundersOf } from '../plan/settings.ts';
+import { resourcesOf, withStatement } from '../plan/statement.ts';
+import type { Running } from '../world/daemons/daemons.ts';
+import { firstCopy, machineName } from '../world/machines/machine-names.ts';
+import type { Arbiter } from '../world/quorum-device/arbiter.ts';
+import type { Volumes } from '../world/volumes/volumes.ts';
 import { CarelessOperator } from './careless-operator.ts';
 import { DatabaseSetups } from './database-setups.ts';
 import { DrivenProcedures } from './driven-procedures.ts';
 import { MemberChanges } from './member-changes.ts';
+import { applyCommand, commandsToEndMaintenance, requestOf } from './operator-commands.ts';
 import { Reboots } from './reboots.ts';
 import { Roster } from './roster.ts';
-import { clashingEdits, withOperation } from './temporary-operations.ts';
 import { ServiceCommands } from './service-commands.ts';
+import { clashingEdits, withOperation } from './temporary-operations.ts';
 import { mayHaveActed, type TerminalParts } from './terminal.ts';
 import { VolumeCommands } from './volume-commands.ts';
-import type { Volumes } from '../world/volumes/volumes.ts';
-import { isVolumeTask } from '@systole/procedures/task';
 
 /** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
@@ -94,8 +94,10 @@ export class Operator {
     if (cib === undefined || cib.configuration.nodes.length < foundersOf(plan.settings)) return;
     const wanted = { ...cib, configuration: configurationFor(plan.settings, cib.configuration) };
     // Only a service command may create a volume with its record.
-    const command = volumesOf(wanted.configuration).length === 0 ? 'set up' : 'service add';
-    const request = { type: 'change', change: diff(cib, wanted), user: 'root', command } as const;
+    const [volume] = volumesOf(wanted.configuration);
+    const source =
+      volume && ({ command: 'service add', origin: { type: 'service', verb: 'add', service: volume.name } } as const);
+    const request = { type: 'change', change: diff(cib, wanted), user: 'root', command: 'set up', ...source } as const;
     daemons.ask(machine, request, (answer) => {
       if (!answer.ok || this.#isConfigured) return;
       this.#isConfigured = true;

@@ -3,29 +3,29 @@ import type { Loss, NetworkChange } from '@systole/api';
 import { type Cib, diff, mayStillRun } from '@systole/cib';
 import { strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { epoch, type Epoch, instant, type Instant, nodeIdOf, SystoleError } from '@systole/kernel';
-import type { Calls, Observation, ProcedureHost, Steps } from '@systole/procedures/host';
-import { Run } from '@systole/procedures/run';
 import type { ClusterNode, NodeRequest } from '@systole/node';
+import type { Calls, Observation, ProcedureHost, Steps } from '@systole/procedures/host';
+import { isOnlyRetrying } from '@systole/procedures/retries';
+import { Run } from '@systole/procedures/run';
 import { quorumOn } from '@systole/status/disk-problems';
-import { quorumReport } from '@systole/status/messaging-facts';
 import { lockspaceRows } from '@systole/status/lockspace-rows';
+import { quorumReport } from '@systole/status/messaging-facts';
 import { networkReport } from '@systole/status/network-report';
 import type { LossFacts } from '@systole/status/resilience/loss-facts';
-import { drainProblems, placementProblems } from '@systole/status/resilience/placement';
 import { missingSoftware } from '@systole/status/resilience/missing-software';
+import { drainProblems, placementProblems } from '@systole/status/resilience/placement';
 import { quorumProblems } from '@systole/status/resilience/quorum';
 import { type CibReading, readCib } from '@systole/status/status-report';
-import { isOnlyRetrying } from '@systole/procedures/retries';
 import type { EventQueue } from '../determinism/event-queue.ts';
 import { between } from '../determinism/random-choices.ts';
 import type { FaultPlan } from '../plan/fault-plan.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
 import type { Daemons } from '../world/daemons/daemons.ts';
-import { addressOn } from '../world/machines/configuration-file.ts';
-import type { MachineControl } from '../world/machines/machine-control.ts';
-import type { Machine } from '../world/machines/machine.ts';
-import { withNodeAttribute } from './operator-commands.ts';
 import { ask, type Procedure, sleep } from '../world/daemons/procedure.ts';
+import { addressOn } from '../world/machines/configuration-file.ts';
+import type { Machine } from '../world/machines/machine.ts';
+import type { MachineControl } from '../world/machines/machine-control.ts';
+import { withNodeAttribute } from './operator-commands.ts';
 
 export interface TerminalParts {
   readonly plan: FaultPlan;
@@ -173,8 +173,8 @@ export class Terminal {
       case 'assess':
         return this.#assess(this.#node ?? unavailable(), ...(args as Arguments<'assess'>));
       case 'change': {
-        const [change, command] = args as Arguments<'change'>;
-        return yield* this.#send(command, { type: 'change', change, user: 'root', command });
+        const [change, command, origin] = args as Arguments<'change'>;
+        return yield* this.#send(command, { type: 'change', change, user: 'root', command, ...(origin && { origin }) });
       }
       case 'changeSettings': {
         const [change, isDryRun] = args as Arguments<'changeSettings'>;

@@ -3,20 +3,20 @@
  * configurations.
  */
 import { existsSync } from 'node:fs';
-import { type Configuration, diff, emptyCib, withoutFacts } from '@systole/cib';
+import { type Configuration, diff, emptyCib, type Origin, originOf, withoutFacts } from '@systole/cib';
+import { diffItems } from '@systole/diagnostics/decision/diff';
+import { undoCandidates } from '@systole/diagnostics/history/undo-candidates';
+import { formatTime } from '@systole/diagnostics/text/time';
 import { SystoleError } from '@systole/kernel';
+import { rolledBack } from '@systole/language/draft/agent-state';
 import { fromConfiguration } from '@systole/language/model/items';
 import { printConfiguration } from '@systole/language/session';
-import { diffItems } from '@systole/diagnostics/decision/diff';
+import { isDriven, progressOf } from '@systole/procedures/driven-record';
 import { table } from '../../render/table.ts';
-import { formatTime } from '@systole/diagnostics/text/time';
-import type { Context } from '../../shell/context.ts';
 import { printWarnings } from '../../shell/admission.ts';
+import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { waitIfAsked } from '../../shell/wait.ts';
-import { rolledBack } from '@systole/language/draft/agent-state';
-import { isDriven, progressOf } from '@systole/procedures/driven-record';
-import { undoCandidates } from '@systole/diagnostics/history/undo-candidates';
 
 export async function configurations(context: Context): Promise<void> {
   const { configurations: rows } = await context.client.listConfigurations();
@@ -91,8 +91,8 @@ export async function undo(context: Context): Promise<void> {
   const { procedure } = live.status;
   const runningId = procedure && isDriven(procedure) && !progressOf(procedure)?.hasEnded ? procedure.runId : undefined;
   /** The last command, if it has left nothing to undo. */
-  let ineffective: string | undefined;
-  for (const { row, command, epochBefore, commandsSince, isAutomatic, isInterleaved } of undoCandidates(rows)) {
+  let ineffective: { readonly command: string; readonly origin: Origin } | undefined;
+  for (const { row, command, epochBefore, originsSince, isAutomatic, isInterleaved } of undoCandidates(rows)) {
     const refusal = (reason: string): SystoleError =>
       new SystoleError('refused', `the last change, "${command ?? 'unnamed'}", ${reason}`);
     if (ineffective !== undefined && isInterleaved) break;
@@ -100,15 +100,15 @@ export async function undo(context: Context): Promise<void> {
       throw refusal('is still in progress; to roll it back, run: systole cluster cancel');
     if (isInterleaved) throw refusal(`overlapped with another change; to revert both, ${restoreAdvice}`);
     const { configuration: earlier } = await context.client.getConfiguration({ epoch: epochBefore });
-    const configuration = rolledBack(live.configuration, earlier, commandsSince);
+    const configuration = rolledBack(live.configuration, earlier, originsSince);
     if (diff(live, { ...live, configuration }).edits.length === 0) {
-      if (!isAutomatic) ineffective ??= command ?? 'unnamed';
+      if (!isAutomatic) ineffective ??= { command: command ?? 'unnamed', origin: originOf(row) };
       continue;
     }
     if (ineffective !== undefined)
       throw nothingToUndo(
-        ineffective,
-        ineffective.startsWith('service deploy ')
+        ineffective.command,
+        ineffective.origin.type === 'service' && ineffective.origin.verb === 'deploy'
           ? 'to go back, install the previous release and deploy it'
           : `to revert "${command ?? 'the change before it'}", run: systole history restore ${epochBefore}`,
       );
@@ -118,6 +118,6 @@ export async function undo(context: Context): Promise<void> {
     await waitIfAsked(context, undefined, live);
     return context.answer({ version: text, undone: row }, `undone: ${what}`);
   }
-  if (ineffective !== undefined) throw nothingToUndo(ineffective, `to revert an earlier one, ${restoreAdvice}`);
+  if (ineffective !== undefined) throw nothingToUndo(ineffective.command, `to revert an earlier one, ${restoreAdvice}`);
   throw new SystoleError('notFound', 'there is no earlier configuration');
 }

@@ -4,11 +4,13 @@ import { describeProcedure, resourceIdOf } from '@systole/cib';
 import { defined, sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { progressOf } from '@systole/procedures/driven-record';
+import { stepOrigin } from '@systole/procedures/driven/driver';
 import { dependentsOf, needPermission, planRemoval, withStopped } from '@systole/services/definition/removal';
 import { readSettings } from '@systole/services/definition/settings';
 import { serviceNamed } from '@systole/services/parts';
+import { kinds } from '@systole/services/steps/kinds';
 import { removeService } from '@systole/services/steps/steps';
-import { changeConfiguration, isAgreed, liveCib } from '../../shell/change.ts';
+import { changeConfiguration, isAgreed, liveCib, serviceCommand } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { needDrivenProcedures } from '../../shell/driven.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
@@ -23,11 +25,7 @@ export async function remove(context: Context, name: string): Promise<void> {
   } = await context.client.cib();
   // The resources are deleted before a volume's data has been copied back.
   const isCopying = procedure?.kind === 'service-remove-volume' && progressOf(procedure)?.hasEnded !== true;
-  if (
-    isCopying &&
-    procedure.command === commandLine('remove', [name], current) &&
-    !current.resources.some(({ id }) => id === name)
-  )
+  if (isCopying && stepOrigin(procedure, kinds)?.service === name && !current.resources.some(({ id }) => id === name))
     throw new SystoleError(
       'refused',
       `${describeProcedure(procedure)} has not finished yet, and the cluster is continuing it; see: systole status`,
@@ -40,7 +38,7 @@ export async function remove(context: Context, name: string): Promise<void> {
   if (context.options.isDryRun) {
     if (named.volume !== undefined) await planRelease(context, current, named, await context.client.status());
     const edit = (draft: Draft): void => removeService(draft, named.ids);
-    return void (await changeConfiguration(context, `service remove ${name}`, edit, named.tops));
+    return void (await changeConfiguration(context, serviceCommand('remove', name), edit, named.tops));
   }
   if (context.terminal.isInteractive && !(await context.confirm(`Stop and delete ${named.ids.join(', ')}?`))) return;
   // Only the daemons can work on the disks, so a service with a volume must wait for the turn.

@@ -1,7 +1,7 @@
 /** `systole service replace-disk`, `replace-node` and `promote`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clusterOption } from '@systole/cib';
-import { indented, sh, SystoleError } from '@systole/kernel';
+import { indented, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { startupOf } from '@systole/services/definition/change-plan';
 import { targetOf } from '@systole/services/definition/settings';
@@ -16,7 +16,7 @@ import {
   replacementNodes,
   replacementObjections,
 } from '@systole/services/volume/replacement';
-import { changeConfiguration, liveCib } from '../../shell/change.ts';
+import { changeConfiguration, liveCib, serviceCommand } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { needDrivenProcedures } from '../../shell/driven.ts';
 import { fencingProblem } from './checks.ts';
@@ -121,7 +121,7 @@ export async function promote(context: Context, name: string, node: string): Pro
   if (later !== undefined) throw refused(`cannot promote the copy on ${node}: ${later}`);
   await changeConfiguration(
     context.withOptions({ ...context.options, isForced: true }),
-    sh`service promote ${name} ${node}`,
+    serviceCommand('promote', name, node),
     (draft) => recordSoleCopy(draft, volume, node, 'forced'),
   );
   announce(context, `Starting ${name} on ${node} …`);

@@ -1,7 +1,7 @@
 /** `systole service set --data` and `--grow`: gives an existing service a replicated volume, and enlarges it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cib, resourceIdOf, type Volume } from '@systole/cib';
-import { indented, sh, SystoleError } from '@systole/kernel';
+import { indented, SystoleError } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
 import { byText } from '@systole/services/by-text';
@@ -14,7 +14,7 @@ import { formatSize, mib, sizeOf } from '@systole/services/volume/checks';
 import { withVolume } from '@systole/services/volume/definition';
 import { describeVolume, onDataNodes, setupOf } from '@systole/services/volume/plan';
 import { present } from '../../host/time-zone.ts';
-import { changeConfiguration, liveCib } from '../../shell/change.ts';
+import { changeConfiguration, liveCib, serviceCommand } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
@@ -108,7 +108,7 @@ export async function grow(context: Context, name: string): Promise<Outcome> {
     return { facts, text: `The command would grow the volume of ${name} from ${from} to ${to}.` };
   await changeConfiguration(
     context,
-    sh`service set ${name} --grow`,
+    serviceCommand('set', name, '--grow'),
     (draft) => assign(draft, primitive, 'parameters', 'size', String(sizeMib)),
     [volume.clone, primitive],
   );

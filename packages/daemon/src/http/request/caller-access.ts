@@ -3,7 +3,6 @@
  * is checked against the ACLs in the configuration (`@systole/cib`). Otherwise anyone who can open the socket has full
  * access. Root and the cluster user are never restricted. Actions and refusals are logged with the caller's name.
  */
-import { defined } from '@systole/kernel';
 import { type NetworkChange, type StatusReport } from '@systole/api';
 import {
   type AccessRequest,
@@ -22,10 +21,11 @@ import {
   withoutValues,
 } from '@systole/cib';
 import type { Answer } from '@systole/crm';
+import { defined } from '@systole/kernel';
 import type { NodeRequest, ClusterQuery } from '@systole/node';
 import { isDriven } from '@systole/procedures/driven-record';
-import type { Backend, Caller } from './backend.ts';
 import { changesRefused } from '@systole/status/disk-problems';
+import type { Backend, Caller } from './backend.ts';
 import { refusalOfFailingRestart } from './failing-restart.ts';
 import { visibleNames, withoutHistories } from './visible-names.ts';
 
@@ -281,11 +281,17 @@ const isLogged = (request: NodeRequest): boolean =>
 
 function attributed(request: NodeRequest, user: string): NodeRequest {
   if (request.type !== 'change') return 'user' in request ? { ...request, user } : request;
-  const { command, change } = request;
-  if (command === undefined) return { ...request, user };
+  const { command, origin, change } = request;
   // Mask only new values, which the shell has already masked, because the shell finds its change again by this text.
   const secrets = secretsIn(change.edits.map((edit) => ('value' in edit ? edit.value : undefined)));
-  return { ...request, user, command: withoutValues(command, secrets) };
+  const masked = (text: string): string => withoutValues(text, secrets);
+  return {
+    ...request,
+    user,
+    ...(command !== undefined && { command: masked(command) }),
+    ...(origin?.type === 'service' &&
+      origin.run && { origin: { ...origin, run: { ...origin.run, command: masked(origin.run.command) } } }),
+  };
 }
 
 const queryDescriptions: Readonly<Record<ClusterQuery['what'], string>> = {

@@ -112,7 +112,13 @@ export class DraftActions {
     const { change } = planned.planned;
     let done: Done | undefined;
     if (change !== undefined) {
-      const answer = await access.request({ type: 'change', change, user, command: historyText(plan.command) });
+      const answer = await access.request({
+        type: 'change',
+        change,
+        user,
+        command: historyText(plan.command),
+        origin: { type: 'other' },
+      });
       if (!answer.ok) return answer;
       const version = (answer.value as { readonly text: string }).text;
       done = isDeploy(draft) ? { version, runId: planned.runId } : madeAs(version);

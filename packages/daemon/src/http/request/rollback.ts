@@ -1,6 +1,6 @@
 /** The configuration that `undo` and `history restore` go back to, for the shell and the console. */
 import type { ConfigurationRow } from '@systole/api';
-import type { Configuration, ConfigurationRecord, Procedure } from '@systole/cib';
+import { type Configuration, type ConfigurationRecord, originOf, type Procedure } from '@systole/cib';
 import { ok, type Result } from '@systole/kernel';
 import { rolledBack } from '@systole/language/draft/agent-state';
 import { isDriven, progressOf } from '@systole/procedures/driven-record';
@@ -10,8 +10,8 @@ export function configurationToRestore({ node }: Pick<Backend, 'node'>, epoch: n
   const { replica } = node.controller;
   const earlier = replica.configurationAt(epoch);
   if (!earlier.ok) return earlier;
-  const commands = replica.state.records.filter(({ version }) => version.epoch > epoch).map(({ command }) => command);
-  return ok(rolledBack(node.cib.configuration, earlier.value, commands));
+  const origins = replica.state.records.filter(({ version }) => version.epoch > epoch).map(originOf);
+  return ok(rolledBack(node.cib.configuration, earlier.value, origins));
 }
 
 export const configurationRows = ({ node }: Pick<Backend, 'node'>): readonly ConfigurationRow[] =>

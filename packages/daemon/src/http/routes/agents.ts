@@ -2,16 +2,16 @@
  * Serves the Pacemaker-compatible programs (`@systole/compat`), for this node and for the remote nodes that it holds.
  */
 import type { StatusReport } from '@systole/api';
-import { type Cib, type Configuration, nodesOutside, policyInput, type Replica } from '@systole/cib';
-import type { Answer } from '@systole/crm';
-import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
+import { type Cib, nodesOutside, policyInput, earlierConfigurations } from '@systole/cib';
 import { withAdmissionWarnings } from '@systole/compat/admission';
 import { configurationAsStarted, withDefinition } from '@systole/compat/as-started';
 import type { CommandContext } from '@systole/compat/call/command-context';
 import { cibForOutside } from '@systole/compat/reads-from-outside';
 import { encodeOutput, readCall, runAgentCommand } from '@systole/compat/run';
 import { refusalFromOutside } from '@systole/compat/writes-from-outside';
+import type { Answer } from '@systole/crm';
 import type { NodeRequest } from '@systole/node';
+import { type ClusterState, readClusterState, resourceRows } from '@systole/pe';
 import { membershipOf } from '@systole/status/membership';
 import type { Backend } from '../request/backend.ts';
 import { CallerAccess } from '../request/caller-access.ts';
@@ -62,7 +62,7 @@ async function answered(
     ? undefined
     : configurationAsStarted(node.cib.configuration, instance, {
         started: node.startedConfigurations.of(place.self, instance),
-        earlier: () => earlierConfigurations(node.controller.replica),
+        earlier: () => earlierConfigurations(node.controller.replica.state),
       });
   const cib = (): Cib => (old === undefined ? access.cib() : visible(withDefinition(node.cib, instance, old)));
   const clusterState = (): ClusterState => readClusterState(policyInput(cib(), isQuorate), options);
@@ -96,14 +96,6 @@ async function answered(
     (request) => runAgentCommand(call.value, contextWith(request)),
   );
   return { ok: true, value: encodeOutput(output) };
-}
-
-/** Newest first. */
-function* earlierConfigurations(replica: Replica): Generator<Configuration> {
-  for (const { version } of replica.state.records.toReversed()) {
-    const earlier = replica.configurationAt(version.epoch - 1);
-    if (earlier.ok) yield earlier.value;
-  }
 }
 
 /** Answers a call from a remote node. `body` is the raw request, with one character per byte. */

@@ -1,7 +1,7 @@
 /** Routes that read and change the CIB and read earlier configurations. */
-import type { ChangeRequest, Versioned } from '@systole/api';
-import { type Change, diff } from '@systole/cib';
-import { defined, ok } from '@systole/kernel';
+import { checkRequest, type ChangeRequest, type Versioned } from '@systole/api';
+import { type Change, diff, type Origin, type ServiceOrigin } from '@systole/cib';
+import { defined, ok, fail, type Result } from '@systole/kernel';
 import type { Backend } from '../request/backend.ts';
 import type { Call, Outcome, SomeHandlers } from '../request/dispatch.ts';
 import { invalid } from '../request/respond.ts';
@@ -17,8 +17,12 @@ export const cibHandlers = ({ node }: Backend) =>
         ? ok({ configuration: access.earlier(earlier.value) })
         : { ok: false, code: 'notFound', message: earlier.error };
     },
-    changeConfiguration: ({ body: { change, ifEpoch, command }, ...call }) =>
-      submit(call, change, defined({ ifEpoch, command })),
+    changeConfiguration: ({ body: { change, ifEpoch, command }, ...call }) => {
+      const origin = readOrigin(call.query.origin);
+      return origin.ok
+        ? submit(call, change, defined({ ifEpoch, command, origin: origin.value }))
+        : invalid(origin.error);
+    },
     replaceConfiguration: ({ body: { configuration, ifEpoch, command }, ...call }) =>
       submit(call, diff(node.cib, { ...node.cib, configuration }), defined({ ifEpoch, command })),
     restoreConfiguration: ({ body: { epoch }, ...call }) => {
@@ -26,17 +30,28 @@ export const cibHandlers = ({ node }: Backend) =>
       if (!earlier.ok) return { ok: false, code: 'notFound', message: earlier.error };
       return submit(call, diff(node.cib, { ...node.cib, configuration: earlier.value }), {
         command: `undo to ${epoch}`,
+        origin: { type: 'undo', epoch },
       });
     },
     setAttributes: { forward: ({ body }) => ({ type: 'setAttributes', ...body }) },
     cleanUp: { forward: ({ body }) => ({ type: 'cleanUp', isWhole: false, ...body }) },
   }) satisfies SomeHandlers;
 
+function readOrigin(text: string | undefined): Result<ServiceOrigin | undefined, string> {
+  if (text === undefined) return ok(undefined);
+  try {
+    const origin = checkRequest<ServiceOrigin>('origin', JSON.parse(text));
+    return origin.ok ? origin : fail(`the parameter origin is invalid: ${origin.error}`);
+  } catch (error) {
+    return fail(`the parameter origin is not valid JSON: ${(error as Error).message}`);
+  }
+}
+
 /** The node passes the change through admission control. */
 async function submit(
   { query: { override }, access }: Omit<Call<'changeConfiguration'>, 'body'>,
   change: Change,
-  options: Pick<ChangeRequest, 'ifEpoch' | 'command'>,
+  options: Pick<ChangeRequest, 'ifEpoch' | 'command'> & { readonly origin?: Origin },
 ): Promise<Outcome<Versioned>> {
   if (override !== undefined && override !== 'force' && override !== 'import')
     return invalid(`override must be force or import, not "${override}"`);

@@ -404,8 +404,12 @@ export class VolumeAgent {
     const kept = current === undefined ? [...all, wanted] : all.map((one) => (one === current ? wanted : one));
     const constraints = kept.filter((one) => one !== undefined);
     const change = diff(cib, { ...cib, configuration: { ...cib.configuration, constraints } });
-    const command = `cibadmin --${current === undefined ? 'create' : wanted === undefined ? 'delete' : 'replace'}`;
-    return (yield* this.#parts.ask({ type: 'change', change, user: 'root', command })).ok;
+    const verb = current === undefined ? 'create' : wanted === undefined ? 'delete' : 'replace';
+    const [command, origin] = [
+      `cibadmin --${verb}`,
+      { type: 'cibadmin', action: verb === 'replace' ? 'edit' : verb },
+    ] as const;
+    return (yield* this.#parts.ask({ type: 'change', change, user: 'root', command, origin })).ok;
   }
 }
 
