@@ -23,7 +23,7 @@ const outcomeOf = (...entries: readonly (readonly [number, Fault])[]) => {
 test('a bad release is tried on one node only, and the same command succeeds once it is fixed', () => {
   const bad: Fault = {
     kind: 'agent',
-    fault: { kind: 'fails', resource: 'standby-p', operation: 'start' },
+    fault: { kind: 'fails', resource: 'standby-server', operation: 'start' },
     forMs: 60_000,
   };
   const { violation, text } = outcomeOf(

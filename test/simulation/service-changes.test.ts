@@ -20,8 +20,7 @@ function textOf(
     kind: 'operator',
     command: { type: 'service', verb, resource: 'standby', node: 1, ...more },
   };
-  const deletions = verb === 'add' ? drawn.entries.slice(0, 2) : [];
-  const entries = [...deletions, { at, fault: command }, ...others.map(([ms, fault]) => ({ at: at + ms, fault }))];
+  const entries = [{ at, fault: command }, ...others.map(([ms, fault]) => ({ at: at + ms, fault }))];
   const { violation, transcript } = run({ ...drawn, entries }, shipped);
   expect(violation).toBeUndefined();
   return transcript.lines(at, drawn.faultsMs).join('\n');

@@ -195,7 +195,7 @@ describe('service set --data', () => {
   }
 
   test('is finished by the daemons if the command is killed', () => {
-    expect(textOf({ killedAfter: 1 })).toMatch(/killed[^]*service set wiki: finished/);
+    expect(textOf({ killedAfter: 1 })).toMatch(/killed[^]*service set wiki --data: finished/);
   });
 
   test('keeps the writes that the volume has accepted if it is rolled back', () => {
@@ -204,6 +204,6 @@ describe('service set --data', () => {
 
   // While the service stops, while the data is copied, and during the first synchronization.
   test.for([14, 16, 21])('ends if the source node loses power at %i s', (seconds) => {
-    expect(textOf({}, [seconds, power(1, 20_000)])).toMatch(/service set wiki: (?:finished|rolled back)/);
+    expect(textOf({}, [seconds, power(1, 20_000)])).toMatch(/service set wiki --data: (?:finished|rolled back)/);
   });
 });

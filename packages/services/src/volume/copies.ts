@@ -22,7 +22,11 @@ export interface CopyState extends VolumeCopy {
   readonly replication: Replication | undefined;
 }
 
-export const copyStates = (configuration: Configuration, volume: Volume, status: StatusReport): readonly CopyState[] =>
+export const copyStates = (
+  configuration: Configuration,
+  volume: Volume,
+  status: Pick<StatusReport, 'nodes' | 'resources'>,
+): readonly CopyState[] =>
   volume.copies.map((copy) => {
     const node = status.nodes.find(({ name }) => name === copy.node);
     const row = status.resources.find(

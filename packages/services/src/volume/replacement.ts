@@ -49,7 +49,11 @@ export interface ReplacementFacts extends ReplacedCopy {
 }
 
 /** @throws SystoleError `refused` if the copy must not be given up. */
-export function replacedCopy(configuration: Configuration, status: StatusReport, request: Replacement): ReplacedCopy {
+export function replacedCopy(
+  configuration: Configuration,
+  status: Pick<StatusReport, 'nodes' | 'resources'>,
+  request: Replacement,
+): ReplacedCopy {
   const { name, from, to } = request;
   const service = serviceNamed(configuration, name);
   const volume = needVolume(service);

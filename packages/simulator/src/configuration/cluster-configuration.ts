@@ -6,14 +6,18 @@ import {
   linkProblemPrefix,
   type Primitive,
   type Resource,
+  withDefaultSelfHealing,
 } from '@systole/cib';
+import { withVolume } from '@systole/services/volume/definition';
 import { remoteMachines } from '../plan/machine-numbers.ts';
+import { creatorOf } from '../plan/services.ts';
 import type { ClusterSettings, FenceDelay, ResourceSettings } from '../plan/settings.ts';
-import { firstNameOf } from '../world/services/services.ts';
-import { machineName } from '../world/machines/machine-names.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
+import { machineName } from '../world/machines/machine-names.ts';
+import { firstNameOf } from '../world/services/services.ts';
 import { respelled } from './option-spellings.ts';
-import { withVolume } from './volume-configuration.ts';
+import { withService } from './service-configuration.ts';
+import { firstVolume } from './volume-configuration.ts';
 
 /** One attribute set with these values, or none if there are no values. Pair ids are derived from the set's id. */
 export const attributeSets = (id: string, values: Readonly<Record<string, string>>): Configuration['options'] => {
@@ -260,6 +264,11 @@ function tieOf({ id, tie }: ResourceSettings): Configuration['constraints'] {
   if (tie === undefined) return [];
   const { kind, other } = tie;
   if (kind === 'avoids') return [{ kind: 'colocation', id: `${id}-tie`, score: -10, dependent: id, primary: other }];
+  if (kind === 'withPromoted')
+    return [
+      { kind: 'colocation', id: `${id}-tie`, score: 1_000_000, dependent: id, primary: other, primaryRole: 'Promoted' },
+      { kind: 'order', id: `${id}-tie-order`, first: other, firstAction: 'promote', then: id, thenAction: 'start' },
+    ];
   const [first, then] = kind === 'prefersBefore' ? [id, other] : [other, id];
   return [
     { kind: 'order', id: `${id}-tie`, first, then, orderKind: kind === 'startsAfter' ? 'Mandatory' : 'Optional' },
@@ -284,13 +293,15 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     ...(resources.every(({ guest }) => guest === undefined) ? {} : { 'systole-guest-nodes': 'true' }),
     ...(fencing && watchdog ? { 'stonith-watchdog-timeout': `${2 * WATCHDOG_MS}ms` } : {}),
   };
+  const handWritten = resources.filter((one) => creatorOf(resources, one) === undefined);
+  const created = resources.filter((one) => !handWritten.includes(one));
   const configuration: Configuration = {
     ...emptyConfiguration,
     ...before,
     options: respelled(attributeSets('cluster-options', options), settings.spellingSeed),
     resources: [
       ...remoteNames.map(remoteNode),
-      ...resources.map((one, index) =>
+      ...handWritten.map((one, index) =>
         withTimeout(
           withAddress(resource(one, fenceDelay === 'priority' && index === 0 ? 10 : 0, settings.selfHealing), one),
           one.timeoutMs,
@@ -304,9 +315,17 @@ export function configurationFor(settings: ClusterSettings, before: Configuratio
     ),
     fencingLevels: levelsFor(settings),
     alerts: settings.alerts === true ? [people] : [],
-    constraints: resources.flatMap((one) => [...preferenceOf(one), ...dependencyOf(one), ...tieOf(one)]),
+    constraints: handWritten.flatMap((one) => [...preferenceOf(one), ...dependencyOf(one), ...tieOf(one)]),
   };
-  return settings.volume === 'replicated' ? withVolume(configuration) : configuration;
+  if (created.length === 0 && settings.volume === undefined) return configuration;
+  // The order is that of `resources`, so a service can need one that already has its volume.
+  const complete = resources.reduce((all, one) => {
+    const added = one.service === undefined ? all : withService(all, settings, one);
+    const hasVolume = settings.volume === 'replicated' && one.id === firstVolume.name;
+    return hasVolume ? withVolume(added, firstVolume, machineName(1)) : added;
+  }, withDefaultSelfHealing(configuration));
+  const manual = created.flatMap((one) => [...preferenceOf(one), ...tieOf(one)]);
+  return { ...complete, constraints: [...complete.constraints, ...manual] };
 }
 
 /** The value of `health-check` for a service with this warm-up time, which `world/health-checks.ts` reads. */

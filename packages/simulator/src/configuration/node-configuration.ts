@@ -1,19 +1,19 @@
 /** Builds each node's configuration file for a run's settings: keys, links, quorum and agent directories. */
 import { type FileSettings, nodesOf, numberedLinks, peersOf, sharedSettingsOf } from '@systole/api';
-import type { NodeConfiguration } from '@systole/node';
 import { defined, nodeIdOf } from '@systole/kernel';
 import { type ClusterKey, type LinkConfiguration, protocolRange, timingProfiles } from '@systole/messaging';
+import type { NodeConfiguration } from '@systole/node';
 import type { DeviceOptions } from '@systole/quorum';
 import type { AgentPlaces } from '@systole/ra';
 import { firstMachines } from '../plan/machine-numbers.ts';
+import { simulatedAgents } from '../plan/operator-command.ts';
+import { type ClusterSettings, foundersOf, hasWatchdogs } from '../plan/settings.ts';
 import { addressOn } from '../world/machines/configuration-file.ts';
-import { machineName } from '../world/machines/machine-names.ts';
 import type { Machine } from '../world/machines/machine.ts';
 import { WATCHDOG_MS } from '../world/machines/machine-control.ts';
+import { machineName } from '../world/machines/machine-names.ts';
 import { timingOverCorosync } from '../world/network/corosync.ts';
 import { hostOf } from '../world/network/network.ts';
-import { type ClusterSettings, foundersOf, hasWatchdogs } from '../plan/settings.ts';
-import { simulatedAgents } from '../plan/operator-command.ts';
 
 export const places: AgentPlaces = {
   ocfRoot: '/sim/ocf',
@@ -32,7 +32,8 @@ export const installed: ReadonlySet<string> = new Set([
   ...simulatedAgents.map((name) => `/sim/ocf/agents/${name.replace(':', '/')}`),
   '/sim/ocf/agents/heartbeat/podman',
   '/sim/ocf/agents/sim/IPaddr2',
-  '/sim/own/volume/volume',
+  ...['volume', 'vip', 'command'].map((name) => `/sim/own/${name}/${name}`),
+  places.systemdDriver,
   '/sim/fence/fence_sim',
   '/sim/fence/fence_disk',
 ]);

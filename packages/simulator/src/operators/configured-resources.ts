@@ -2,7 +2,6 @@
 import {
   type AgentName,
   allPrimitives,
-  isVolumePrimitive,
   type AttributeSet,
   type Cib,
   type Configuration,
@@ -13,9 +12,10 @@ import {
   resourceIdOf,
 } from '@systole/cib';
 import { addressOf, configurationFor, operationsOf, withPrimitives } from '../configuration/cluster-configuration.ts';
-import type { ClusterSettings } from '../plan/settings.ts';
 import type { ResourceCommand } from '../plan/operator-command.ts';
-import { type Definition, firstNameOf, type Parameters, renamed } from '../world/services/services.ts';
+import type { ClusterSettings } from '../plan/settings.ts';
+import { ocfDefinition, releaseVariable, unitDefinition } from '../world/services/definitions.ts';
+import { type Definition, firstNameOf, renamed } from '../world/services/services.ts';
 
 const agentNamed = (name: string): AgentName => {
   const [provider = '', type = ''] = name.split(':');
@@ -31,9 +31,9 @@ export function definitionOf({ configuration }: Cib, instance: string): Definiti
   const primitive = allPrimitives(configuration.resources).find(({ id }) => id === resourceIdOf(instance));
   if (primitive?.agent === undefined) return undefined;
   const pairs = primitive.parameters.flatMap((set) => set.pairs);
-  const values = Object.fromEntries(pairs.map(({ name, value }) => [name, value] as const));
-  const parameters: Parameters = isVolumePrimitive(primitive) ? { address: values['minor'] } : values;
-  return { instance, agent: `${primitive.agent.provider}:${primitive.agent.type}`, parameters };
+  const { class: kind, provider, type } = primitive.agent;
+  if (kind === 'systemd') return unitDefinition(instance, type);
+  return ocfDefinition(instance, `${provider}:${type}`, (name) => pairs.findLast((one) => one.name === name)?.value);
 }
 
 /** Applies a resource command to a configuration. A renamed resource can also be addressed by its original name. */
@@ -54,7 +54,9 @@ export function withCommand(before: Configuration, asked: ResourceCommand, setti
     case 'parameter': {
       const { name = 'value', value } = command;
       return eachPrimitive((one) =>
-        withPair(one, 'parameters', name, name === 'address' ? addressOf(one.id, value) : String(value)),
+        one.agent?.type === 'command'
+          ? withPair(one, 'parameters', 'environment', `${releaseVariable}=${value}`)
+          : withPair(one, 'parameters', name, name === 'address' ? addressOf(one.id, value) : String(value)),
       );
     }
     case 'agentType':

@@ -15,10 +15,12 @@ import { firstMachines } from '../plan/machine-numbers.ts';
 import { intendedStatements, mistakeLastsMs } from '../plan/mistaken-operator.ts';
 import { mistakeIn } from '../plan/mistakes.ts';
 import { isCarelessCommand, isLinkCommand, isMemberCommand, type OperatorCommand } from '../plan/operator-command.ts';
+import { creatorOf } from '../plan/services.ts';
 import { foundersOf } from '../plan/settings.ts';
 import { resourcesOf, withStatement } from '../plan/statement.ts';
 import type { Running } from '../world/daemons/daemons.ts';
 import { firstCopy, machineName } from '../world/machines/machine-names.ts';
+import type { ServicePorts } from '../world/network/service-ports.ts';
 import type { Arbiter } from '../world/quorum-device/arbiter.ts';
 import type { Volumes } from '../world/volumes/volumes.ts';
 import { CarelessOperator } from './careless-operator.ts';
@@ -31,7 +33,7 @@ import { Roster } from './roster.ts';
 import { ServiceCommands } from './service-commands.ts';
 import { clashingEdits, withOperation } from './temporary-operations.ts';
 import { mayHaveActed, type TerminalParts } from './terminal.ts';
-import { VolumeCommands } from './volume-commands.ts';
+import { VolumeTasks } from './volume-tasks.ts';
 
 /** The operator stops trying to set up a cluster that has not formed by this time. */
 const SETUP_MAX_MS = 60_000;
@@ -48,6 +50,7 @@ const MARKERS_KEPT = 40;
 export interface OperatorParts extends TerminalParts {
   readonly arbiter: Arbiter | undefined;
   readonly volumes: Volumes | undefined;
+  readonly ports: ServicePorts;
 }
 
 export class Operator {
@@ -58,7 +61,7 @@ export class Operator {
   readonly driven: DrivenProcedures;
   readonly #setups: DatabaseSetups;
   readonly #services: ServiceCommands;
-  readonly #volumes: VolumeCommands | undefined;
+  readonly #volumes: VolumeTasks | undefined;
   readonly careless: CarelessOperator | undefined;
   #isConfigured = false;
   #isStopped = false;
@@ -68,8 +71,8 @@ export class Operator {
     this.#parts = parts;
     this.reboots = new Reboots(parts);
     this.#setups = new DatabaseSetups(parts);
-    this.#services = new ServiceCommands(parts);
-    this.#volumes = parts.volumes && new VolumeCommands(parts, parts.volumes);
+    this.#services = new ServiceCommands(parts, parts.ports);
+    this.#volumes = parts.volumes && new VolumeTasks(parts.events, parts.volumes);
     this.driven = new DrivenProcedures(parts, {
       task: (machine, task) =>
         (isVolumeTask(task) ? this.#volumes?.task(machine, task) : undefined) ?? this.#setups.task(machine, task),
@@ -92,7 +95,12 @@ export class Operator {
     const [machine, { cib }] = chosen;
     // Nodes add themselves to the CIB; wait until all of them have.
     if (cib === undefined || cib.configuration.nodes.length < foundersOf(plan.settings)) return;
-    const wanted = { ...cib, configuration: configurationFor(plan.settings, cib.configuration) };
+    const { resources } = plan.settings;
+    const present = resources.filter((one) => creatorOf(resources, one)?.isAbsent !== true);
+    const wanted = {
+      ...cib,
+      configuration: configurationFor({ ...plan.settings, resources: present }, cib.configuration),
+    };
     // Only a service command may create a volume with its record.
     const [volume] = volumesOf(wanted.configuration);
     const source =
@@ -146,11 +154,9 @@ export class Operator {
       this.driven.start();
       return this.#setups.command(command);
     }
-    if (command.type === 'volume') {
-      this.driven.start();
-      return this.#volumes?.command(command);
-    }
-    if (command.type === 'deploy' || command.type === 'service') return this.#services.command(command, this.driven);
+    if (command.type === 'volume' && this.#volumes !== undefined) this.#volumes.failingTask = command.failingTask;
+    if (command.type === 'deploy' || command.type === 'service' || command.type === 'volume')
+      return this.#services.command(command, this.driven);
     if (isCarelessCommand(command)) return this.careless?.command(command);
     if (isMemberCommand(command) || (isLinkCommand(command) && plan.settings.spares !== undefined))
       return this.members.command(command);

@@ -1,5 +1,5 @@
 /** A run's resources as their clients see them. */
-import type { ClusterSettings } from './settings.ts';
+import { type ClusterSettings, serverOf } from './settings.ts';
 
 export interface ClientService {
   readonly name: string;
@@ -23,5 +23,10 @@ export const clientServices = ({ resources }: ClusterSettings): readonly ClientS
       }
       const follower = resources.find(({ follows }) => follows === name);
       const address = follower?.ip === undefined ? undefined : { id: follower.id, ip: follower.ip };
-      return { name, servers: [`${name}-p`], isHotStandby: follower !== undefined, ...(address && { address }) };
+      return {
+        name,
+        servers: [serverOf(resources, name)],
+        isHotStandby: follower !== undefined,
+        ...(address && { address }),
+      };
     });

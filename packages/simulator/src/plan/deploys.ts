@@ -5,7 +5,7 @@
 import { between, pick, share } from '../determinism/random-choices.ts';
 import { type Fault, nodeFault, operatorFault } from './fault.ts';
 import { type FaultPlan, type PlanEntry, withEntries } from './fault-plan.ts';
-import { hotStandbyResources } from './hot-standby.ts';
+import { statelessService } from './services.ts';
 import { type ClusterSettings, plainSettings, startupMs } from './settings.ts';
 
 /** Long enough for two deploys, and for the turn of a killed one to expire. */
@@ -21,9 +21,12 @@ export function deployPlan(seed: number): FaultPlan {
     ...(nodes === 2 && { quorum: 'twoNode', fenceDelay: 'first' }),
     selfHealing: true,
     loadMs: 5000,
-    resources: hotStandbyResources(pick([0, 2000], seed, 'deployWarmUp')).map((one) =>
-      one.follows === undefined ? one : { ...one, ...preference },
-    ),
+    resources: statelessService('standby', {
+      program: pick(['unit', 'command'] as const, seed, 'deployProgram'),
+      ip: '10.0.0.100',
+      warmUpMs: pick([0, 2000], seed, 'deployWarmUp'),
+      ...preference,
+    }),
   };
   const rounds = between(1, 3, seed, 'deployRounds');
   const startOf = (round: number): number => startupMs(settings) + WARM_MS + round * ROUND_MS;
@@ -35,7 +38,7 @@ export function deployPlan(seed: number): FaultPlan {
     const kind = pick(['fails', 'hangs'] as const, seed, 'deployFailure', round);
     const release: Fault = {
       kind: 'agent',
-      fault: { kind, resource: 'standby-p', operation: 'start' },
+      fault: { kind, resource: 'standby-server', operation: 'start' },
       forMs: ROUND_MS - 1000,
     };
     const killed = has('deployKilled', 0.4) ? { killedAfter: between(1, 4, seed, 'deployKilledAfter', round) } : {};

@@ -176,12 +176,19 @@ type CloneKind = (typeof cloneKinds)[number];
 export const simulatedAgents = ['sim:service', 'sim:mount', 'other:service'] as const;
 export type SimulatedAgent = (typeof simulatedAgents)[number];
 
-/** `systole service deploy`, `add`, `set` or `remove`, for a hot standby. */
+/** `systole service deploy`, `add`, `set` or `remove`. */
 export type ServiceCommand =
   /** `mustSucceed` tells the laws that the release is good and nothing is in the way. */
   (
     | { readonly type: 'deploy'; readonly mustSucceed?: boolean }
-    | { readonly type: 'service'; readonly verb: 'add' | 'set' | 'remove' }
+    | {
+        readonly type: 'service';
+        readonly verb: 'add' | 'set' | 'remove';
+        /** The new program cannot start. */
+        readonly isBroken?: boolean;
+        /** `set` changes only this setting. Otherwise it changes the unit, or the command's environment. */
+        readonly needs?: readonly string[];
+      }
   ) & {
     readonly resource: string;
     readonly node: number;

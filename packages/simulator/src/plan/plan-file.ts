@@ -8,8 +8,9 @@ import { fail, ok, type Result } from '@systole/kernel';
 import { diskMessages } from '@systole/stonith';
 import { Ajv, type ValidateFunction } from 'ajv';
 import { type TObject, type TSchema, Type } from 'typebox';
+import { aimedActions, nodeRoles } from './aimed-fault.ts';
+import { type FaultKind, obstacles, portFaults } from './fault.ts';
 import type { FaultPlan } from './fault-plan.ts';
-import { type ClusterSettings, fenceDelays, hintKinds, plainSettings } from './settings.ts';
 import {
   cloneKinds,
   memberExits,
@@ -20,8 +21,7 @@ import {
   temporaryOperations,
   tieRules,
 } from './operator-command.ts';
-import { aimedActions, nodeRoles } from './aimed-fault.ts';
-import { type FaultKind, obstacles, portFaults } from './fault.ts';
+import { type ClusterSettings, fenceDelays, hintKinds, plainSettings, tieKinds } from './settings.ts';
 
 const defaults: ClusterSettings = { ...plainSettings, multicast: true };
 /** The default time between the last fault and the end of the fault phase. */
@@ -85,7 +85,12 @@ const commands: Readonly<Record<OperatorCommand['type'], TObject>> = {
   heartbeat: Type.Object({ heartbeatMs: ms }),
   restore: Type.Object({ old: nodes, oldAfterMs: ms, isDamaged: flag }),
   deploy: Type.Object({ ...serviceFields, mustSucceed: flag }),
-  service: Type.Object({ ...serviceFields, verb: oneOf('add', 'set', 'remove') }),
+  service: Type.Object({
+    ...serviceFields,
+    verb: oneOf('add', 'set', 'remove'),
+    isBroken: flag,
+    needs: Type.Optional(Type.Array(id)),
+  }),
   setUpDatabase: Type.Object({
     node,
     killedAfter: Type.Optional(whole),
@@ -265,8 +270,12 @@ const settingsShape = Type.Object({
         follows: Type.Optional(id),
         ip: Type.Optional(Type.String()),
         allowsDuplicates: flag,
-        tie: Type.Optional(
-          Type.Object({ kind: oneOf('startsAfter', 'prefersAfter', 'prefersBefore', 'avoids'), other: id }, closed),
+        tie: Type.Optional(Type.Object({ kind: oneOf(...tieKinds), other: id }, closed)),
+        service: Type.Optional(
+          Type.Object(
+            { program: oneOf('unit', 'command'), needs: Type.Optional(Type.Array(id)), isAbsent: flag },
+            closed,
+          ),
         ),
         guest: Type.Optional(Type.Integer({ minimum: 36, maximum: 39 })),
         replicas: Type.Optional(Type.Integer({ minimum: 1, maximum: 32 })),

@@ -2,7 +2,7 @@
 import { between, pick, share } from '../determinism/random-choices.ts';
 import { type Fault, nodeFault, operatorFault } from './fault.ts';
 import { type FaultPlan, withEntries } from './fault-plan.ts';
-import { hotStandbyResources } from './hot-standby.ts';
+import { statelessService } from './services.ts';
 import { type ClusterSettings, plainSettings, startupMs } from './settings.ts';
 
 /** About as long as an undisturbed procedure with its rollback. */
@@ -11,21 +11,18 @@ const CHANGE_MS = 6000;
 export function serviceChangePlan(seed: number): FaultPlan {
   const verb = (['add', 'set', 'remove', 'set'] as const)[seed % 4] ?? 'set';
   const nodes = between(2, 3, seed, 'serviceNodes');
-  const common = { members: [], stickiness: 100, migrationThreshold: 0 };
   const settings: ClusterSettings = {
     ...plainSettings,
     nodes,
     ...(nodes === 2 && { quorum: 'twoNode', fenceDelay: 'first' }),
     ...(verb === 'set' && { selfHealing: true }),
     loadMs: 5000,
-    // The laws of a hot standby require its address at all times, so a service that comes or goes is a plain clone.
-    resources:
-      verb === 'set'
-        ? hotStandbyResources(0)
-        : [
-            { ...common, id: 'standby', kind: 'clone' },
-            { ...common, id: 'address', kind: 'primitive', ...(verb === 'add' && { with: 'standby' }) },
-          ],
+    resources: statelessService('standby', {
+      program: verb === 'set' ? pick(['unit', 'command'] as const, seed, 'serviceProgram') : 'unit',
+      ip: '10.0.0.100',
+      warmUpMs: 0,
+      ...(verb === 'add' && { isAbsent: true }),
+    }),
   };
   const has = (what: string, chance: number): boolean => share(seed, what) < chance;
   const node = between(1, nodes, seed, 'serviceVia');
@@ -40,19 +37,13 @@ export function serviceChangePlan(seed: number): FaultPlan {
   });
   const failure: Fault = {
     kind: 'agent',
-    fault: { kind: 'fails', resource: 'standby-p', operation: 'start' },
+    fault: { kind: 'fails', resource: 'standby-server', operation: 'start' },
     forMs: between(1000, CHANGE_MS, seed, 'serviceFailsFor'),
   };
   const victim = has('serviceLosesOwn', 0.7) ? node : between(1, nodes, seed, 'serviceVictim');
   const loss = nodeFault(pick(['power', 'crash', 'leave'] as const, seed, 'serviceLoss'), victim, 3000);
-  const ready = startupMs(settings) + 5000;
-  const at = ready + 10_000;
-  const deletions = ['address', 'standby'].map((resource, index) => ({
-    at: ready + 2000 * index,
-    fault: operatorFault({ type: 'delete', resource }),
-  }));
+  const at = startupMs(settings) + 15_000;
   return withEntries({ seed, settings, faultsMs: at + 40_000, entries: [] }, [
-    ...(verb === 'add' ? deletions : []),
     ...(verb !== 'remove' && has('serviceFails', 0.3) ? [{ at: at - 1, fault: failure }] : []),
     { at, fault: command },
     ...(has('serviceTroubled', 0.6) ? [{ at: at + between(100, CHANGE_MS, seed, 'serviceLossAt'), fault: loss }] : []),

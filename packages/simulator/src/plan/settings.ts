@@ -1,10 +1,19 @@
 /** The settings of a simulated cluster: nodes, links, quorum, fencing and resources. */
 import { firstReplica, remoteMachines } from './machine-numbers.ts';
 
+export const tieKinds = ['startsAfter', 'prefersAfter', 'prefersBefore', 'avoids', 'withPromoted'] as const;
+
+export interface ServiceSettings {
+  readonly program: 'unit' | 'command';
+  readonly needs?: readonly string[];
+  /** The service does not exist until a command adds it. */
+  readonly isAbsent?: boolean;
+}
+
 export interface ResourceSettings {
   readonly id: string;
   readonly kind: 'primitive' | 'group' | 'clone' | 'promotable';
-  /** The member ids of a group. */
+  /** The member ids of a group. The clone of a `service` names its primitive here. */
   readonly members: readonly string[];
   readonly stickiness: number;
   readonly migrationThreshold: number;
@@ -25,10 +34,15 @@ export interface ResourceSettings {
   /** The resource has `allow-duplicates`. Such a clone also has `hot-standby`. */
   readonly allowsDuplicates?: boolean;
   /**
-   * A constraint with another resource that leaves this one stateless: a mandatory order after it, an optional order in
-   * either direction, or a finite anti-colocation.
+   * A hand-written constraint with another resource: a mandatory order after it, an optional order in either direction, a finite
+   * anti-colocation, or a colocation and an order with its promoted instance. All but the last leave this one stateless.
    */
-  readonly tie?: { readonly kind: 'startsAfter' | 'prefersAfter' | 'prefersBefore' | 'avoids'; readonly other: string };
+  readonly tie?: { readonly kind: (typeof tieKinds)[number]; readonly other: string };
+  /**
+   * `service add` creates this group or clone, and the address that follows it. The other fields then say what the laws expect of
+   * those resources (`services.ts`).
+   */
+  readonly service?: ServiceSettings;
   /** The machine number, from 36, of the guest node that this resource runs. */
   readonly guest?: number;
   /** For the clone or promotable clone named `bundle`, the number of containers that its instances run in. */
@@ -164,8 +178,12 @@ export const hasOutsideMachines = (settings: ClusterSettings): boolean => outsid
 /** The primitive ids that agents see: a group's members, or a clone's primitive. */
 export const primitivesOf = (resources: readonly ResourceSettings[]): readonly string[] =>
   resources.flatMap(({ id, kind, members }) =>
-    kind === 'group' ? members : kind === 'primitive' ? [id] : [`${id}-p`],
+    kind === 'primitive' ? [id] : kind === 'group' || members.length > 0 ? members : [`${id}-p`],
   );
+
+/** The last primitive of a top-level resource. */
+export const serverOf = (resources: readonly ResourceSettings[], name: string | undefined): string =>
+  primitivesOf(resources.filter(({ id }) => id === name)).at(-1) ?? '';
 
 export const unclonedPrimitivesOf = (resources: readonly ResourceSettings[]): readonly string[] =>
   primitivesOf(resources.filter(({ kind }) => kind === 'primitive' || kind === 'group'));

@@ -1,9 +1,9 @@
 /** Selects and formats the events that appear in a run's transcript. */
-import type { WorldEvent } from './world-event.ts';
 import { describeFault } from '../plan/fault.ts';
+import type { ClusterSettings } from '../plan/settings.ts';
 import { described } from '../world/services/services.ts';
 import type { Transcript } from './transcript.ts';
-import type { ClusterSettings } from '../plan/settings.ts';
+import type { WorldEvent } from './world-event.ts';
 
 /** The parts of the world that formatting needs. */
 interface DescribedWorld {
@@ -55,7 +55,7 @@ function describeEvent(event: WorldEvent, world: DescribedWorld): string | undef
     case 'standAlone':
       return `the stand-alone server is ${event.isEnabled ? 'started' : 'stopped'}`;
     case 'unit':
-      return `the unit is ${event.isEnabled ? 'enabled' : 'disabled'} and ${event.isRunning ? 'running' : 'stopped'}`;
+      return `the unit of ${event.service} is ${event.isEnabled ? 'enabled' : 'disabled'} and ${event.isRunning ? 'running' : 'stopped'}`;
     case 'disaster':
       return 'OPERATOR restores the cluster from a backup';
     case 'reboot':

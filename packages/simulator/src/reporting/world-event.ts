@@ -1,8 +1,8 @@
 /** The events of a run, as seen by the laws and the transcript. Times are true milliseconds since the run started. */
 import type { Cib, Change } from '@systole/cib';
 import type { NodeObservation } from '@systole/node';
-import type { Definition, ServiceEvent } from '../world/services/services.ts';
 import type { Fault } from '../plan/fault.ts';
+import type { Definition, ServiceEvent } from '../world/services/services.ts';
 
 export type WorldEvent =
   | ({ readonly type: 'service' } & ServiceEvent)
@@ -49,7 +49,13 @@ export type WorldEvent =
   /** The unit of a database outside the cluster was enabled and started, or stopped and disabled. */
   | { readonly type: 'standAlone'; readonly machine: number; readonly isEnabled: boolean }
   /** The state of a service's unit outside the cluster, after an order. */
-  | { readonly type: 'unit'; readonly machine: number; readonly isEnabled: boolean; readonly isRunning: boolean }
+  | {
+      readonly type: 'unit';
+      readonly machine: number;
+      readonly service: string;
+      readonly isEnabled: boolean;
+      readonly isRunning: boolean;
+    }
   | { readonly type: 'drbd'; readonly machine: number; readonly text: string }
   /** The service with data has acknowledged a write. `found` is the last one that it read, and `rivals` could write too. */
   | {

@@ -2,12 +2,13 @@
  * The simulated health checker. A service passes its check once it has warmed up, unless an agent fault for the
  * operation `health-check` applies. Such a fault on all machines represents a shared dependency that is down.
  */
+import { resourceIdOf } from '@systole/cib';
 import type { StartProcess } from '@systole/kernel';
 import { checkExitCode, type HealthCheckJob } from '@systole/ra';
-import { resourceIdOf } from '@systole/cib';
 import { timeoutReason } from '@systole/ra/health-check-reasons';
 import type { Program, RunningProcess } from './machines/machine.ts';
-import { type Agents, definitionIn } from './services/agents.ts';
+import type { Agents } from './services/agents.ts';
+import { definitionIn } from './services/definitions.ts';
 import type { Service, Services } from './services/services.ts';
 
 const ATTEMPT_MS = 20;
@@ -32,7 +33,7 @@ export class HealthChecks {
 
   program(machine: number, { stdin, environment }: StartProcess): Program {
     const job = JSON.parse(stdin) as HealthCheckJob;
-    const definition = definitionIn(environment);
+    const definition = definitionIn({ argv: job.monitor, environment });
     const deadline = this.#now() + Math.min(job.waitMs ?? Infinity, job.remainingMs - RESERVE_MS);
     const run = (process: RunningProcess): void => {
       const fault = this.#agents.faultOf({
@@ -60,6 +61,6 @@ export class HealthChecks {
   #isWarm(service: Service, { target }: HealthCheckJob): boolean {
     const since = this.#firstChecked.get(service) ?? this.#now();
     this.#firstChecked.set(service, since);
-    return this.#now() - since >= Number(target.split(' ')[1]);
+    return this.#now() - since >= Number(/warm-up.(\d+)/.exec(target)?.[1]);
   }
 }

@@ -4,12 +4,13 @@ import { between, share } from '../determinism/random-choices.ts';
 import { isFileSystem } from '../plan/settings.ts';
 import { fenceDescription, type FenceDevices, parseFenceInput } from './fencing/fence-devices.ts';
 import type { FenceDisks } from './fencing/fence-disks.ts';
-import type { LockKernels } from './locks/lock-kernels.ts';
-import { isCopy, isRemoteMachine } from './machines/machine-names.ts';
-import type { Machine, Program, Programs, RunningProcess } from './machines/machine.ts';
-import { isAlertMessage } from './services/alert-messages.ts';
-import { agentDescription, type Agents, definitionIn, isVolumeAgent } from './services/agents.ts';
 import { type HealthChecks, isHealthCheck } from './health-checks.ts';
+import type { LockKernels } from './locks/lock-kernels.ts';
+import type { Machine, Program, Programs, RunningProcess } from './machines/machine.ts';
+import { isCopy, isRemoteMachine } from './machines/machine-names.ts';
+import { agentDescription, type Agents, isVolumeAgent } from './services/agents.ts';
+import { isAlertMessage } from './services/alert-messages.ts';
+import { definitionIn } from './services/definitions.ts';
 import { volumeDescription, type Volumes } from './volumes/volumes.ts';
 
 export interface ProgramParts {
@@ -30,7 +31,7 @@ export function programsWith(parts: ProgramParts): Programs {
     if (isHealthCheck(effect)) return parts.checks.program(machine.id, effect);
     if (isAlertMessage(effect)) return messenger(machine, effect, parts);
     if (effect.argv[0]?.includes('/fence') === true) return fenceAgent(machine, effect, parts);
-    return effect.argv[1] === 'meta-data' ? description(machine, parts) : agent(machine, effect, parts);
+    return effect.argv[1] === 'meta-data' ? description(machine, effect, parts) : agent(machine, effect, parts);
   };
 }
 
@@ -67,7 +68,8 @@ const messenger = (machine: Machine, { id }: StartProcess, { seed }: ProgramPart
 
 const admissionMetadata = ({ argv }: StartProcess): Program => ({
   ...harmless,
-  run: ({ later, exit }) => later(0, () => exit(0, argv[1] === 'meta-data' ? agentDescription : fenceDescription, '')),
+  run: ({ later, exit }) =>
+    later(0, () => exit(0, argv[1] === 'meta-data' ? agentDescription(argv[0]) : fenceDescription, '')),
 });
 
 const volumeMetadata: Program = {
@@ -75,15 +77,16 @@ const volumeMetadata: Program = {
   run: ({ later, exit }) => later(0, () => exit(0, volumeDescription, '')),
 };
 
-const description = (machine: Machine, { seed }: ProgramParts): Program => ({
+const description = (machine: Machine, { argv }: StartProcess, { seed }: ProgramParts): Program => ({
   ...harmless,
-  run: ({ later, exit }) => later(between(5, 20, seed, 'describe', machine.id), () => exit(0, agentDescription, '')),
+  run: ({ later, exit }) =>
+    later(between(5, 20, seed, 'describe', machine.id), () => exit(0, agentDescription(argv[0]), '')),
 });
 
 const MOUNT_POLL_MS = 50;
 
 function agent(machine: Machine, { argv, environment }: StartProcess, { agents, locks }: ProgramParts): Program {
-  const [operation, definition] = [argv[1] ?? '', definitionIn(environment)];
+  const [operation, definition] = [argv[1] ?? '', definitionIn({ argv, environment })];
   const target = environment['OCF_RESKEY_CRM_meta_migrate_target'];
   const { durationMs, end, ignoresTerm, interrupt, isStuck } = agents.begin(machine.id, definition, operation, target);
   const isMountOrUnmount =

@@ -11,43 +11,51 @@ import { nodeState, type ScheduleOutcome, transientAttributes } from '@systole/c
 import { type Epoch, nodeIdOf, type QueueUsage } from '@systole/kernel';
 import { cryptoSeal, type KeyRing } from '@systole/messaging';
 import type { ClusterNode } from '@systole/node';
-import { EventQueue } from '../determinism/event-queue.ts';
-import { AimedFaults } from './aimed-faults.ts';
-import { Replicas } from './services/replicas.ts';
-import { Agents } from './services/agents.ts';
-import { HealthChecks } from './health-checks.ts';
 import { fenceDisksFor } from '../configuration/cluster-configuration.ts';
 import { deviceFor, initialFile, nodeConfigurationFor } from '../configuration/node-configuration.ts';
-import { firstCopy, isCopy, isRemoteMachine, machineName } from './machines/machine-names.ts';
-import { type MakeRemote, RemoteExecutors } from './daemons/remote-executors.ts';
-import { Streams } from './network/streams.ts';
-import { Daemons } from './daemons/daemons.ts';
+import { EventQueue } from '../determinism/event-queue.ts';
+import { Operator } from '../operators/operator.ts';
+import { type ClientService, clientServices } from '../plan/client-services.ts';
+import type { Fault } from '../plan/fault.ts';
+import type { FaultPlan } from '../plan/fault-plan.ts';
+import { firstMachines, remoteMachines } from '../plan/machine-numbers.ts';
+import {
+  foundersOf,
+  hasFileSystemResource,
+  hasWatchdogs,
+  isFileSystem,
+  outsideMachines,
+  serverOf,
+} from '../plan/settings.ts';
+import { volumeIds } from '../plan/volumes.ts';
 import type { WorldEvent } from '../reporting/world-event.ts';
-import { type FaultyParts, inject } from './inject-fault.ts';
-import { fastSeal } from './network/fast-seal.ts';
+import { AimedFaults } from './aimed-faults.ts';
+import type { MakeNode, SimNode } from './daemons/daemon-run.ts';
+import { Daemons } from './daemons/daemons.ts';
+import { type MakeRemote, RemoteExecutors } from './daemons/remote-executors.ts';
+import { serviceRowsOf } from './daemons/service-rows.ts';
 import { FenceDevices } from './fencing/fence-devices.ts';
 import { FenceDisks } from './fencing/fence-disks.ts';
-import { Hypervisors } from './services/hypervisors.ts';
-import type { MakeNode, SimNode } from './daemons/daemon-run.ts';
-import { MachineControl } from './machines/machine-control.ts';
+import { HealthChecks } from './health-checks.ts';
+import { type FaultyParts, inject } from './inject-fault.ts';
+import { LockKernels } from './locks/lock-kernels.ts';
+import { Guests } from './machines/guests.ts';
 import type { Machine } from './machines/machine.ts';
+import { MachineControl } from './machines/machine-control.ts';
+import { firstCopy, isCopy, isRemoteMachine, machineName } from './machines/machine-names.ts';
 import { CorosyncNetwork } from './network/corosync.ts';
+import { fastSeal } from './network/fast-seal.ts';
 import { arbiterAddress, Network } from './network/network.ts';
 import { ServiceNetwork } from './network/service-network.ts';
 import { ServicePorts } from './network/service-ports.ts';
-import { serviceRowsOf } from './daemons/service-rows.ts';
-import type { ClientService } from '../plan/client-services.ts';
-import { Operator } from '../operators/operator.ts';
-import { quorumDevice } from './quorum-device/quorum-device.ts';
-import { firstMachines, remoteMachines } from '../plan/machine-numbers.ts';
-import { Guests } from './machines/guests.ts';
-import type { FaultPlan } from '../plan/fault-plan.ts';
-import { foundersOf, hasFileSystemResource, hasWatchdogs, isFileSystem, outsideMachines } from '../plan/settings.ts';
-import type { Fault } from '../plan/fault.ts';
-import { Hints } from './services/hints.ts';
-import { LockKernels } from './locks/lock-kernels.ts';
-import { type Service, Services } from './services/services.ts';
+import { Streams } from './network/streams.ts';
 import { programsWith } from './programs.ts';
+import { quorumDevice } from './quorum-device/quorum-device.ts';
+import { Agents } from './services/agents.ts';
+import { Hints } from './services/hints.ts';
+import { Hypervisors } from './services/hypervisors.ts';
+import { Replicas } from './services/replicas.ts';
+import { type Service, Services } from './services/services.ts';
 import type { VolumeRules } from './volumes/volume-rules.ts';
 import { Volumes } from './volumes/volumes.ts';
 
@@ -117,6 +125,7 @@ export class World {
             hasAddress: (id) =>
               services.running(id).some(({ instance, state }) => instance === address && state !== 'starting') &&
               !machines.get(id).isPaused,
+            isServed: () => clientServices(settings).some((one) => one.isHotStandby && ports.servesClients(one)),
             give: (id, input) => daemons.of(id)?.daemon.give(input),
             reportLink: (id, hasLink) => {
               const [cib, node, name] = [this.cibOf(id), machineName(id), linkProblemPrefix + address];
@@ -128,6 +137,7 @@ export class World {
           });
     const services: Services = new Services((event) => {
       if (event.instance === address && event.after === 'started') serviceNetwork?.started(event.machine);
+      if (event.after === 'starting') ports.starting(event.machine, event.instance);
       see({ type: 'service', ...event });
       guests.follow(event);
       if (event.after === 'stopped') daemons.serviceEnded(machines.get(event.machine), event.instance);
@@ -224,6 +234,7 @@ export class World {
       new Volumes({
         seed,
         start: settings.volume,
+        server: serverOf(settings.resources, volumeIds.name),
         rules: volumeRules,
         isQuorumExclusive: settings.quorum !== 'twoNode' && settings.noQuorumPolicy !== 'ignore',
         events,
@@ -263,6 +274,7 @@ export class World {
       machines,
       arbiter: device?.arbiter,
       volumes,
+      ports,
       see,
     });
     this.services = services;

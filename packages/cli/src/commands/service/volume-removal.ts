@@ -2,10 +2,9 @@
 import type { StatusReport } from '@systole/api';
 import type { Configuration, ServiceParts, Volume } from '@systole/cib';
 import { sh } from '@systole/kernel';
-import { refused } from '@systole/procedures/run';
-import { readSettings, unitsOf } from '@systole/services/definition/settings';
 import type { VolumeRelease } from '@systole/services/steps/volume-tasks';
-import { copyStates, newestCopy } from '@systole/services/volume/copies';
+import { copyStates } from '@systole/services/volume/copies';
+import { releaseOf } from '@systole/services/volume/release';
 import type { Context } from '../../shell/context.ts';
 import { attachedDisks, newSuffix, surveyStorage } from './volume-survey.ts';
 
@@ -29,23 +28,12 @@ export async function planRelease(
   status: StatusReport,
 ): Promise<VolumeRelease | undefined> {
   if (service.volume === undefined) return undefined;
-  const [{ name }, volume] = [service, await withCurrentNames(context, service.volume)];
+  const volume = await withCurrentNames(context, service.volume);
   const copies = copyStates(configuration, volume, status);
-  const found = newestCopy(copies);
-  const newest = found?.isOnline === true ? volume.copies.find(({ node }) => node === found.node) : undefined;
-  const offline = copies.filter(({ isOnline }) => !isOnline).map(({ node }) => node);
-  if (newest === undefined && !context.options.isForced)
-    throw refused(
-      `the newest data of ${name} cannot be read${offline.length === 0 ? `, because no copy is known to be current. Start ${volume.clone} on both nodes` : ` while ${offline.join(' and ')} is offline`}; see: systole status. To remove the service and leave the data on its disks, use --force`,
-    );
-  for (const node of offline) warnOfMountPoints(context, node);
-  return {
-    volume,
-    suffix: newSuffix(),
-    units: unitsOf(readSettings(configuration, service)),
-    nodes: copies.filter(({ isOnline }) => isOnline).map(({ node }) => node),
-    ...(newest !== undefined && { newest }),
-  };
+  const options = { suffix: newSuffix(), isForced: context.options.isForced };
+  const release = releaseOf(configuration, { ...service, volume }, copies, options);
+  for (const { node, isOnline } of copies) if (!isOnline) warnOfMountPoints(context, node);
+  return release;
 }
 
 /** Looks at the directories, because data that does not fit stays on the disk. */

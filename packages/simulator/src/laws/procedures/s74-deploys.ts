@@ -1,13 +1,13 @@
 /** S74: a deploy never stops the instance that has the address, and one that reports success has restarted every instance. */
 import { resourceIdOf } from '@systole/cib';
-import type { ClusterSettings } from '../../plan/settings.ts';
 import { firstMachines } from '../../plan/machine-numbers.ts';
+import { type ClusterSettings, serverOf } from '../../plan/settings.ts';
 import type { Law } from '../shared/law.ts';
 
 export function deploysKeepServing({ resources, nodes }: ClusterSettings): readonly Law[] {
   const address = resources.find(({ follows }) => follows !== undefined);
   if (address === undefined) return [];
-  const server = `${address.follows}-p`;
+  const server = serverOf(resources, address.follows);
   const startedAt = new Map<number, number>();
   /** When each machine's latest command began. */
   const commands = new Map<number, { readonly at: number; readonly mustSucceed: boolean }>();

@@ -1,7 +1,13 @@
 /** S87: the procedure of a service takes effect completely or not at all, whatever happens to its command and its node. */
 import { type Cib, pendingOperations, resourceIdOf, soleCopyId, volumesOf, withoutOperations } from '@systole/cib';
-import { progressOf } from '@systole/procedures/driven-record';
-import type { Law } from '../shared/law.ts';
+import type { Progress } from '@systole/procedures/driven-record';
+import { commandLineOf, serviceOf } from '../../plan/services.ts';
+import { type ClusterSettings, serverOf } from '../../plan/settings.ts';
+import type { WorldEvent } from '../../reporting/world-event.ts';
+import { type Law, servicesOnMembers, type TrueWorld } from '../shared/law.ts';
+import { serviceCommandIn, type ServiceProcedure, ServiceProcedures } from '../shared/service-procedures.ts';
+
+type Unit = Extract<WorldEvent, { type: 'unit' }>;
 
 /**
  * A restart that has begun is finished by the cluster. The client's markers are tags. A volume's agent records at any time
@@ -13,61 +19,70 @@ function definitionOf({ configuration }: Cib): string {
   return JSON.stringify([resources, constraints.filter(({ id }) => !records.has(id))]);
 }
 
-export function serviceChangesAreAtomic(): Law {
-  /** The units outside the cluster, by machine. */
-  const units = new Map<number, { readonly isEnabled: boolean; readonly isRunning: boolean }>();
-  /** The definition at the start of each run, or undefined once its end has been judged. */
-  const runs = new Map<string, string | undefined>();
-  let isUnreachable = false;
+/** The time in which another command's edit reaches all members. */
+const EDIT_MS = 1000;
+
+export function serviceChangesAreAtomic({ resources }: ClusterSettings): Law {
+  const procedures = new ServiceProcedures();
+  /** The units outside the cluster, by machine and service. */
+  const units = new Map<string, Unit>();
+  const starts = new Map<string, { readonly at: number; readonly definition: string }>();
+  /** The address that must not move, because the other instances get a release that clients cannot reach. */
+  let guarded: string | undefined;
   let isUndisturbed = true;
+  let editedAt = -Infinity;
+
+  const secondCopy = (world: TrueWorld): string | undefined => {
+    const isManaged = ({ service }: Unit): boolean =>
+      servicesOnMembers(world).some(({ instance }) => resourceIdOf(instance) === serverOf(resources, service));
+    const unit = units.values().find((one) => (one.isEnabled || one.isRunning) && isManaged(one));
+    return (
+      unit && `the cluster runs ${unit.service} while its unit is enabled or running on ${world.nameOf(unit.machine)}`
+    );
+  };
+
+  const wrongResult = ({ command, runId, cib }: ServiceProcedure, result: Progress, world: TrueWorld) => {
+    const { at = 0, definition } = starts.get(runId) ?? {};
+    const text = commandLineOf(command);
+    const isSame = definitionOf(cib) === definition;
+    if (result.rollback === undefined) {
+      if (command.type === 'service' && command.isUnreachable === true && isUndisturbed)
+        return `"${text}" has succeeded, although clients cannot reach the service`;
+      return isSame ? `"${text}" has succeeded without changing the configuration` : undefined;
+    }
+    if (!isSame && editedAt < at - EDIT_MS) return `"${text}" was rolled back, but the configuration differs`;
+    const warnings = (result.warnings ?? []).join();
+    const lost = units
+      .values()
+      .filter(({ service }) => service === serviceOf(command))
+      .find((one) => !(one.isEnabled && one.isRunning) && !warnings.includes(world.nameOf(one.machine)));
+    return command.type === 'service' && command.verb === 'add' && lost !== undefined
+      ? `"${text}" was rolled back, but the unit was not restored on ${world.nameOf(lost.machine)}, and nothing says so`
+      : undefined;
+  };
+
   const see: Law['see'] = (event, world) => {
-    if (event.type === 'unit') units.set(event.machine, event);
+    if (event.type === 'unit') units.set(`${event.machine} ${event.service}`, event);
     // The cluster is shut down at the end of a run.
     if (event.type === 'quiet') isUndisturbed = false;
     if (event.type === 'fault') {
-      const command = event.fault.kind === 'operator' ? event.fault.command : undefined;
-      if (command?.type === 'service' || command?.type === 'deploy') isUnreachable = command.isUnreachable === true;
-      else isUndisturbed = false;
+      const command = serviceCommandIn(event);
+      if (command === undefined) isUndisturbed = false;
+      else if (command.type !== 'volume') {
+        // A new service loses its address in the rollback.
+        const isGuarded = command.isUnreachable === true && !(command.type === 'service' && command.verb === 'add');
+        guarded = isGuarded ? resources.find(({ follows }) => follows === command.resource)?.id : undefined;
+      }
+      if (command === undefined && event.fault.kind === 'operator') editedAt = world.now;
     }
-    if (
-      event.type === 'service' &&
-      isUnreachable &&
-      isUndisturbed &&
-      // A new service, which has units, loses its address in the rollback.
-      units.size === 0 &&
-      event.resource === 'address' &&
-      event.after === 'stopping'
-    )
+    if (event.type === 'service' && isUndisturbed && event.resource === guarded && event.after === 'stopping')
       return `the address leaves ${world.nameOf(event.machine)} for an instance that clients cannot reach`;
-    if (event.type === 'unit' || event.type === 'service') {
-      const outside = [...units].find(([, { isEnabled, isRunning }]) => isEnabled || isRunning);
-      const isManaged = (machine: number): boolean =>
-        world.running(machine).some(({ instance }) => resourceIdOf(instance) === 'standby-p');
-      if (outside !== undefined && [...units.keys()].some(isManaged))
-        return `the cluster runs the service while its unit is enabled or running on ${world.nameOf(outside[0])}`;
-    }
-    const procedure = event.type === 'cib' ? event.cib.status.procedure : undefined;
-    const progress = procedure?.kind.startsWith('service-') === true ? progressOf(procedure) : undefined;
-    if (event.type !== 'cib' || procedure === undefined || progress === undefined) return undefined;
-    const { runId, kind, command } = procedure;
-    if (!runs.has(runId)) runs.set(runId, definitionOf(event.cib));
-    const before = runs.get(runId);
-    if (progress.hasEnded !== true || before === undefined) return undefined;
-    runs.set(runId, undefined);
-    const isSame = definitionOf(event.cib) === before;
-    if (progress.rollback === undefined) {
-      if (isUnreachable && isUndisturbed)
-        return `"${command}" has succeeded, although clients cannot reach the service`;
-      return isSame ? `"${command}" has succeeded without changing the configuration` : undefined;
-    }
-    if (!isSame) return `"${command}" was rolled back, but the configuration differs`;
-    const warnings = (progress.warnings ?? []).join();
-    const lost = [...units].find(
-      ([machine, one]) => !(one.isEnabled && one.isRunning) && !warnings.includes(world.nameOf(machine)),
-    );
-    return kind === 'service-add' && lost !== undefined
-      ? `"${command}" was rolled back, but the unit was not restored on ${world.nameOf(lost[0])}, and nothing says so`
-      : undefined;
+    if (event.type === 'unit' || event.type === 'service') return secondCopy(world);
+    const procedure = procedures.see(event);
+    if (procedure === undefined || procedure.command.type === 'deploy') return undefined;
+    if (procedure.result !== undefined) return wrongResult(procedure, procedure.result, world);
+    starts.set(procedure.runId, { at: world.now, definition: definitionOf(procedure.cib) });
+    return undefined;
   };
   return { id: 'S87', statement: 'adding, changing or removing a service is finished or rolled back', see };
 }

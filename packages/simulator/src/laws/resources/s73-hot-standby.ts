@@ -4,7 +4,7 @@
  */
 import { resourceIdOf } from '@systole/cib';
 import { firstMachines } from '../../plan/machine-numbers.ts';
-import type { ClusterSettings } from '../../plan/settings.ts';
+import { type ClusterSettings, serverOf } from '../../plan/settings.ts';
 import { LastReports, tagText } from '../shared/last-reports.ts';
 import type { Law, TrueWorld } from '../shared/law.ts';
 
@@ -17,6 +17,7 @@ const CHECK_INTERVAL_MS = 250;
 export function addressFollowsService({ resources, nodes }: ClusterSettings): readonly Law[] {
   const address = resources.find(({ follows }) => follows !== undefined);
   if (address === undefined) return [];
+  const server = serverOf(resources, address.follows);
   const runs = (world: TrueWorld, machine: number, id: string): boolean =>
     world.running(machine).some((one) => resourceIdOf(one.instance) === id && one.state === 'started' && !one.isFailed);
   const lastReports = new LastReports();
@@ -40,7 +41,7 @@ export function addressFollowsService({ resources, nodes }: ClusterSettings): re
     if (now < checkAt) return undefined;
     checkAt = now + CHECK_INTERVAL_MS;
     const serves = (machine: number): boolean =>
-      lasted(`up ${machine}`, runs(world, machine, `${address.follows}-p`), now) > warmUpMs &&
+      lasted(`up ${machine}`, runs(world, machine, server), now) > warmUpMs &&
       !faults.some((one) => now < one.until && (one.machine ?? machine) === machine);
     // The warm-up also begins again on a machine that is in no partition when its instance stops.
     for (const machine of firstMachines(nodes)) serves(machine);

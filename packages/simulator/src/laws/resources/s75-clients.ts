@@ -7,7 +7,7 @@
 import { resourceIdOf } from '@systole/cib';
 import type { Fault } from '../../plan/fault.ts';
 import { firstMachines } from '../../plan/machine-numbers.ts';
-import type { ClusterSettings } from '../../plan/settings.ts';
+import { type ClusterSettings, serverOf } from '../../plan/settings.ts';
 import type { Law, TrueWorld } from '../shared/law.ts';
 
 const SAMPLE_MS = 50;
@@ -36,6 +36,7 @@ function victimsOf(fault: Fault, all: readonly number[]): readonly number[] {
 export function clientsAreServed({ resources, nodes, quorum }: ClusterSettings): readonly Law[] {
   const address = resources.find(({ follows }) => follows !== undefined);
   if (address === undefined) return [];
+  const server = serverOf(resources, address.follows);
   const all = firstMachines(nodes);
   const warmUpMs = resources.find(({ id }) => id === address.follows)?.warmUpMs ?? 0;
   const runs = (world: TrueWorld, machine: number, id: string): boolean =>
@@ -67,7 +68,7 @@ export function clientsAreServed({ resources, nodes, quorum }: ClusterSettings):
     const sinceSampleMs = now - sampledAt;
     sampledAt = now;
 
-    for (const machine of all) if (!runs(world, machine, `${address.follows}-p`)) downAt.set(machine, now);
+    for (const machine of all) if (!runs(world, machine, server)) downAt.set(machine, now);
     const faultsOn = (machine: number) => faults.filter((one) => now < one.until && one.victims.includes(machine));
     const serves = (machine: number): boolean =>
       now - (downAt.get(machine) ?? 0) > warmUpMs && faultsOn(machine).every(({ isOfService }) => !isOfService);

@@ -1,7 +1,7 @@
 /** S85: an edit or a restart of a hot standby goes one instance at a time, stops at a failure, and otherwise reaches all. */
 import { resourceIdOf } from '@systole/cib';
 import { firstMachines } from '../../plan/machine-numbers.ts';
-import type { ClusterSettings } from '../../plan/settings.ts';
+import { type ClusterSettings, serverOf } from '../../plan/settings.ts';
 import type { Law, TrueWorld } from '../shared/law.ts';
 
 const MIN_UPTIME_MS = 4000;
@@ -13,7 +13,7 @@ const NOTICE_MS = 5000;
 export function restartsRoll({ resources, nodes }: ClusterSettings): readonly Law[] {
   const address = resources.find(({ follows }) => follows !== undefined);
   if (address === undefined) return [];
-  const server = `${address.follows}-p`;
+  const server = serverOf(resources, address.follows);
   const all = firstMachines(nodes);
   const copyOn = (world: TrueWorld, machine: number, id: string) =>
     world.running(machine).find(({ instance, state }) => resourceIdOf(instance) === id && state === 'started');

@@ -32,6 +32,8 @@ interface ServiceNetworkParts {
   readonly machines: readonly number[];
   /** Whether the machine has the address, and its kernel is running. */
   readonly hasAddress: (machine: number) => boolean;
+  /** Whether the service responds at the address. */
+  readonly isServed: () => boolean;
   readonly give: (machine: number, input: AddressInput) => void;
   /** Publishes or clears a link problem, as the daemon's address tracker does. Returns false if nothing had to be sent. */
   readonly reportLink: (machine: number, hasLink: boolean) => boolean;
@@ -100,8 +102,7 @@ export class ServiceNetwork {
       return;
     }
     if (effect.type === 'pingGateway') return this.#ping(machine, effect.withArp);
-    // The services have checks that cannot run on another node.
-    if (effect.type === 'checkService') return;
+    if (effect.type === 'checkService') return this.#check(machine);
     const { action } = effect;
     if (action.kind === 'probe') this.#probe(machine, action.priority);
     else if (action.kind === 'announce') this.#announce(machine);
@@ -115,6 +116,12 @@ export class ServiceNetwork {
       this.#deliver(machine, other, { kind: 'probe', priority, hardware: hardwareOf(machine) });
       if (this.#answers(other)) this.#deliver(other, machine, { kind: 'answer', hardware: hardwareOf(other) });
     }
+  }
+
+  #check(machine: number): void {
+    const { events, resource, isServed, give } = this.#parts;
+    if (this.#isReachable(machine) && isServed())
+      events.after(PING_MS, () => give(machine, { type: 'addressServed', resource }));
   }
 
   #ping(machine: number, withArp: boolean): void {

@@ -2,18 +2,20 @@
  * The TCP port of every service that has a floating address, as its own node, the other members and clients find it. All of
  * them are on the clients' network, whatever happens to the heartbeats.
  */
+import type { ServiceSurvey, ServiceSurveyRequest } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
-import type { ProbeEffect, ProbeInput, ProbeOutcome, ProbeTarget } from '@systole/node';
+import type { ProbeEffect, ProbeInput, ProbeOutcome } from '@systole/node';
 import { probeTimeoutMs } from '@systole/node';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between } from '../../determinism/random-choices.ts';
-import { obstacles, type PortFault } from '../../plan/fault.ts';
 import { type ClientService, clientServices } from '../../plan/client-services.ts';
+import { obstacles, type PortFault } from '../../plan/fault.ts';
 import type { ClusterSettings } from '../../plan/settings.ts';
+import { unreachableRelease } from '../services/definitions.ts';
 import type { Service } from '../services/services.ts';
 import type { ServiceNetwork } from './service-network.ts';
 
-const PORT = 80;
+export const servicePort = 80;
 
 interface ServicePortsParts {
   readonly seed: number;
@@ -30,6 +32,11 @@ export class ServicePorts {
   readonly #parts: ServicePortsParts;
   readonly #services: readonly ClientService[];
   readonly #faults = new Map<string, number>();
+  /** The services whose installed release listens only on the loopback interface. */
+  readonly #unreachableReleases = new Set<string>();
+  /** The instances that were started from such a release. */
+  readonly #unreachable = new WeakSet<Service>();
+  #isHealed = false;
 
   constructor(parts: ServicePortsParts) {
     this.#parts = parts;
@@ -43,6 +50,41 @@ export class ServicePorts {
 
   heal(): void {
     this.#faults.clear();
+    this.#isHealed = true;
+  }
+
+  /** Installs a release on all machines. The instances that are running keep theirs. */
+  install(service: string, isUnreachable: boolean): void {
+    this.#unreachableReleases[isUnreachable ? 'add' : 'delete'](service);
+  }
+
+  starting(machine: number, instance: string): void {
+    const started = this.#parts.running(machine).find((one) => one.instance === instance);
+    const name = this.#services.find(({ servers }) => servers.includes(resourceIdOf(instance)))?.name ?? '';
+    if (started?.parameters.value === unreachableRelease || (started && this.#unreachableReleases.has(name)))
+      this.#unreachable.add(started);
+  }
+
+  /** The part of a member's survey that is about sockets. */
+  survey(
+    machine: number,
+    { name, connect = [] }: ServiceSurveyRequest,
+  ): Pick<ServiceSurvey, 'listeners' | 'sockets' | 'connections'> {
+    const service = this.#services.find((one) => one.name === name);
+    if (service === undefined) return { listeners: [] };
+    const { sockets = [] } = this.#read(machine, service);
+    const isOpen = (host: string): boolean => {
+      const node = this.#parts.machineOf(host);
+      const holders = this.#parts.machines.filter((one) => this.#runsAll(one, [service.address?.id ?? '']));
+      return (node === undefined ? holders : [node]).some(
+        (to) => this.#connect(machine, to, service, node === undefined) === 'open',
+      );
+    };
+    return {
+      listeners: sockets.map(({ address, port }) => ({ address, port })),
+      sockets,
+      connections: connect.map((one) => ({ ...one, isOpen: isOpen(one.host) })),
+    };
   }
 
   /** Whether any client gets a response. A service without an address is reached wherever it runs. */
@@ -65,7 +107,9 @@ export class ServicePorts {
       const reading = service === undefined ? { addresses: [] } : this.#read(machine, service);
       return events.after(delayMs, () => give({ type: 'socketsRead', service: name, id, ...reading }));
     }
-    const outcomes = effect.targets.map((target) => (service ? this.#connect(machine, service, target) : 'error'));
+    const outcomes = effect.targets.map(({ node, address }) =>
+      service ? this.#connect(machine, this.#parts.machineOf(node) ?? 0, service, address !== undefined) : 'error',
+    );
     const afterMs = outcomes.includes('timeout') ? probeTimeoutMs : delayMs;
     events.after(afterMs, () => give({ type: 'serviceProbed', service: name, id, outcomes }));
   }
@@ -73,23 +117,34 @@ export class ServicePorts {
   #read(machine: number, { address, servers }: ClientService) {
     const own = `10.0.0.${machine}`;
     const addresses = [own, ...(address !== undefined && this.#runsAll(machine, [address.id]) ? [address.ip] : [])];
-    const socket = { protocol: 'tcp', address: this.#has(machine, 'unbound') ? own : '0.0.0.0', port: PORT } as const;
+    const bound = this.#isLoopbackOnly(machine, servers)
+      ? '127.0.0.1'
+      : this.#has(machine, 'unbound')
+        ? own
+        : '0.0.0.0';
+    const socket = { protocol: 'tcp', address: bound, port: servicePort } as const;
     return { addresses, ...(this.#runsAll(machine, servers) && { sockets: [socket] }) };
   }
 
-  #connect(from: number, service: ClientService, { node, address }: ProbeTarget): ProbeOutcome {
-    const to = this.#parts.machineOf(node) ?? 0;
+  #connect(from: number, to: number, service: ClientService, isAtAddress: boolean): ProbeOutcome {
     if (this.#has(from, 'blocksOutgoing')) return 'timeout';
     if (from === to) return this.#runsAll(to, service.servers) ? 'open' : 'refused';
     if (!this.#isConnected(from)) return 'timeout';
-    if (address !== undefined && !this.#runsAll(to, [service.address?.id ?? ''])) return 'unreachable';
-    return this.#accepts(to, service, address !== undefined);
+    if (isAtAddress && !this.#runsAll(to, [service.address?.id ?? ''])) return 'unreachable';
+    return this.#accepts(to, service, isAtAddress);
   }
 
   #accepts(machine: number, { servers }: ClientService, isAtAddress: boolean): ProbeOutcome {
     const isFiltered = this.#has(machine, 'closed') || (isAtAddress && this.#has(machine, 'closedAtAddress'));
     if (isFiltered || !this.#isConnected(machine)) return 'timeout';
-    return this.#runsAll(machine, servers) && !(isAtAddress && this.#has(machine, 'unbound')) ? 'open' : 'refused';
+    const isUnbound = this.#isLoopbackOnly(machine, servers) || (isAtAddress && this.#has(machine, 'unbound'));
+    return this.#runsAll(machine, servers) && !isUnbound ? 'open' : 'refused';
+  }
+
+  #isLoopbackOnly(machine: number, servers: readonly string[]): boolean {
+    const isAffected = (one: Service): boolean =>
+      this.#unreachable.has(one) && servers.includes(resourceIdOf(one.instance));
+    return !this.#isHealed && this.#parts.running(machine).some(isAffected);
   }
 
   #isConnected(machine: number): boolean {

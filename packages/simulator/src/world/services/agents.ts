@@ -5,12 +5,13 @@
 import { resourceIdOf } from '@systole/cib';
 import type { StartProcess } from '@systole/kernel';
 import { exitCode } from '@systole/ra';
-import type { SimulatedAgent } from '../../plan/operator-command.ts';
-import type { Hypervisors } from './hypervisors.ts';
 import { between, share } from '../../determinism/random-choices.ts';
-import type { Definition, Parameters, Service, Services } from './services.ts';
 import type { AgentFault } from '../../plan/fault.ts';
+import type { SimulatedAgent } from '../../plan/operator-command.ts';
 import type { AgentProcess } from './agent-process.ts';
+import { definitionIn } from './definitions.ts';
+import type { Hypervisors } from './hypervisors.ts';
+import type { Definition, Service, Services } from './services.ts';
 
 interface Run {
   readonly machine: number;
@@ -237,39 +238,36 @@ const needsAddress = ({ agent }: Definition, operation: string): boolean =>
 /** `world/volumes` has its own model of this agent. */
 export const isVolumeAgent = ({ argv }: Pick<StartProcess, 'argv'>): boolean => argv[0]?.endsWith('/volume') === true;
 
-/** Reads the service definition from an agent's environment. */
-export function definitionIn(environment: Readonly<Record<string, string>>): Definition {
-  const read = (name: keyof Parameters): Parameters => {
-    const value = environment[`OCF_RESKEY_${name}`];
-    return value === undefined ? {} : { [name]: value };
-  };
-  const image = environment['OCF_RESKEY_image'] ?? environment['OCF_RESKEY_minor'];
-  return {
-    instance: environment['OCF_RESOURCE_INSTANCE'] ?? '',
-    agent: `${environment['OCF_RESOURCE_PROVIDER']}:${environment['OCF_RESOURCE_TYPE']}`,
-    // A container is identified by its image, and a volume by its device number.
-    parameters: image === undefined ? { ...read('address'), ...read('value'), ...read('level') } : { address: image },
-  };
-}
-
 /**
  * The operation and service that a process is started for; undefined if it is not a resource agent or only prints
  * metadata.
  */
-export function operationIn({
-  argv: [, operation],
-  environment,
-}: StartProcess): ({ readonly operation: string } & Definition) | undefined {
-  if (environment['OCF_RESOURCE_INSTANCE'] === undefined) return undefined;
-  return operation === undefined || operation === 'meta-data' ? undefined : { operation, ...definitionIn(environment) };
+export function operationIn(process: StartProcess): ({ readonly operation: string } & Definition) | undefined {
+  const [definition, operation] = [definitionIn(process), process.argv[1]];
+  if (definition.instance === '' || operation === undefined || operation === 'meta-data') return undefined;
+  return { operation, ...definition };
 }
 
-/** The metadata of the simulated OCF agents. */
-export const agentDescription = `<resource-agent name="service"><version>1.1</version>
-<parameters>
-<parameter name="address" required="1" unique="1"><content type="string"/></parameter>
+const simulatedParameters = `<parameter name="address" required="1" unique="1"><content type="string"/></parameter>
 <parameter name="value"><content type="string"/></parameter>
-<parameter name="level" reloadable="1"><content type="string"/></parameter>
+<parameter name="level" reloadable="1"><content type="string"/></parameter>`;
+
+/** The parameters that `service add` gives Systole's own agents, by the name of their program. */
+const ownParameters: Readonly<Record<string, readonly string[]>> = {
+  vip: ['ip', 'cidr_netmask'],
+  command: ['command', 'environment'],
+  systemd: [],
+};
+
+const parametersOf = (path: string): string =>
+  ownParameters[path.replace(/^.*\//, '')]
+    ?.map((name) => `<parameter name="${name}"><content type="string"/></parameter>`)
+    .join('') ?? simulatedParameters;
+
+/** The metadata of the simulated agent at this path. */
+export const agentDescription = (path = ''): string => `<resource-agent name="service"><version>1.1</version>
+<parameters>
+${parametersOf(path)}
 </parameters>
 <actions>${[
   'start',

@@ -3,10 +3,11 @@
  * promoted until it has a score. They also report their replicas.
  */
 import { replicationAttribute, resourceIdOf } from '@systole/cib';
-import type { NodeRequest } from '@systole/node';
 import type { ProcessEnded, StartProcess } from '@systole/kernel';
+import type { NodeRequest } from '@systole/node';
 import { exitCode } from '@systole/ra';
-import { definitionIn, isVolumeAgent } from './agents.ts';
+import { isVolumeAgent } from './agents.ts';
+import { definitionIn } from './definitions.ts';
 import type { Replicas } from './replicas.ts';
 
 /** The promoted instance gets the higher score, so that it stays promoted. */
@@ -27,7 +28,7 @@ export function promotionScore(
   const score = operation === 'stop' && code === exitCode.ok ? null : scoreOf[code];
   if (score === undefined || (operation !== 'start' && operation !== 'stop' && operation !== 'monitor'))
     return undefined;
-  const resource = resourceIdOf(definitionIn(environment).instance);
+  const resource = resourceIdOf(definitionIn({ argv, environment }).instance);
   const isReplica = code === exitCode.ok && operation !== 'stop';
   const fault = isReplica ? replicas.faultOf(machine, resource) : undefined;
   const replication = fault === undefined ? 'in-sync' : 'broken: injected failure';

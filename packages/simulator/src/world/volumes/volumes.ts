@@ -6,16 +6,16 @@ import { exitCode } from '@systole/ra';
 import { firstVolume } from '../../configuration/volume-configuration.ts';
 import type { EventQueue } from '../../determinism/event-queue.ts';
 import { between } from '../../determinism/random-choices.ts';
-import { ask, type Procedure, sleep } from '../daemons/procedure.ts';
 import type { VolumeRollback } from '../../plan/fault.ts';
 import type { VolumeStart } from '../../plan/settings.ts';
 import { volumeIds } from '../../plan/volumes.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
 import type { Daemons } from '../daemons/daemons.ts';
+import { ask, type Procedure, sleep } from '../daemons/procedure.ts';
+import type { Machine, Program } from '../machines/machine.ts';
 import type { MachineControl } from '../machines/machine-control.ts';
 import { machineName } from '../machines/machine-names.ts';
-import type { Machine, Program } from '../machines/machine.ts';
-import { definitionIn } from '../services/agents.ts';
+import { definitionIn } from '../services/definitions.ts';
 import type { Definition, Services } from '../services/services.ts';
 import { type BackingDisk, blankDisk, diskWith, intactUpTo } from './backing-disk.ts';
 import { Drbd, type Handler } from './drbd.ts';
@@ -25,6 +25,8 @@ import type { VolumeRules } from './volume-rules.ts';
 export interface VolumeParts {
   readonly seed: number;
   readonly start: VolumeStart;
+  /** The primitive that writes. */
+  readonly server: string;
   readonly rules: VolumeRules;
   /** Whether only one side of a partition can have quorum. */
   readonly isQuorumExclusive: boolean;
@@ -153,7 +155,9 @@ export class Volumes {
   /** Describes what keeps the service from having all its data, on two current copies if it has a volume. */
   missing({ configuration }: Cib): string | undefined {
     const [volume] = volumesOf(configuration);
-    if (this.#parts.services.where(volumeIds.name).length === 0) return `${volumeIds.name} is not running`;
+    const isConfigured = configuration.resources.some(({ id }) => id === volumeIds.name);
+    if (isConfigured && this.#parts.services.where(this.#parts.server).length === 0)
+      return `${volumeIds.name} is not running`;
     if (volume === undefined) {
       if (this.mountPoints.size > 0) return 'there is no volume, but a directory has not been put back';
       return this.directory === this.#lastWrite ? undefined : `the directory lacks write ${this.#lastWrite}`;
@@ -176,7 +180,7 @@ export class Volumes {
     const { events, services, machines } = this.#parts;
     events.after(TICK_MS, () => this.#tick());
     this.#drbd.tick();
-    for (const { machine, service } of services.where(volumeIds.name))
+    for (const { machine, service } of services.where(this.#parts.server))
       if (service.state === 'started' && !machines().get(machine).isPaused) this.#write(machine);
   }
 
@@ -199,7 +203,7 @@ export class Volumes {
     const agent = this.#agentOn(machine.id);
     const copies = environment['OCF_RESKEY_copies']?.split(' ').map((copy) => copy.split(','));
     agent.copyId = copies?.find(([node]) => node === machine.name)?.[2] ?? '';
-    const steps = this.#operation(machine.id, definitionIn(environment), argv[1] ?? '');
+    const steps = this.#operation(machine.id, definitionIn({ argv, environment }), argv[1] ?? '');
     return {
       ignoresTerm: false,
       interrupt: () => void steps.return(exitCode.generic),

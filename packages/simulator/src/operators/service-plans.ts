@@ -1,0 +1,150 @@
+/** Plans each `service` command with the production code, as the shell does once it has surveyed the nodes. */
+import { type Cib, diff, resourceIdOf, withQuorum } from '@systole/cib';
+import type { Present } from '@systole/diagnostics/decision/plan';
+import type { DrivenClaim } from '@systole/procedures/driven-record';
+import type { Observation } from '@systole/procedures/host';
+import { refused } from '@systole/procedures/run';
+import { nearItsData, planAddition, withNewService } from '@systole/services/definition/addition';
+import { planChange, stagesOf, startupOf } from '@systole/services/definition/change-plan';
+import { planRemoval } from '@systole/services/definition/removal';
+import type { ServiceRequest } from '@systole/services/definition/request';
+import { readSettings, targetOf, unitsOf } from '@systole/services/definition/settings';
+import { nodesWithData, outsideCopies } from '@systole/services/definition/unit-installation';
+import { serviceNamed } from '@systole/services/parts';
+import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
+import { copyStates } from '@systole/services/volume/copies';
+import { setupOf } from '@systole/services/volume/plan';
+import { releaseOf } from '@systole/services/volume/release';
+import { planReplacement, replacedCopy } from '@systole/services/volume/replacement';
+import { additionRequest, programSettings, surveyedPrograms } from '../configuration/service-configuration.ts';
+import { spareDisk, storageOn, volumePlanFor } from '../configuration/volume-configuration.ts';
+import type { ServiceCommand, VolumeCommand } from '../plan/operator-command.ts';
+import { commandLineOf, serviceOf } from '../plan/services.ts';
+import type { ClusterSettings } from '../plan/settings.ts';
+import { volumeIds } from '../plan/volumes.ts';
+import { machineName } from '../world/machines/machine-names.ts';
+
+/** What a command knows when it has the turn. */
+export interface Findings {
+  readonly cluster: ClusterSettings;
+  readonly seen: Observation;
+  /** The release that `add` or `set` brings. */
+  readonly release: string;
+  /** Whether the new service's unit is enabled and running on the node. */
+  readonly isInUse: (node: string) => boolean;
+}
+
+interface Context extends Omit<Findings, 'seen'> {
+  readonly name: string;
+  readonly cib: Cib;
+  readonly status: Observation['status'];
+  readonly present: Present;
+}
+
+/** The procedure runs on the command's node, unless it names another. */
+type Planned = Omit<DrivenClaim, 'node' | 'command'> & { readonly node?: string };
+
+/** `--min-uptime` of a deploy. */
+const UPTIME_MS = 1000;
+
+/** @throws SystoleError if the command is refused. */
+export function claimOf(command: ServiceCommand | VolumeCommand, { seen, ...findings }: Findings): DrivenClaim {
+  const { status, wall } = seen;
+  const cib = withQuorum(seen.cib, status.quorate);
+  const context = { ...findings, name: serviceOf(command), cib, status, present: { now: wall, timeZone: 'UTC' } };
+  return { node: status.node, ...planOf(command, context), command: commandLineOf(command) };
+}
+
+function planOf(command: ServiceCommand | VolumeCommand, context: Context): Planned {
+  const { name, cib, present, status } = context;
+  if (command.type === 'deploy')
+    return deployClaim(cib, planRoll(cib, present, { name, minUptimeMs: UPTIME_MS }), status.node);
+  if (command.type === 'volume')
+    return command.replaces === undefined ? replication(context) : replacement(context, machineName(command.replaces));
+  if (command.verb === 'set') return change(context, command.needs);
+  return command.verb === 'add' ? addition(context) : removal(context);
+}
+
+const onlineNodes = ({ status }: Context): readonly string[] =>
+  status.nodes.filter(({ state }) => state === 'online').map(({ name }) => name);
+
+const activeNodes = ({ name, cib, status }: Context): readonly string[] => {
+  const { servers } = serviceNamed(cib.configuration, name);
+  return status.resources.flatMap(({ id, nodes }) => (servers.includes(resourceIdOf(id)) ? nodes : []));
+};
+
+function addition(context: Context): Planned {
+  const { name, cib, status, cluster, release, isInUse } = context;
+  const resource = cluster.resources.find(({ id }) => id === name);
+  if (resource?.service === undefined) throw refused(`the plan has no service ${name}`);
+  const request = additionRequest(cluster, resource, release);
+  const { settings } = request;
+  const programs = surveyedPrograms(request, onlineNodes(context), isInUse);
+  const { configuration } = withNewService(cib.configuration, request, programs);
+  const outside = programs.flatMap(({ program, nodes }) => outsideCopies(targetOf(name, settings, program), nodes));
+  if (cluster.volume !== undefined && name === volumeIds.name) {
+    const plan = volumePlanFor(unitsOf(settings));
+    needDataNodes(context);
+    return { kind: 'service-replicate', node: plan.source.node, input: setupOf(cib, configuration, plan, outside) };
+  }
+  const homes = settings.isStateless ? [] : nodesWithData(name, outside, false);
+  const input = planAddition(cib, nearItsData(configuration, name, homes, status), name, outside, true);
+  return { kind: 'service-add', input };
+}
+
+function change(context: Context, needs: readonly string[] | undefined): Planned {
+  const { name, cib, present, release } = context;
+  const current = readSettings(cib.configuration, serviceNamed(cib.configuration, name));
+  const isUnit = unitsOf(current).length > 0;
+  const request: ServiceRequest = {
+    name,
+    settings: {
+      ...current,
+      ...(needs === undefined ? programSettings(name, isUnit ? 'unit' : 'command', release) : { needs }),
+    },
+    named: new Set([needs === undefined ? (isUnit ? 'programs' : 'environment') : 'needs'] as const),
+  };
+  const programs = surveyedPrograms(request, onlineNodes(context));
+  const stages = stagesOf(cib.configuration, request, programs);
+  if (diff(cib, { ...cib, configuration: stages.final }).edits.length === 0) throw refused('nothing to change');
+  const input = planChange(cib, present, request, programs, stages);
+  return { kind: 'service-set', input, rolls: input.running?.roll && name };
+}
+
+function removal({ name, cib, status }: Context): Planned {
+  const { configuration } = cib;
+  const service = serviceNamed(configuration, name);
+  const { volume } = service;
+  if (volume === undefined) return { kind: 'service-remove', input: planRemoval(cib, service) };
+  const copies = copyStates(configuration, volume, status);
+  const release = releaseOf(configuration, { ...service, volume }, copies, { suffix: '.original', isForced: false });
+  const node = release.newest?.node ?? status.node;
+  return { kind: 'service-remove-volume', node, input: planRemoval(cib, service, release) };
+}
+
+/** The shell inspects the disks of both nodes. */
+function needDataNodes(context: Context): void {
+  const offline = volumePlanFor([]).volume.copies.find(({ node }) => !onlineNodes(context).includes(node));
+  if (offline !== undefined) throw refused(`${offline.node} is offline`);
+}
+
+function replication(context: Context): Planned {
+  const { name, cib } = context;
+  const { configuration } = cib;
+  const plan = volumePlanFor(unitsOf(readSettings(configuration, serviceNamed(configuration, name))));
+  needDataNodes(context);
+  const elsewhere = activeNodes(context).find((node) => node !== plan.source.node);
+  if (elsewhere !== undefined)
+    throw refused(`${name} is running on ${elsewhere}, but the data is on ${plan.source.node}`);
+  const existing = { startup: startupOf(configuration, name), isStarted: true };
+  return { kind: 'service-replicate', node: plan.source.node, input: setupOf(cib, configuration, plan, [], existing) };
+}
+
+function replacement(context: Context, node: string): Planned {
+  const { name, cib, status, release } = context;
+  const replaced = replacedCopy(cib.configuration, status, { name, from: node, to: node, device: spareDisk });
+  const found = replaced.volume.copies.filter((one) => onlineNodes(context).includes(one.node)).map(storageOn);
+  const options = { id: `copy${release}`, suffix: '.original', isRunning: activeNodes(context).length > 0 };
+  const { input } = planReplacement(cib, { ...replaced, found, programs: [] }, options);
+  return { kind: 'service-replace-copy', node: input.keeper, input };
+}
