@@ -104,6 +104,7 @@ monitor_standby() {
 		check_admission
 	fi
 	if read_statuses; then
+		if ! is_current "$own_status"; then discard_receipt; elif [ "$own_status" = 'STREAMING|SYNC' ]; then write_receipt "${flushed:-0}"; fi
 		# The slot from this server's time as the primary would retain WAL.
 		[ "${has_slot:-} $own_status" != 't STREAMING|SYNC' ] || drop_slot
 		tend_standby

@@ -102,7 +102,10 @@ check_directory() {
 	case $1 in wal) subject="the WAL directory $2" ;; *) subject="the tablespace directory $2" ;; esac
 	case $verdict in
 	unmounted) report_unmounted "$absent_mount" ;;
-	missing) storage_state=missing storage_problem="$subject is missing or empty" ;;
+	missing)
+		storage_state=missing storage_problem="$subject is missing or empty"
+		[ "$1" = wal ] || storage_problem="$storage_problem (even without tables, it needs the subdirectory $(version_directory))"
+		;;
 	outdated) storage_state=outdated storage_problem="$subject is not the one that the server last used" ;;
 	esac
 }

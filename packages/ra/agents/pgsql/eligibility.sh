@@ -68,7 +68,7 @@ store_record() {
 
 # Accepts the present data as this node's copy.
 reset_record() {
-	read_control_file && rm -f "$disk_dir/confirmed" && store_record 0 && sync "$disk_dir" && clear_flag replaced
+	read_control_file && rm -f "$disk_dir/confirmed" "$receipt_file" && store_record 0 && sync "$disk_dir" && clear_flag replaced
 }
 
 matches_record() {
@@ -113,6 +113,7 @@ check_record() {
 	clear_flag replaced
 	is_recorded_data || distrust_data || return
 	if is_new_restore; then mark restoring; else is_standby || unmark restoring; fi || return
+	matches_receipt || distrust_data || return
 	! is_marked restoring || distrust_data
 }
 
@@ -186,7 +187,10 @@ is_eligible() {
 	rewinding) obstacle='the data is incomplete, because a rewind has not finished' ;;
 	missing) obstacle=${storage_problem:-$data has no usable database} ;;
 	stale) obstacle='it may lack acknowledged transactions' ;;
-	replaced) obstacle="$data was replaced outside the cluster" ;;
+	replaced)
+		obstacle="$data was replaced outside the cluster"
+		is_marked restoring || ! is_recorded_data || obstacle='its WAL lacks acknowledged transactions, as after restoring a snapshot'
+		;;
 	unreliable)
 		obstacle="quorum was overridden, and $peer may have newer data"
 		[ "${contact:-}" != unseen ] || obstacle="$peer has not been seen since this node started, and may have newer data"

@@ -4,6 +4,10 @@
 # A current node publishes how far the other one's WAL must reach, as the attribute PRIMITIVE-shared-wal: SYSTEM_ID:TIMELINE:POSITION.
 # A primary sends only what it has flushed, and a standby confirms only what it has flushed, so a power cut leaves neither behind.
 
+# The other node may be down. Each node therefore also keeps a receipt for the WAL that both have flushed, outside PostgreSQL's
+# directories: POSITION:FILE:CHECKSUM. It is a symbolic link, which is replaced atomically and needs no disk block.
+receipt_file=$disk_dir/wal-receipt
+
 # A node that is in standby mode, or has no usable data, publishes nothing.
 peer_start_s=10
 
@@ -33,6 +37,36 @@ last_record() {
 		[ -z "$found" ] || { echo "$((0x${file%"$number"})):$(position "$found")" && return; }
 	done
 	return 1
+}
+
+# page_checksum FILE POSITION: covers the last page before that position, up to the position. Flushed WAL never changes.
+page_checksum() {
+	[ -r "$data/pg_wal/$1" ] && segment_bytes=$(control_value 'Bytes per WAL segment') && is_number "$segment_bytes" || return
+	page=$(dd if="$data/pg_wal/$1" bs=$wal_page_bytes skip=$((($2 - 1) % segment_bytes / wal_page_bytes)) count=1 status=none |
+		head -c $((($2 - 1) % wal_page_bytes + 1)) | cksum) && echo "${page%% *}"
+}
+
+# write_receipt POSITION: for a position that both nodes have flushed. A busy disk must not delay the monitor, so it does not wait for the sync.
+write_receipt() {
+	receipt=$(readlink "$receipt_file") || receipt=0
+	[ "$1" -gt "${receipt%%:*}" ] && ! has_flag replaced || return 0
+	# The last one has the newest timeline.
+	for file in "$data"/pg_wal/$hex8"$(segment_of $(($1 - 1)))"; do :; done
+	checksum=$(page_checksum "${file##*/}" "$1") && ln -sfn "$1:${file##*/}:$checksum" "$receipt_file" || return
+	is_alive "$run_dir/receipt.pid" || start_background "$run_dir/receipt.pid" /dev/null sync "$disk_dir"
+}
+
+discard_receipt() {
+	[ ! -L "$receipt_file" ] || rm -f "$receipt_file"
+}
+
+# Whether the WAL still reaches the receipt's position. The server removes WAL only from before its last checkpoint.
+matches_receipt() {
+	IFS=: read -r receipt_position receipt_segment receipt_checksum <<END
+$(readlink "$receipt_file")
+END
+	is_number "$receipt_position" && read_control_file && [ "$checkpoint_position" -lt "$receipt_position" ] || return 0
+	[ "$(page_checksum "$receipt_segment" "$receipt_position")" = "$receipt_checksum" ]
 }
 
 publish_shared_wal() {

@@ -75,6 +75,7 @@ is_waiting_for_standby() {
 # With strict_sync, commits keep waiting. The standby is excluded all the same, so that it can be rebuilt, and the parameter changed at any time.
 run_alone() {
 	exclude_peer && mark sole && stop_jobs barrier || return
+	discard_receipt
 	! has_flag sync || is_strict || note "commits no longer wait for $peer"
 	clear_flag sync
 	reload_settings
@@ -116,6 +117,7 @@ record_confirmed() {
 	[ "$sync_state" = sync ] && [ "$standby_end" != - ] || return 0
 	confirmed=$(position "$standby_end")
 	[ "$(readlink "$disk_dir/confirmed")" = "$confirmed" ] || ln -sfn "$confirmed" "$disk_dir/confirmed"
+	write_receipt "$confirmed"
 }
 
 # Acts on the row of `primary_query`.

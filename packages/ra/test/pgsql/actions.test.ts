@@ -1,6 +1,6 @@
 /** The actions of `ocf:systole:pgsql` obey the rules in its design note. The tools are stand-ins. */
 import { describe, expect, test } from 'vitest';
-import { inOrder, Machine, type State } from './machine.ts';
+import { inOrder, Machine, segment, type State } from './machine.ts';
 
 const sync = 'STREAMING|SYNC';
 const waitsForStandby = /^synchronous_standby_names = '"n2"'$/mu;
@@ -280,6 +280,49 @@ describe('directories', () => {
     machine.remove('proc/100');
     machine.move('snapshot', disk);
     expectRefused(machine.perform('start'), 'is not the one that the server last used');
+  });
+
+  /** Takes a snapshot of the WAL disk, and lets a monitor see one more acknowledged commit, without a checkpoint. */
+  function commitAfterSnapshot(machine: Machine): Machine {
+    machine.act('monitor');
+    machine.copy('wal', 'snapshot');
+    machine.writeWal('0/1000028 CHECKPOINT', '0/1000100 COMMIT', '0/1000300 COMMIT', '0/1000400 COMMIT');
+    machine.set({ replay: '16778496 16778496 idle', stream: '103 streaming sync 0/1000500 2' });
+    machine.act('monitor');
+    machine.remove('proc/100');
+    return machine;
+  }
+
+  test.for([
+    ['standby', () => spread(standby()).perform('start')],
+    ['primary', () => primary(spread(new Machine('LATEST', sync)).perform('start'))],
+  ] as const)('a %s whose WAL disk is rolled back by less than a checkpoint is not promoted', ([, arrange]) => {
+    const machine = commitAfterSnapshot(arrange());
+    machine.move('snapshot', 'wal');
+    machine.set({ replay: '16778240 16778240 idle' });
+    machine.perform('start').act('monitor');
+    expect(machine.perform('stop', 'start').attribute('n1', 'master-db')).toBe('none');
+    expectRefused(machine, 'its WAL lacks acknowledged transactions');
+  });
+
+  test.for(['is intact', 'was removed after a checkpoint'])(
+    'after a power cut, a standby is promoted if its WAL %s',
+    (state) => {
+      const machine = commitAfterSnapshot(spread(standby()).perform('start'));
+      if (state !== 'is intact') {
+        machine.setControl('last_checkpoint=0/2000028');
+        machine.move(`wal/${segment}`, 'wal/000000010000000000000003');
+      }
+      expect(machine.perform('start').act('promote').code).toBe(0);
+    },
+  );
+
+  test('the report names the subdirectory that an empty tablespace location needs', () => {
+    const machine = spread(standby()).perform('start', 'stop');
+    machine.remove('ssd/PG_15_1');
+    expectRefused(machine.perform('start'), 'it needs the subdirectory PG_15_1');
+    machine.mkdir('ssd/PG_15_1');
+    expect(machine.act('promote').code).toBe(0);
   });
 
   test.for([

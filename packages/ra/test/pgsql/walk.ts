@@ -31,6 +31,7 @@ note() { :; }
 report_replication() { :; }
 start_job() { :; }
 stop_jobs() { :; }
+discard_receipt() { :; }
 reload_settings() { effect reload; }
 `;
 
