@@ -12,6 +12,7 @@ import { perform } from '../../checks/perform.ts';
 import { killPrograms, runProgram } from '../../checks/program.ts';
 import { timeoutIn } from '../../checks/reasons.ts';
 import { bad, type CheckResult, good } from '../../checks/result.ts';
+import { observeWritePause } from './write-pause.ts';
 
 const codes: typeof checkExitCode = { failed: 100, exited: 101, confirmed: 102, degraded: 103 };
 /** The OCF exit codes of a running resource: plain or promoted, and their degraded forms. */
@@ -23,6 +24,8 @@ const pauseMinMs = 50;
 const pauseMaxMs = 1000;
 /** Time to report the reason before the executor kills this process. */
 const reserveMaxMs = 1000;
+/** A restart does not help while a volume's writes are paused. A longer pause may be a hung disk, which needs a recovery. */
+const writePauseMaxMs = 30_000;
 
 const job = JSON.parse(readFileSync(0, 'utf8')) as HealthCheckJob;
 const parsed = parseHealthCheck(job.target);
@@ -99,11 +102,14 @@ const isReloading = (): boolean =>
 async function checkOnce(): Promise<void> {
   const timeoutMs = attemptMs();
   const first = attempt(timeoutMs);
+  const wasWritePaused = observeWritePause(timeoutMs);
   const halfMs = Math.ceil(timeoutMs / 2);
   const isSlow = job.confirmsHang === true && (await Promise.race([first, sleep(halfMs)])) === undefined;
   const attempts = isSlow ? [first, attempt(halfMs)] : [first];
   if ((await Promise.race(attempts)).ok || (await Promise.all(attempts)).some(({ ok }) => ok)) return;
   if (isReloading()) exit(codes.degraded, `a reload is in progress: ${explained(await first, timeoutMs)}`);
+  const mayRepeat = hasTimedOut(await first) && performance.now() < writePauseMaxMs && leftMs() > pauseMaxMs;
+  if (mayRepeat && (await wasWritePaused)) return checkOnce();
   markHung(job.confirmsHang === true && hasTimedOut(await first));
   exit(isSlow ? codes.confirmed : codes.failed, explained(await first, timeoutMs));
 }
