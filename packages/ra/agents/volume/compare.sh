@@ -145,7 +145,8 @@ compare_volume() {
 agent_compare() {
 	comparison=$VOLUME_COMPARISON
 	: >"$runtime/undisturbed"
-	read_state && read_peer_report || return
+	# After a restart of its daemon, the peer has published nothing yet, and may still run release 0.7.0. The next monitor tries again.
+	read_state && read_peer_report && [ -n "$peer_state" ] || return
 	device_mib=$(((size_kib + 1023) / 1024))
 	if [ "$comparison" = recent ]; then compare_recent_writes; else compare_volume; fi
 }

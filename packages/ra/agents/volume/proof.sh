@@ -3,6 +3,7 @@
 # before DRBD connects them: STATE POSITION GENERATIONS [PROBLEM].
 
 copy_attribute=volume-copy-$primitive
+rollback_attribute=volume-rollback-$primitive
 
 # Sets the facts that the monitors keep in files, where the handlers can read them too.
 recall_proof() {
@@ -127,6 +128,7 @@ assess_secondary() {
 		return
 	fi
 	: >"$runtime/resync-allowed"
+	if [ "$holder:$forced:$unproven" = self::yes ] && is_behind "$position" "$witness"; then report_rollback "$peer has no newer data"; fi
 	[ -z "$unproven" ] || { unproven='' && forget unproven && publish_report; }
 }
 
@@ -143,8 +145,14 @@ step_reset() {
 	take_down && blank_copy && attach
 }
 
+# report_rollback DETAIL: the attribute is permanent, because lost data must still be reported after a reboot.
+report_rollback() {
+	warn "the only current copy has been rolled back, and $1; what $self wrote without $peer is lost"
+	crm_attribute -N "$self" -l forever -n "$rollback_attribute" -v "$(date -u +%FT%TZ)" >&2 || log "cannot set the node attribute $rollback_attribute"
+}
+
 step_yield() {
-	warn "the only current copy has been rolled back, and $peer has newer data; what $self wrote without $peer is lost"
+	report_rollback "$peer has newer data"
 	step_outdate
 }
 

@@ -51,18 +51,28 @@ is_peer_bound() {
 write_claim() {
 	choose_witness
 	distrust_peer_if_forced 9>&- || log "cannot write $recent_writes_file"
-	is_peer_bound && write_rule && is_peer_bound || return
+	is_peer_bound && write_rule "$self" && is_peer_bound || return
 	# The witness is a few seconds old, and the activity log has the writes since then.
 	if [ -n "$shared_position" ] && [ "$peer_disk" != UpToDate ]; then save_recent_writes 9>&- || log "cannot write $recent_writes_file"; fi
 	forget shared-position
 }
 
+# For a secondary that has just outdated itself. The primary would otherwise have no record until its next monitor. Call it with the lock.
+record_peer() {
+	read_record && read_state || return
+	[ "$holder $disk" = 'none Outdated' ] || return 0
+	recall_disk && read_position
+	witness=$position
+	write_rule "$peer"
+}
+
+# write_rule NODE
 write_rule() {
 	read -r nonce </proc/sys/kernel/random/uuid
 	# An operator's decision must survive until DRBD considers the copy UpToDate.
 	[ -z "$forced" ] || [ "$disk" = UpToDate ] || nonce=forced$nonce
 	rule="<rule id=\"$record_id-${nonce%%-*}\" role=\"Promoted\" score=\"-INFINITY\">"
-	rule="$rule<expression id=\"$record_id-node${witness:+-at-$witness}\" attribute=\"#uname\" operation=\"ne\" value=\"$self\"/></rule>"
+	rule="$rule<expression id=\"$record_id-node${witness:+-at-$witness}\" attribute=\"#uname\" operation=\"ne\" value=\"$1\"/></rule>"
 	case $holder in
 	self) own_rule && cib --replace --xpath "$rule_path" --xml-text "$rule" ;;
 	none) create_record "$name-data" 2>/dev/null || { find_clone && create_record "$clone"; } ;;

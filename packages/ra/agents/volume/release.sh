@@ -6,14 +6,20 @@ gentle_rounds=3
 # A dead network file system would block a search through other processes' files.
 search_timeout_s=10
 
-# Prints the processes that have a file, a directory or a memory mapping on the device, or the device itself open.
+# encode_device MAJOR:MINOR: sets `device_number` to the number that stat(2) reports.
+encode_device() {
+	device_number=$(((${1#*:} & 255) | ${1%:*} << 8 | ${1#*:} >> 8 << 20))
+}
+
+# list_file_users MAJOR:MINOR: prints the processes that have a file, a directory or a memory mapping there, or the volume's device open.
 list_file_users() {
+	encode_device "$1"
 	{
 		timeout -s KILL $search_timeout_s find -L /proc/[0-9]*/cwd /proc/[0-9]*/root /proc/[0-9]*/fd/* -maxdepth 0 -printf '%D %y %p\n' |
 			grep -E "^$device_number | b " | while read -r number _ path; do
 				if [ "$number" = "$device_number" ] || is_own_device "$path"; then echo "$path"; fi
 			done
-		grep -l " $(printf '%02x:%02x' $drbd_major "$minor") " /proc/[0-9]*/maps
+		grep -l " $(printf '%02x:%02x' "${1%:*}" "${1#*:}") " /proc/[0-9]*/maps
 	} 2>/dev/null | cut -d / -f 3
 }
 
@@ -56,51 +62,42 @@ stop_socket_units_in() {
 	done
 }
 
-detach_loop_devices() {
-	for loop in $(losetup --list --noheadings --output NAME,BACK-MAJ:MIN | awk -v number="$drbd_major:$minor" '$2 == number { print $1 }'); do
-		log "detaching $loop, which is using $device"
-		umount --all-targets --recursive --quiet "$loop"
-		losetup --detach "$loop"
-	done
-}
-
 # evict_users SIGNAL
 evict_users() {
 	socket_users=$(list_socket_users)
 	case $newline$socket_users$newline in *"${newline}1$newline"*) each_directory stop_socket_units_in ;; esac
 	# shellcheck disable=SC2046 # one argument for each process
-	signal_users "$1" $(list_file_users) $socket_users
-	detach_loop_devices
+	signal_users "$1" $(list_file_users "$drbd_major:$minor") $socket_users
+	release_kernel_users "$1"
 }
 
-# Prints the processes whose mount namespace still has the file system, although it is gone from ours.
+# list_namespace_users MAJOR:MINOR: prints the processes whose mount namespace still has the file system, although it is gone from ours.
 list_namespace_users() {
-	grep -l "^[0-9]* [0-9]* $drbd_major:$minor " /proc/[0-9]*/mountinfo 2>/dev/null | cut -d / -f 3 | while read -r user; do
+	grep -l "^[0-9]* [0-9]* $1 " /proc/[0-9]*/mountinfo 2>/dev/null | cut -d / -f 3 | while read -r user; do
 		# shellcheck disable=SC3013 # dash, bash and BusyBox have -ef
 		[ "/proc/$user/ns/mnt" -ef /proc/self/ns/mnt ] || echo "$user"
 	done
 }
 
-# A private mount namespace keeps the device open, even if it is idle, or only a bind mount keeps it alive.
+# unmount_in_namespaces MAJOR:MINOR: a private mount namespace keeps the device open, even if it is idle, or only a bind mount keeps it alive.
 unmount_in_namespaces() {
+	encode_device "$1"
 	# shellcheck disable=SC2046 # one argument for each namespace
-	LC_ALL=C timeout -s KILL $search_timeout_s perl "$agent_directory/unmount-in-namespaces.pl" "$drbd_major:$minor" "$device_number" \
+	LC_ALL=C timeout -s KILL $search_timeout_s perl "$agent_directory/unmount-in-namespaces.pl" "$1" "$device_number" \
 		$(list_namespaces mnt) $(awk '$4 ~ /^mnt:/ { print $5 }' /proc/self/mountinfo)
 }
 
-# release_namespaces SIGNAL: terminating processes is the last resort, if Perl is missing or the kernel has locked the mount.
+# release_namespaces SIGNAL MAJOR:MINOR: terminating processes is the last resort, if Perl is missing or the kernel has locked the mount.
 release_namespaces() {
-	unmount_in_namespaces
+	unmount_in_namespaces "$2"
 	# shellcheck disable=SC2046 # one argument for each process
-	signal_users "$1" $(list_namespace_users)
+	signal_users "$1" $(list_namespace_users "$2")
 }
 
 # Unmounts everything, and makes DRBD a secondary. It gives up shortly before the operation's timeout, to report why.
-release_device() {
+evict_until_released() {
 	read_clock
 	deadline_ms=$((now_ms + ${OCF_RESKEY_CRM_meta_timeout:-90000} * 4 / 5)) round=0
-	# The device's number, as stat(2) encodes it.
-	device_number=$(((minor & 255) | drbd_major << 8 | minor >> 8 << 20))
 	while :; do
 		round=$((round + 1)) eviction=KILL is_unmounted=''
 		[ $round -gt $gentle_rounds ] || eviction=TERM
@@ -111,7 +108,16 @@ release_device() {
 		read_clock
 		[ "$now_ms" -lt "$deadline_ms" ] || refuse $OCF_ERR_GENERIC "$device is still in use: ${output%%"$newline"*}" || return
 		evict_users $eviction
-		[ -z "$is_unmounted" ] || release_namespaces $eviction
+		[ -z "$is_unmounted" ] || release_namespaces $eviction "$drbd_major:$minor"
 		sleep 0.3
 	done
+}
+
+release_device() {
+	paused_nfs_threads=''
+	note_mount_points
+	evict_until_released
+	release_status=$?
+	resume_nfs_server
+	return $release_status
 }

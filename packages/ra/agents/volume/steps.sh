@@ -5,6 +5,8 @@ promotable_score=100
 # A disk that keeps failing interrupts the primary's writes each time that it reconnects.
 reattach_interval_ms=20000
 quorum_mode_interval_ms=30000
+# DRBD tries to connect every 3 s.
+unreachable_ms=15000
 # Enough to reset a copy, or to outdate it, and then to connect it.
 steps_per_monitor=3
 # On an overloaded node, the remaining steps are left to the next monitor, so that this one does not time out.
@@ -71,10 +73,16 @@ attach() {
 	take_down
 }
 
-# A graceful disconnect marks a secondary as outdated, so the primary does not have to suspend its writes.
+# A graceful disconnect marks a secondary as outdated, so the primary neither suspends its writes nor calls its handler.
+leave_primary() {
+	[ "$role $disk $peer_role" = 'Secondary UpToDate Primary' ] && peer_is_current && [ -e "$runtime/disk" ] || return 0
+	administer disconnect && with_record_lock record_peer
+}
+
 take_down() {
 	read_state || return
 	[ -n "$is_up" ] || return 0
+	leave_primary || log "cannot record that $peer has the only current copy"
 	has_disk || [ "$connection" = StandAlone ] || administer disconnect --force
 	attempt "take $resource down" drbdsetup down "$resource"
 }
@@ -180,11 +188,23 @@ withdraw_attributes() {
 	return 0
 }
 
+# Only a failure to connect while both nodes are trying points to the network. Until then, the peer may just be restarting its volume.
+describe_unreachable_peer() {
+	case $connection:$peer_state:$cause in
+	Connecting:primary:*'not connected'* | Connecting:proven:*'not connected'* | Connecting:legacy:*'not connected'*) ;;
+	*) forget connecting-since && return ;;
+	esac
+	read_clock
+	read -r connecting_since 2>/dev/null <"$runtime/connecting-since" || { echo "$now_ms" >"$runtime/connecting-since" && return; }
+	[ $((now_ms - connecting_since)) -lt $unreachable_ms ] || cause="$cause, although both nodes keep trying"
+}
+
 publish() {
 	publish_score || log "cannot set the promotion score"
 	publish_verification
 	find_handler_problem
 	describe_copy
+	describe_unreachable_peer
 	describe_readiness
 	report_replication "$state" "$lag" "$cause"
 }

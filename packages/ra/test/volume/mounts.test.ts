@@ -107,6 +107,45 @@ describe('a demotion', () => {
     expect(reason).toMatch(/is still in use: .*target is busy/u);
   });
 
+  test('disables a swap file on the volume, and no other', () => {
+    const node = primary();
+    const swaps = [`${node.directory}/swap\\040file`, `${node.directory}2/swap`];
+    node.write('proc/swaps', swaps.map((path) => `${path}\tfile\t8188\t0\t-2\n`).join(''));
+    const { code, calls } = node.fail('umount --all-targets *', { last: 1 }).run('demote');
+    expect([code, ...calls.filter((call) => call.startsWith('swapoff'))]).toEqual([
+      0,
+      `swapoff ${node.directory}/swap file`,
+    ]);
+  });
+
+  test('unmounts an overlay that has a layer on the volume, and terminates its users', () => {
+    const node = primary().write('proc/80/comm', 'build\n');
+    node.after('umount --all-targets *', { shell: 'echo "7f00-7f01 r--s 0 08:01 12 /merged/tool" >proc/80/maps' });
+    const overlays = [
+      `40 1 0:45 / /merged rw - overlay overlay rw,lowerdir=/base:${node.directory}/layer,upperdir=/up,workdir=/work`,
+      '41 1 0:46 / /other rw - overlay overlay rw,lowerdir=/base:/layer',
+    ];
+    node.after('umount --all-targets *', { shell: `echo '${overlays.join('\n')}' >proc/self/mountinfo` });
+    node.before('umount --recursive *', { shell: '[ -d proc/80 ] && exit 32; exit 0' });
+    const { code, calls } = node.fail('drbdsetup secondary *', { last: 2 }).run('demote');
+    expect([code, ...calls.filter((call) => /^(?:kill|umount --recursive)/u.test(call))]).toEqual([
+      0,
+      'umount --recursive /merged',
+      'kill -s TERM 80',
+      'umount --recursive /merged',
+    ]);
+  });
+
+  test.for([
+    [1, ['exportfs -f']],
+    [4, ['exportfs -f', 'rpc.nfsd 0', 'rpc.nfsd 8']],
+  ] as const)('with an NFS export that is busy for %i rounds, runs %j', ([last, expected]) => {
+    const node = primary().write('proc/fs/nfsd/threads', '8\n');
+    node.write('proc/net/rpc/nfsd.export/content', `${node.directory}/files\t*(rw)\n`);
+    const { code, calls } = node.fail('umount --all-targets *', { last }).run('demote');
+    expect([code, ...new Set(calls.filter((call) => /^(?:exportfs|rpc)/u.test(call)))]).toEqual([0, ...expected]);
+  });
+
   test('terminates a namespace only after it could not be unmounted', () => {
     const node = primary().write('proc/70/comm', 'sandbox\n').write('proc/70/mountinfo', '30 1 147:100 / /data rw\n');
     const { code, calls } = node.fail('drbdsetup secondary *', { last: 1 }).run('demote');

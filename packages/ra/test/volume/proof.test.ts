@@ -4,6 +4,7 @@ import { disconnected, generation, inSync, type Machine, ownId, recordFor, useMa
 
 const { primary, secondary, stopped } = useMachines();
 
+const rollback = 'volume-rollback-wiki-volume';
 const zero = '0000000000000000';
 /** The peer has continued alone from this copy's generation. */
 const later = `7777777777777771:${generation.slice(0, 16)}:1F2E3D4C5B6A7000:1F2D3D4C5B6A7000`;
@@ -71,7 +72,19 @@ describe('after a cold start', () => {
     expect(node.run('promote').code).toBe(1);
     node.set({ cluster: { peerReport: `proven 301 ${generation}` } }).run('monitor');
     expect([node.cluster.holder, node.disk().state]).toEqual(['', 'Inconsistent']);
+    expect(node.attribute(rollback)).toMatch(/^\d{4}-.*Z$/u);
   });
+
+  test.for([
+    ['301', true],
+    ['201', false],
+  ] as const)(
+    'it continues if the peer has nothing newer; with the witness %s, a loss is reported: %s',
+    ([witness, isReported]) => {
+      const node = once().set({ cluster: { ...recordFor('n1'), witness, peerReport: `incomplete - ${generation}` } });
+      expect([started(node).score, node.attribute(rollback) !== undefined]).toEqual(['100', isReported]);
+    },
+  );
 
   test('an unproven copy that an operator has connected is not the source of a resynchronization', () => {
     const node = started(stopped().set({ cluster: { peerReport: '' } })).set({ drbd: inSync });

@@ -202,3 +202,23 @@ test('a record that cannot be read is not taken for a missing one', () => {
   expect(node.run('promote').reason).toContain('cannot read the record');
   expect(node.drbd.role).toBe('Secondary');
 });
+
+describe('a secondary that stops gracefully', () => {
+  const besidePrimary = (): Machine => secondary().set({ drbd: { peerRole: 'Primary' } });
+
+  test('records the primary, with its own position as the witness', () => {
+    const node = besidePrimary().before('cibadmin --create *', whileLocked);
+    expect([node.run('stop').code, node.disk().state]).toEqual([0, 'Outdated']);
+    expect(node.cluster).toMatchObject({ holder: 'n2', witness: '201' });
+  });
+
+  test('records nothing if the primary was lost before DRBD could outdate this copy', () => {
+    const node = besidePrimary().before('drbdadm disconnect *', { drbd: disconnected });
+    expect([node.run('stop').code, node.cluster.holder]).toEqual([0, '']);
+  });
+
+  test('stops even if the record cannot be written', () => {
+    const node = besidePrimary().set({ cluster: { quorum: '' } });
+    expect([node.run('stop').code, node.drbd.up]).toEqual([0, '']);
+  });
+});

@@ -164,3 +164,13 @@ test('a score that could not be sent is sent by the next monitor', () => {
   node.run('monitor');
   expect(node.score).toBe('-INFINITY');
 });
+
+test('a secondary points to the network only after both nodes have been trying to connect for a while', () => {
+  const node = secondary().set({ drbd: disconnected });
+  const isBlamed = (peerReport: string): boolean | undefined => {
+    node.set({ cluster: { peerReport } }).advanceClock(20).run('monitor');
+    return node.replication?.endsWith('although both nodes keep trying');
+  };
+  node.set({ cluster: recordFor('n2') });
+  expect(['', '', 'primary - -', 'primary - -'].map((report) => isBlamed(report))).toEqual([false, false, false, true]);
+});

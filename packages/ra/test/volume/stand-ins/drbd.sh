@@ -109,7 +109,9 @@ attach() {
 	store drbd backing="${configured_disk##*/}" disk="$state" peerDisk="$peerDisk" sizeKib="$((sectors / 2))"
 }
 
+# disconnect [--force]
 disconnect() {
+	[ "$1" = --force ] || [ "$peerRole $disk" != 'Primary UpToDate' ] || store drbd disk=Outdated
 	case $peerDisk in Outdated | Inconsistent) ;; *) peerDisk=DUnknown ;; esac
 	store drbd connection=StandAlone replication=Off peerRole=Unknown peerDisk=$peerDisk
 }
@@ -129,7 +131,7 @@ tool_drbdadm() {
 		[ "$connection" = StandAlone ] || die 10 'Failure: (102) Local address(port) already in use.'
 		store drbd connection=Connecting
 		;;
-	disconnect) disconnect ;;
+	disconnect) disconnect "$2" ;;
 	outdate)
 		# A copy that is in sync stays up to date.
 		[ "$replication $peerDisk" != 'Established UpToDate' ] || return 0

@@ -22,6 +22,18 @@ tool_perl() {
 	case $1 in */unmount-in-namespaces.pl) ;; *) unsupported ;; esac
 }
 
+tool_swapoff() {
+	[ $# = 1 ] || unsupported
+}
+
+tool_exportfs() {
+	[ "$*" = -f ] || unsupported
+}
+
+tool_rpc_nfsd() {
+	echo "$1" >proc/fs/nfsd/threads
+}
+
 tool_logger() {
 	for message; do :; done
 	echo "$message" >>stand-ins/syslog
