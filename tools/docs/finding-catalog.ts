@@ -107,6 +107,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
     "The last comparison of a replicated volume's copies found differences, which are repaired automatically.",
   'replica.invalid': "An agent's replication report is malformed, so the replica counts as out of sync.",
   'replica.pending': 'A transition is in progress, and a replica of a promotable clone has not started.',
+  'replica.rolledBack':
+    'The only current copy of a replicated volume was rolled back, as by restoring a snapshot, so writes have been lost.',
   'replica.stopped':
     'The copy of a replicated volume is not running on an online node, so its service cannot fail over.',
   'resource.blocked': 'A resource cannot be recovered safely, usually after a failed stop.',

@@ -13,6 +13,7 @@ import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { redisFindings } from '@systole/diagnostics/findings/kept-data';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
+import { rolledBackCopyFindings } from '@systole/diagnostics/findings/volume-copies';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { defined } from '@systole/kernel';
 import { type ServiceDefinition, serviceRows } from '@systole/services/state/service-rows';
@@ -192,7 +193,7 @@ export class SharedStatus {
       settingsProblems: settingsProblems(node.memberSettings),
       ...promotionFacts(node.cib),
       localData: localDataIn(node.cib),
-      databases: [...postgresqlFindings(node.cib), ...redisFindings(node.cib)],
+      databases: [...postgresqlFindings(node.cib), ...redisFindings(node.cib), ...rolledBackCopyFindings(node.cib)],
       ...memberFacts(messaging, (id) => node.nodeName(id)),
       ...(isOverCorosync && messaging.links.every(({ up }) => !up) ? { isWithoutCorosync: true } : {}),
     };

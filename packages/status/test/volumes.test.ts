@@ -10,6 +10,7 @@ import {
   resynchronizingOn,
   soleCopiesOn,
 } from '@systole/diagnostics/findings/replicas';
+import { rolledBackCopyFindings } from '@systole/diagnostics/findings/volume-copies';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { refusalOfBrokenPromotion, rowsIn, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
@@ -67,7 +68,13 @@ test.for([
   [resync, 'n1', 'n2: resynchronizing, 37% done', 'wait until the data of wiki on n2 is in sync'],
   ['in-sync', 'n1', 'n2: outdated until n1 has resynchronized it', 'wait until'],
   ['broken: the disk has failed', 'n1', 'n2: the disk has failed', 'systole service replace-disk wiki n2 DEVICE'],
-  ['broken: not connected to n1', undefined, 'n2: not connected to n1', 'allow the replication port between n2 and n1'],
+  ['broken: not connected to n1', undefined, 'n2: not connected to n1', 'when the volume is running on n1'],
+  [
+    'broken: not connected to n1, although both nodes keep trying',
+    undefined,
+    'n2: not connected to n1, although both nodes keep trying',
+    'allow the replication port between n2 and n1',
+  ],
 ] as const)('a secondary that reports %j leaves no redundancy', async ([report, holder, cause, advice]) => {
   const cib = copies('in-sync', report, holder);
   expect(servicesOf(cib)).toMatchObject([{ state: 'degraded', reason: `no redundancy (${cause})` }]);
@@ -201,6 +208,18 @@ test('the status shows the latest comparison of the copies, whichever node has r
     'in sync, verified 1970-01-02 00:01 UTC',
   ]);
   expect(repairedCopyNotes(status)).toMatchObject([{ text: expect.stringContaining('found 8 KiB') as string }]);
+});
+
+test('a rollback of the only current copy is reported, with the command that dismisses it', () => {
+  const pairs = [{ name: 'volume-rollback-wiki-volume', value: '2025-06-01T10:00:00Z' }];
+  const nodes = base.configuration.nodes.map((one) => (one.name === 'n1' ? { ...one, attributes: [{ pairs }] } : one));
+  const findings = rolledBackCopyFindings({ configuration: { ...base.configuration, nodes } });
+  expect(findings.map(({ text, advice }) => `${text}; ${advice}`)).toEqual([
+    expect.stringMatching(
+      /wiki has lost writes.* on n1.*2025-06-01.*node attribute n1 delete volume-rollback-wiki-volume$/u,
+    ),
+  ]);
+  expect(rolledBackCopyFindings(base)).toEqual([]);
 });
 
 test('a volume in a cluster that has two votes and no fencing is a weak point', () => {

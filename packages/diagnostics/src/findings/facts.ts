@@ -53,7 +53,7 @@ export interface FindingFacts {
   readonly leftovers: readonly Leftover[];
   /** The errors that admission control finds in the current configuration. */
   readonly violations?: readonly Finding[];
-  /** What the servers of PostgreSQL and Redis have published in node attributes. */
+  /** What the agents of PostgreSQL, Redis and volumes have published in node attributes. */
   readonly databases?: readonly StatusFinding[];
   /** Present if the CIB is close to its size limit, or above it. */
   readonly cibSize?: Finding;

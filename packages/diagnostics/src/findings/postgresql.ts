@@ -68,6 +68,16 @@ export const postgresqlFindings = (cib: Cib): readonly StatusFinding[] =>
     ]),
   ]);
 
+/** The shutdowns that have been aborted between two states of the cluster. */
+export function shutdownsAbortedSince(before: Cib, after: Cib): readonly StatusFinding[] {
+  const abortedIn = (cib: Cib): readonly StatusFinding[] =>
+    pairsIn(cib)
+      .flat()
+      .flatMap((server) => abortedShutdown(server));
+  const known = new Set(abortedIn(before).map(({ text }) => text));
+  return abortedIn(after).filter(({ text }) => !known.has(text));
+}
+
 /** For `verify`, because it is a property of the setup and not a problem that passes. */
 export const logicalSlotWarnings = (cib: Cib): readonly StatusFinding[] =>
   pairsIn(cib)

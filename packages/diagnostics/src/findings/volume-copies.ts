@@ -1,6 +1,14 @@
 /** What to do about a copy of a replicated volume that is not in sync. */
-import { copyContents, promotionObstacleOf, type Replication } from '@systole/cib';
-import { sh } from '@systole/kernel';
+import type { StatusFinding } from '@systole/api';
+import {
+  type Cib,
+  copyContents,
+  promotionObstacleOf,
+  type Replication,
+  unconditionalValues,
+  volumesOf,
+} from '@systole/cib';
+import { printable, sh } from '@systole/kernel';
 
 export interface VolumeCopy {
   readonly node: string;
@@ -24,8 +32,29 @@ export function volumeCopyAdvice({ node, replication }: VolumeCopy): string {
   }
   if (/\bcannot (?:attach|connect|replicate|take over)\b/u.test(cause))
     return `fix the reported error on ${cause.includes(`error on ${peer}:`) ? peer : node}; the volume then recovers by itself`;
-  return `check that ${peer} is online, and that the network and the firewalls allow the replication port between ${node} and ${peer}; the copies then reconnect by themselves`;
+  return cause.endsWith('although both nodes keep trying')
+    ? `check that the network and the firewalls allow the replication port between ${node} and ${peer}; the copies then reconnect by themselves`
+    : `the copies reconnect by themselves when the volume is running on ${peer}; if it does not start there, run: ${sh`systole explain ${service}`}`;
 }
+
+/** The agent sets a permanent node attribute when it finds that the only current copy has lost writes. */
+export const rolledBackCopyFindings = ({ configuration }: Pick<Cib, 'configuration'>): readonly StatusFinding[] =>
+  volumesOf(configuration).flatMap(({ name, primitive }) =>
+    configuration.nodes.flatMap(({ name: node, attributes }) => {
+      const attribute = `volume-rollback-${primitive}`;
+      const time = unconditionalValues(attributes).get(attribute);
+      if (time === undefined) return [];
+      return {
+        code: 'replica.rolledBack',
+        level: 'warning',
+        text: `the volume ${name} has lost writes: its only current copy, on ${node}, was found rolled back at ${printable(time)}`,
+        cause: 'its disk is older than when it was last in use, as after restoring a snapshot',
+        advice: `check the data, and restore what is missing from a backup; to clear this warning: ${sh`systole node attribute ${node} delete ${attribute}`}`,
+        about: { resource: primitive, node },
+        cures: [],
+      };
+    }),
+  );
 
 /**
  * For a volume without a primary. A forced promotion loses data, so it is offered only if the peer is offline or its disk has failed.

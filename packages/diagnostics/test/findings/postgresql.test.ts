@@ -5,6 +5,7 @@ import {
   isExposedPassword,
   logicalSlotWarnings,
   postgresqlFindings,
+  shutdownsAbortedSince,
   standbysWithoutLibraries,
 } from '../../src/findings/postgresql.ts';
 import { configured } from '../support.ts';
@@ -52,6 +53,12 @@ test.each([
   ['#password-exposed-db', 'true', /^warning.*systole postgresql rotate-password/],
 ])('%s is reported with its remedy', (name, value, pattern) => {
   expect(wordsOf(pair({}, { [name]: value }))).toEqual([expect.stringMatching(pattern)]);
+});
+
+test('a restart is blamed only for a shutdown that was aborted after it began', () => {
+  const earlier = pair({ 'db-aborted-shutdown': 'stop 2025-06-01T12:00:00Z' });
+  const later = pair({ 'db-aborted-shutdown': 'stop 2025-06-02T12:00:00Z' });
+  expect([earlier, later, pair({})].map((after) => shutdownsAbortedSince(earlier, after).length)).toEqual([0, 1, 0]);
 });
 
 test('settings are compared only if both nodes report them', () => {

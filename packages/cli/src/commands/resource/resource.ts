@@ -186,11 +186,19 @@ export async function restart(context: Context, ids: readonly string[]): Promise
       `note: a restart does not test whether clients can reach ${id}; for a new release, use: ${sh`systole service deploy ${id}`}`,
     );
   await untilFinished(context, started(subjectsOf(draft, resources), before, true));
-  const left = notRestarted(begun.cib.status, (await context.client.cib()).status, namesWithin(draft, resources));
+  const after = await context.client.cib();
+  const left = notRestarted(begun.cib.status, after.status, namesWithin(draft, resources));
   if (left.length > 0)
     throw await unreached(
       context,
       left.map(({ id, node }) => `${id} was not stopped on ${node}`),
+    );
+  const { shutdownsAbortedSince } = await import('@systole/diagnostics/findings/postgresql');
+  const [aborted] = shutdownsAbortedSince(begun.cib, after);
+  if (aborted !== undefined)
+    throw new SystoleError(
+      'failed',
+      `the restart has finished, but ${aborted.text}: ${aborted.cause}. See: systole status`,
     );
 }
 
