@@ -152,6 +152,7 @@ export type { Procedure } from './model/status.ts';
 export {
   claimTurn,
   describeProcedure,
+  hasEnded,
   isServiceProcedure,
   type TurnClaim,
   withoutInput,

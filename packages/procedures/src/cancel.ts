@@ -1,6 +1,6 @@
 /** `cluster cancel`: undoes what can be undone of the procedure that has the turn, and releases the turn. */
 import { diff, type Procedure } from '@systole/cib';
-import { cancelDriven } from './driven-command.ts';
+import { abandoned, cancelDriven } from './driven-command.ts';
 import { isDriven } from './driven-record.ts';
 import { call, type Steps } from './host.ts';
 import { released } from './record.ts';
@@ -16,7 +16,11 @@ export function* cancel(run: Run, procedure: Procedure): Steps<readonly string[]
     const stored = cib.status.procedure;
     if (stored === undefined) return [];
     if (stored.restoresVotes === undefined) {
-      yield* call('change', diff(cib, released(cib, stored)), `${stored.command}: cancelled`);
+      yield* call(
+        'change',
+        diff(cib, (isDriven(stored) ? abandoned : released)(cib, stored)),
+        `${stored.command}: cancelled`,
+      );
       return rollbackNotes(stored);
     }
     // Votes are not in the CIB, so restoring them is a step of its own.

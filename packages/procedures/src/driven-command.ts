@@ -1,16 +1,17 @@
 /** The command's part of a driven procedure: it stores the procedure, reports its progress, and may cancel it. */
 import { type Cib, describeProcedure, diff, type Procedure, withProcedure } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { invariant, SystoleError } from '@systole/kernel';
 import {
   type DrivenClaim,
   newProcedure,
   type Progress,
   progressOf,
+  startingStep,
   startTimeoutS,
   withProgress,
 } from './driven-record.ts';
 import { lifting } from './driven-steps.ts';
-import { call, type Steps } from './host.ts';
+import { call, type Observation, type Steps } from './host.ts';
 import { turnObstacle } from './obstacles.ts';
 import { type Claim, isOnline, refused, retrying, type Run, turnIsTaken } from './run.ts';
 
@@ -22,6 +23,9 @@ const takeoverMs = 2000;
 
 const inBackground =
   'The cluster continues the procedure. To follow it, run "systole status"; to roll it back, "systole cluster cancel".';
+
+const rollbackInBackground =
+  'The cluster continues the rollback. To follow it, run "systole status"; to abandon it, "systole --force cluster cancel".';
 
 /** Stores a procedure, and waits for it. @throws SystoleError if it has failed, with what was rolled back. */
 export function* drive(run: Run, claim: Claim, input: unknown): Steps {
@@ -94,25 +98,46 @@ export function abandoned(cib: Cib, procedure: Procedure): Cib {
   return withProcedure(ban === undefined ? cib : lifting(ban)(cib), undefined);
 }
 
-/** Rolls a procedure back. Returns sentences about what remains to be done. */
+/**
+ * Rolls a procedure back as far as the online nodes can. With `--force`, it is abandoned when it has failed or cannot proceed. Returns
+ * sentences about what remains to be done.
+ */
 export function* cancelDriven(run: Run, procedure: Procedure): Steps<readonly string[]> {
-  const { runId, node, step, failure, deadline = Infinity } = procedure;
-  const seen = yield* run.observe();
-  const isStuck = failure !== undefined || seen.wall > deadline * 1000 || !isOnline(seen, node);
-  if (isStuck && run.options.isForced) {
-    yield* commit(run, runId, 'abandoned', abandoned);
-    return [`It was abandoned while ${step}, and its changes on ${node} were not rolled back.`];
-  }
+  const { runId } = procedure;
+  const { isForced } = run.options;
+  if (isForced && (procedure.failure !== undefined || isOverdue(yield* run.observe(), procedure)))
+    return yield* abandon(run, procedure);
   yield* requestRollback(run, runId);
-  const later = yield* run.poll((one) => isOnline(one, one.cib.status.procedure?.node ?? node), takeoverMs);
-  if (!isOnline(later, later.cib.status.procedure?.node ?? node))
+  const result = yield* watchUnless(run, runId, stuckDetector(isForced));
+  if ('stuck' in result) {
+    if (isForced) return yield* abandon(run, result.stuck);
     throw refused(
-      `${node} is offline, and rolls the procedure back when it returns. If it is lost permanently, run: systole --force cluster cancel`,
+      `${result.stuck.node} is offline, and rolls the procedure back when it returns. If it is lost permanently, run: systole --force cluster cancel`,
     );
-  const { rollback, warnings = [] } = yield* watch(run, runId);
+  }
+  const { rollback, warnings = [] } = result;
   if (rollback === undefined) throw refused(`${describeProcedure(procedure)} has already finished`);
   if (procedure.kind === 'deploy') return ['The instances that it has restarted keep the new release.'];
   return warnings.length === 0 ? ['All its changes were rolled back.'] : warnings.map((text) => `warning: ${text}`);
+}
+
+function* abandon(run: Run, { runId, step, node }: Procedure): Steps<readonly string[]> {
+  yield* commit(run, runId, 'abandoned', abandoned);
+  return [`It was abandoned while ${step}, and its changes on ${node} were not rolled back.`];
+}
+
+const isOverdue = ({ wall }: Observation, { deadline = Infinity }: Procedure): boolean => wall > deadline * 1000;
+
+type IsStuck = (seen: Observation, procedure: Procedure) => boolean;
+
+/** Detects that no member takes over from the procedure's offline node or, with `includesTimeout`, that its step is overdue. */
+function stuckDetector(includesTimeout: boolean): IsStuck {
+  let offlineSince: number | undefined;
+  return (seen, procedure) => {
+    offlineSince = isOnline(seen, procedure.node) ? undefined : (offlineSince ?? seen.now);
+    if (isOverdue(seen, procedure)) return includesTimeout || offlineSince !== undefined;
+    return seen.now - (offlineSince ?? Infinity) >= takeoverMs;
+  };
 }
 
 const requestRollback = (run: Run, runId: string): Steps =>
@@ -140,13 +165,19 @@ function commit(run: Run, runId: string, text: string, edit: (cib: Cib, own: Pro
 
 /** Returns the final progress, and releases the turn. */
 function* watch(run: Run, runId: string): Steps<Progress> {
-  for (let reported = 'starting'; ; yield* call('sleep', pollMs)) {
-    const { cib, wall } = yield* observeOrLeave(run);
-    const { procedure } = cib.status;
+  const result = yield* watchUnless(run, runId, () => false);
+  invariant(!('stuck' in result), 'a command waits for an offline node until its step times out');
+  return result;
+}
+
+function* watchUnless(run: Run, runId: string, isStuck: IsStuck): Steps<Progress | { readonly stuck: Procedure }> {
+  for (let reported = startingStep; ; yield* call('sleep', pollMs)) {
+    const seen = yield* observeOrLeave(run);
+    const { procedure } = seen.cib.status;
     const progress = procedure?.runId === runId ? progressOf(procedure) : undefined;
     if (procedure === undefined || progress === undefined)
       throw refused('another command has ended this procedure; for the result, run: systole status');
-    const { step, failure, deadline = Infinity, data } = procedure;
+    const { step, failure, data } = procedure;
     if (progress.hasEnded === true) {
       if (progress.rollback !== undefined) yield* call('sleep', rollbackResultMs);
       yield* release(run, runId, step);
@@ -159,7 +190,11 @@ function* watch(run: Run, runId: string): Steps<Progress> {
         'Fix the cause, and run "systole cluster cancel" to complete the rollback, or add --force to abandon it.';
       throw new SystoleError('failed', `${cause}${failure}\n${advice}`);
     }
-    if (wall > deadline * 1000) throw new SystoleError('timedOut', `timed out while ${step}. ${inBackground}`);
+    if (isStuck(seen, procedure)) return { stuck: procedure };
+    if (isOverdue(seen, procedure)) {
+      const advice = progress.rollback === undefined ? inBackground : rollbackInBackground;
+      throw new SystoleError('timedOut', `timed out while ${step}. ${advice}`);
+    }
     if (step !== reported) yield* call('progress', (reported = step));
   }
 }

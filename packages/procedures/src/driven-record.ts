@@ -24,6 +24,8 @@ export interface Progress<Memory = object> {
   readonly rollback?: Failure & { readonly undone: number };
   /** The procedure is over, and is kept only until its command has seen that. */
   readonly hasEnded?: true;
+  /** It has ended unsuccessfully, and is of a kind that cannot be rolled back. */
+  readonly hasStopped?: true;
   /** What the actions have recorded for later ones. */
   readonly memory?: Memory;
   /** Problems that have not stopped the procedure. */
@@ -42,6 +44,8 @@ interface Author extends Pick<TurnClaim, 'runId' | 'user' | 'holder'> {
   readonly isForced?: boolean;
 }
 
+/** The step of a procedure until a daemon has entered its first one. */
+export const startingStep = 'starting';
 /** Until a daemon has entered the first step. */
 export const startTimeoutS = 60;
 
@@ -52,7 +56,7 @@ export function newProcedure(
   now: number,
 ): Procedure {
   const startedAt = Math.floor(now / 1000);
-  const stored = { ...claim, runId, user, holder, startedAt, deadline: startedAt + startTimeoutS, step: 'starting' };
+  const stored = { ...claim, runId, user, holder, startedAt, deadline: startedAt + startTimeoutS, step: startingStep };
   const data = { input: JSON.stringify(input), rolls, override: author.isForced === true ? 'force' : undefined };
   return withProgress(withData(stored, data), { position: 0 });
 }

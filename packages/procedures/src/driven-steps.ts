@@ -51,7 +51,7 @@ export const done = { isDone: true } as const;
 interface Described {
   /** An -ing phrase. */
   readonly text: string;
-  /** The node whose daemon executes the action. The default is the procedure's node. */
+  /** The node whose daemon executes the action. Without one, any member can. */
   readonly node?: string;
   /** After this time, a step that waits has failed. A task is only reported as stalled. */
   readonly timeoutMs?: number;
@@ -63,20 +63,28 @@ export interface Deciding<Memory> extends Described {
 }
 
 export type Action<Memory = object> =
-  | (Described & { readonly task: Task })
+  | (Described & { readonly task: Task; readonly node: string })
   /** Committed atomically with the progress. It fails by throwing. */
   | (Described & { readonly edit: (cib: Cib) => Cib })
   /** Returns whether the wait is over, or why it is futile. */
   | (Described & { readonly until: (situation: Situation, procedure: Procedure) => boolean | string })
   | Deciding<Memory>;
 
+/**
+ * A constraint that a step adds to keep a service on one node. The driver removes it when the procedure ends, and as soon as that node
+ * is offline or in standby, so that the service can fail over.
+ */
+export interface Ban {
+  readonly id: string;
+  readonly node: string;
+}
+
 export type Step<Memory = object> = Action<Memory> & {
   /** Unless the step is an edit, these also run if it has failed or was interrupted. */
   readonly undo?: readonly Action<Memory>[];
   /** Collects evidence if this step has failed, before the rollback destroys it. */
   readonly explain?: Action<Memory>;
-  /** The constraint that the step adds for the duration of the procedure. Abandoning the procedure removes it. */
-  readonly ban?: string;
+  readonly ban?: Ban;
   /** From this step on, a failure stops the procedure instead of rolling it back. The sentence says what is left to do. */
   readonly remains?: string;
 };

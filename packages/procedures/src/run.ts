@@ -13,7 +13,7 @@ import {
   withoutInput,
   withProcedure,
 } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
+import { invariant, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { call, type Observation, type Steps } from './host.ts';
 import { beginStandby, failProcedure, isTemporary, leaving, mayEndStandby, released, withData } from './record.ts';
@@ -106,11 +106,13 @@ export class Run {
   }
 
   /** Observes the cluster before a procedure starts. @throws SystoleError if it cannot have the turn. */
-  *begin({ kind, node, command }: Claim): Steps<Observation> {
+  *begin({ kind, node, command, runId }: Claim & { readonly runId?: string }): Steps<Observation> {
     const seen = yield* this.poll(({ status }) => status.quorum.state !== 'uncertain', retryMs);
     if (!seen.status.quorate) throw new SystoleError('noQuorum', `"${command}" requires quorum`);
     const { procedure } = seen.cib.status;
-    if (procedure !== undefined && (procedure.kind !== kind || procedure.node !== node)) throw turnIsTaken(procedure);
+    // Another member may have taken over a run since it was read.
+    if (procedure === undefined || procedure.runId === runId) return seen;
+    if (procedure.kind !== kind || procedure.node !== node) throw turnIsTaken(procedure);
     return seen;
   }
 
@@ -208,6 +210,7 @@ export class Run {
       return;
     }
     const next = update(cib, own, wall);
+    invariant((next.status.procedure ?? own).runId === own.runId, 'a run updates or releases only its own turn');
     const change = diff(cib, this.#isStored ? next : withProcedure(next, cib.status.procedure));
     this.version = yield* call('change', change, `${own.command}: ${text}`);
     this.procedure = next.status.procedure;

@@ -20,7 +20,7 @@ export const needsSupervision = (procedure: Procedure, self: string): boolean =>
   !isDriven(procedure) &&
   (procedure.kind === 'deploy' ||
     (procedure.node === self && mayEndStandby(procedure)) ||
-    (procedure.holder === self && isTemporary(procedure)));
+    ([procedure.holder, procedure.node].includes(self) && isTemporary(procedure)));
 
 /** The next change, if any. */
 export function* supervise(snapshot: Snapshot, procedure: Procedure, self: Supervisor): Predicting<Cib | undefined> {
@@ -32,9 +32,13 @@ export function* supervise(snapshot: Snapshot, procedure: Procedure, self: Super
     const isInCharge = holder === self.node || state.nodeByName.get(holder)?.isOnline !== true;
     return isInCharge && present.now > deadline * 1000 - deployMarginMs ? released(cib, procedure) : undefined;
   }
-  // Both times are from the holder's clock.
-  const isAbandoned = self.startedAt > Number(data?.['leaving'] ?? Infinity) || present.now > deadline * 1000;
-  if (isTemporary(procedure) && holder === self.node && isAbandoned && state.nodeByName.get(node)?.isOnline === true)
-    return released(cib, procedure);
+  const isOnline = (name: string): boolean => state.nodeByName.get(name)?.isOnline === true;
+  const isOverdue = present.now > deadline * 1000;
+  // The procedure's node releases the turn of a holder that is lost. `leaving` is from the holder's clock.
+  const isAbandoned =
+    holder === self.node
+      ? isOverdue || self.startedAt > Number(data?.['leaving'] ?? Infinity)
+      : isOverdue && !isOnline(holder);
+  if (isTemporary(procedure) && isAbandoned && isOnline(node)) return released(cib, procedure);
   return node === self.node ? yield* rescueServices(snapshot, procedure, state) : undefined;
 }

@@ -44,3 +44,7 @@ export function withoutInput(procedure: Procedure): Procedure {
 /** For example: `"cluster remove n3 --drain" (started by root on n1)`. */
 export const describeProcedure = ({ command, user, holder }: Procedure): string =>
   `"${command}" (started by ${user} on ${holder})`;
+
+/** Whether the daemons have ended a procedure, and keep it only until its command has read the result. */
+export const hasEnded = ({ data }: Procedure): boolean =>
+  (JSON.parse(data?.['progress'] ?? '{}') as { readonly hasEnded?: true }).hasEnded === true;

@@ -61,7 +61,7 @@ export const memberCommands: readonly Command[] = [
       'Only one procedure, such as adding, replacing, removing, restarting or rebooting a node, runs at a time. ' +
       '"systole status" shows it. Cancelling it restores the standby state and the votes of its node where possible, ' +
       'and lets the next one start. To resume a procedure instead, repeat its command. ' +
-      'With --force, a procedure that has failed or whose node is offline is abandoned without a rollback.',
+      'With --force, a procedure is abandoned if it has failed, or when its rollback times out or needs an offline node.',
     arguments: [],
     run: async (context) => (await members()).cancel(context),
   },

@@ -58,10 +58,10 @@ export function procedureDriver(
 
   /** The command may no longer be there to report it. */
   function recordResult(procedure: Procedure): void {
-    const { rollback, hasEnded, warnings = [] } = progressOf(procedure) ?? {};
+    const { rollback, hasEnded, hasStopped, warnings = [] } = progressOf(procedure) ?? {};
     if (hasEnded !== true) return;
     const command = `"${procedure.command}"`;
-    if (rollback !== undefined && procedure.step === 'failed')
+    if (rollback !== undefined && hasStopped === true)
       record('warn', 'procedure.stopped', `${command} has failed: ${rollback.cause}`, {});
     else if (rollback !== undefined)
       record('warn', 'procedure.rolledBack', `${command} was rolled back: ${rollback.cause}`, {});
@@ -79,7 +79,10 @@ export function procedureDriver(
       })
       .finally(() => (isBusy = false));
   };
-  const isNeeded = (): boolean =>
-    isDriven(node.cib.status.procedure) && node.cib.status.procedure?.failure === undefined;
+  // The ban of a failed procedure is still lifted if its node is lost.
+  const isNeeded = (): boolean => {
+    const { procedure } = node.cib.status;
+    return isDriven(procedure) && (procedure?.failure === undefined || procedure.data?.['ban'] !== undefined);
+  };
   return { intervalMs: tickMs, isNeeded, run };
 }

@@ -1,14 +1,13 @@
 /** Reports the procedure that has the cluster-wide turn, and how to resume or cancel it. */
 import type { StatusFinding, StatusReport } from '@systole/api';
-import { describeProcedure, isServiceProcedure } from '@systole/cib';
+import { describeProcedure, hasEnded, isServiceProcedure } from '@systole/cib';
 
 /** `now` is Unix time in milliseconds. */
 export function procedureFindings(
-  { procedure }: Pick<StatusReport, 'procedure'>,
+  { procedure, nodes = [] }: Pick<StatusReport, 'procedure'> & Partial<Pick<StatusReport, 'nodes'>>,
   now: number,
 ): readonly StatusFinding[] {
-  // The result of a procedure that the daemons have driven is kept briefly, for its command.
-  if (procedure === undefined || ['finished', 'rolled back', 'failed'].includes(procedure.step)) return [];
+  if (procedure === undefined || hasEnded(procedure)) return [];
   const { node, holder, command, step, startedAt, deadline = Infinity, failure } = procedure;
   const name = describeProcedure(procedure);
   // The daemons drive the procedures of services, so there is no command to resume.
@@ -20,6 +19,13 @@ export function procedureFindings(
   if (failure !== undefined) {
     const text = `${name} failed while ${step}`;
     return [{ ...common, code: 'procedure.failed', level: 'error', text, cause: failure, advice }];
+  }
+  if (procedure.data?.['progress'] !== undefined && nodes.some((one) => one.name === node && one.state === 'offline')) {
+    const text = `${name} stalled while ${step}`;
+    const remedy = `bring ${node} back; if it is lost permanently, run: systole --force cluster cancel`;
+    return [
+      { ...common, code: 'procedure.stalled', level: 'warning', text, cause: `${node} is offline`, advice: remedy },
+    ];
   }
   if (now > deadline * 1000)
     return [{ ...common, code: 'procedure.stalled', level: 'warning', text: `${name} stalled while ${step}`, advice }];

@@ -1,14 +1,16 @@
 /** Decides the next move of a driven procedure. Each daemon that has quorum asks for it, one move at a time (`driver.ts`). */
 import { type Cib, type Procedure, type ServiceOrigin, withProcedure } from '@systole/cib';
-import { defined, type ErrorCode, SystoleError } from '@systole/kernel';
+import { defined, type ErrorCode, invariant, SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
-import { type Failure, inputOf, type Progress, progressOf, withProgress } from '../driven-record.ts';
+import { type Failure, inputOf, type Progress, progressOf, startingStep, withProgress } from '../driven-record.ts';
 import type { Reply, Request } from '../driven-requests.ts';
 import {
   type Action,
+  type Ban,
   type Commit,
   type Decision,
   done,
+  lifting,
   type Round,
   type Situation,
   type Step,
@@ -33,8 +35,8 @@ export type Next = { readonly key: string } & (
 
 /** The kinds of procedures that a driver can execute. */
 export interface Kinds {
-  /** Undefined for a kind of a later release. */
-  readonly stepsOf: (kind: string, input: unknown) => readonly Step[] | undefined;
+  /** `holder` is the node on which the command was run. Undefined for a kind of a later release. */
+  readonly stepsOf: (kind: string, input: unknown, holder: string) => readonly Step[] | undefined;
   /** The service that the procedure changes, if any, and the subcommand. */
   readonly subjectOf: (kind: string, input: unknown) => Pick<ServiceOrigin, 'verb' | 'service'> | undefined;
   /** Keeps what operators must know about a result that no command has read. */
@@ -64,30 +66,50 @@ export function advance(situation: Situation, { kinds, self, report, lasted }: L
   const { position, round = 0, rollback, isCancelled, hasEnded, memory = {}, warnings = [] } = progress;
   // The deadline changes when an operator retries a failed action.
   const key = [runId, position, rollback?.undone, round, deadline].join(' ');
+  const state = stateOf(cib, present);
+  const isInCharge = node === self || successorOf(node, state) === self;
   if (hasEnded === true) {
-    const isInCharge = node === self || successorOf(node, stateOf(cib, present)) === self;
     if (!isInCharge || present.now <= deadline * 1000) return undefined;
     // A command that had read the result would have released the turn.
     return { key, cib: withProcedure(kinds.keepResult(cib, progress, self), undefined) };
   }
-  const steps = kinds.stepsOf(procedure.kind, inputOf(procedure));
+  const steps = kinds.stepsOf(procedure.kind, inputOf(procedure), procedure.holder);
   const action = steps && actionAt(steps, progress);
-  if (steps === undefined || action === undefined || failure !== undefined) return undefined;
+  if (steps === undefined || action === undefined) return undefined;
+
+  const ban = banOf(steps);
+  const isBanHarmful = ban !== undefined && !canRunServices(ban.node, state);
+  const mayRollBack = rollback === undefined && data?.['remains'] === undefined;
+  const moveTo = (next: Progress, base = cib, text?: string): Next => {
+    invariant(next.position >= position, 'a finished step is not repeated');
+    if (rollback === undefined)
+      invariant(next.rollback === undefined || mayRollBack, 'no rollback follows the point of no return');
+    else
+      invariant(
+        next.position === position && (next.rollback?.undone ?? -1) >= rollback.undone,
+        'a rollback only proceeds',
+      );
+    const liftsBan = ban !== undefined && (isBanHarmful || actionAt(steps, next) === undefined);
+    const edited = liftsBan && hasBan(base, ban) ? lifting(ban.id)(base) : base;
+    return { key, cib: withProcedure(edited, entered(procedure, steps, next, present.now, text)) };
+  };
+
+  // This applies to a failed procedure too. The action gets a new timeout, because the service starts again.
+  if (isInCharge && isBanHarmful && hasBan(cib, ban)) return moveTo({ ...progress, round: round + 1 });
+  if (failure !== undefined) return undefined;
   if ((action.node ?? node) !== self) {
-    const takesOver = !isTiedToItsNode(steps) && successorOf(node, stateOf(cib, present)) === self;
-    return takesOver ? { key, cib: withProcedure(cib, { ...procedure, node: self }) } : undefined;
+    // A procedure that waits for an offline node names it, for the status and for `cluster cancel`.
+    const responsible = action.node !== undefined && !isOnline(action.node, state) ? action.node : self;
+    if (!isInCharge || responsible === node) return undefined;
+    return { key, cib: withProcedure(cib, { ...procedure, node: responsible }) };
   }
 
-  const moveTo = (next: Progress, base = cib, text?: string): Next => ({
-    key,
-    cib: withProcedure(base, entered(procedure, steps, next, present.now, text)),
-  });
-  const mayRollBack = rollback === undefined && data?.['remains'] === undefined;
   const fail = (why: Failure): Next =>
     mayRollBack
       ? moveTo({ ...progress, round: 0, warnings: [], rollback: { ...why, undone: 0 } })
       : { key, cib: failProcedure(cib, procedure, why.cause) };
   const commit = (made: Commit<object>): Next => {
+    invariant((made.cib ?? cib).status.procedure?.runId === runId, 'an action edits the CIB of its own procedure');
     const kept = {
       ...progress,
       memory: { ...memory, ...made.memory },
@@ -100,7 +122,7 @@ export function advance(situation: Situation, { kinds, self, report, lasted }: L
   };
 
   if (isCancelled === true && mayRollBack) return fail({ cause: 'the procedure was cancelled', code: 'refused' });
-  if (procedure.step === 'starting') return moveTo(progress);
+  if (procedure.step === startingStep) return moveTo(progress);
   const result = report?.key === key ? report : undefined;
   if (result?.problem !== undefined) return fail({ cause: result.problem, ...defined({ code: result.code }) });
   if ('task' in action) return result === undefined ? { key, task: action.task } : commit(done);
@@ -108,7 +130,7 @@ export function advance(situation: Situation, { kinds, self, report, lasted }: L
   const isOverdue = present.now > deadline * 1000 - marginMs;
   const decision = decide(action, {
     ...situation,
-    state: stateOf(cib, present),
+    state,
     procedure,
     memory,
     reply: result?.reply,
@@ -137,18 +159,30 @@ function decide(action: Exclude<Action, { readonly task: Task }>, round: Round<o
   }
 }
 
-/** A task that names no node runs on the procedure's, which must therefore stay the same. */
-const isTiedToItsNode = (steps: readonly Step[]): boolean =>
-  steps.flatMap((step) => [step, ...(step.undo ?? [])]).some((action) => 'task' in action && action.node === undefined);
+function banOf(steps: readonly Step[]): Ban | undefined {
+  const [step, ...others] = steps.filter(({ ban }) => ban !== undefined);
+  invariant(
+    others.length === 0 && (step === undefined || 'edit' in step),
+    'a procedure adds at most one ban, in an edit',
+  );
+  return step?.ban;
+}
+
+const hasBan = ({ configuration }: Cib, ban: Ban): boolean => configuration.constraints.some(({ id }) => id === ban.id);
+
+const isOnline = (node: string, { nodeByName }: ClusterState): boolean => nodeByName.get(node)?.isOnline === true;
+
+const canRunServices = (node: string, state: ClusterState): boolean =>
+  isOnline(node, state) && state.nodeByName.get(node)?.isStandby !== true;
 
 /** The member that continues the work of a node which is offline. */
-function successorOf(node: string, { nodes, nodeByName }: ClusterState): string | undefined {
-  if (nodeByName.get(node)?.isOnline === true) return undefined;
-  const members = nodes.filter(({ kind, isOnline }) => kind === 'member' && isOnline);
+function successorOf(node: string, state: ClusterState): string | undefined {
+  if (isOnline(node, state)) return undefined;
+  const members = state.nodes.filter((one) => one.kind === 'member' && one.isOnline);
   return members.map(({ name }) => name).toSorted()[0];
 }
 
-function actionAt(steps: readonly Step[], { position, rollback }: Progress): Action | undefined {
+export function actionAt(steps: readonly Step[], { position, rollback }: Progress): Action | undefined {
   if (rollback === undefined) return steps[position];
   // An edit that was not committed has changed nothing.
   const begun = steps.filter((step, index) => index < position || (index === position && !('edit' in step)));
@@ -171,11 +205,16 @@ function entered(
     const unsuccessful = isUndone ? 'rolled back' : 'failed';
     const ended = { ...procedure, step: isForward ? 'finished' : unsuccessful, deadline: after(endedMs) };
     const data = { remains: undefined, rolls: undefined, input: undefined, ban: undefined };
-    return withProgress(withData(ended, data), { ...progress, hasEnded: true });
+    return withProgress(withData(ended, data), {
+      ...progress,
+      hasEnded: true,
+      ...(!isForward && !isUndone && { hasStopped: true }),
+    });
   }
   const step = `${isUndone ? 'rolling back: ' : ''}${text ?? action.text}`;
   const remains = (isForward ? steps[progress.position]?.remains : undefined) ?? procedure.data?.['remains'];
   const deadline = after((action.timeoutMs ?? defaultTimeoutMs) + marginMs);
-  const ban = steps.find((one) => one.ban !== undefined)?.ban;
-  return withProgress(withData({ ...procedure, step, deadline }, { remains, ban }), progress);
+  // Release 0.7.0 executes the tasks of `postgresql setup` only if it is the procedure's node.
+  const node = action.node === procedure.holder ? procedure.holder : procedure.node;
+  return withProgress(withData({ ...procedure, node, step, deadline }, { remains, ban: banOf(steps)?.id }), progress);
 }

@@ -23,12 +23,12 @@ import {
 import { type CopyReplacement, replacementSteps } from './volume-replacement.ts';
 import { setupSteps, type VolumeSetup } from './volume-setup.ts';
 
-function stepsOf(kind: string, input: unknown): readonly Step[] | undefined {
+function stepsOf(kind: string, input: unknown, holder: string): readonly Step[] | undefined {
   switch (kind) {
     case 'postgresql-primary':
-      return primarySteps(input as NewPrimary);
+      return primarySteps(input as NewPrimary, holder);
     case 'postgresql-standby':
-      return standbySteps(input as NewStandby);
+      return standbySteps(input as NewStandby, holder);
     case 'postgresql-password':
       return rotationSteps(input as PasswordRotation);
     case 'service-add':

@@ -39,23 +39,25 @@ const promotionTimeoutMs = 180_000;
 export const isAttributeOf = (resource: string, name: string): boolean =>
   ['data-status', 'alone-since', 'setup-password', 'setup-strict'].some((suffix) => name === `${resource}-${suffix}`);
 
-const stopServer = (input: ServerSetup): Step => ({
+const stopServer = (input: ServerSetup, node: string): Step => ({
   text: 'stopping the stand-alone server',
+  node,
   task: { name: 'postgresql-stop', input },
   timeoutMs: serverTimeoutMs,
 });
 
 const restoring = { text: 'restoring the stand-alone server', timeoutMs: serverTimeoutMs };
 
-export function primarySteps(setup: NewPrimary): readonly Step[] {
+export function primarySteps(setup: NewPrimary, node: string): readonly Step[] {
   const { server, clone, address, change } = setup;
   return [
     {
       text: 'preparing the server for replication',
+      node,
       task: { name: 'postgresql-prepare-primary', input: server },
-      undo: [{ ...restoring, task: { name: 'postgresql-restore-primary', input: server } }],
+      undo: [{ ...restoring, node, task: { name: 'postgresql-restore-primary', input: server } }],
     },
-    stopServer(server),
+    stopServer(server, node),
     {
       text: 'creating the resources',
       edit: applying(change),
@@ -67,16 +69,21 @@ export function primarySteps(setup: NewPrimary): readonly Step[] {
     },
     {
       text: 'waiting for the cluster to start the primary',
-      until: (situation, procedure) => isServing(situation, procedure, setup),
+      until: (situation, procedure) => isServing(situation, procedure, setup, node),
       timeoutMs: promotionTimeoutMs,
     },
   ];
 }
 
-function isServing({ cib, present }: Situation, procedure: Procedure, setup: NewPrimary): boolean | string {
+function isServing(
+  { cib, present }: Situation,
+  procedure: Procedure,
+  setup: NewPrimary,
+  node: string,
+): boolean | string {
   const { server, address } = setup;
   const state = stateOf(cib, present);
-  const rows = observedRows(state).filter(({ nodes, failed }) => nodes.includes(procedure.node) && !failed);
+  const rows = observedRows(state).filter(({ nodes, failed }) => nodes.includes(node) && !failed);
   const has = (id: string, role: string): boolean => rows.some((row) => row.id === id && row.role === role);
   if (has(server.resource, 'Promoted') && has(address, 'Started')) return true;
   const failed = failedTakeovers(procedure, state).find((id) => id === server.resource || id === address);
@@ -104,13 +111,14 @@ function removePair(draft: Draft, { server: { resource }, clone, address, proper
 }
 
 /** The copy itself can take hours, so it is left to the agent, and does not hold up other procedures. */
-export const standbySteps = ({ server, change }: NewStandby): readonly Step[] => [
+export const standbySteps = ({ server, change }: NewStandby, node: string): readonly Step[] => [
   {
     text: 'preparing the server for replication',
+    node,
     task: { name: 'postgresql-prepare-standby', input: server },
-    undo: [{ ...restoring, task: { name: 'postgresql-restore-standby', input: server } }],
+    undo: [{ ...restoring, node, task: { name: 'postgresql-restore-standby', input: server } }],
   },
-  stopServer(server),
+  stopServer(server, node),
   { text: 'adding the standby to the pair', edit: applying(change) },
 ];
 

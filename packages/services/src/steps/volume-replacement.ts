@@ -57,7 +57,7 @@ export function replacementSteps(replacement: CopyReplacement): readonly Service
     ...outside.toReversed().flatMap((copies) => stopping(copies, timeoutMs)),
     ...(replacement.hasMountPoints ? [] : [settingAside(replacement, copy.node, parents)]),
     ...(startup === undefined ? [] : [recordingProblems(startup.name, startup.primitives)]),
-    { text, edit: applying(pin.change), ban: pin.id, undo: [{ text, edit: unpin }] },
+    { text, edit: applying(pin.change), ban: { id: pin.id, node: keeper }, undo: [{ text, edit: unpin }] },
     { text, decide: replace, timeoutMs, ...(startup && { explain: readingLog(startup.name) }) },
     { ...awaitingReplication(volume, copy.node, switchMs), remains },
     ...(former === undefined ? [] : [{ ...puttingBack(replacement, former), remains: `${remains}. ${ending}` }]),

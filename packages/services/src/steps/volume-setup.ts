@@ -1,6 +1,6 @@
 /**
  * The steps that move a service's directories to a new replicated volume, for a new service or an existing one. Until the last
- * step, the volume can be promoted only on the source node unless its disk fails, so a rollback knows where the accepted writes are.
+ * step, the volume can be promoted only on the source node unless it or its disk fails, so a rollback knows where the accepted writes are.
  */
 import type { Ownership } from '@systole/api';
 import { type Change, copyContents, soleCopyOf, type Volume, type VolumeCopy } from '@systole/cib';
@@ -92,13 +92,17 @@ const failingOver = (copies: Copies, action: ServiceAction): ServiceAction => ({
       : action.decide(round),
 });
 
-/** A rollback copies the data back from the source's disk. Without that disk, the service keeps its volume. */
+/**
+ * A rollback copies the data back from the source's disk. Without that disk, the service keeps its volume. The source's own daemon
+ * checks this, so the service is not stopped while that node is offline.
+ */
 export function needingSource(copies: Copies): ServiceAction {
   const { volume, source, peer } = copies;
   const replace = sh`systole service replace-disk ${volume.name} ${source.node}`;
-  const cause = `the disk on ${source.node} has failed, so ${volume.name} keeps its volume, and its current data is on ${peer.node}. ${ending}, and then: ${replace} DEVICE`;
+  const cause = `the copy on ${source.node} is outdated or its disk has failed, so ${volume.name} keeps its volume, and its current data is on ${peer.node}. ${ending}. If the disk has failed, then run: ${replace} DEVICE`;
   return failingOver(copies, {
     text: `checking the copies of ${volume.name}`,
+    node: source.node,
     decide: (round) => (hasLostSource(copies, round) ? { cause } : done),
   });
 }
@@ -169,7 +173,7 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     {
       text: `starting ${name}`,
       edit: applying(change),
-      ban: pin,
+      ban: { id: pin, node: source.node },
       undo: [
         needingSource(setup),
         ...removal.toSpliced(2, 0, confirmingNewest({ volume, newest: source })),
