@@ -22,6 +22,8 @@ export { changedElements } from './changes/changed-elements.ts';
 export { cibDigest, md5 } from './changes/digest.ts';
 export { operatorSuffix, originOf } from './changes/legacy-origin.ts';
 export { mayWriteAgentState, type Origin, type ProcedureRun, type ServiceOrigin } from './changes/origin.ts';
+export { legacyReasonCode } from './model/legacy-codes.ts';
+export { reasonCodeName, reasonCodeOf, reasonCodes } from './model/reason-code.ts';
 export { digestOf, digestOfPairs, digestWithout, operationDigest } from './changes/parameter-digest.ts';
 export {
   changesMissingIn,

@@ -8,6 +8,8 @@ export interface AgentResult {
   /** The agent's OCF exit code. */
   readonly exitCode: number;
   readonly exitReason?: string | undefined;
+  /** Identifies the exit reason for programs. */
+  readonly reasonCode?: string;
 }
 
 /** OCF exit codes. */

@@ -26,6 +26,7 @@ export * from './ordering.ts';
 export * from './ports.ts';
 export * from './printable.ts';
 export * from './random.ts';
+export * from './report-codes.ts';
 export * from './result.ts';
 export * from './shell-quote.ts';
 export * from './step-context.ts';

@@ -1,12 +1,12 @@
 /** Decides which operations continue with the resource's health check, and what the check's outcome means for them. */
-import { healthCheckMeta } from '@systole/cib';
+import { healthCheckMeta, reasonCodes } from '@systole/cib';
 import { type AgentResult, defined, type ProcessEnded, unavailableCause } from '@systole/kernel';
 import {
   checkExitCode,
   describeProcessEnd,
   executionStatus,
   exitCode,
-  exitReason,
+  reasonIn,
   formatAgentName,
   type HealthCheck,
 } from '@systole/ra';
@@ -84,24 +84,28 @@ export function checkedResult(
   const { outcome } = check;
   const code = outcome.type === 'exited' ? outcome.code : undefined;
   // A start or promotion keeps its exit code. The first monitor reports the problem, but an outage must show at once.
-  const warn = (text: string): Checked => {
-    if (run.intervalMs > 0) return { result: degraded(run, text) };
+  const warn = (text: string, reasonCode?: string): Checked => {
+    if (run.intervalMs > 0) return { result: { ...degraded(run, text), ...defined({ reasonCode }) } };
     return { result: unavailableCause(text) === undefined ? result : { ...result, exitReason: text } };
   };
-  const reason = exitReason(check.stderr) ?? describeProcessEnd(outcome);
+  const { exitReason: reason = describeProcessEnd(outcome), ...coded } = reasonIn(check.stderr);
   // A fault of the checker itself says nothing about the service.
   if (outcome.type !== 'timedOut' && !Object.values(checkExitCode).some((one) => one === code))
-    return warn(`the health check could not run: ${reason}`);
+    return warn(`the health check could not run: ${reason}`, reasonCodes.checkFailing);
   if (code === checkExitCode.degraded) return warn(reason);
   if (checkTarget(run) === undefined) return warn(`the replication state is unknown: ${reason}`);
   const text = checkFailureReason(reason);
-  if (startedWith?.isUnhealthy === true) return warn(text);
+  if (startedWith?.isUnhealthy === true) return warn(text, reasonCodes.checkFailing);
   if (!isEnforced(run, startedWith))
-    return warn(`the new health check has never passed, and would fail the next start: ${reason}`);
+    return warn(
+      `the new health check has never passed, and would fail the next start: ${reason}`,
+      reasonCodes.checkFailing,
+    );
   const failed = {
     status: executionStatus.done,
     exitCode: run.expectedExitCode === exitCode.promoted ? exitCode.failedPromoted : exitCode.generic,
     exitReason: text,
+    ...coded,
   };
   if (run.intervalMs > 0) return { result: failed, check: code === checkExitCode.confirmed ? 'confirmed' : 'failed' };
   const keepsRunning = code !== checkExitCode.exited && run.meta[healthCheckMeta.keepsRunning] === 'true';

@@ -27,6 +27,7 @@ import {
   statelessName,
   stopTimeoutName,
   usualStartName,
+  reasonCodeName,
 } from '@systole/cib';
 import { type AgentResult, defined, type Epoch, unavailableCause } from '@systole/kernel';
 import {
@@ -193,7 +194,8 @@ function otherAttributes(run: Run, failed: boolean): Pick<OperationRecord, 'othe
   const more = failed
     ? defined({ [failureContextName]: run.failureContext, [usualStartName]: run.usualStartMs?.toString() })
     : defined({ [healthName]: run.health, [repeatedFailureName]: repeatedFailure(run) });
-  return Object.keys(more).length === 0 ? known : { other: { ...known.other, ...more } };
+  const added = { ...more, ...defined({ [reasonCodeName]: run.result.reasonCode }) };
+  return Object.keys(added).length === 0 ? known : { other: { ...known.other, ...added } };
 }
 
 function repeatedFailure({ checkFailures: [previous, latest] = [] }: Run): string | undefined {

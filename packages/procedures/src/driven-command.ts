@@ -195,7 +195,7 @@ function* watchUnless(run: Run, runId: string, isStuck: IsStuck): Steps<Progress
       const advice = progress.rollback === undefined ? inBackground : rollbackInBackground;
       throw new SystoleError('timedOut', `timed out while ${step}. ${advice}`);
     }
-    if (step !== reported) yield* call('progress', (reported = step));
+    if (step !== reported) yield* call('progress', (reported = step), progress);
   }
 }
 

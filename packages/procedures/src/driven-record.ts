@@ -10,6 +10,8 @@ export interface Failure {
   readonly cause: string;
   /** The default is `failed`. */
   readonly code?: ErrorCode;
+  /** Identifies the cause for programs: one of `reasonCodes`, or an agent's own. */
+  readonly reasonCode?: string;
   /** The node on which a resource has failed. */
   readonly node?: string;
 }

@@ -82,12 +82,16 @@ export interface Ban {
 export type Step<Memory = object> = Action<Memory> & {
   /** Unless the step is an edit, these also run if it has failed or was interrupted. */
   readonly undo?: readonly Action<Memory>[];
+  /** Its command prints its text even without a terminal, as it does the text of any `Commit`. */
+  readonly isAnnounced?: true;
   /** Collects evidence if this step has failed, before the rollback destroys it. */
   readonly explain?: Action<Memory>;
   readonly ban?: Ban;
   /** From this step on, a failure stops the procedure instead of rolling it back. The sentence says what is left to do. */
   readonly remains?: string;
 };
+
+export const announced = <Memory>(step: Step<Memory>): Step<Memory> => ({ ...step, isAnnounced: true });
 
 export const editing =
   (edit: (draft: Draft) => void) =>

@@ -5,6 +5,7 @@
  */
 import type { Loss, NetworkChange, NetworkReport, StandbyProblem, StatusReport, WaitingAction } from '@systole/api';
 import type { Change, Cib, ServiceOrigin } from '@systole/cib';
+import type { Progress } from './driven-record.ts';
 import type { Reply, Request } from './driven-requests.ts';
 
 export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'members' | 'quorum'>>;
@@ -37,8 +38,8 @@ export interface ProcedureHost {
   /** Takes the node down in the way that the command is named after, such as by restarting its daemon. */
   readonly act: () => void;
   readonly sleep: (ms: number) => void;
-  /** Reports the step that the procedure has reached, or what it is waiting for. */
-  readonly progress: (step: string) => void;
+  /** Reports the step that the procedure has reached, or what it is waiting for. A driven procedure adds its position. */
+  readonly progress: (step: string, progress?: Progress) => void;
   /** `outageWithout` is set if the text warns that this node's departure costs quorum or stops services. */
   readonly remark: (text: string, outageWithout?: string) => void;
 }

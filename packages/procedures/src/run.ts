@@ -15,6 +15,7 @@ import {
 } from '@systole/cib';
 import { invariant, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
+import type { Progress } from './driven-record.ts';
 import { call, type Observation, type Steps } from './host.ts';
 import { beginStandby, failProcedure, isTemporary, leaving, mayEndStandby, released, withData } from './record.ts';
 
@@ -30,6 +31,8 @@ interface StepOptions {
   readonly fields?: Partial<Procedure>;
   readonly data?: Readonly<Record<string, string | undefined>>;
   readonly beginsStandby?: true;
+  /** Of a driven procedure whose command executes the steps. */
+  readonly progress?: Progress | undefined;
   /** A configuration edit that is committed atomically with the step. */
   readonly edit?: (draft: Draft) => void;
   /** Marks the point of no return: what is left to do if the procedure is cancelled from now on. */
@@ -162,8 +165,11 @@ export class Run {
   }
 
   /** Records the next step, an -ing phrase. */
-  *step(step: string, { fields, data, edit, remains, beginsStandby, timeoutMs = 0 }: StepOptions = {}): Steps {
-    yield* call('progress', step);
+  *step(
+    step: string,
+    { fields, data, edit, remains, beginsStandby, progress, timeoutMs = 0 }: StepOptions = {},
+  ): Steps {
+    yield* call('progress', step, progress);
     yield* this.#commit(step, (cib, procedure, wall) => {
       const entered = { ...procedure, ...fields, step, deadline: deadlineOf(wall, timeoutMs) };
       const next = withData(entered, { ...data, ...(remains === undefined ? {} : { remains }) });

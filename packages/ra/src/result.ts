@@ -1,12 +1,22 @@
 /** Derives an operation's result from the finished process: its exit code, and its exit reason on standard error. */
-import { type AgentResult, type ProcessEnded, describeStuck } from '@systole/kernel';
+import { type AgentResult, type ProcessEnded, describeStuck, splitCodes } from '@systole/kernel';
 import { executionStatus, exitCode, ocfExitCode } from './exit-code.ts';
 import type { LocatedAgent } from './places.ts';
 
 const reasonPrefix = 'ocf-exit-reason:';
 
+export const exitReason = (stderr: string): string | undefined => reasonIn(stderr).exitReason;
+
+/** The exit reason, and its code if the agent has appended one. */
+export function reasonIn(stderr: string): Pick<AgentResult, 'exitReason' | 'reasonCode'> {
+  const report = lastReason(stderr);
+  if (report === undefined) return {};
+  const { text, codes: [reasonCode] = [] } = splitCodes(report);
+  return { exitReason: text, ...(reasonCode !== undefined && { reasonCode }) };
+}
+
 /** Returns the last non-empty exit reason. The prefix may appear anywhere in a line. */
-export function exitReason(stderr: string): string | undefined {
+function lastReason(stderr: string): string | undefined {
   for (const line of stderr.split('\n').toReversed()) {
     const at = line.lastIndexOf(reasonPrefix);
     const reason = at === -1 ? '' : line.slice(at + reasonPrefix.length).trim();
@@ -23,7 +33,7 @@ export function operationResult(
   timeoutMs: number,
 ): AgentResult {
   const { outcome } = ended;
-  const said = kind === 'fence' || kind === 'external' ? undefined : exitReason(ended.stderr);
+  const said = kind === 'fence' || kind === 'external' ? {} : reasonIn(ended.stderr);
   switch (outcome.type) {
     case 'exited':
       return {
@@ -33,7 +43,7 @@ export function operationResult(
             ? executionStatus.notInstalled
             : executionStatus.done,
         exitCode: ocfExitCode(kind, operation, outcome.code),
-        ...(said === undefined ? {} : { exitReason: said }),
+        ...said,
       };
     case 'signalled':
       return {

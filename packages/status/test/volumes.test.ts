@@ -70,7 +70,7 @@ test.for([
   ['broken: the disk has failed', 'n1', 'n2: the disk has failed', 'systole service replace-disk wiki n2 DEVICE'],
   ['broken: not connected to n1', undefined, 'n2: not connected to n1', 'when the volume is running on n1'],
   [
-    'broken: not connected to n1, although both nodes keep trying',
+    'broken: not connected to n1, although both nodes keep trying [code=disconnected,unreachable]',
     undefined,
     'n2: not connected to n1, although both nodes keep trying',
     'allow the replication port between n2 and n1',
@@ -96,7 +96,9 @@ test('a secondary that could not mount the volume is not counted on, although it
     values: { 'replication-wiki-volume': `broken: cannot be promoted: ${obstacle}` },
   });
   expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n1/);
-  expect(replicaFindings(statusOf(cib))).toMatchObject([{ advice: `fix this on n2: ${obstacle}` }]);
+  expect(replicaFindings(statusOf(cib))).toMatchObject([
+    { advice: `fix this on n2, where the copy cannot be promoted: ${obstacle}` },
+  ]);
   expect(unfitTarget(rowsIn(cib, present), ['wiki'], 'n2')).toMatchObject({ resource: 'wiki-volume' });
 });
 

@@ -1,5 +1,6 @@
-/** The node attribute `replication-PRIMITIVE`, in which a promotable agent reports a replica: `STATE[ lag=NUMBER(s|B)][: CAUSE]`. */
-import { printable } from '@systole/kernel';
+/** The node attribute `replication-PRIMITIVE`, in which a promotable agent reports a replica: `STATE[ lag=NUMBER(s|B)][: CAUSE[ [code=CODES]]]`. */
+import { printable, splitCodes } from '@systole/kernel';
+import { legacyVolumeCodes } from './legacy-codes.ts';
 import type { Status } from './status.ts';
 import type { Verification } from './volume-verification.ts';
 
@@ -11,6 +12,8 @@ export interface Replication {
   readonly lagSeconds?: number;
   readonly lagBytes?: number;
   readonly cause?: string;
+  /** Identify the cause for programs, if the agent reports them. */
+  readonly codes?: readonly string[];
   /** For a copy of a replicated volume: its service, the node that has the other copy, and which is current if only one is. */
   readonly volume?: {
     readonly service: string;
@@ -34,28 +37,37 @@ export function parseReplication(value: string | undefined): Replication | undef
   if (text === '') return undefined;
   const [, state, lag, unit, rest = ''] = syntax.exec(text) ?? [];
   if (state === undefined) return { state: 'invalid', cause: excerpt(text) };
-  const cause = excerpt(rest.trim());
+  const { text: given, codes } = splitCodes(rest);
+  const cause = excerpt(given.trim());
   return {
     state: state as Replication['state'],
     ...(lag !== undefined && { [unit === 's' ? 'lagSeconds' : 'lagBytes']: Number(lag) }),
     ...(cause !== '' && { cause }),
+    ...(codes && { codes }),
   };
 }
 
-/** What the disk of a replicated volume's copy holds, according to the cause that `ocf:systole:volume` reports. */
-export function copyContents({ cause = '', lagBytes }: Partial<Replication> = {}):
-  | 'nothing'
-  | 'part'
-  | 'all'
-  | 'unknown' {
-  if (cause.startsWith('cannot attach')) return 'unknown';
-  if (/^(?:the disk|no disk)/u.test(cause)) return 'nothing';
-  return /^(?:incomplete|resynchronizing)/u.test(cause) || lagBytes !== undefined ? 'part' : 'all';
-}
+/** The codes of `ocf:systole:volume` that decisions depend on. Its design note describes them. */
+type VolumeCode =
+  | 'cannot-attach'
+  | 'disk-failed'
+  | 'disk-missing'
+  | 'incomplete'
+  | 'not-promotable'
+  | 'local-error'
+  | 'unreachable'
+  | 'peer-error';
 
-/** What keeps a volume's copy from being mounted although its data is current, with the remedy. */
-export const promotionObstacleOf = ({ cause = '' }: Replication): string | undefined =>
-  /^cannot be promoted: (.+)/u.exec(cause)?.[1];
+/** Whether the report of a replicated volume's copy has one of these codes. */
+export const hasVolumeCode = ({ cause = '', codes }: Partial<Replication>, ...wanted: readonly VolumeCode[]): boolean =>
+  wanted.some((code) => (codes ?? legacyVolumeCodes(cause)).includes(code));
+
+/** What the disk of a replicated volume's copy holds. */
+export function copyContents(report: Partial<Replication> = {}): 'nothing' | 'part' | 'all' | 'unknown' {
+  if (hasVolumeCode(report, 'cannot-attach')) return 'unknown';
+  if (hasVolumeCode(report, 'disk-failed', 'disk-missing')) return 'nothing';
+  return hasVolumeCode(report, 'incomplete') || report.lagBytes !== undefined ? 'part' : 'all';
+}
 
 /** Whether any node reports a replica that is not in sync. The report may be left over from an instance that no longer runs. */
 export const hasStaleReplica = ({ nodes }: Status): boolean =>

@@ -66,3 +66,22 @@ test('cibadmin passes --force on', async () => {
   expect(await call('cibadmin', '--create', '-X', xml)).toMatch(/--force\.\nx 78\n$/);
   expect(await call('cibadmin', '--create', '--force', '-X', xml)).toMatch(/^e warning: a op stop[^]*\nx 0\n$/);
 });
+
+test('the history has the origin of each change, whatever its text says', async () => {
+  const { version: base } = await client.cib();
+  const value = set('batch-limit', '3');
+  const change = { base, edits: [{ type: 'insert' as const, path: ['configuration', 'options'], value }] };
+  for (const malformed of ['{', '{"type":"undo","epoch":1}'])
+    await expect(client.changeConfiguration({ change, origin: malformed })).rejects.toMatchObject({ code: 'invalid' });
+
+  const origin = { type: 'service', verb: 'set', service: 'wiki' } as const;
+  await client.change(change, { command: 'undo to 1', origin });
+  await call('crm_attribute', '-n', 'position', '-v', '3');
+  await client.restoreConfiguration({ epoch: base.epoch });
+  const { configurations } = await client.listConfigurations();
+  expect(configurations.slice(-3).map((row) => row.origin)).toEqual([
+    origin,
+    { type: 'attribute', name: 'position' },
+    { type: 'undo', epoch: base.epoch },
+  ]);
+});

@@ -1,13 +1,6 @@
 /** What to do about a copy of a replicated volume that is not in sync. */
 import type { StatusFinding } from '@systole/api';
-import {
-  type Cib,
-  copyContents,
-  promotionObstacleOf,
-  type Replication,
-  unconditionalValues,
-  volumesOf,
-} from '@systole/cib';
+import { type Cib, copyContents, hasVolumeCode, type Replication, unconditionalValues, volumesOf } from '@systole/cib';
 import { printable, sh } from '@systole/kernel';
 
 export interface VolumeCopy {
@@ -16,23 +9,21 @@ export interface VolumeCopy {
 }
 
 /** DRBD has seen I/O errors. A disk that is merely not found may be intact. */
-const hasDiskFailed = ({ cause }: Replication): boolean => cause === 'the disk has failed';
+const hasDiskFailed = (replication: Replication): boolean => hasVolumeCode(replication, 'disk-failed');
 
 export function volumeCopyAdvice({ node, replication }: VolumeCopy): string {
   const { service, peer, soleCopy } = replication.volume;
   if (replication.state === 'catching-up') return `wait until the data of ${service} on ${node} is in sync`;
-  const obstacle = promotionObstacleOf(replication);
-  if (obstacle !== undefined) return `fix this on ${node}: ${obstacle}`;
-  const { cause = '' } = replication;
+  if (hasVolumeCode(replication, 'not-promotable')) return `fix this on ${node}, where the copy ${replication.cause}`;
   if (copyContents(replication) === 'nothing') {
     const check = `check that the disk on ${node} is attached and readable (lsblk, journalctl -k)`;
     return soleCopy === 'peer' || hasDiskFailed(replication)
       ? `${check}. If it has failed, replace it: ${sh`systole service replace-disk ${service} ${node}`} DEVICE`
       : check;
   }
-  if (/\bcannot (?:attach|connect|replicate|take over)\b/u.test(cause))
-    return `fix the reported error on ${cause.includes(`error on ${peer}:`) ? peer : node}; the volume then recovers by itself`;
-  return cause.endsWith('although both nodes keep trying')
+  if (hasVolumeCode(replication, 'cannot-attach', 'local-error', 'peer-error'))
+    return `fix the reported error on ${hasVolumeCode(replication, 'peer-error') ? peer : node}; the volume then recovers by itself`;
+  return hasVolumeCode(replication, 'unreachable')
     ? `check that the network and the firewalls allow the replication port between ${node} and ${peer}; the copies then reconnect by themselves`
     : `the copies reconnect by themselves when the volume is running on ${peer}; if it does not start there, run: ${sh`systole explain ${service}`}`;
 }

@@ -62,7 +62,8 @@ export function* driveHere(run: Run, claim: DrivenClaim, kinds: Kinds): Steps<Pr
       if (typeof result === 'object') driver.report({ key: next.key, ...result });
       if (result === true) {
         procedure = after;
-        if (after.step !== step && progressOf(after)?.hasEnded !== true) yield* run.step(after.step);
+        if (after.step !== step && progressOf(after)?.hasEnded !== true)
+          yield* run.step(after.step, { progress: progressOf(after) });
         continue;
       }
     }

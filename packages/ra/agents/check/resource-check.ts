@@ -116,7 +116,9 @@ async function checkOnce(): Promise<void> {
 
 async function waitUntilReady(): Promise<void> {
   const limit =
-    deadline < operationEnd ? 'the start took far longer than usual' : "not ready within the operation's timeout";
+    deadline < operationEnd
+      ? '(the start took far longer than usual)'
+      : "(not ready within the operation's timeout) [code=not-ready]";
   for (let reason: string | undefined; ;) {
     const timeoutMs = attemptMs();
     const result = await attempt(timeoutMs);
@@ -126,7 +128,7 @@ async function waitUntilReady(): Promise<void> {
       reason = explained(result, timeoutMs);
     exitUnlessRunning();
     const pauseMs = Math.min(pauseMaxMs, Math.max(pauseMinMs, performance.now() / 10));
-    if (leftMs() < 2 * pauseMs) exit(codes.failed, `${reason} (${limit})`);
+    if (leftMs() < 2 * pauseMs) exit(codes.failed, `${reason} ${limit}`);
     await sleep(pauseMs);
   }
 }

@@ -60,7 +60,7 @@ END {
 				else { warning = what; warned_id = id }
 			}
 			# A check that has never passed may itself be broken, and a restart would not fix it.
-			else if (health == "unhealthy") { warning = "service " service " has not passed its container's health check yet"; warned_id = id }
+			else if (health == "unhealthy") { warning = "service " service " has not passed its container's health check yet [code=check-failing]"; warned_id = id }
 		} else if (has_finished && !(service in is_lasting)) {
 			finished[service]++
 		} else if (now < until + 0 && ("retry " service) in written && has_crashed) {

@@ -258,15 +258,15 @@ judge_by_peer() {
 	fi
 }
 
-# Sets `cause` for a secondary that has a disk and is not connected.
+# Sets `cause` and `codes` for a secondary that has a disk and is not connected.
 describe_disconnection() {
-	cause="not connected to $peer ($peer_endpoint)"
+	cause="not connected to $peer ($peer_endpoint)" codes=disconnected
 	if [ -n "$handler_problem" ]; then
-		cause="cannot replicate: $handler_problem"
+		cause="cannot replicate: $handler_problem" codes='local-error'
 	elif [ -n "$connect_problem" ]; then
-		cause="cannot connect to $peer: $connect_problem"
+		cause="cannot connect to $peer: $connect_problem" codes='local-error'
 	elif [ -n "$peer_problem" ]; then
-		cause="cannot connect, because of an error on $peer: $peer_problem"
+		cause="cannot connect, because of an error on $peer: $peer_problem" codes='peer-error'
 	elif [ "$verdict" = wait ] && is_behind "$position" "$witness"; then
 		cause="rolled back to an older state, and waiting for $peer"
 		return
@@ -275,29 +275,30 @@ describe_disconnection() {
 		return
 	fi
 	case $disk:$holder in
-	Inconsistent:*) cause="incomplete, and $cause" ;;
+	Inconsistent:*) cause="incomplete, and $cause" codes=incomplete,$codes ;;
 	Outdated:* | *:peer) cause="outdated, and $cause" ;;
 	esac
 }
 
-# Sets `state`, `lag` and `cause` for the replication attribute. It also uses `peer`, `peer_endpoint`, `size_kib` and the problems.
+# Sets `state`, `lag`, `cause` and `codes` for the replication attribute. It also uses `peer`, `peer_endpoint`, `size_kib` and the problems.
 describe_copy() {
-	state=broken lag='' cause=''
+	state=broken lag='' cause='' codes=''
 	if ! has_disk; then
-		cause=${disk_problem:-the disk has failed}
+		cause='the disk has failed' codes='disk-failed'
+		[ -z "$disk_problem" ] || cause=$disk_problem codes=${disk_code:-}
 	elif [ "$role" = Primary ]; then
 		state=''
 	elif ! is_connected; then
 		describe_disconnection
 	elif [ "$disk $replication" = 'Inconsistent Established' ]; then
-		cause="incomplete, and $peer has no complete copy either"
+		cause="incomplete, and $peer has no complete copy either" codes=incomplete
 	elif [ "$disk" != UpToDate ]; then
-		state=catching-up lag=$((unsynced_kib * 1024))B
+		state=catching-up lag=$((unsynced_kib * 1024))B codes=incomplete
 		cause="resynchronizing, $((size_kib > unsynced_kib ? 100 * (size_kib - unsynced_kib) / size_kib : 0))% done"
 	elif [ -n "$handler_problem" ]; then
-		cause="cannot take over: $handler_problem"
+		cause="cannot take over: $handler_problem" codes='local-error'
 	elif [ "$holder" = peer ] || [ -n "$unproven" ]; then
-		state=catching-up cause="waiting for $peer to confirm the resynchronization"
+		state=catching-up cause="waiting for $peer to confirm the resynchronization" codes=unconfirmed
 	else
 		state=in-sync
 	fi

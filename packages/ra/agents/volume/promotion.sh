@@ -40,5 +40,5 @@ check_mount_program() {
 describe_readiness() {
 	[ "$state" = in-sync ] || return 0
 	each_directory check_mount_point && check_ext4 && check_mount_program && return
-	state=broken cause="cannot be promoted: $obstacle"
+	state=broken cause="cannot be promoted: $obstacle" codes=not-promotable
 }

@@ -22,7 +22,7 @@ recall_disk() {
 observe() {
 	recall_disk
 	disk_problem='' connect_problem='' cloned=''
-	[ ! -e "$runtime/disk-problem" ] || read -r disk_problem <"$runtime/disk-problem"
+	[ ! -e "$runtime/disk-problem" ] || { read -r disk_problem; read -r disk_code || :; } <"$runtime/disk-problem"
 	[ ! -e "$runtime/connect-problem" ] || read -r connect_problem <"$runtime/connect-problem"
 	[ ! -e "$runtime/cloned" ] || cloned=yes
 	read_state && note_bypass
@@ -45,6 +45,11 @@ note_bypass() {
 	return 0
 }
 
+# note_disk_problem CODE TEXT
+note_disk_problem() {
+	printf '%s\n' "${2%%"$newline"*}" "$1" >"$runtime/disk-problem"
+}
+
 # Does not connect: the copy has to prove itself first, and must be usable even if it cannot connect.
 attach() {
 	read_clock
@@ -52,12 +57,12 @@ attach() {
 	forget disk disk-problem connect-problem has-path first-size
 	distrust_disk
 	if ! load_module; then
-		echo "cannot attach the disk without the kernel module drbd: ${output%%"$newline"*}" >"$runtime/disk-problem"
+		note_disk_problem cannot-attach "cannot attach the disk without the kernel module drbd: ${output%%"$newline"*}"
 		return
 	elif ! find_disk && ! adopt_clone; then
 		problem='is missing, unreadable or erased'
 		[ ! -e "$runtime/cloned" ] || problem="has the copy of $peer, and is overwritten once $peer has shown that it uses another disk"
-		echo "no disk has the copy $own_id: $own_disk $problem" >"$runtime/disk-problem"
+		note_disk_problem disk-missing "no disk has the copy $own_id: $own_disk $problem"
 		return
 	fi
 	forget cloned
@@ -69,7 +74,7 @@ attach() {
 	output=$(bring_up 2>&1 </dev/null) && return
 	log "$output"
 	summarize_failure
-	echo "cannot attach $backing: $summary" >"$runtime/disk-problem"
+	note_disk_problem cannot-attach "cannot attach $backing: $summary"
 	take_down
 }
 
@@ -196,7 +201,7 @@ describe_unreachable_peer() {
 	esac
 	read_clock
 	read -r connecting_since 2>/dev/null <"$runtime/connecting-since" || { echo "$now_ms" >"$runtime/connecting-since" && return; }
-	[ $((now_ms - connecting_since)) -lt $unreachable_ms ] || cause="$cause, although both nodes keep trying"
+	[ $((now_ms - connecting_since)) -lt $unreachable_ms ] || cause="$cause, although both nodes keep trying" codes=$codes,unreachable
 }
 
 publish() {
@@ -206,7 +211,7 @@ publish() {
 	describe_copy
 	describe_unreachable_peer
 	describe_readiness
-	report_replication "$state" "$lag" "$cause"
+	report_replication "$state" "$lag" "$cause${codes:+ [code=$codes]}"
 }
 
 refresh_quorum_mode() {

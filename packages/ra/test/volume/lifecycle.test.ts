@@ -74,12 +74,14 @@ describe('start', () => {
     const node = stopped().setDisk('sdb', { id: '1111111111111111' });
     expect([node.run('start').code, node.drbd.up, node.score]).toEqual([0, '', '-INFINITY']);
     expect(node.replication).toContain(`no disk has the copy ${ownId}`);
+    expect(node.replicationCodes).toEqual(['disk-missing']);
   });
 
   test('does not leave DRBD up if the disk cannot be attached', () => {
     const node = stopped().setDisk('sdb', { held: 'yes' });
     expect([node.run('start').code, node.drbd.up, node.score]).toEqual([0, '', '-INFINITY']);
     expect(node.replication).toContain('cannot attach /dev/sdb');
+    expect(node.replicationCodes).toEqual(['cannot-attach']);
   });
 
   test('finds the metadata of a disk that has been enlarged since the last start', () => {

@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { splitCodes } from '@systole/kernel';
 import { afterAll, beforeAll } from 'vitest';
 import { installAgent, installStandIns } from './relocated-agent.ts';
 
@@ -356,8 +357,14 @@ export class Machine {
     return this.attribute('promotion');
   }
 
+  /** Without its codes. */
   get replication(): string | undefined {
-    return this.attribute('replication-wiki-volume');
+    const report = this.attribute('replication-wiki-volume');
+    return report && splitCodes(report).text;
+  }
+
+  get replicationCodes(): readonly string[] | undefined {
+    return splitCodes(this.attribute('replication-wiki-volume') ?? '').codes;
   }
 
   get mountPoints(): readonly string[] {

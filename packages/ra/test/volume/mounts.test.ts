@@ -19,6 +19,7 @@ describe('a secondary that could not mount the volume', () => {
     arrange(node);
     expect(node.run('monitor').code).toBe(0);
     expect(node.replication).toMatch(new RegExp(`^broken: cannot be promoted: .*${text}`, 'u'));
+    expect(node.replicationCodes).toEqual(['not-promotable']);
     expect(node.score).toBe('100');
   });
 

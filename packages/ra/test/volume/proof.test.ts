@@ -180,6 +180,7 @@ describe('a copy that cannot replicate', () => {
     const output = 'x.res:15: in resource systole-wiki, on n1:\n\tIP 10.0.0.1 not found on this host.';
     started(node.before('drbdadm connect *', { shell: `die 10 '${output}'` }));
     expect(node.replication).toBe('broken: cannot connect to n2: IP 10.0.0.1 not found on this host.');
+    expect(node.replicationCodes).toEqual(['local-error']);
     expect(node.attribute('volume-copy-wiki-volume')).toMatch(/ IP 10.0.0.1 not found on this host.$/u);
     expect([node.score, node.run('promote').code]).toEqual(['100', 0]);
   });

@@ -169,7 +169,7 @@ test('a secondary points to the network only after both nodes have been trying t
   const node = secondary().set({ drbd: disconnected });
   const isBlamed = (peerReport: string): boolean | undefined => {
     node.set({ cluster: { peerReport } }).advanceClock(20).run('monitor');
-    return node.replication?.endsWith('although both nodes keep trying');
+    return node.replicationCodes?.includes('unreachable');
   };
   node.set({ cluster: recordFor('n2') });
   expect(['', '', 'primary - -', 'primary - -'].map((report) => isBlamed(report))).toEqual([false, false, false, true]);

@@ -1,5 +1,5 @@
 /** The state of a service on each node, as far as its procedures need it. */
-import { healthOf, type OperationRecord, type ServiceParts } from '@systole/cib';
+import { healthOf, type OperationRecord, type ServiceParts, reasonCodeOf, reasonCodes } from '@systole/cib';
 import { type ClusterState, isPrimitive, passesCheck, type PrimitiveInstance } from '@systole/pe';
 
 export interface Copy {
@@ -72,12 +72,13 @@ export interface Problem {
   /** A verb phrase, such as "failed to start". */
   readonly what: string;
   readonly reason: string;
+  readonly reasonCode?: string | undefined;
   /** It has a fail count, which only a cleanup removes. */
   readonly isFailure: boolean;
 }
 
 const isAboutCheck = (record: OperationRecord): boolean =>
-  healthOf(record) !== undefined || record.exitReason?.includes('health check') === true;
+  healthOf(record) !== undefined || reasonCodeOf(record) === reasonCodes.checkFailing;
 
 /** The recorded failures of these primitives, their failing health checks, and the probes that found them not installed. */
 export const problemsOf = (state: ClusterState, primitives: readonly string[]): readonly Problem[] =>
@@ -91,6 +92,7 @@ export const problemsOf = (state: ClusterState, primitives: readonly string[]): 
           node,
           what: record.operation === 'monitor' ? 'failed after its start' : `failed to ${record.operation}`,
           reason: record.exitReason || reason,
+          reasonCode: reasonCodeOf(record),
           isFailure: true,
         })),
         ...warnings

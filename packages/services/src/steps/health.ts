@@ -1,7 +1,7 @@
 /** Waits until the cluster has started a new or changed service by itself, and explains a failure. */
-import { digestOf } from '@systole/cib';
-import { SystoleError } from '@systole/kernel';
-import { progressOf } from '@systole/procedures/driven-record';
+import { digestOf, reasonCodes } from '@systole/cib';
+import { defined, SystoleError } from '@systole/kernel';
+import { type Failure, progressOf } from '@systole/procedures/driven-record';
 import type { Reply } from '@systole/procedures/driven-requests';
 import { done, isSettled } from '@systole/procedures/driven-steps';
 import { nodesOf, problemsOf } from './copies.ts';
@@ -23,14 +23,17 @@ const logLines = 15;
 /** The logs are stored with the procedure, whose size is limited. */
 const logsMax = 2;
 
-/** The cause of a failure that only the cluster's status can explain. */
-export const notStarted = (name: string): string => `the cluster does not start ${name} on any node`;
+/** A failure that only the cluster's status can explain. */
+const notStarted = (name: string): Failure => ({
+  cause: `the cluster does not start ${name} on any node`,
+  reasonCode: reasonCodes.notStarted,
+});
 
 function awaitRunning(round: ServiceRound, { name, primitives, stableMs }: Startup): ServiceDecision {
   if (!isSettled(round, primitives)) return undefined;
   if (primitives.every((id) => nodesOf(round.state, id).length > 0))
     return round.lasted('running') >= stableMs ? done : undefined;
-  return round.lasted('idle') >= idleMs ? { cause: notStarted(name) } : undefined;
+  return round.lasted('idle') >= idleMs ? notStarted(name) : undefined;
 }
 
 /** Fails at the first new problem. Self-healing would try other nodes, but each node must be able to run the service. */
@@ -43,8 +46,8 @@ export const starting = (startup: Startup): ServiceAction => ({
       ({ key, node }) => !known.includes(key) && startup.nodes?.includes(node) !== false,
     );
     if (problem === undefined) return awaitRunning(round, startup);
-    const { resource, what, node, reason } = problem;
-    return { cause: `${resource} ${what} on ${node}: ${reason}`, node };
+    const { resource, what, node, reason, reasonCode } = problem;
+    return { cause: `${resource} ${what} on ${node}: ${reason}`, node, ...defined({ reasonCode }) };
   },
 });
 

@@ -7,6 +7,7 @@ import type { Draft } from '@systole/language/draft/draft';
 import { observedRows } from '@systole/pe';
 import {
   type Action,
+  announced,
   applying,
   areStopped,
   done,
@@ -101,6 +102,7 @@ export function removeService(draft: Draft, given: readonly string[]): void {
 
 const reversible = (text: string, change: Change, recovery: readonly ServiceAction[] = []): ServiceStep => ({
   text,
+  isAnnounced: true,
   edit: applying(change),
   undo: [{ text: 'restoring the configuration', edit: applying(invertChange(change, change.base)) }, ...recovery],
 });
@@ -128,6 +130,7 @@ export function additionSteps(addition: ServiceAddition): readonly ServiceStep[]
     recordingListeners(endpoints),
     {
       text: `starting ${name}`,
+      isAnnounced: true,
       edit: applying(change),
       undo: stopAndRemove({ resources: tops, primitives, remove, stopTimeoutMs: timeoutMs }),
     },
@@ -175,7 +178,7 @@ export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
     ...act,
     { ...verifyingAddresses(after.endpoints, before.endpoints.addresses.length === 0), explain },
     ...finishing,
-    atBest(settling(text, [...before.primitives, ...after.primitives])),
+    announced(atBest(settling(text, [...before.primitives, ...after.primitives]))),
   ];
   return [
     check,

@@ -1,7 +1,7 @@
 /** The steps that replace one copy of a volume with an empty disk, on the same node or on another. */
 import type { Ownership } from '@systole/api';
 import { type Change, soleCopyOf, type Volume, type VolumeCopy } from '@systole/cib';
-import { applying, done, isSettled, lifting } from '@systole/procedures/driven-steps';
+import { announced, applying, done, isSettled, lifting } from '@systole/procedures/driven-steps';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
 import { readingLog, recordingProblems, type Startup, starting } from './health.ts';
 import type { ServiceAction, ServiceStep } from './memory.ts';
@@ -54,12 +54,12 @@ export function replacementSteps(replacement: CopyReplacement): readonly Service
     initializing(volume, copy),
     checkingChange(change, restoring(outside, true)),
     ...outside.flatMap((copies) => disabling(copies, true)),
-    ...outside.toReversed().flatMap((copies) => stopping(copies, timeoutMs)),
+    ...outside.toReversed().flatMap((copies) => stopping(copies, timeoutMs).map(announced)),
     ...(replacement.hasMountPoints ? [] : [settingAside(replacement, copy.node, parents)]),
     ...(startup === undefined ? [] : [recordingProblems(startup.name, startup.primitives)]),
     { text, edit: applying(pin.change), ban: { id: pin.id, node: keeper }, undo: [{ text, edit: unpin }] },
     { text, decide: replace, timeoutMs, ...(startup && { explain: readingLog(startup.name) }) },
-    { ...awaitingReplication(volume, copy.node, switchMs), remains },
+    { ...awaitingReplication(volume, copy.node, switchMs), isAnnounced: true, remains },
     ...(former === undefined ? [] : [{ ...puttingBack(replacement, former), remains: `${remains}. ${ending}` }]),
   ];
 }

@@ -9,7 +9,15 @@ import type { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { setRole } from '@systole/language/edits/resource-meta';
 import { observedRows } from '@systole/pe';
-import { applying, areStopped, done, editing, lifting, stopAndRemove } from '@systole/procedures/driven-steps';
+import {
+  announced,
+  applying,
+  areStopped,
+  done,
+  editing,
+  lifting,
+  stopAndRemove,
+} from '@systole/procedures/driven-steps';
 import { type Endpoints, recordingListeners, verifyingNewService } from './clients.ts';
 import { nodesOf } from './copies.ts';
 import { disabling, type OutsideCopies, restoring, stopping } from './copies-outside.ts';
@@ -126,7 +134,12 @@ function stoppingExisting({ source, existing }: VolumeSetup): readonly ServiceSt
     { text: `starting ${name}`, edit: editing(start) },
     atBest(recovering(existing.startup)),
   ];
-  const wait: ServiceStep = { text, timeoutMs, decide: (round) => (areStopped(round, primitives) ? done : undefined) };
+  const wait: ServiceStep = {
+    text,
+    isAnnounced: true,
+    timeoutMs,
+    decide: (round) => (areStopped(round, primitives) ? done : undefined),
+  };
   return existing.isStarted
     ? [
         { text, decide: stop },
@@ -147,7 +160,8 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
       unused: one.unused.filter(holds),
     }));
   const [here, elsewhere] = [only((node) => node === source.node), only((node) => node !== source.node)];
-  const stop = (all: readonly OutsideCopies[]) => all.toReversed().flatMap((copies) => stopping(copies, timeoutMs));
+  const stop = (all: readonly OutsideCopies[]) =>
+    all.toReversed().flatMap((copies) => stopping(copies, timeoutMs).map(announced));
   const disable = (all: readonly OutsideCopies[]) => all.flatMap((copies) => disabling(copies, true));
   const remove = (draft: Draft): void => removeService(draft, created);
   const resources = [name, volume.clone];
@@ -172,6 +186,7 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     recordingListeners(endpoints),
     {
       text: `starting ${name}`,
+      isAnnounced: true,
       edit: applying(change),
       ban: { id: pin, node: source.node },
       undo: [
@@ -183,7 +198,7 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
     ...(existing?.isStarted === true ? [start] : []),
     { ...failingOver(setup, starting(isStarted ? startup : { ...startup, primitives: [volume.primitive] })), explain },
     ...(existing === undefined ? [{ ...failingOver(setup, verifyingNewService(endpoints)), explain }] : []),
-    awaitingReplication(volume, peer.node),
+    announced(awaitingReplication(volume, peer.node)),
     { text: `starting ${name}`, edit: lifting(pin) },
   ];
 }

@@ -2,7 +2,7 @@
 import type { Ownership } from '@systole/api';
 import { soleCopyOf, type VolumeCopy, volumeParameters, type VolumeSettings } from '@systole/cib';
 import { type ClusterState, observedRows } from '@systole/pe';
-import { type Action, done } from '@systole/procedures/driven-steps';
+import { type Action, announced, done } from '@systole/procedures/driven-steps';
 import type { DataDirectories, GuardedUnits, LocalCopy } from '@systole/procedures/task';
 import type { ServiceAction, ServiceStep } from './memory.ts';
 
@@ -47,6 +47,7 @@ export function initializing(volume: VolumeSettings, copy: VolumeCopy): ServiceS
   return {
     ...common,
     text: `preparing ${disk} on ${node}`,
+    isAnnounced: true,
     task: { name: 'volume-initialize', input },
     undo: [{ ...common, text: `releasing ${disk} on ${node}`, task: { name: 'volume-erase', input } }],
   };
@@ -77,6 +78,7 @@ export const guardingUnits = (input: GuardedUnits, node: string): ServiceStep =>
 
 export const importing = (files: VolumeFiles, copy: VolumeCopy): ServiceStep => ({
   text: `copying ${listed(files)} to the volume on ${copy.node}, and verifying the copy`,
+  isAnnounced: true,
   node: copy.node,
   task: { name: 'volume-import', input: { ...directoriesOf(files), ...localCopy(files.volume, copy) } },
   timeoutMs: transferMs(files.volume),
@@ -105,7 +107,7 @@ export function releasing(release: VolumeRelease): readonly ServiceStep[] {
   const disks = (newest === undefined ? volume.copies : [newest]).map(({ node, disk }) => `${disk} on ${node}`);
   const remains = `${volume.name} has been removed. Its data is on ${disks.join(' and ')}, which "mount -t ext4" can mount. ${ending}`;
   return [
-    ...(newest === undefined ? [] : [exporting(release, newest, true)]),
+    ...(newest === undefined ? [] : [announced(exporting(release, newest, true))]),
     ...nodes.map((node) => puttingBack(release, node)),
   ].map((step) => Object.assign(step, { remains }));
 }

@@ -27,7 +27,7 @@ const decisionIn = (cib: Cib, more: Partial<CopyReplacement> = {}) => decisionOf
 test("the primary's copy is replaced only if the service runs on the other node", () => {
   expect(decisionIn(promoted, { startup })).toMatchObject({ isDone: true });
   const stopped = settled(edited(promoted, ['resource stop wiki']), present);
-  expect(decisionIn(stopped, { startup })).toEqual({ cause: 'the cluster does not start wiki on any node' });
+  expect(decisionIn(stopped, { startup })).toMatchObject({ reasonCode: 'not-started' });
 });
 
 test('the only current copy is never replaced', () => {

@@ -2,6 +2,7 @@
 import type { ServiceSurvey } from '@systole/api';
 import { recoveryClass, resourceIdOf } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
+import { progressOf } from '@systole/procedures/driven-record';
 import { refused } from '@systole/procedures/run';
 import { isDefinedAs, nearItsData, planAddition, withNewService } from '@systole/services/definition/addition';
 import { describeSteps } from '@systole/services/definition/announcement';
@@ -24,7 +25,7 @@ import { survey, surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
 import { readNewService } from './request.ts';
-import { needSameVolume, planVolume, shownSteps } from './volume-setup.ts';
+import { needSameVolume, planVolume } from './volume-setup.ts';
 
 const explainEveryMs = 5000;
 
@@ -102,7 +103,7 @@ async function addService(
     input: setupOf(cib, configuration, plan, outside),
   };
   const watcher = {
-    progress: announcing(context, plan === undefined ? /^starting / : shownSteps),
+    progress: announcing(context),
     poll: explainingTheWait(context, request, input.ids),
   };
   const restored = outside
@@ -128,7 +129,7 @@ function explainingTheWait(context: Context, { name, settings: { check } }: Serv
     const [node] = resources.flatMap(({ id, role, nodes }) =>
       role === 'Starting' && ids.includes(resourceIdOf(id)) ? nodes : [],
     );
-    if (node === undefined || procedure?.step.startsWith('rolling back') === true) return;
+    if (node === undefined || (procedure && progressOf(procedure)?.rollback) !== undefined) return;
     const problem = (await survey(context, { name, url })).nodes.find((one) => one.node === node)?.checkProblem;
     const text = `Waiting for the health check on ${node}${problem === undefined ? '' : ` (${problem})`}. Press Ctrl-C to roll back.`;
     if (text !== explained) announce(context, (explained = text));

@@ -39,8 +39,8 @@ export async function deploy(context: Context, args: readonly string[]): Promise
       );
     const claim = deployClaim(cib, plan, (await context.client.status()).node);
     // Prints the steps even without a terminal, so that the log of a pipeline shows them.
-    const progress = (step: string): void =>
-      /^(?:restarting|waiting)/.test(step) ? announce(context, `${step} …`) : undefined;
+    const progress = (step: string, hasFailed: boolean): void =>
+      hasFailed ? undefined : announce(context, `${step} …`);
     const result = await runService(context, turn, claim, { progress });
     const restarted = Object.keys(result.memory?.roll?.restarted ?? {});
     for (const text of result.warnings ?? []) context.remark(`warning: ${text}`);

@@ -13,6 +13,7 @@ import { sh, SystoleError } from '@systole/kernel';
 import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-command';
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
 import type { Reply, Request } from '@systole/procedures/driven-requests';
+import type { Step } from '@systole/procedures/driven-steps';
 import { driveHere, driveHereWithTurn } from '@systole/procedures/driven/drive-here';
 import { tryConnections } from '@systole/ra/connections';
 import { kinds } from '@systole/services/steps/kinds';
@@ -34,7 +35,8 @@ export interface Turn {
 }
 
 interface Watcher {
-  readonly progress?: (step: string) => void;
+  /** Receives the announced steps, and those of a rollback. Without it, all steps are shown on a terminal. */
+  readonly progress?: (step: string, isRollback: boolean) => void;
   /** Called between two observations. */
   readonly poll?: () => Promise<void>;
   /** Called before the command executes the steps for a user who may not run procedures. It can refuse by throwing. */
@@ -87,9 +89,14 @@ export async function runService(
   let [interrupts, handled] = [0, 0];
   const stopListening = onInterrupt(() => (interrupts += 1));
   const base = hostOf(context);
+  const steps = kinds.stepsOf(claim.kind, claim.input, claim.node) ?? [];
   const host = {
     ...base,
-    progress: progress ?? base.progress,
+    progress: (text: string, at?: Progress) => {
+      if (progress === undefined) return base.progress(text);
+      if (at?.rollback !== undefined) progress(text, true);
+      else if (at === undefined || isAnnounced(steps, text, at)) progress(text, false);
+    },
     request: (request: Request) => fulfil(context, request, isUpgraded ? undefined : claim.node),
     sleep: async (ms: number): Promise<void> => {
       await Promise.all([sleep(ms), poll?.()]);
@@ -100,9 +107,9 @@ export async function runService(
   };
   // No daemon would continue the steps, so a closed terminal or a timeout of the caller is handled like Ctrl-C.
   const onSignal = (): void => void (interrupts === 0 && interrupt());
-  const here = async (steps: typeof driveHere): Promise<Progress> => {
+  const here = async (drive: typeof driveHere): Promise<Progress> => {
     process.on('SIGTERM', onSignal).on('SIGHUP', onSignal);
-    return await executeOn(host, steps(startRun(context), claim, kinds)).finally(() =>
+    return await executeOn(host, drive(startRun(context), claim, kinds)).finally(() =>
       process.off('SIGTERM', onSignal).off('SIGHUP', onSignal),
     );
   };
@@ -132,6 +139,10 @@ export async function runService(
   return isInterrupted ? { ...result, rollback: { ...rollback, cause: 'interrupted', code: 'timedOut' } } : result;
 }
 
+/** Consecutive steps share their text, and only its first appearance is reported. A later round has described itself. */
+const isAnnounced = (steps: readonly Step[], text: string, { round = 0 }: Progress): boolean =>
+  round > 0 || steps.some((step) => step.isAnnounced === true && step.text === text);
+
 /** `prober` is this node if the daemons cannot test connections, so that the command does. */
 async function fulfil(context: Context, request: Request, prober: string | undefined): Promise<Reply> {
   const { client } = context;
@@ -159,11 +170,10 @@ async function fulfil(context: Context, request: Request, prober: string | undef
 }
 
 /** Prints the steps even without a terminal, so that the log of a pipeline shows them. A rollback is announced once. */
-export function announcing(context: Context, isShown: RegExp): (step: string) => void {
+export function announcing(context: Context): NonNullable<Watcher['progress']> {
   let last = '';
-  return (step) => {
-    const isRollback = step.startsWith('rolling back');
+  return (step, isRollback) => {
     const text = isRollback ? 'Rolling back …' : `${step.charAt(0).toUpperCase()}${step.slice(1)} …`;
-    if (text !== last && (isRollback || isShown.test(step))) announce(context, (last = text));
+    if (text !== last) announce(context, (last = text));
   };
 }

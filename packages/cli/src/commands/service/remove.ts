@@ -73,7 +73,7 @@ export async function remove(context: Context, name: string): Promise<void> {
       turn,
       { kind, node: volume?.newest?.node ?? status.node, command, input },
       {
-        ...(volume && { progress: announcing(context, /^(?:stopping|copying) /) }),
+        ...(volume && { progress: announcing(context) }),
         checkPermissions: () => needPermission(cib, { ...cib, configuration }, userInfo().username),
       },
     );

@@ -1,7 +1,8 @@
 /** Output that the `service` commands share. */
+import { legacyReasonCode, reasonCodes } from '@systole/cib';
 import { defined, indented, printable, SystoleError } from '@systole/kernel';
 import type { Progress } from '@systole/procedures/driven-record';
-import { logEndsOf, logsSince, notStarted } from '@systole/services/steps/health';
+import { logEndsOf, logsSince } from '@systole/services/steps/health';
 import type { ServiceMemory } from '@systole/services/steps/memory';
 import type { Context } from '../../shell/context.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
@@ -33,10 +34,13 @@ export const logOf = ({ rollback, memory }: Progress<ServiceMemory>): string =>
   paragraphs(rollback?.node ?? '', memory?.logs ?? []);
 
 /** The options that fix common causes of a failed start. */
-const hints: readonly (readonly [RegExp, string])[] = [
-  [/must stay in the foreground/, 'If the program starts a daemon, add --forking.'],
-  [/not ready within/, 'If the service needs longer to warm up, raise --start-timeout. Otherwise, correct --check.'],
-];
+const hints: ReadonlyMap<string | undefined, string> = new Map([
+  [reasonCodes.daemonized, '\nIf the program starts a daemon, add --forking.'],
+  [
+    reasonCodes.notReady,
+    '\nIf the service needs longer to warm up, raise --start-timeout. Otherwise, correct --check.',
+  ],
+]);
 
 /** Prints the warnings of a procedure that has succeeded. @throws SystoleError with the cause and `outcome` if it was rolled back. */
 export async function needSuccess(
@@ -50,9 +54,9 @@ export async function needSuccess(
     for (const text of warnings) context.remark(`warning: ${text}`);
     return;
   }
-  const { cause, code = 'failed', node } = rollback;
-  const details = cause === notStarted(name) ? await whyNotStarted(context) : logOf(progress);
-  const advice = hints.flatMap(([pattern, text]) => (pattern.test(cause) ? `\n${text}` : [])).join('');
+  const { cause, code = 'failed', node, reasonCode = legacyReasonCode(cause) } = rollback;
+  const details = reasonCode === reasonCodes.notStarted ? await whyNotStarted(context) : logOf(progress);
+  const advice = hints.get(reasonCode) ?? '';
   const result =
     warnings.length === 0
       ? `${outcome.restored ?? ''}.`

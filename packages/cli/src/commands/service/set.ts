@@ -58,7 +58,7 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
     const command = commandLine('set', args, stages.final);
     const claim = { kind: 'service-set', node: status.node, command, input, rolls: input.running?.roll && name };
     const progress = await runService(context, turn, claim, {
-      progress: announcing(context, /^(?:restarting|changing) /),
+      progress: announcing(context),
     });
     await needSuccess(context, name, progress, { verb: 'changed', restored: '; it has its previous settings' });
     const row = serviceRow(

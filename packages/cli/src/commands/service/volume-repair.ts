@@ -26,7 +26,7 @@ import { announcing, commandLine, inTurn, runService, type Turn } from './proced
 import { announce, needSuccess } from './report.ts';
 import { warnOfMountPoints } from './volume-removal.ts';
 import { readDevice } from './volume-request.ts';
-import { needNoProblems, shownSteps } from './volume-setup.ts';
+import { needNoProblems } from './volume-setup.ts';
 import { firewallProblems, newCopyId, newSuffix, surveyStorage } from './volume-survey.ts';
 
 export async function replaceCopy(
@@ -52,7 +52,7 @@ export async function replaceCopy(
 
 async function run(context: Context, turn: Turn, command: string, input: CopyReplacement): Promise<void> {
   const claim = { kind: 'service-replace-copy', node: input.keeper, command, input };
-  const progress = await runService(context, turn, claim, { progress: announcing(context, shownSteps) });
+  const progress = await runService(context, turn, claim, { progress: announcing(context) });
   await needSuccess(context, input.volume.name, progress, { verb: 'changed' });
 }
 

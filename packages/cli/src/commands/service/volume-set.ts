@@ -21,7 +21,7 @@ import { describeService, serviceRow } from './list.ts';
 import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, runService, type Turn } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
-import { needNoProblems, needSameVolume, planVolume, shownSteps } from './volume-setup.ts';
+import { needNoProblems, needSameVolume, planVolume } from './volume-setup.ts';
 import { attachedDisks } from './volume-survey.ts';
 
 const growTimeoutMs = 120_000;
@@ -74,7 +74,7 @@ export async function replicate(
     command: commandLine('set', args, configuration),
     input,
   };
-  const progress = await runService(context, turn, claim, { progress: announcing(context, shownSteps) });
+  const progress = await runService(context, turn, claim, { progress: announcing(context) });
   await needSuccess(context, name, progress, {
     verb: 'changed',
     restored: `; its data is in its directories on ${plan.source.node}`,

@@ -22,9 +22,6 @@ import { fencingProblem } from './checks.ts';
 import { directoriesOf } from './volume-request.ts';
 import { firewallProblems, newCopyId, newSuffix, surveyStorage } from './volume-survey.ts';
 
-/** The steps of the procedure that take time. */
-export const shownSteps = /^(?:preparing|stopping|copying|starting|waiting) /;
-
 /** @throws SystoleError `refused`. With `--force`, the `risks` are only warnings. */
 export function needNoProblems(
   context: Context,

@@ -415,9 +415,9 @@ export class VolumeAgent {
 
 /** The attribute `replication-PRIMITIVE`. */
 function reportOf({ role, disk, connection, replication, holder, isUnproven }: VolumeFacts): string | null {
-  if (disk === 'Diskless') return 'broken: the disk has failed';
+  if (disk === 'Diskless') return 'broken: the disk has failed [code=disk-failed]';
   if (role === 'Primary') return null;
-  if (connection !== 'Connected') return 'broken: not connected';
-  if (disk === 'Inconsistent' && replication === 'Established') return 'broken: incomplete';
+  if (connection !== 'Connected') return 'broken: not connected [code=disconnected]';
+  if (disk === 'Inconsistent' && replication === 'Established') return 'broken: incomplete [code=incomplete]';
   return disk === 'UpToDate' && holder !== 'peer' && isUnproven !== true ? 'in-sync' : 'catching-up';
 }
