@@ -52,7 +52,7 @@ describe('operations that take very long', skipIf(notHere), () => {
     await lab.powerOff(dc);
     await until('web has failed over', () => log().some((line) => line.startsWith('end start web')), 30_000);
     expect(lab.power.log.some(({ node, command }) => node === dc && command !== 'status')).toBe(true);
-    const note = `waiting for the start of db on ${first}: start of app on ${first}`;
+    const note = `waiting for the start of db on ${first}; next: start of app on ${first}`;
     for (const node of [first, second]) {
       const shows = async (): Promise<boolean> => (await lab.trySystole(node, ['status'])).stdout.includes(note);
       await until(`status on ${node} names what app waits for`, shows, 30_000);

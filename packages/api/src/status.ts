@@ -5,14 +5,14 @@ import type { ConsoleNotice } from './console-notice.ts';
 import type { Incident } from './incident.ts';
 import type { InputRow, StoredInput } from './inputs.ts';
 import type { DirectorReport } from './load-balancers.ts';
-import type { ResourceLog } from './resource-logs.ts';
 import type { ReplicationLogin } from './replication-login.ts';
-import type { ServiceRow } from './service-rows.ts';
+import type { ResourceLog } from './resource-logs.ts';
 import type { ReloadResult } from './service-reload.ts';
+import type { ServiceRow } from './service-rows.ts';
 import type { ServiceSurvey } from './service-survey.ts';
-import type { TakeoverFacts } from './takeover.ts';
 import type { StandbyReport } from './standby-checks.ts';
 import type { StatusFinding } from './status-finding.ts';
+import type { TakeoverFacts } from './takeover.ts';
 
 export interface StatusReport {
   readonly format: 'systole-status/1';
@@ -325,6 +325,14 @@ export interface NodeRow {
   readonly uncleanReason?: string;
 }
 
+/** What a resource that a `service` command has created is to its service. */
+export interface ServicePart {
+  readonly service: string;
+  readonly kind: 'program' | 'address' | 'data';
+  /** `nginx`, `address`, `data`. Absent for a program that the service's own name describes. */
+  readonly name?: string;
+}
+
 export interface ResourceRow {
   /** The resource's name, with an instance number only for unique clone instances. Same as `rsc`. */
   readonly id: string;
@@ -340,6 +348,8 @@ export interface ResourceRow {
   readonly agent?: string;
   /** The group, clone or bundle that contains the resource. */
   readonly within?: string;
+  /** Absent for a hand-written resource, and if the caller may read only part of the configuration. */
+  readonly partOf?: ServicePart;
   /** For a member of a cloned group, the group. */
   readonly group?: string;
   /** For a bundle replica, its container and IP address resources, which have no rows of their own. */

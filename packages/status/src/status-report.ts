@@ -1,6 +1,7 @@
 /** Builds the response to `GET /v1/status` from the node's state and the policy engine's evaluation of the CIB. */
 import { configuredChecks } from '@systole/admission/lint/health-checks';
 import type { StatusReport } from '@systole/api';
+import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import {
   type Cib,
   connectedNodes,
@@ -24,6 +25,7 @@ import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
 import { defined, printable, sh } from '@systole/kernel';
 import { version } from '@systole/kernel/version';
 import { type ClusterState, hotStandbysIn, impairedStandbysIn, readClusterState, reportRolls } from '@systole/pe';
+import { withPartNames } from '@systole/services/state/part-names';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
 import { failedDeploys } from './failed-deploys.ts';
@@ -97,12 +99,15 @@ export function readCib(
       });
     }),
   );
+  const resources = withPartNames(rows.resources, cib.configuration);
+  const names = namesIn({ resources });
   const degraded = degradedResources(cib, rows.resources, at);
   const reachability = reachabilityRows(cib, rows.resources);
   return {
     cib,
     cibVersion: formatVersion(cib.version),
     ...rows,
+    resources,
     ...(degraded.length === 0 ? {} : { degraded }),
     ranTwice: splitBrains(cib, at).filter(({ resource }) => isConfigured(clusterState, resource)),
     ...(moving.length === 0 ? {} : { moving }),
@@ -115,8 +120,8 @@ export function readCib(
     messages: [
       ...clusterState.messages,
       ...stoppedDevices(clusterState),
-      ...linkProblems(clusterState),
-      ...yieldedAddresses(clusterState),
+      ...linkProblems(clusterState, names),
+      ...yieldedAddresses(clusterState, names),
       ...failedChecks(clusterState),
       ...failedDeploys(clusterState),
       ...ticketMessages({ clusterState, cib, at }),
@@ -139,26 +144,26 @@ const splitBrains = (cib: Cib, now: number): NonNullable<StatusReport['ranTwice'
   });
 
 /** One warning for each interface, however many floating addresses use it. */
-const linkProblems = ({ nodes }: ClusterState): StatusReport['messages'] =>
+const linkProblems = ({ nodes }: ClusterState, names: ResourceNames): StatusReport['messages'] =>
   nodes.flatMap((node) => {
     const reported = [...node.attributes].filter(([name]) => node.isOnline && name.startsWith(linkProblemPrefix));
     return [...Map.groupBy(reported, ([, value]) => value)].flatMap(([value, attributes]) => {
       const problem = parseLinkProblem(value);
       if (problem === undefined) return [];
-      const [first, ...others] = attributes.map(([name]) => name.slice(linkProblemPrefix.length));
+      const [first, ...others] = attributes.map(([name]) => names.of(name.slice(linkProblemPrefix.length)));
       const what = `${first}${others.length === 0 ? '' : ` and ${others.length} more`}`;
       const text = `${node.name} cannot serve ${what}: ${describeLinkProblem(problem)}; this clears when the link is back`;
       return [{ level: 'warning', text } as const];
     });
   });
 
-const yieldedAddresses = ({ nodes }: ClusterState): StatusReport['messages'] =>
+const yieldedAddresses = ({ nodes }: ClusterState, names: ResourceNames): StatusReport['messages'] =>
   nodes.flatMap(({ name, isOnline, attributes }) =>
     [...attributes].flatMap(([attribute, value]) => {
       const hold = isOnline && attribute.startsWith(addressHoldPrefix) ? parseAddressHold(value) : undefined;
       if (hold?.kind !== 'served') return [];
       const resource = attribute.slice(addressHoldPrefix.length);
-      const text = `${name} does not take ${resource}: ${describeAddressHold(hold)}; it takes over when that host stops serving`;
+      const text = `${name} does not take ${names.of(resource)}: ${describeAddressHold(hold)}; it takes over when that host stops serving`;
       return [{ level: 'warning', text } as const];
     }),
   );

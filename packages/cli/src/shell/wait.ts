@@ -1,11 +1,13 @@
 /** Waits until the cluster has carried out a command or is idle, shows progress, and reports any requested state that was not reached. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatusReport, WaitingAction } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import type { Cib } from '@systole/cib';
+import { describeAction } from '@systole/diagnostics/text/actions';
 import { diagnosticText, ignoreCodes, printable, SystoleError } from '@systole/kernel';
+import type { Context } from './context.ts';
 import { ignoreRequestError } from './failure.ts';
 import { interruptible } from './interrupt.ts';
-import type { Context } from './context.ts';
 import type { WantedState } from './wanted-state.ts';
 
 /** Time for a change to reach the DC. An idle state seen before then may predate the change. */
@@ -184,7 +186,8 @@ async function untilNothingAwaited(context: Context, timeoutMs: number, awaited:
       if (report === undefined) continue;
       const actions = await awaited(report);
       if (actions?.length === 0) return 'busy';
-      subject = describeActions(actions ?? report.transition.running ?? report.transition.waiting ?? []) ?? subject;
+      subject =
+        describeActions(actions ?? report.transition.running ?? report.transition.waiting ?? [], report) ?? subject;
       const text = `waiting for ${subject ?? 'the cluster'}`;
       if (isJson || text === shown || (!terminal.isTerminal && performance.now() - begin < QUIET_MS)) continue;
       if (terminal.isTerminal) terminal.progress(text);
@@ -197,12 +200,9 @@ async function untilNothingAwaited(context: Context, timeoutMs: number, awaited:
   }
 }
 
-function describeActions([first, ...others]: readonly WaitingAction[]): string | undefined {
+function describeActions([first, ...others]: readonly WaitingAction[], report: StatusReport): string | undefined {
   if (first === undefined) return undefined;
-  const name = ({ operation, resource, node }: WaitingAction): string =>
-    resource === undefined
-      ? `the ${operation}${node === undefined ? '' : ` of ${node}`}`
-      : `the ${operation} of ${resource}${node === undefined ? '' : ` on ${node}`}`;
+  const name = (action: WaitingAction): string => `the ${describeAction(action, namesIn(report))}`;
   const cause = first.waitsFor === undefined ? '' : `, which follows ${name(first.waitsFor)}`;
   return printable(`${name(first)}${cause}${others.length === 0 ? '' : ` (and ${others.length} more)`}`);
 }

@@ -75,7 +75,7 @@ export const node: Level = {
       details:
         'Waits until no other node is being rebooted and the cluster can run without this one. Once the node is ' +
         'back, its standby checks pass and its replicas have caught up, it returns to service and the next node may ' +
-        'start. All nodes can therefore run this command at the same time. Once a node has its turn, it continues ' +
+        'start. All nodes can therefore run this command at the same time. Once a node has begun, it continues ' +
         'even if the terminal is lost; its output is in the journal, as systole-reboot.\n\nAny failure stops the rollout. To ' +
         'resume, repeat the command on the failed node; to cancel, run "systole cluster cancel". With --force, ' +
         'resources that no other node can run are stopped, and failed standby checks are ignored.',

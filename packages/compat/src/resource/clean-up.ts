@@ -40,7 +40,7 @@ export async function requestCleanUp(
     return failure(exitCodes.noSuch, `resource ${resource} does not exist`);
   const filter = operation === undefined ? {} : { operation, intervalMs: intervalMs.value };
   const lines = new Set<string>();
-  for (const target of cleanUpTargets(resources, { resource, node })) {
+  for (const target of cleanUpTargets(resources, { resource, node }, 'resource')) {
     const answer = await context.request({ type: 'cleanUp', isWhole, ...target, ...filter });
     if (!answer.ok) return outputOf(answer);
     lines.add(`Cleaned up ${target.resource ?? 'all resources'} on ${target.node ?? 'all nodes'}`);

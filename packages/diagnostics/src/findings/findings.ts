@@ -1,5 +1,6 @@
 /** Derives findings from a status report: what is wrong with the cluster, why, and how to fix it. */
 import type { StatusReport, StatusFinding } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { listed, printable, sh } from '@systole/kernel';
 import { isBuiltVersion, version } from '@systole/kernel/version';
 import { endMaintenance, startAll, removeConstraint } from '@systole/language/edits/remedies';
@@ -195,7 +196,8 @@ function changeFindings(report: StatusReport): readonly StatusFinding[] {
 
 const multipleActiveFindings = ({ ranTwice = [], resources }: StatusReport): readonly StatusFinding[] =>
   ranTwice.map(({ resource, nodes, at, isHarmless, externalStarts }) => {
-    const text = `${resource} ran on ${nodes.join(' and ')} at the same time (split brain)`;
+    const name = namesIn({ resources }).of(resource);
+    const text = `${name} ran on ${nodes.join(' and ')} at the same time (split brain)`;
     const history = `to see what happened: ${sh`systole history resource ${resource}`}`;
     const common = { code: 'resource.twice', since: at * 1000, about: { resource }, cures: [] };
     if (isHarmless === true) return { ...common, level: 'note', text, advice: history };
@@ -207,7 +209,7 @@ const multipleActiveFindings = ({ ranTwice = [], resources }: StatusReport): rea
       return {
         ...common,
         level: 'warning',
-        text: `${resource} was started outside the cluster, and ran on ${nodes.join(' and ')} at the same time`,
+        text: `${name} was started outside the cluster, and ran on ${nodes.join(' and ')} at the same time`,
         ...(externalStarts.length === 0 ? {} : { cause: printable(externalStarts.join('; ')) }),
         advice: `if the copies share data, check it; ${prevention}to clear this warning: ${sh`systole resource cleanup ${resource}`}`,
       };
@@ -273,11 +275,12 @@ const modeFindings = ({ modes = [], nodes }: StatusReport, { authorOf }: Finding
   });
 
 /** Reports moves in progress, and constraints that earlier moves left in the configuration. */
-function moveNotes({ moving = [], transition }: StatusReport, { leftovers }: FindingFacts): readonly StatusFinding[] {
+function moveNotes(report: StatusReport, { leftovers }: FindingFacts): readonly StatusFinding[] {
+  const { moving = [], transition } = report;
   const notes = moving.map(({ resource, from, to, orderedBy: dc }): StatusFinding => ({
     code: 'resource.moving',
     level: 'note',
-    text: `${resource} is moving from ${from} to ${to}${dc === undefined ? '' : ` (initiated by ${dc})`}`,
+    text: `${namesIn(report).of(resource)} is moving from ${from} to ${to}${dc === undefined ? '' : ` (initiated by ${dc})`}`,
     about: { resource },
     cures: [],
   }));

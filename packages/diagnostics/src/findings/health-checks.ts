@@ -1,5 +1,6 @@
 /** Findings about running resources whose health check fails. */
 import type { StatusFinding, StatusReport } from '@systole/api';
+import type { ResourceNames } from '@systole/api/resource-names';
 import { resourceIdOf } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { cleanUp } from '@systole/language/edits/remedies';
@@ -16,12 +17,12 @@ export function slowCheckHints(resource: string, reason = ''): readonly string[]
   return [`If it is only slow, allow more time: ${command}`];
 }
 
-export function healthCheckFinding({ resource, node, reason, healthCheck }: Row): StatusFinding {
+export function healthCheckFinding({ resource, node, reason, healthCheck }: Row, names: ResourceNames): StatusFinding {
   const name = resourceIdOf(resource);
   const about = { resource: name, node };
   if (healthCheck === 'failing') {
     const advice = 'the cluster recovers it unless the check passes again within that time';
-    const text = `${name} is failing its health check on ${node}`;
+    const text = `${names.of(name)} is failing its health check on ${node}`;
     return {
       code: 'resource.checkFailing',
       level: 'warning',
@@ -35,7 +36,7 @@ export function healthCheckFinding({ resource, node, reason, healthCheck }: Row)
   return {
     code: 'resource.unhealthy',
     level: 'error',
-    text: `${name} is unhealthy on ${node}, and is left running because recovery has not helped`,
+    text: `${names.of(name)} is unhealthy on ${node}, and is left running because recovery has not helped`,
     cause: reason,
     advice: 'the likely cause is a dependency of the service, or the health check itself',
     about,

@@ -1,5 +1,6 @@
 /** Reports a move, a recovery, a start or a tolerated check failure that takes too long. */
 import type { StatusFinding, StatusReport } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { listed, sh } from '@systole/kernel';
 import { failingChecks, isUnavailable, type Service, servicesOf, toleratedInterruptionMs } from '@systole/pe/services';
 import type { FindingFacts } from './facts.ts';
@@ -23,7 +24,7 @@ export function interruptionFindings(
       {
         code: 'resource.interrupted',
         level: 'error',
-        text: `${name} has been unavailable for more than ${toleratedInterruptionMs / 1000} s`,
+        text: `${namesIn(report).of(name)} has been unavailable for more than ${toleratedInterruptionMs / 1000} s`,
         since,
         advice: `for details: ${sh`systole history resource ${name}`}`,
         about: { resource: name },
@@ -49,11 +50,12 @@ export function slowStartFindings(
     .map(({ name }) => name);
   const [first, second] = late;
   if (first === undefined) return [];
+  const names = namesIn(report).all(late);
   return [
     {
       code: 'resource.slowStart',
       level: 'warning',
-      text: `${listed(late)} ${second === undefined ? 'has' : 'have'} not started within ${toleratedInterruptionMs / 1000} s`,
+      text: `${listed(names)} ${names.length === 1 ? 'has' : 'have'} not started within ${toleratedInterruptionMs / 1000} s`,
       advice: `for details: ${sh`systole history resource ${first}`}`,
       about: second === undefined ? { resource: first } : {},
       cures: [],

@@ -1,5 +1,6 @@
 /** Reports the data that a service has left on the local disk of a node where it no longer runs. */
 import type { StatusFinding, StatusReport } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { type Cib, localDataPrefix } from '@systole/cib';
 import { listed, sh } from '@systole/kernel';
 import type { FindingFacts } from './facts.ts';
@@ -25,7 +26,7 @@ export const localDataNotes = ({ resources }: StatusReport, { localData }: Findi
       {
         code: 'resource.dataLeftBehind',
         level: 'note',
-        text: `${id} is running on ${listed(nodes)} without the local data that it has left on ${listed(others)}`,
+        text: `${namesIn({ resources }).serviceOf(id)} is running on ${listed(nodes)} without the local data that it has left on ${listed(others)}`,
         advice:
           `if it needs that data, copy it, or run: ${sh`systole resource move ${id} ${others[0]}`}; ` +
           `if not: ${sh`systole resource meta ${id} set data-storage none`}`,

@@ -1,5 +1,6 @@
 /** Findings about nodes: failures, and temporary states such as standby that should not be forgotten. */
 import type { NodeRow, StatusReport, StatusFinding } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { defined, listed, sh } from '@systole/kernel';
 import { cleanUp, endNodeMaintenance, endStandby, switchOn } from '@systole/language/edits/remedies';
 import type { FindingFacts } from './facts.ts';
@@ -128,6 +129,7 @@ function standbyByFailure({ name }: NodeRow, { failures }: StatusReport): Status
 function standby({ name }: NodeRow, { resources, transition }: StatusReport, facts: FindingFacts): StatusFinding {
   const left = [...new Set(resources.filter((row) => row.nodes.includes(name)).map(({ id }) => id))];
   const [first] = left;
+  const names = namesIn({ resources }).all(left);
   const rest = {
     code: 'node.standby',
     ...requestedBy(facts.authorOf(name, 'standby')),
@@ -136,11 +138,11 @@ function standby({ name }: NodeRow, { resources, transition }: StatusReport, fac
   };
   const text = `node ${name} is in standby`;
   if (first === undefined) return { ...rest, level: 'note', text: `${text}: it runs no resources` };
-  if (transition.state !== 'idle') return { ...rest, level: 'note', text: `${text}: moving ${listed(left)} away` };
+  if (transition.state !== 'idle') return { ...rest, level: 'note', text: `${text}: moving ${listed(names)} away` };
   return {
     ...rest,
     level: 'warning',
-    text: `${text}, but ${listed(left)} ${left.length === 1 ? 'is' : 'are'} still running there`,
+    text: `${text}, but ${listed(names)} ${names.length === 1 ? 'is' : 'are'} still running there`,
     advice: `for details: ${sh`systole explain ${first}`}`,
   };
 }
@@ -193,10 +195,10 @@ export const missingWatchdogFindings = (report: StatusReport, { devicesFor }: Fi
     });
 
 /** Explains why services stop although nothing has failed, and why a shutdown takes long. */
-export function quorumEndingFindings({ quorumEnding }: StatusReport): readonly StatusFinding[] {
+export function quorumEndingFindings({ quorumEnding, resources }: StatusReport): readonly StatusFinding[] {
   if (quorumEnding === undefined || quorumEnding.stops.length === 0) return [];
   const { leaving, stops } = quorumEnding;
-  const stopping = listed(stops.map(({ resource, node }) => `${resource} on ${node}`));
+  const stopping = listed(stops.map(({ resource, node }) => `${namesIn({ resources }).of(resource)} on ${node}`));
   return [
     {
       code: 'quorum.ending',

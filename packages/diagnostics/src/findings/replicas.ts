@@ -173,7 +173,7 @@ export const stoppedCopyFindings = ({
           code: 'replica.stopped',
           level: 'warning',
           text: `the replica of ${service}'s data on ${peer} is not running`,
-          advice: `${service} cannot fail over until it is; if it does not start, run: ${sh`systole explain ${resource}`}`,
+          advice: `until it starts, ${service} cannot fail over; if it does not start, run: ${sh`systole explain ${resource}`}`,
           about: { resource, node: peer },
           cures: [],
         };

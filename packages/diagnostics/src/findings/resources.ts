@@ -1,5 +1,6 @@
 /** Findings about resources: failures, and temporary states such as unmanaged that should not be forgotten. */
 import type { FailureRow, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { resourceIdOf } from '@systole/cib';
 import { listed, sh, unavailableCause } from '@systole/kernel';
@@ -133,13 +134,15 @@ const sinceOf = (failure: FailureRow | undefined): Pick<StatusFinding, 'since'> 
   failure === undefined || failure.last === 0 ? {} : { since: failure.last * 1000 };
 
 /** The command that shows the cause of a failure: the service's log, or the agent's output in the history. */
-export const logCommand = (resource: string, agent: string): string =>
-  /^(?:systemd:|service:|lsb:|ocf:systole:command$)/.test(agent)
+export function logCommand(resource: string, { agent = '', partOf }: Pick<ResourceRow, 'agent' | 'partOf'>): string {
+  if (partOf?.kind === 'program') return sh`systole service logs ${partOf.service}`;
+  return /^(?:systemd:|service:|lsb:|ocf:systole:command$)/.test(agent)
     ? sh`systole resource logs ${resource}`
     : sh`systole history resource ${resource}`;
+}
 
-const logAdvice = ({ id, agent = '' }: ResourceRow, node: string | undefined): string =>
-  `fix the cause${node === undefined ? '' : ` on ${node}`} first; for details: ${logCommand(resourceIdOf(id), agent)}`;
+const logAdvice = (row: ResourceRow, node: string | undefined): string =>
+  `fix the cause${node === undefined ? '' : ` on ${node}`} first; for details: ${logCommand(resourceIdOf(row.id), row)}`;
 
 /** Advice for a bundle replica that the cluster could not connect to. */
 const executorAdvice =
@@ -223,7 +226,7 @@ function unplacedFindings(
     return {
       code: 'resource.nowhere',
       level: 'warning',
-      text: isEmpty ? `${inside} is not running in ${name}` : `${listed(names)} ${isAlone ? 'is' : 'are'} not running`,
+      text: isEmpty ? `${inside} is not running in ${name}` : `${are(report, names)} not running`,
       ...(isAlone && ban !== undefined ? { cause: `${ban.id} bans it from ${ban.node ?? 'a node'}` } : {}),
       ...(names.every((each) => rows.get(each)?.flags.includes('locked'))
         ? {
@@ -240,6 +243,11 @@ function unplacedFindings(
     };
   });
   return [...nowhere, ...ticketNotes(idle.filter(awaitsTicket)), ...timeRuleNotes(idle)];
+}
+
+function are(report: StatusReport, ids: readonly string[]): string {
+  const names = namesIn(report).all(ids);
+  return `${listed(names)} ${names.length === 1 ? 'is' : 'are'}`;
 }
 
 const aboutToStart = ({ transition: { remaining = [] } }: StatusReport): readonly string[] =>
@@ -274,7 +282,10 @@ function unpromotedFindings(report: StatusReport): readonly StatusFinding[] {
     return {
       code: 'resource.unpromoted',
       level: 'error',
-      text: `${clone} is running but has no promoted instance`,
+      text:
+        namesIn(report).partOf(clone) === undefined
+          ? `${clone} is running but has no promoted instance`
+          : `${namesIn(report).of(clone)} is not mounted on any node`,
       ...(stale.length > 0
         ? { cause: 'no replica is in sync', advice: stalePromotionAdvice(clone, stale, report) }
         : { advice: `for details: ${sh`systole explain ${clone}`}` }),
@@ -312,10 +323,9 @@ function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly Sta
       about: isAlone ? { resource: resourceIdOf(name) } : {},
     };
   };
-  const are = (names: readonly string[]): string => `${listed(names)} ${names.length === 1 ? 'is' : 'are'}`;
   return [
     ...groupNames(namesWith('unmanaged')).map((names) => {
-      const text = `${are(names)} unmanaged: monitored, but not started, stopped or recovered`;
+      const text = `${are(report, names)} unmanaged: monitored, but not started, stopped or recovered`;
       return note(
         names,
         { code: 'resource.unmanaged', text, cures: [manage(configured(report, names[0]))] },
@@ -323,7 +333,7 @@ function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly Sta
       );
     }),
     ...groupNames(namesWith('maintenance')).map((names) => {
-      const text = `${are(names)} in maintenance mode: not managed or monitored`;
+      const text = `${are(report, names)} in maintenance mode: not managed or monitored`;
       const remedies = [endResourceMaintenance(configured(report, names[0]))];
       return note(names, { code: 'resource.maintenance', text, cures: remedies }, 'maintenance');
     }),
@@ -333,25 +343,27 @@ function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly Sta
 const degradedFindings = ({ degraded = [], resources }: StatusReport): readonly StatusFinding[] =>
   degraded.map(({ resource: instance, node, reason, healthCheck }) => {
     const resource = resources.find(({ id }) => id === instance)?.inside ?? instance;
-    if (healthCheck !== undefined) return healthCheckFinding({ resource, node, reason, healthCheck });
+    const names = namesIn({ resources });
+    if (healthCheck !== undefined) return healthCheckFinding({ resource, node, reason, healthCheck }, names);
+    const name = names.of(resource);
     const about = { resource, node };
     const cause = unavailableCause(reason);
     return cause === undefined
       ? {
           code: 'resource.degraded',
           level: 'warning',
-          text: `${resource} is degraded on ${node}: ${reason}`,
+          text: `${name} is degraded on ${node}: ${reason}`,
           advice:
-            'the cluster does not restart it for this; the warning clears with the next monitor that finds no problem',
+            'the cluster does not restart it for this; the warning clears with the next check that finds no problem',
           about,
           cures: [],
         }
       : {
           code: 'resource.unavailable',
           level: 'error',
-          text: `${resource} is running on ${node}, but is failing requests`,
+          text: `${name} is running on ${node}, but is failing requests`,
           cause,
-          advice: 'a restart or move would not help; fix the cause, and the next monitor clears this error',
+          advice: 'a restart or move would not help; fix the cause, and the next check clears this error',
           about,
           cures: [],
         };

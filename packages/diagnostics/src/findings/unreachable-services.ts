@@ -21,7 +21,7 @@ function findingsOf(row: ReachabilityRow): readonly StatusFinding[] {
   const turnOff = sh`systole resource meta ${service} set client-probes false`;
   if (row.state === 'unreachable') {
     const common = { about, cures: [], text: describeUnreachable(service, node, row), cause: row.cause };
-    const advice = `${unreachableFix(row)}; if this is intended, run: ${turnOff}`;
+    const advice = `${unreachableFix(row)}; if the other nodes are not meant to connect, turn the probes off: ${turnOff}`;
     return row.isOutage === true
       ? [{ ...common, advice, code: 'service.unreachable', level: 'error' }]
       : [{ ...common, advice, code: 'instance.unreachable', level: 'warning' }];

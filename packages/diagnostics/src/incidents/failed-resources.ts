@@ -1,16 +1,24 @@
 /** One incident for resources that failed in the same way, together with the services that are stopped because of it. */
 import type { FailureRow, Incident, StatusFinding } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
-import { describeOutcome, sh } from '@systole/kernel';
-import { exitCode } from '@systole/ra/exit-code';
+import { sh } from '@systole/kernel';
 import { cleanUp } from '@systole/language/edits/remedies';
 import { isCheckFailure } from '@systole/ra/health-check-reasons';
 import { slowCheckHints } from '../findings/health-checks.ts';
 import { failCountInfinity, logCommand } from '../findings/resources.ts';
 import { formatSpan } from '../text/time.ts';
+import { type Failure, failureReason, failureTitle } from './failure-headlines.ts';
 import { firstCause, hasTimedOut, lastLine } from './first-cause.ts';
-import { are, distinct, instruction, inWords, they } from './phrases.ts';
-import { isAllInStandby, isOutage, isStopped, namesOf, probeFailuresOf, type Service } from './services.ts';
+import { are, distinct, instruction, inWords } from './phrases.ts';
+import {
+  dependentsText,
+  isAllInStandby,
+  isOutage,
+  isStopped,
+  namesOf,
+  probeFailuresOf,
+  type Service,
+} from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
 const failureCodes: ReadonlySet<string> = new Set([
@@ -24,11 +32,6 @@ const failureCodes: ReadonlySet<string> = new Set([
 const incidentS = 300;
 
 const recovering = 'The cluster is recovering it.';
-
-interface Failure extends FailureRow {
-  readonly output: readonly string[];
-  readonly cause: string | undefined;
-}
 
 interface Failed {
   readonly service: Service;
@@ -122,11 +125,12 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
   const isRepeating =
     service.state === 'crash-loop' ||
     (isOutage(service) && blocked.length === 0 && failures.some((one) => one.isSelfHealing === true && one.count > 1));
-  const remedies = distinct(alike.map((one) => one.failures[0]?.resource ?? one.service.name)).map((id) => cleanUp(id));
+  const culprits = alike.map((one) => one.failures[0]?.resource ?? one.service.name);
+  const remedies = distinct(culprits.map((id) => situation.names.serviceOf(id))).map((name) => cleanUp(name));
   const nodes = distinct([...failures.map(({ node }) => node), ...summary.nodes]).toSorted();
-  // A failed probe has no fail count, so only its finding names the node.
-  const uncounted = blocked.length > 0 || nodes.length === 0 ? undefined : `it failed on ${inWords(nodes)}`;
-  const reason = first === undefined ? uncounted : `${they(names)} ${whatFailed(first, failures)}`;
+  const blockedOn = distinct(blocked.map(({ about }) => about.node));
+  const subject = { service, ids: names, failures, nodes, blockedOn };
+  const reason = failureReason(subject, situation.names);
   const isEverywhere = situation.report.nodes.every(
     ({ name, state, standby }) => state !== 'online' || standby === true || nodes.includes(name),
   );
@@ -135,18 +139,18 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
     ...summary,
     key: `resource ${service.name}`,
     level: isOutage(service) ? 'down' : isOver || service.state === 'unwanted' ? 'warning' : 'error',
-    title: titleOf(service, names, distinct(blocked.map(({ about }) => about.node))),
+    title: failureTitle(subject, situation.names),
     ...(reason === undefined ? {} : { reason }),
     // Only the latest of repeated failures has a time, which is not when the outage began.
     ...(since === undefined || isRepeating ? {} : { since }),
     ...(service.state === 'up' || service.state === 'unwanted' ? { isPast: true } : {}),
     details: [
-      ...(failures.some(({ operation }) => operation !== 'stop') ? [] : probeFailuresOf(service)),
+      ...(failures.some(({ operation }) => operation !== 'stop') ? [] : probeFailuresOf(service, situation.names)),
       ...causesOf(failures),
       ...diskStallsDuring(failures, situation),
-      ...(first === undefined ? [] : hintsFor(first)),
+      ...(first === undefined ? [] : hintsFor(first, service)),
       ...consequencesOf(service, failures, blocked, situation),
-      ...(dependents.length === 0 ? [] : [`As a result, ${are(namesOf(dependents))} stopped too.`]),
+      ...dependentsText(namesOf(dependents), names, situation.names),
     ],
     ...(first === undefined || first.output.length === 0 ? {} : { output: first.output }),
     next: [...nextAttemptOf(failures, situation.now), step].join(' '),
@@ -155,46 +159,6 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
     resources: [...names, ...namesOf(dependents)],
     nodes,
   };
-}
-
-function titleOf(service: Service, names: readonly string[], blockedOn: readonly string[]): string {
-  const { state, isFenceDevice, runsOn, rows } = service;
-  const subject = `${isFenceDevice ? `fence device${names.length === 1 ? '' : 's'} ` : ''}${are(names)}`;
-  if (blockedOn.length > 0) return `${subject} blocked on ${inWords(blockedOn)}`;
-  if (state === 'up')
-    return names.length === 1
-      ? `${subject} running on ${inWords(runsOn)} after a failure`
-      : `${subject} running after a failure`;
-  if (state === 'crash-loop') return `${subject} in a crash loop`;
-  if (state === 'no-primary') return `${subject} running without a primary`;
-  if (state === 'unwanted') return `${subject} stopped on request`;
-  if (state === 'changing' && !isFenceDevice) {
-    const { role = '', nodes = [] } = rows.find((row) => row.role.endsWith('ing')) ?? {};
-    return `${subject} ${role.toLowerCase()} on ${inWords(nodes)}`;
-  }
-  return `${subject} not ${isFenceDevice || !isStopped(service) ? 'working' : 'running'}`;
-}
-
-const verbs: Readonly<Record<string, string>> = {
-  monitor: 'failed its monitor',
-  asyncmon: 'was marked as failed',
-  promote: 'could not be promoted',
-  demote: 'could not be demoted',
-  migrate_to: 'failed to migrate',
-  migrate_from: 'failed to migrate',
-};
-
-/** `failed to start on n1 and n2`, with the result if the agent has not explained it. */
-function whatFailed(first: Failure, failures: readonly Failure[]): string {
-  const same = failures.filter(({ operation }) => operation === first.operation);
-  const count = same.reduce((sum, one) => sum + (one.count >= failCountInfinity ? 1 : one.count), 0);
-  const hasExited = first.operation === 'monitor' && first.result?.exitCode === exitCode.notRunning;
-  const verb = hasExited ? 'stopped unexpectedly' : (verbs[first.operation] ?? `failed to ${first.operation}`);
-  const result = first.result === undefined ? first.reason : describeOutcome({ ...first.result, exitReason: '' });
-  const isGeneric = first.result?.exitCode === exitCode.generic && !hasTimedOut(first);
-  const isTelling = result !== undefined && !hasExited && (first.cause === undefined || !isGeneric);
-  const nodes = inWords(distinct(same.map(({ node }) => node)).toSorted());
-  return `${verb} on ${nodes}${count > same.length ? ` ${count} times` : ''}${isTelling ? ` (${result})` : ''}`;
 }
 
 /** The first cause, and at most one different cause from other nodes. */
@@ -224,11 +188,16 @@ function diskStallsDuring(failures: readonly Failure[], { report }: Situation): 
   });
 }
 
-function hintsFor(failure: Failure): readonly string[] {
+function hintsFor(failure: Failure, { rows }: Service): readonly string[] {
   const { resource, operation, result, output } = failure;
   if (hasTimedOut(failure)) {
     const edit = sh`systole configure edit ${resourceIdOf(resource)}`;
     const what = instruction(result?.exitReason ?? `${operation} timed out`);
+    const part = rows[0]?.partOf;
+    if (part?.kind === 'program' && (operation === 'start' || operation === 'stop'))
+      return [
+        `${what}. If it needs longer, run: ${sh`systole service set ${part.service}`} --${operation}-timeout DURATION`,
+      ];
     return [`${what}. If it needs longer, raise "op ${operation} timeout" with: ${edit}`];
   }
   const slow = slowCheckHints(resource, result?.exitReason);
@@ -292,17 +261,19 @@ function nextStep(
     (one) => one.isSelfHealing === true && isBan(one) && rows.some((row) => row.nodes.includes(one.node)),
   );
   if (state === 'changing' && !isBlocked && !isFenceDevice) {
+    const owner = rows[0]?.partOf?.service;
+    const show = owner === undefined ? sh`systole configure show ${name}` : sh`systole service show ${owner}`;
     const isStarting = rows.some(({ role }) => role === 'Starting');
     if (isStarting && failures.some(({ result }) => isCheckFailure(result?.exitReason)))
       return isEverywhere
-        ? `The start waits until its health check passes. It has failed on every node, so a move would not help; check its dependencies and the check itself: ${sh`systole configure show ${name}`}`
+        ? `The start waits until its health check passes. It has failed on every node, so a move would not help; check its dependencies and the check itself: ${show}`
         : `The start waits until its health check passes. To move it now, run: ${sh`systole resource move ${top}`} NODE`;
     if (!isRetry) return recovering;
   }
   const command = others.length > 0 || remedy === undefined ? 'systole resource cleanup' : remedy.command;
   const where = nodes.length === 1 ? inWords(nodes) : 'the nodes';
   const hasCause = failures.some(({ cause }) => cause !== undefined);
-  const log = logCommand(name, rows[0]?.agent ?? '');
+  const log = logCommand(name, rows[0] ?? {});
   if (state === 'down' && isUnmanaged(rows)) return `Start it manually, or run: ${sh`systole resource manage ${name}`}`;
   if (
     !isBlocked &&

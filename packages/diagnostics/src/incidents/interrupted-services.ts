@@ -6,10 +6,12 @@ import { type Situation, summaryOf } from './situation.ts';
 
 /** Omits the services that one of the `earlier` incidents already reports as down. */
 export function interruptedServices(situation: Situation, earlier: readonly Incident[]): readonly Incident[] {
-  const reported = new Set(earlier.flatMap(({ level, resources }) => (level === 'down' ? resources : [])));
+  const { names } = situation;
+  const down = earlier.flatMap(({ level, resources }) => (level === 'down' ? resources : []));
+  const reported = new Set(down.map((id) => names.serviceOf(id)));
   const findings = situation
     .claimFindings(({ code }) => code === 'resource.interrupted')
-    .filter(({ about: { resource = '' } }) => !reported.has(resource));
+    .filter(({ about: { resource = '' } }) => !reported.has(names.serviceOf(resource)));
   const summary = summaryOf(findings);
   const [first] = summary.resources;
   if (first === undefined) return [];
@@ -26,7 +28,7 @@ export function interruptedServices(situation: Situation, earlier: readonly Inci
       resources: summary.resources,
       key: `resource ${first}`,
       level: 'down',
-      title: `${are(summary.resources)} unavailable`,
+      title: `${are(names.all(summary.resources))} unavailable`,
       reason: isCheckFailing ? 'a health check keeps failing' : 'a move, restart or failover is taking long',
       details: progress.map(diagnosticText),
       next: nextStep(first, situation.report, isCheckFailing),

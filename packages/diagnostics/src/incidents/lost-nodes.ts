@@ -1,6 +1,6 @@
 /** One incident for each node that is missing or being fenced, with its services and the progress of its fencing. */
-import { diagnosticText, isOnlyByWatchdog, withoutRepeatedAttempts } from '@systole/kernel';
 import type { Incident, NodeRow, StatusFinding } from '@systole/api';
+import { diagnosticText, isOnlyByWatchdog, withoutRepeatedAttempts } from '@systole/kernel';
 import { certainlyOff } from '@systole/language/edits/remedies';
 import { isKnownAlive } from '../findings/fencing.ts';
 import { formatTime } from '../text/time.ts';
@@ -73,6 +73,7 @@ function unfenced(
     service.rows.some(({ nodes, flags }) => nodes.includes(name) && flags.includes('unclean'));
   const hosted = services.all.filter((service) => isOutage(service) && isThere(service));
   const down = namesOf([...hosted, ...situation.claimStopped(isOutage)]);
+  const impacted = distinct(down.map((id) => situation.names.serviceOf(id)));
   const pending = report.fencing.find((row) => row.target === name && row.state === 'pending');
   // A watchdog wait starts again after a membership change. That is no reason to bypass fencing.
   const isWaitingAgain =
@@ -97,14 +98,14 @@ function unfenced(
     failure === undefined && broken.length === 0 && (pending !== undefined || node.graceLeftMs !== undefined);
   const step = failure === undefined && broken.length === 0 ? remedies[0] : (confirmation ?? remedies[0]);
   const manual = step === undefined ? absence.advice && instruction(absence.advice) : remedyStep(step);
-  const next = isAutomatic ? automaticStep(node, down, remedies, situation) : manual;
+  const next = isAutomatic ? automaticStep(node, impacted, remedies, situation) : manual;
   return {
     ...summary,
     key: `node ${name}`,
     level: down.length === 0 ? 'error' : 'down',
     ...(down.length === 0
       ? { title: `${name} ${what}` }
-      : { title: `${are(down)} probably down`, reason: `${name} ${what}` }),
+      : { title: `${are(impacted)} probably down`, reason: `${name} ${what}` }),
     details: [
       ...(state === 'online' && pending?.cause !== undefined ? [`Cause: ${pending.cause}.`] : []),
       ...(failedStop === undefined ? [] : [`Just before, the ${failedStop}.`]),

@@ -1,6 +1,6 @@
 /** A partition without quorum is one incident, however many nodes are missing and services are stopped. */
-import { diagnosticText } from '@systole/kernel';
 import type { Incident } from '@systole/api';
+import { diagnosticText } from '@systole/kernel';
 import { servesStateless } from '../findings/stateless-services.ts';
 import { are, instruction, inWords } from './phrases.ts';
 import { isOutage, namesOf } from './services.ts';
@@ -35,7 +35,7 @@ export function lostQuorum(situation: Situation): readonly Incident[] {
   const impact =
     down.length === 0
       ? `No ${isServing ? 'other' : 'failed'} service will be recovered.`
-      : `${are(down)} not running here${missing.length === 0 ? '' : `, but may be on ${inWords(missing)}`}.`;
+      : `${are(situation.names.all(down))} not running here${missing.length === 0 ? '' : `, but may be on ${inWords(missing)}`}.`;
   return [
     {
       ...summaryOf([lost, ...causes]),

@@ -1,8 +1,9 @@
 /** The services of a status report, with the other services that each depends on. */
 import type { ResourceRow, StatusReport } from '@systole/api';
+import type { ResourceNames } from '@systole/api/resource-names';
 import { isKnownToRun, isUnavailable, type Service as Observed, servicesOf } from '@systole/pe/services';
 import type { FindingFacts } from '../findings/facts.ts';
-import { distinct, inWords } from './phrases.ts';
+import { are, distinct, inWords } from './phrases.ts';
 
 export interface Service extends Observed<ResourceRow> {
   /** The group, clone or bundle that contains it, or its own name. */
@@ -52,13 +53,24 @@ export const isStopped = ({ state, rows }: Service): boolean =>
   rows.every(({ role, failed }) => role === 'Stopped' && !failed);
 
 /** One sentence for each distinct result of its failed probes. */
-export const probeFailuresOf = ({ name, rows }: Service): readonly string[] =>
+export const probeFailuresOf = ({ name, rows }: Service, names: ResourceNames): readonly string[] =>
   [...Map.groupBy(rows[0]?.failedProbes ?? [], ({ reason }) => reason)].map(
     ([reason, probes]) =>
-      `The probe of ${name} failed on ${inWords(probes.map(({ node }) => node).toSorted())}: ${reason}`,
+      `The probe of ${names.of(name)} failed on ${inWords(probes.map(({ node }) => node).toSorted())}: ${reason}`,
   );
 
 export const namesOf = (services: readonly Service[]): readonly string[] => services.map(({ name }) => name);
+
+/** The sentence about the resources that are stopped because of `causes`. The other parts of their own services go without saying. */
+export function dependentsText(
+  ids: readonly string[],
+  causes: readonly string[],
+  names: ResourceNames,
+): readonly string[] {
+  const own = new Set(causes.map((id) => names.serviceOf(id)));
+  const others = names.all(ids.filter((id) => !own.has(names.serviceOf(id))));
+  return others.length === 0 ? [] : [`As a result, ${are(others)} stopped too.`];
+}
 
 export function isAllInStandby({ nodes }: StatusReport): boolean {
   const online = nodes.filter(({ state }) => state === 'online');

@@ -1,5 +1,6 @@
 /** The input from which incidents are built. Each finding and each stopped service belongs to at most one incident. */
 import type { Incident, StatusFinding, StatusReport } from '@systole/api';
+import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import type { FindingFacts } from '../findings/facts.ts';
 import { distinct } from './phrases.ts';
 import { isStopped, type Service, Services } from './services.ts';
@@ -10,6 +11,7 @@ export class Situation {
   /** Unix time in milliseconds. */
   readonly now: number;
   readonly services: Services;
+  readonly names: ResourceNames;
   #findings: readonly StatusFinding[];
   #stopped: readonly Service[];
 
@@ -18,6 +20,7 @@ export class Situation {
     this.facts = facts;
     this.now = now;
     this.services = new Services(report, facts);
+    this.names = namesIn(report);
     this.#findings = findings;
     this.#stopped = this.services.all.filter(isStopped);
   }

@@ -3,7 +3,7 @@ import type { Incident, Remedy, StatusFinding } from '@systole/api';
 import { diagnosticText, sh } from '@systole/kernel';
 import { endStandby, removeConstraint, start } from '@systole/language/edits/remedies';
 import { are, distinct, instruction, inWords, remedyStep, they } from './phrases.ts';
-import { isAllInStandby, isOutage, namesOf, probeFailuresOf, type Service } from './services.ts';
+import { dependentsText, isAllInStandby, isOutage, namesOf, probeFailuresOf, type Service } from './services.ts';
 import { type Situation, summaryOf } from './situation.ts';
 
 interface Obstacle {
@@ -16,7 +16,7 @@ export const missingPrimaries = (situation: Situation): readonly Incident[] =>
   situation
     .claimFindings(({ code }) => code === 'resource.unpromoted')
     .map((finding) => {
-      const { services } = situation;
+      const { services, names } = situation;
       const clone = finding.about.resource ?? '';
       const members = services.all.filter(({ top }) => top === clone);
       const dependents = namesOf(
@@ -26,23 +26,23 @@ export const missingPrimaries = (situation: Situation): readonly Incident[] =>
         ({ code, about }) => code.startsWith('replica.') && members.some(({ name }) => name === about.resource),
       );
       const isUnscored = members.every(({ name }) => situation.facts.hasPromotionScore?.(name) === false);
+      const unpromoted = isUnscored
+        ? 'its agent has not set a promotion score on any node'
+        : 'it is running but has no promoted instance';
       return {
         ...summaryOf([finding, ...replicas]),
         key: `resource ${clone}`,
         level: 'down',
-        title: `${clone} has no primary`,
-        reason:
-          finding.cause ??
-          (isUnscored
-            ? 'its agent has not set a promotion score on any node'
-            : 'it is running but has no promoted instance'),
-        details: [
-          ...replicas.map(diagnosticText),
-          ...(dependents.length === 0 ? [] : [`As a result, ${are(dependents)} stopped too.`]),
-        ],
+        ...(names.partOf(clone) === undefined
+          ? { title: `${clone} has no primary`, reason: finding.cause ?? unpromoted }
+          : {
+              title: `${names.serviceOf(clone)} is down`,
+              reason: `its data is not mounted on any node${finding.cause === undefined ? '' : `, because ${finding.cause}`}`,
+            }),
+        details: [...replicas.map(diagnosticText), ...dependentsText(dependents, [clone], names)],
         next:
           finding.cause === undefined
-            ? `To see why no instance is promoted, run: ${sh`systole explain ${clone}`}`
+            ? `To see why${names.partOf(clone) === undefined ? ' no instance is promoted' : ''}, run: ${sh`systole explain ${clone}`}`
             : instruction(finding.advice ?? ''),
         resources: distinct([clone, ...namesOf(members), ...dependents]),
       };
@@ -70,7 +70,8 @@ export function stoppedServices(situation: Situation): readonly Incident[] {
   return [...Map.groupBy(obstacles, ({ reason }) => reason).values()].map((group): Incident => {
     const all = group.map(({ service }) => service);
     const services = all.some(isOutage) ? all.filter(isOutage) : all;
-    const names = namesOf(services);
+    const ids = namesOf(services);
+    const names = situation.names.all(ids);
     const { reason, remedy, advice }: Obstacle = group[0] ?? {};
     // A failed check, a link that is down or a missing fence device is reported as a message.
     const hints = reason === undefined ? situation.claimFindings(isHint) : [];
@@ -86,13 +87,16 @@ export function stoppedServices(situation: Situation): readonly Incident[] {
       level: services.some(isOutage) ? 'down' : 'warning',
       title: `${are(names)} not running`,
       reason: reason ?? `no node is eligible to run ${names.length === 1 ? 'it' : 'them'}`,
-      details: [...services.flatMap(probeFailuresOf).slice(0, 2), ...hints.map(({ text }) => text)],
+      details: [
+        ...services.flatMap((one) => probeFailuresOf(one, situation.names)).slice(0, 2),
+        ...hints.map(({ text }) => text),
+      ],
       next:
         remedy === undefined
           ? instruction(advice ?? `to see why ${they(names)} cannot run, run: ${explain}`)
           : remedyStep(remedy),
       remedies: remedy === undefined ? [] : [remedy],
-      resources: names,
+      resources: ids,
     };
   });
 }
@@ -100,7 +104,8 @@ export function stoppedServices(situation: Situation): readonly Incident[] {
 const isHint = ({ code }: StatusFinding): boolean => code === 'configuration.message';
 
 function obstacleOf(service: Service, findings: readonly StatusFinding[], situation: Situation): Obstacle | undefined {
-  const { report, services } = situation;
+  const { report, services, names } = situation;
+  const subject = names.of(service.name);
   const finding = findings.find(({ about }) => about.resource === service.name);
   const bans = situation.facts.leftovers.filter(
     ({ isBan, resource }) => isBan && [service.name, service.top].includes(resource),
@@ -108,19 +113,24 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
   const [ban] = bans;
   if (ban !== undefined) {
     const nodes = inWords(distinct(bans.map(({ node }) => node)).toSorted());
-    return { reason: `${ban.resource} is banned from ${nodes}`, remedy: removeConstraint('ban', ban.resource) };
+    return {
+      reason: `${names.of(ban.resource)} is banned from ${nodes}`,
+      remedy: removeConstraint('ban', ban.resource),
+    };
   }
   if (finding?.cause !== undefined) return { reason: finding.cause, remedy: finding.cures[0] };
   const { flags = [], failedProbes = [], ticket } = service.rows[0] ?? {};
-  if (flags.includes('unmanaged')) return { reason: `${service.name} is unmanaged`, remedy: finding?.cures[0] };
+  if (flags.includes('unmanaged')) return { reason: `${subject} is unmanaged`, remedy: finding?.cures[0] };
   if (flags.includes('maintenance'))
-    return { reason: `maintenance mode keeps the cluster from starting ${service.name}` };
+    return { reason: `maintenance mode keeps the cluster from starting ${names.serviceOf(service.name)}` };
   if (isAllInStandby(report)) {
     const online = report.nodes.filter(({ state }) => state === 'online');
-    const names = online.map(({ name }) => name);
     situation.claimFindings(({ code, level }) => code === 'node.standby' && level === 'note');
     const node = online.find(({ standbyByFailure }) => standbyByFailure !== true)?.name;
-    return { reason: `${are(names)} in standby`, remedy: node === undefined ? undefined : endStandby(node) };
+    return {
+      reason: `${are(online.map(({ name }) => name))} in standby`,
+      remedy: node === undefined ? undefined : endStandby(node),
+    };
   }
   const disabled = services
     .prerequisitesOf(service)
@@ -128,12 +138,12 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
   const [first] = disabled;
   if (first !== undefined)
     return {
-      reason: `a prerequisite was stopped on request: ${inWords(namesOf(disabled))}`,
+      reason: `a prerequisite was stopped on request: ${inWords(names.all(namesOf(disabled)))}`,
       remedy: start(first.name),
     };
   if (failedProbes.length >= report.nodes.filter(({ state, standby }) => state === 'online' && standby !== true).length)
     return {
-      reason: `${service.name} could not be probed on any node`,
+      reason: `${subject} could not be probed on any node`,
       advice: `fix this on the nodes, then run: ${sh`systole resource refresh ${service.name}`}`,
     };
   if (ticket === undefined) return antiColocationOf(service, situation);

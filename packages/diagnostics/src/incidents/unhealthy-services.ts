@@ -17,12 +17,12 @@ export function unhealthyServices(situation: Situation): readonly Incident[] {
     const cause = own[0]?.cause;
     const tried = situation.report.failures.filter(({ resource }) => resourceIdOf(resource) === name);
     const nodes = distinct([...runsOn, ...tried.map(({ node }) => node)]).toSorted();
-    const remedy = cleanUp(name);
+    const remedy = cleanUp(situation.names.serviceOf(name));
     return {
       ...summary,
       key: `resource ${name}`,
       level: 'error',
-      title: `${name} is running on ${inWords(runsOn)}, but is unhealthy`,
+      title: `${situation.names.serviceOf(name)} is running on ${inWords(runsOn)}, but is unhealthy`,
       reason: `starting it on ${inWords(nodes)} has not helped`,
       details: [
         ...(cause === undefined ? [] : [cause]),

@@ -3,8 +3,8 @@ import type { FencingRow, StatusReport } from '@systole/api';
 import type { RecoveryClass } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { type Departure, noFacts } from '../../src/findings/facts.ts';
-import { formatStatusFinding } from '../../src/findings/format.ts';
 import { collectFindings } from '../../src/findings/findings.ts';
+import { formatStatusFinding } from '../../src/findings/format.ts';
 import { incidentsOf } from '../../src/incidents/incidents.ts';
 import { node, report } from '../status-report.ts';
 
@@ -175,9 +175,9 @@ describe('the status', () => {
       { operation: 'migrate_to', resource: 'vm', node: 'n2', cause: 'limit' },
     ] as const;
     const text = output({ transition: { state: 'busy', controller: 'following', waiting, waitingUnlisted: 7 } });
-    expect(text).toContain('note: waiting for the promotion of db on n1: start of vip on n1, shutdown of n1');
-    expect(text).toContain('note: waiting for the fencing of n3: start of web on n2');
-    expect(text).toMatch(/waiting for a free slot \(.*migration-limit\): migration of vm from n2/);
+    expect(text).toContain('note: waiting for the promotion of db on n1; next: start of vip on n1, shutdown of n1');
+    expect(text).toContain('note: waiting for the fencing of n3; next: start of web on n2');
+    expect(text).toMatch(/waiting for a free slot \(.*migration-limit\); next: migration of vm from n2/);
     expect(text).toContain('7 more actions are waiting');
   });
 

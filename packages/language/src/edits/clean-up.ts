@@ -11,15 +11,17 @@ export interface CleanUpTarget {
 
 /**
  * The primitives that a name stands for. For a bundle replica these include its container, its address and what
- * runs inside.
+ * runs inside. In the scope `service`, a service's name includes its addresses and its volume.
  */
 export function cleanUpTargets(
   resources: readonly ResourceRow[],
   { resource: name, node }: { readonly resource?: string | undefined; readonly node?: string | undefined },
+  scope: 'service' | 'resource' = 'service',
 ): readonly CleanUpTarget[] {
   const where = node === undefined ? {} : { node };
   if (name === undefined) return [where];
-  const rows = rowsNamed(resources, name);
+  const others = scope === 'service' ? resources.filter(({ partOf }) => partOf?.service === name) : [];
+  const rows = [...rowsNamed(resources, name), ...others];
   // The connection of a guest node, or a resource that is no longer configured, has a history but no row.
   if (rows.length === 0) return [{ resource: name, ...where }];
   return [

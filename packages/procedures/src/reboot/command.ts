@@ -75,7 +75,10 @@ function* takeTurn(request: RebootRequest): Steps {
     // The reply to an earlier attempt may have been lost.
     if (facts.cib.status.procedure?.runId === runId) return;
     if (yield* call('isAbandoned'))
-      throw new SystoleError('refused', `${node} was not changed: the command ended before its turn`);
+      throw new SystoleError(
+        'refused',
+        `${node} was not changed: the command ended while it was waiting for another operation`,
+      );
     const decision = waiter.decide(facts);
     if (decision.type === 'giveUp')
       throw new SystoleError(decision.code, `${node} was not changed: ${decision.reason}`);

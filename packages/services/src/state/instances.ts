@@ -1,5 +1,6 @@
 /** The instances of a service: the state of its resources on each node. */
 import type { FailureRow, ImpairedStandby, ResourceRow, ServiceInstance, StatusReport } from '@systole/api';
+import type { ResourceNames } from '@systole/api/resource-names';
 import { replicationLabel } from '@systole/api/resource-rows';
 import { byCodeUnit, defined } from '@systole/kernel';
 import { isKnownToRun, type Service } from '@systole/pe/services';
@@ -11,6 +12,7 @@ export interface Servers {
   readonly degraded: NonNullable<StatusReport['degraded']>;
   /** The cluster has nothing left to do, apart from retrying failed resources. */
   readonly isSteady: boolean;
+  readonly names: ResourceNames;
 }
 
 export function activeInstances(servers: Servers): readonly ServiceInstance[] {
@@ -52,8 +54,8 @@ function stateOn(node: string, rows: readonly ResourceRow[], servers: Servers): 
     ({ state, rows: all }) => state !== 'unwanted' && !all.some(({ nodes }) => nodes.includes(node)),
   );
   const incomplete = pending
-    ? `${pending.id} is ${pending.role.toLowerCase()}`
-    : missing && `${missing.name} is stopped`;
+    ? `${servers.names.withinService(pending.id)} is ${pending.role.toLowerCase()}`
+    : missing && `${servers.names.withinService(missing.name)} is stopped`;
   if (incomplete !== undefined) {
     // An instance that is being recovered has not proved that it works again.
     if (failure !== undefined) return { state: 'failed', detail: `${failure}; ${incomplete}` };
@@ -69,7 +71,13 @@ function stateOn(node: string, rows: readonly ResourceRow[], servers: Servers): 
   return { state: isBroken ? 'degraded' : 'healthy', detail: replicationLabel(replication) };
 }
 
-function lastFailureOn(node: string, { failures }: Servers): string | undefined {
+function lastFailureOn(node: string, { failures, names }: Servers): string | undefined {
   const [last] = failures.filter((one) => one.node === node).toSorted((a, b) => b.last - a.last);
-  return last && `${last.operation} failed${last.reason === undefined ? '' : `: ${last.reason}`}`;
+  if (last === undefined) return undefined;
+  const { resource, operation, reason } = last;
+  const what =
+    names.partOf(resource) === undefined
+      ? `${operation} failed`
+      : `${names.withinService(resource)} failed${operation === 'start' || operation === 'stop' ? ` to ${operation}` : ''}`;
+  return reason === undefined ? what : `${what}: ${reason}`;
 }

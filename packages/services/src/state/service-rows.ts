@@ -9,6 +9,7 @@ import type {
   ServiceRow,
   StatusReport,
 } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { replicationLabel } from '@systole/api/resource-rows';
 import { isRunning } from '@systole/api/service-rows';
 import {
@@ -89,6 +90,7 @@ export function serviceRows(
       failures: ids.flatMap((id) => failures.get(id) ?? []),
       degraded: ids.flatMap((id) => degraded.get(id) ?? []),
       isSteady: isSteady(report),
+      names: namesIn(report),
     };
   };
   return services.flatMap((service): readonly ServiceRow[] => {
@@ -119,7 +121,7 @@ export function serviceRows(
     };
     const verdict: Verdict = isStopped
       ? { state: 'stopped' }
-      : (outage([...new Set([...(volume ? [volume] : []), ...servers.primitives, ...own])], report.quorate) ??
+      : (outage([...new Set([...(volume ? [volume] : []), ...servers.primitives, ...own])], report) ??
         failingCheck(servers, now) ??
         lostClients(verdicts) ??
         impairment(row, about(own), missingOn(row.instances, impaired, report), [
@@ -139,19 +141,35 @@ const outages: readonly (readonly [ServiceState, ServiceRow['state'], string])[]
   ['down', 'down', 'is not running'],
 ];
 
-function outage(primitives: readonly Primitive[], isQuorate: boolean): Verdict | undefined {
+function outage(primitives: readonly Primitive[], report: Report): Verdict | undefined {
+  const names = namesIn(report);
   for (const [cause, state, text] of outages) {
     const affected = primitives.find((one) => one.state === cause);
     if (affected === undefined) continue;
-    if (state === 'down' && !isQuorate) return { state: 'unknown', reason: 'no quorum; it may be running elsewhere' };
-    return { state, reason: `${affected.name} ${text}` };
+    if (state === 'down' && !report.quorate)
+      return { state: 'unknown', reason: 'no quorum; it may be running elsewhere' };
+    const isData = names.partOf(affected.name)?.kind === 'data';
+    const what = cause === 'changing' ? progressOf(affected, isData) : undefined;
+    // The state of the volume's agent says nothing to the operator of the service.
+    if (isData && cause === 'unknown') return { state, reason: `it ${text}` };
+    if (isData && what === undefined && cause !== 'crash-loop') return { state, reason: 'its data is not mounted' };
+    return { state, reason: `${names.withinService(affected.name)} ${what ?? text}` };
   }
   return undefined;
 }
 
-function failingCheck({ primitives, degraded }: Servers, now: number): Verdict | undefined {
+const volumeSteps: Readonly<Record<string, string>> = { Promoting: 'being mounted', Demoting: 'being unmounted' };
+
+/** `is starting on n1`. */
+function progressOf({ rows }: Primitive, isData: boolean): string | undefined {
+  const { role = '', nodes = [] } = rows.find((row) => row.role.endsWith('ing')) ?? {};
+  const step = isData ? volumeSteps[role] : role.toLowerCase();
+  return step === undefined || nodes.length === 0 ? undefined : `is ${step} on ${listed(nodes)}`;
+}
+
+function failingCheck({ primitives, degraded, names }: Servers, now: number): Verdict | undefined {
   const failing = primitives.find((one) => keepsFailingCheck(one, degraded, now));
-  return failing && { state: 'down', reason: `${failing.name} keeps failing its health check` };
+  return failing && { state: 'down', reason: `${names.withinService(failing.name)} keeps failing its health check` };
 }
 
 function lostClients(verdicts: readonly ReachabilityRow[]): Verdict | undefined {
@@ -181,7 +199,7 @@ const lostRedundancy = ({ volume }: ServiceParts, primitive: Primitive | undefin
 /** For a service that is available. */
 function impairment(
   { instances, addresses }: Pick<ServiceRow, 'instances' | 'addresses'>,
-  { primitives, degraded }: Servers,
+  { primitives, degraded, names }: Servers,
   missing: readonly string[],
   storage: readonly string[],
 ): Verdict {
@@ -199,11 +217,11 @@ function impairment(
       .map(({ id }) => `${id} is not running`),
     ...primitives
       .filter(({ state, rows }) => state === 'unwanted' && rows.some(({ flags }) => flags.includes('disabled')))
-      .map(({ name }) => `${name} is disabled`),
+      .map(({ name }) => `${names.withinService(name)} is disabled`),
     ...addresses.flatMap(({ resource, ip, node }) => {
       if (node !== undefined && !instances.some((one) => one.node === node && isRunning(one)))
         return `${ip} is on a node without a running instance`;
-      return degraded.some((one) => one.resource === resource) ? `${resource} is degraded` : [];
+      return degraded.some((one) => one.resource === resource) ? `${names.withinService(resource)} is degraded` : [];
     }),
   ];
   return reasons.length === 0 ? { state: 'healthy' } : { state: 'degraded', reason: reasons.join('; ') };

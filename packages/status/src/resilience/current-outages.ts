@@ -1,5 +1,6 @@
 /** The predictions cover only services that are running, so the summary gives no assurance while one is down. */
 import type { Resilience, StatusReport } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { sh, unavailableCause } from '@systole/kernel';
 import { isDown, keepsFailingCheck, type ServiceState, servicesOf } from '@systole/pe/services';
 import { listed } from './loss-facts.ts';
@@ -34,9 +35,10 @@ export function withCurrentOutages(resilience: Resilience, report: StatusReport,
   const found = [...outages(report, now)];
   const [first] = found;
   if (resilience.state !== 'resilient' || first === undefined) return resilience;
-  const what = [...Map.groupBy(found, ([, state]) => state)].map(
-    ([state, rows]) => `${listed(rows.map(([name]) => name))} ${rows.length === 1 ? 'is' : 'are'} ${state}`,
-  );
+  const what = [...Map.groupBy(found, ([, state]) => state)].map(([state, rows]) => {
+    const names = namesIn(report).all(rows.map(([id]) => id));
+    return `${listed(names)} ${names.length === 1 ? 'is' : 'are'} ${state}`;
+  });
   const { risk, otherWeakPoints = [], ...rest } = resilience;
   const risks = [...(risk === undefined ? [] : [risk]), ...otherWeakPoints];
   return {

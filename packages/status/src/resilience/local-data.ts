@@ -1,5 +1,6 @@
 /** Services that a failover would separate from their data. */
 import type { Loss, LossProblem, ServiceData, ServiceRow, WeakPoint } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { type Cib, resourceIdOf } from '@systole/cib';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { defined, sh } from '@systole/kernel';
@@ -80,7 +81,7 @@ function startedWithoutData(before: LossFacts, after: LossFacts): readonly WeakP
     const [to] = hostsIn(after, id);
     if (to === undefined || holders.includes(to) || hostsIn(before, id).length > 0 || !undeclared.has(id)) return [];
     return {
-      text: `${id} would start on ${to} without the local data that it has left on ${listed(holders)}`,
+      text: `${namesIn(after.report).serviceOf(id)} would start on ${to} without the local data that it has left on ${listed(holders)}`,
       fix: `if it needs that data, make sure that it can run there first; to see why it cannot: ${sh`systole explain ${id}`}`,
     };
   });

@@ -1,5 +1,6 @@
 /** Works out the consequences of losing each node, link, fence device and arbiter. */
 import type { Loss, NodeRow } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { type Cib, clusterRecoveryClass } from '@systole/cib';
 import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/prediction';
 import { FencingCoverage } from './fencing-coverage.ts';
@@ -48,7 +49,7 @@ export class NodeLosses {
       kind: 'node',
       name,
       isSurvived: problems.length === 0,
-      problems: [...problems, ...drainProblems(stranded)],
+      problems: [...problems, ...drainProblems(stranded, namesIn(facts.report))],
     };
   }
 

@@ -1,5 +1,6 @@
 /** Determines which resources could not start on which nodes, from the probes and the nodes' own checks. */
 import type { WeakPoint } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { type Cib, describeUnreachable, reachabilityIn, resourceIdOf } from '@systole/cib';
 import { standbysWithoutLibraries } from '@systole/diagnostics/findings/postgresql';
 import { unreachableFix } from '@systole/diagnostics/findings/unreachable-services';
@@ -102,7 +103,7 @@ const repeatedStarts = ({ resources, failures }: LossFacts['report']): readonly 
     const rows = resources.filter(({ rsc }) => rsc === resource);
     const isStarting = rows.some(({ role, nodes }) => role === 'Starting' && nodes.includes(node));
     if (operation !== 'start' || !isStarting || rows.length < 2) return [];
-    const text = `${resource} failed to start on ${node}, and its retry has not succeeded yet`;
+    const text = `${namesIn({ resources }).of(resource)} failed to start on ${node}, and its retry has not succeeded yet`;
     const fix = `fix the failure on ${node}; for details, run: ${sh`systole resource logs ${resource}`}`;
     return [{ resource, node, failedCheck: { text, fix } }];
   });

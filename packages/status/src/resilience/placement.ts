@@ -2,6 +2,7 @@
 import { notSetUp } from '@systole/admission/lint/postgresql';
 import type { LossProblem } from '@systole/api';
 import { type Cib, clusterOption, temporaryConstraint, type Volume, volumeNodesOf, volumesOf } from '@systole/cib';
+import { namesIn, ResourceNames } from '@systole/api/resource-names';
 import {
   type Obstacle,
   type StrandedCause,
@@ -50,10 +51,11 @@ export function placementProblems(
     return fix === undefined ? [] : [{ cause, absent, fix }];
   });
   const { resource } = firstCause;
+  const names = namesIn(facts.report);
   const fallback = {
     cause: firstCause,
     absent: [],
-    fix: `let another node run ${resource}; for details, run: ${sh`systole explain ${resource}`}`,
+    fix: `let another node run ${names.serviceOf(resource)}; for details, run: ${sh`systole explain ${resource}`}`,
   };
   const groups = [...Map.groupBy(diagnosed.length === 0 ? [fallback] : diagnosed, ({ fix }) => fix).values()];
   const later = new Set(groups.slice(1).flatMap((group) => group.map(({ cause }) => cause.resource)));
@@ -65,29 +67,30 @@ export function placementProblems(
     let why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
     if (stale.length > 0) why = `, because ${describeReplicas(stale)}`;
     const { isUnpromoted, staleSuccessor } = first.cause;
+    const isPromotion = isUnpromoted && names.partOf(first.cause.resource) === undefined;
     const outcome =
       staleSuccessor !== undefined && stale.length === 0
         ? `would be promoted on ${staleSuccessor.node}, although ${describeReplicas([staleSuccessor])}`
-        : `could not be ${isUnpromoted ? 'promoted on another node' : 'recovered'}${why}`;
+        : `could not be ${isPromotion ? 'promoted on another node' : 'recovered'}${why}`;
     return {
       kind: 'placement',
-      text: `${listed(affected)} ${outcome}`,
+      text: `${listed(names.all(affected))} ${outcome}`,
       fix: first.fix,
       resources: affected,
     };
   });
 }
 
-export const drainProblems = (stranded: StrandedServices): readonly LossProblem[] => [
-  ...retryProblems(stranded),
+export const drainProblems = (stranded: StrandedServices, names = new ResourceNames([])): readonly LossProblem[] => [
+  ...retryProblems(stranded, names),
   ...roleProblems(stranded),
 ];
 
 /** After a failure, a retry is the best that the cluster can do. A planned drain should not depend on one. */
-function retryProblems({ retried }: StrandedServices): readonly LossProblem[] {
+function retryProblems({ retried }: StrandedServices, names: ResourceNames): readonly LossProblem[] {
   if (retried === undefined) return [];
   const { resources, nodes } = retried;
-  const text = `${listed(resources)} would depend on a retry on ${listed(nodes)}, after a recent failure there`;
+  const text = `${listed(names.all(resources))} would depend on a retry on ${listed(nodes)}, after a recent failure there`;
   const fix = `fix the failure on ${listed(nodes)}, then run: ${sh`systole resource cleanup ${resources[0] ?? ''}`}`;
   return [{ kind: 'placement', text, fix, resources, isDrainOnly: true, needsRetry: true }];
 }

@@ -7,6 +7,8 @@ export const deploymentMs = 180_000;
 
 interface NodeResult extends StandbyResult {
   readonly node: string;
+  /** What the messages call the resource. */
+  readonly name: string;
 }
 
 const recheck = 'then run: systole resilience';
@@ -19,10 +21,13 @@ export function compareReports(
   reports: ReadonlyMap<string, StandbyReport | undefined>,
   earlier: readonly StandbyProblem[],
   now: number,
+  nameOf = (resource: string): string => resource,
 ): readonly StandbyProblem[] {
   const results = [...reports]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([node, report]) => report?.results.map((result) => ({ ...result, node })) ?? []);
+    .flatMap(
+      ([node, report]) => report?.results.map((result) => ({ ...result, node, name: nameOf(result.resource) })) ?? [],
+    );
   const keys = new Set([...reports.values()].flatMap((report) => report?.keyId ?? []));
   const withFiles = Map.groupBy(
     results.filter(({ files }) => files !== undefined),
@@ -38,23 +43,23 @@ export function compareReports(
   ];
 }
 
-function failureOf({ resource, primitives, node, failure }: NodeResult): readonly StandbyProblem[] {
+function failureOf({ resource, name, primitives, node, failure }: NodeResult): readonly StandbyProblem[] {
   if (failure === undefined) return [];
   const { kind } = failure;
   const [text, fix] =
     kind === 'command'
-      ? [`the standby check of ${resource} fails on ${node}`, `repair ${resource} on ${node}`]
-      : [`the files of ${resource} cannot be compared on ${node}`, `correct standby-files of ${resource}`];
+      ? [`the standby check of ${name} fails on ${node}`, `repair ${name} on ${node}`]
+      : [`the files of ${name} cannot be compared on ${node}`, `correct standby-files of ${resource}`];
   return [{ kind, resource, primitives, node, text: printable(`${text}: ${failure.text}`), fix: `${fix}, ${recheck}` }];
 }
 
 /** The fix names no node, so that a configuration that is broken everywhere is one weak point. */
-function restartFailureOf({ resource, primitives, node, restartFailure }: NodeResult): readonly StandbyProblem[] {
+function restartFailureOf({ resource, name, primitives, node, restartFailure }: NodeResult): readonly StandbyProblem[] {
   if (restartFailure === undefined) return [];
   const text = printable(
-    `the standby check of ${resource} fails on ${node}, so the instance that runs there may not start again: ${restartFailure}`,
+    `the standby check of ${name} fails on ${node}, so the instance that runs there may not start again: ${restartFailure}`,
   );
-  const fix = `repair the configuration of ${resource} on each node where the check fails, ${recheck}`;
+  const fix = `repair the configuration of ${name} on each node where the check fails, ${recheck}`;
   return [{ kind: 'restart', resource, primitives, node, text, fix }];
 }
 
@@ -101,18 +106,18 @@ function driftAmong(
   );
   if (reference === undefined) return [];
   return nodes.flatMap((own) => {
-    const { resource, primitives, node } = own;
+    const { resource, name, primitives, node } = own;
     const [first, ...others] = differences(own, reference);
     if (first === undefined) return [];
     const ageMs = Math.max(...[first, ...others].map((one) => one.ageMs));
     const known = earlier.find((one) => one.kind === 'files' && one.resource === resource && one.node === node);
     // A file that keeps changing must not extend the tolerance.
     const until = known === undefined ? now + deploymentMs - ageMs : (known.toleratedUntil ?? now);
-    const more = others.length === 0 ? '' : ` (and ${counted(others.length, 'more file')} of ${resource})`;
+    const more = others.length === 0 ? '' : ` (and ${counted(others.length, 'more file')} of ${name})`;
     const fix =
       own === reference
         ? `create the file on ${node}, or correct standby-files of ${resource}`
-        : `make the files of ${resource} the same on ${node} and ${reference.node}${hasNewerFiles(own, reference) ? ` (${node} has the newer ones)` : ''}`;
+        : `make the files of ${name} the same on ${node} and ${reference.node}${hasNewerFiles(own, reference) ? ` (${node} has the newer ones)` : ''}`;
     return {
       kind: 'files',
       resource,

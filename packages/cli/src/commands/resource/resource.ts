@@ -245,7 +245,7 @@ async function clearHistory(context: Context, args: readonly string[], isWhole: 
   const where = isNode ? given : node;
   const rows = resource === undefined ? resources : isGuest ? [] : rowsOf(resources, resource);
   const ids = resource === undefined || isGuest ? [resource] : [...new Set(rows.map((row) => row.id))];
-  for (const target of cleanUpTargets(resources, { resource, node: where }))
+  for (const target of cleanUpTargets(resources, { resource, node: where }, isWhole ? 'resource' : 'service'))
     await context.client.cleanUp({ isWhole, ...target });
   for (const { name } of nodes.filter(({ state }) => state === 'offline')) {
     const kept = rows.filter((row) => row.nodes.includes(name) && (where ?? name) === name).map((row) => row.id);

@@ -117,7 +117,7 @@ export async function runService(
     if (!isUpgraded) return await here(claim.kind === 'deploy' ? driveHereWithTurn : driveHere);
     if (holder !== undefined && mayBypass(claim.kind, holder)) {
       context.remark(
-        `note: ${describeProcedure(holder)} has the turn, so the cluster cannot continue this command if it is killed`,
+        `note: ${describeProcedure(holder)} is in progress, so the cluster cannot continue this command if it is killed`,
       );
       return await here(driveHere);
     }

@@ -124,7 +124,8 @@ export class CallerAccess {
         nodes: report.nodes
           .filter(({ name }) => nodes.has(name))
           .map((node) => ({ ...node, ...defined({ unitHazards: node.unitHazards?.filter(isVisible) }) })),
-        resources: report.resources.filter(({ id }) => isKnown(id)),
+        // The name of a part may come from a hidden parameter.
+        resources: report.resources.filter(({ id }) => isKnown(id)).map(({ partOf: _partOf, ...row }) => row),
         failures: report.failures.filter(isVisible),
         fencing: report.fencing.filter(({ target }) => nodes.has(target)),
         ...defined({

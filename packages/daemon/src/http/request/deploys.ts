@@ -45,7 +45,7 @@ export async function planDeploy(
   const { all, blocking } = releaseProblems(service, problems, failures);
   const { isCloned } = service;
   const steps = (isCloned ? nodes : nodes.slice(0, 1)).map((one): PlanStep => ({
-    text: `restart ${name} on ${one}, and verify it`,
+    text: `restart and verify ${name} on ${one}`,
     disturbs: !isCloned,
     isAnyway: false,
     from: one,

@@ -3,6 +3,7 @@ import type { Gathered, ResiliencePreviewRequest, StandbyProblem } from '@systol
 import type { Configuration } from '@systole/cib';
 import type { Logger } from '@systole/linux/system/log';
 import { stateOf } from '@systole/procedures/services';
+import { serviceNamesIn } from '@systole/services/state/part-names';
 import { compareReports } from '@systole/status/standby/compare-reports';
 import { hasStandbyChecks } from '@systole/status/standby/configured-checks';
 import {
@@ -11,8 +12,8 @@ import {
   publishedValues,
   standbyProblemsAttribute,
 } from '@systole/status/standby/published-problems';
-import type { Backend } from './backend.ts';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
+import type { Backend } from './backend.ts';
 
 const checkEveryMs = 30_000;
 /** How soon a new DC or a change of the resources leads to a check. */
@@ -34,6 +35,7 @@ export async function checkStandbys({ node, request, wall }: Cluster): Promise<r
       new Map(reports.map((one) => [one.node, one.standby])),
       publishedProblems(node.cib),
       wall(),
+      serviceNamesIn(node.cib.configuration),
     );
   }
   const published = publishedValues(node.cib);
