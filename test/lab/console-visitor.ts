@@ -55,7 +55,7 @@ export class Visitor {
 
   /** Opens the page of a resource or node. */
   async goTo(name: string): Promise<void> {
-    await this.navigate('Overview');
+    await this.navigate('Services');
     await this.follow(name);
     await this.page.getByRole('heading', { level: 1, name }).waitFor();
   }

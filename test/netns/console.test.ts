@@ -160,7 +160,7 @@ describe.for(ways)('the console, by %s', { ...skipIf(unmet, notHere), timeout: 4
   });
 
   flow('explains why a service is not running, and removes the ban', async () => {
-    await root.navigate('Overview');
+    await root.navigate('Services');
     for (const node of nodes) await cluster.lab.systole('n1', 'resource', 'ban', 'www', node);
     await root.sees('www is not running');
     await root.follow('Details of www');

@@ -146,7 +146,7 @@ function Page({ route, query, hello }: PageProps): JSX.Element {
     case 'edit':
       return <Edit query={query} />;
     case 'unknown':
-      return <PageHeader title="Page not found" description={<a href="/">Go to the overview</a>} />;
+      return <PageHeader title="Page not found" description={<a href="/">Go to the services</a>} />;
   }
 }
 

@@ -106,7 +106,47 @@ const services = [
     isCloned: true,
     failover: { recoveryClass: 'stateless', reason: 'stateless' },
   }),
+  service('wiki', ['wiki-server'], ['wiki-ip', '10.0.0.103'], {
+    tops: ['wiki', 'wiki-data'],
+    ids: ['wiki', 'wiki-ip', 'wiki-server', 'wiki-data', 'wiki-volume'],
+    volume: {
+      name: 'wiki',
+      clone: 'wiki-data',
+      primitive: 'wiki-volume',
+      directories: ['/var/lib/wiki'],
+      sizeMib: 20_000,
+      minor: 100,
+      port: 7800,
+      copies: [1, 2].map((n) => ({ node: `n${n}`, address: `10.0.0.${n}`, id: `${n}`, disk: '/dev/vdb' })),
+    },
+    data: { storage: 'replicated', directories: ['/var/lib/wiki'], description: 'replicated (/var/lib/wiki)' },
+  }),
 ];
+
+function wikiRows(verifiedAt: number): readonly ResourceRow[] {
+  const copy = (node: string, peer: string, role: string): ResourceRow =>
+    resource('wiki-volume', [node], {
+      within: 'wiki-data',
+      role,
+      agent: 'ocf:systole:volume',
+      partOf: { service: 'wiki', kind: 'data', name: 'data' },
+      replication: {
+        state: 'in-sync',
+        volume: { service: 'wiki', peer, verified: { at: verifiedAt, repairedBytes: 0 } },
+      },
+    });
+  const address = { service: 'wiki', kind: 'address', name: 'address' } as const;
+  return [
+    resource('wiki-ip', ['n1'], { within: 'wiki', agent: 'ocf:systole:vip', partOf: address }),
+    resource('wiki-server', ['n1'], {
+      within: 'wiki',
+      agent: 'systemd:wiki',
+      partOf: { service: 'wiki', kind: 'program' },
+    }),
+    copy('n1', 'n2', 'Promoted'),
+    copy('n2', 'n1', 'Unpromoted'),
+  ];
+}
 
 interface Variant {
   /** Milliseconds since 1970. */
@@ -132,6 +172,7 @@ export function loadExample(daemon: FakeDaemon, { now, isBroken = false, tenants
     web('nginx', 'systemd:nginx'),
     ...['n1', 'n2', ...(isBroken ? [] : ['n3'])].map((node) => member('api', node)('api-server', 'systemd:api')),
     resource('api-ip', ['n2'], { agent: 'ocf:systole:vip' }),
+    ...wikiRows(now - 3 * day),
     files('volume', 'ocf:heartbeat:LVM-activate'),
     files('uploads', 'ocf:heartbeat:Filesystem'),
     files('nfs', 'ocf:heartbeat:nfsserver'),
@@ -151,6 +192,13 @@ export function loadExample(daemon: FakeDaemon, { now, isBroken = false, tenants
       resources,
       nodes: status().nodes.map((node) => (isBroken && node.name === 'n3' ? { ...node, state: 'offline' } : node)),
       quorum: { state: 'held', reason: `${isBroken ? 2 : 3} of 3 votes` },
+      reachability: Object.entries({ database: 'n1', web: 'n2', api: 'n2', wiki: 'n1' }).map(([name, node]) => ({
+        service: name,
+        node,
+        state: 'reachable',
+        callId: 1,
+        hasAddress: true,
+      })),
       failures: isBroken ? nginxFailureRows(failedAt) : [],
       troubles: isBroken ? [...nginxFailure(failedAt), nodeFailure(lostAt)] : [],
     },
@@ -184,13 +232,15 @@ export function loadExample(daemon: FakeDaemon, { now, isBroken = false, tenants
   daemon.dependencies = {
     resources: [...Map.groupBy(resources, ({ id, within }) => within ?? id)].map(([id, rows]) => ({
       id,
-      kind: ['database', 'api'].includes(id) ? 'clone' : rows.length > 1 ? 'group' : 'primitive',
+      kind: ['database', 'api', 'wiki-data'].includes(id) ? 'clone' : rows.length > 1 ? 'group' : 'primitive',
       members: [...new Set(rows.map((row) => row.id))].filter((name) => name !== id),
     })),
     constraints: [
       constraint('colocation', 'database', 'db-ip'),
       constraint('order', 'database', 'db-ip'),
       constraint('colocation', 'api', 'api-ip', false),
+      constraint('colocation', 'wiki-data', 'wiki'),
+      constraint('order', 'wiki-data', 'wiki'),
       constraint('order', 'db-ip', 'web'),
       constraint('order', 'files', 'web'),
       constraint('anti-colocation', 'database', 'reports', false),

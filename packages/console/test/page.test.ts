@@ -42,7 +42,7 @@ describe('the console', { ...skipIf(unmet), timeout }, () => {
   test('signs in with a single-use link, and removes it from the URL', async () => {
     const page = await fixture.signedIn();
     expect(page.url()).toBe(`${fixture.url}/`);
-    await expect.poll(() => page.title()).toBe('Overview · shop · Systole');
+    await expect.poll(() => page.title()).toBe('Services · shop · Systole');
 
     const other = await fixture.page();
     await other.goto(`${fixture.url}/#in=right`);
@@ -64,7 +64,7 @@ describe('the console', { ...skipIf(unmet), timeout }, () => {
     expect(await card.getByRole('button', { name: 'Clean up' }).count()).toBe(1);
     expect(await card.locator('code').textContent()).toBe('systole resource cleanup nginx');
     await page.getByRole('alert').getByText('start of nginx failed on n1').waitFor({ state: 'attached' });
-    expect(await page.title()).toBe('Overview · shop · Systole');
+    expect(await page.title()).toBe('Services · shop · Systole');
   });
 
   test('previews an action, applies exactly what was shown, and reports the outcome', async () => {
@@ -137,7 +137,7 @@ describe('the console', { ...skipIf(unmet), timeout }, () => {
 
   test('counts services, and shows one with its instances and addresses instead of scores', async () => {
     const page = await fixture.signedIn();
-    await page.getByText('5 of 5 healthy').waitFor();
+    await page.getByText('6 of 6 healthy').waitFor();
     await page.getByRole('region', { name: 'Services' }).getByRole('link', { name: 'api' }).click();
     const card = (name: string): Promise<string> => page.getByRole('region', { name }).innerText();
     expect(await card('Addresses')).toMatch(/10\.0\.0\.102\s+on n2/);
@@ -154,6 +154,18 @@ describe('the console', { ...skipIf(unmet), timeout }, () => {
     expect(await page.locator('.dropdown button').allInnerTexts()).toEqual(['to n1']);
     await page.getByRole('button', { name: 'Move the address of api to n1' }).click();
     await expect.poll(() => fixture.daemon.previews.at(-1)).toEqual({ lines: ['resource move api-ip n1'] });
+  });
+
+  test("shows the services on a phone's first screen, and on a service's page its clients and the copies of its data", async () => {
+    const page = await fixture.signedIn();
+    const link = page.getByRole('region', { name: 'Services' }).getByRole('link', { name: 'wiki' });
+    const { y = Infinity } = (await link.boundingBox()) ?? {};
+    expect(y).toBeLessThan(page.viewportSize()?.height ?? 0);
+    await link.click();
+    const card = (name: string): Promise<string> => page.getByRole('region', { name, exact: true }).innerText();
+    expect(await card('Addresses')).toContain('Reachable');
+    expect(await card('Data')).toMatch(/n1\s+mounted\s+In sync[^]*n2\s+In sync/);
+    expect(await accessibilityProblems(page)).toEqual([]);
   });
 
   test('marks its data as stale within 2 s of silence, shows nothing as healthy, and continues on another node', async () => {

@@ -1,5 +1,6 @@
 /** One card for each incident: the impact, the first cause, and the next step. */
 import type { Incident } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useCluster } from '../cluster.ts';
@@ -70,10 +71,11 @@ function SimilarProblems({ problems, subject }: Required<Props>): JSX.Element {
 }
 
 function ProblemCard({ problem, subject }: { readonly problem: Incident; readonly subject: string }): JSX.Element {
-  const { now } = useCluster();
+  const { now, status } = useCluster();
   const { key, level, title, reason, since, details, output, next, remedies, resources, nodes } = problem;
   const isOfNode = key.startsWith('node ') || resources.length === 0;
   const name = isOfNode ? nodes[0] : resources[0];
+  const page = isOfNode ? name : name && namesIn(status).serviceOf(name);
   return (
     <article class={`problem ${tones[level]}`}>
       <div class="problem-title">
@@ -104,8 +106,8 @@ function ProblemCard({ problem, subject }: { readonly problem: Incident; readonl
         )}
         <div class="actions">
           <Remedies remedies={remedies} />
-          {name !== undefined && name !== subject && (
-            <a href={pathTo(isOfNode ? 'node' : 'resource', name)} aria-label={`Details of ${name}`}>
+          {page !== undefined && page !== subject && (
+            <a href={pathTo(isOfNode ? 'node' : 'resource', page)} aria-label={`Details of ${page}`}>
               Details
             </a>
           )}

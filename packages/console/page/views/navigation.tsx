@@ -1,4 +1,5 @@
 /** The sidebar, which becomes a top bar with a menu on narrow screens. */
+import type { ServiceRow } from '@systole/api';
 import type { KnownHello } from '@systole/api/console';
 import {
   Boxes,
@@ -19,12 +20,13 @@ import { Select } from '../components/fields.tsx';
 import { Icon, Logo } from '../components/icon.tsx';
 import { ErrorMessage } from '../components/layout.tsx';
 import { StatusIcon } from '../components/status.tsx';
+import { stateStyles } from '../model/services.ts';
 import { isProblem, nodeState } from '../model/states.ts';
 import { pathTo, type Route } from '../router.ts';
 import { setTheme, storedTheme } from '../theme.ts';
 
 const pages = {
-  overview: ['Overview', LayoutDashboard],
+  overview: ['Services', LayoutDashboard],
   resources: ['Resources', Boxes],
   dependencies: ['Dependencies', Workflow],
   'load-balancers': ['Load balancers', Split],
@@ -36,8 +38,10 @@ const pages = {
 /** Larger clusters list their nodes on the overview only. */
 const listedNodesMax = 8;
 
-const sectionOf = ({ page }: Route): string =>
-  page === 'resource' ? 'resources' : page === 'edit' ? 'configuration' : page;
+function sectionOf(route: Route, services: readonly ServiceRow[]): string {
+  if (route.page === 'resource') return services.some(({ name }) => name === route.name) ? 'overview' : 'resources';
+  return route.page === 'edit' ? 'configuration' : route.page;
+}
 
 export function titleOf(route: Route): string {
   if ('name' in route) return route.name;
@@ -56,7 +60,10 @@ export function Navigation({ route, hello, signOut }: Props): JSX.Element {
   const isStale = useContext(StaleContext);
   const [isOpen, setIsOpen] = useState(false);
   const hasBalancers = status.resources.some(({ agent }) => agent === 'ocf:systole:ipvs');
-  const problems = instances.filter(isProblem).length;
+  const problems: Readonly<Record<string, number>> = {
+    overview: status.services.filter(({ state }) => stateStyles[state].tone === 'error').length,
+    resources: instances.filter(isProblem).length,
+  };
   const current = (isCurrent: boolean): object => (isCurrent ? { 'aria-current': 'page' } : {});
   return (
     <header class={isOpen ? 'sidebar open' : 'sidebar'} onKeyDown={({ key }) => key === 'Escape' && setIsOpen(false)}>
@@ -76,12 +83,16 @@ export function Navigation({ route, hello, signOut }: Props): JSX.Element {
         {Object.entries(pages)
           .filter(([page]) => page !== 'load-balancers' || hasBalancers)
           .map(([page, [title, icon]]) => (
-            <a key={page} href={page === 'overview' ? '/' : `/${page}`} {...current(page === sectionOf(route))}>
+            <a
+              key={page}
+              href={page === 'overview' ? '/' : `/${page}`}
+              {...current(page === sectionOf(route, status.services))}
+            >
               <Icon of={icon} />
               {title}
-              {page === 'resources' && problems > 0 && (
+              {(problems[page] ?? 0) > 0 && (
                 <span class="counter" aria-hidden="true">
-                  {problems}
+                  {problems[page]}
                 </span>
               )}
             </a>

@@ -1,6 +1,7 @@
-/** The first page: problems, counts by state, the services, the nodes, fault tolerance and recent activity. */
+/** The first page: problems and the services, then the cluster's counts by state, nodes, fault tolerance and recent activity. */
 import type { Incident, NodeRow, ServiceInstance } from '@systole/api';
 import { consoleRoutes, type Failovers, type Timeline } from '@systole/api/console';
+import { namesIn } from '@systole/api/resource-names';
 import { countServices, healthyShare, instanceStates } from '@systole/api/service-rows';
 import { Boxes, type IconNode, Server, Timer, Vote } from 'lucide';
 import type { ComponentChildren, JSX } from 'preact';
@@ -17,7 +18,7 @@ import { stateStyles } from '../model/services.ts';
 import { nodeState } from '../model/states.ts';
 import { pathTo, urlOf } from '../router.ts';
 import { Resilience } from './resilience.tsx';
-import { ServiceList } from './service-list.tsx';
+import { ServiceChips, ServiceList } from './service-list.tsx';
 
 /** The history is collected from all nodes, so the overview reloads it only this often. */
 const historyEveryMs = 5000;
@@ -27,21 +28,23 @@ export function Overview(): JSX.Element {
   const { status } = useCluster();
   const problems = status.incidents;
   const isStale = useContext(StaleContext);
+  const open = problems.filter(({ level }) => level !== 'note');
   const readsHistory = status.isPartial !== true;
   return (
     <>
-      <PageHeader title="Overview" badge={<Health problems={problems} />} />
+      <PageHeader title="Services" badge={<Health problems={problems} />} />
       {isStale && <p>The last known state is shown below. It may no longer be true.</p>}
-      <Problems problems={problems.filter(({ level }) => level !== 'note')} />
+      {open.length > 0 && <ServiceChips />}
+      <Problems problems={open} />
       <Transition />
+      <ServiceList />
+      <Problems problems={problems.filter(({ level }) => level === 'note')} />
       <div class="tiles">
-        <NodesTile />
         <ServicesTile />
+        <NodesTile />
         <QuorumTile />
         {readsHistory && <FailoverTile />}
       </div>
-      <Problems problems={problems.filter(({ level }) => level === 'note')} />
-      <ServiceList />
       <NodeCards />
       {readsHistory && (
         <div class="columns even">
@@ -70,10 +73,13 @@ function Health({ problems }: { readonly problems: readonly Incident[] }): JSX.E
 }
 
 function Transition(): JSX.Element | null {
-  const { state, done = 0, pending, running = [], waitsFor } = useCluster().status.transition;
+  const { status } = useCluster();
+  const { state, done = 0, pending, running = [], waitsFor } = status.transition;
   if (state === 'idle') return null;
   const actions = running.map(({ operation, resource, node }) =>
-    [operation, resource, node === undefined ? undefined : `on ${node}`].filter(Boolean).join(' '),
+    [operation, resource && namesIn(status).of(resource), node === undefined ? undefined : `on ${node}`]
+      .filter(Boolean)
+      .join(' '),
   );
   return (
     <section class="callout busy" aria-label="Transition in progress">

@@ -3,8 +3,8 @@ import type { ServiceRow } from '@systole/api';
 import { describeAddresses, isRunning, serviceRemark } from '@systole/api/service-rows';
 import type { JSX } from 'preact';
 import { useCluster } from '../cluster.ts';
-import { Card, ShortList } from '../components/layout.tsx';
-import { Badge } from '../components/status.tsx';
+import { ShortList } from '../components/layout.tsx';
+import { Badge, StatusIcon } from '../components/status.tsx';
 import { Command } from '../components/text.tsx';
 import { listOf } from '../format.ts';
 import { byUrgency, stateStyles } from '../model/services.ts';
@@ -13,7 +13,7 @@ import { pathTo } from '../router.ts';
 export function ServiceList(): JSX.Element {
   const { services, isPartial } = useCluster().status;
   return (
-    <Card title="Services" aside={<a href="/resources">View resources</a>}>
+    <section class="card service-list" aria-label="Services">
       {services.length === 0 && (
         <p class="muted">
           {isPartial === true ? (
@@ -30,7 +30,25 @@ export function ServiceList(): JSX.Element {
           <ServiceLine key={service.name} service={service} />
         ))}
       </ShortList>
-    </Card>
+    </section>
+  );
+}
+
+const chipsMax = 6;
+
+/** On a phone, problems push the list off the first screen, so this summary precedes them. */
+export function ServiceChips(): JSX.Element {
+  const shown = byUrgency(useCluster().status.services).slice(0, chipsMax);
+  return (
+    <div class="chips service-chips">
+      {shown.map(({ name, state }) => (
+        <a key={name} class={`chip ${stateStyles[state].tone}`} href={pathTo('resource', name)}>
+          <StatusIcon tone={stateStyles[state].tone} />
+          {name}
+          {state !== 'healthy' && <small>{stateStyles[state].label.toLowerCase()}</small>}
+        </a>
+      ))}
+    </div>
   );
 }
 

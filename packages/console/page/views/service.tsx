@@ -1,5 +1,5 @@
-/** One service: its instances and addresses, what its failover waits for, its logs, and the actions on it. */
-import type { FailoverRequirements, ServiceClients, ServiceData, ServiceInstance, ServiceRow } from '@systole/api';
+/** One service: its instances, addresses and data, what its failover waits for, its logs, and the actions on it. */
+import type { FailoverRequirements, ServiceClients, ServiceInstance, ServiceRow } from '@systole/api';
 import { describeAddresses, isRunning } from '@systole/api/service-rows';
 import { Rocket } from 'lucide';
 import type { JSX } from 'preact';
@@ -11,11 +11,12 @@ import { Problems } from '../components/problems.tsx';
 import { Badge, StatusLine } from '../components/status.tsx';
 import { listOf } from '../format.ts';
 import { isDeployable, moveOf, stateStyles } from '../model/services.ts';
-import { instancesNamed, nodeState, onlineNodes, worstOf } from '../model/states.ts';
+import { instancesNamed, nodeState, onlineNodes, resourceStates, worstOf } from '../model/states.ts';
 import { pathTo } from '../router.ts';
 import { InstanceRow, RelatedLinks } from './related.tsx';
 import { MoveMenu, ResourceActions } from './resource-actions.tsx';
 import { ResourceLogs } from './resource-logs.tsx';
+import { Data } from './service-data.tsx';
 
 interface Props {
   readonly service: ServiceRow;
@@ -52,6 +53,7 @@ export function Service({ service }: Props): JSX.Element {
         <div class="stack">
           <Instances service={service} />
           {addresses.length > 0 && <Addresses service={service} />}
+          {data !== undefined && data.storage !== 'unknown' && <Data service={service} data={data} />}
           <WhyHere isRunning={service.instances.some(isRunning)}>
             {placed.map((one) => (
               <Placement key={one} name={one} offered={offered} />
@@ -60,7 +62,6 @@ export function Service({ service }: Props): JSX.Element {
         </div>
         <div class="stack">
           {failover !== undefined && <Failover failover={failover} />}
-          {data !== undefined && data.storage !== 'unknown' && <Data data={data} />}
           {resources.length > 1 && <Parts service={service} />}
           <RelatedLinks name={name} isResource />
         </div>
@@ -137,6 +138,7 @@ const InstanceLine = ({
 
 const Addresses = ({ service: { addresses, state, clients } }: Props): JSX.Element => (
   <Card title="Addresses">
+    {addresses.some(({ node }) => node !== undefined) && <ClientAccess clients={clients ?? notProbed} />}
     <ShortList>
       {addresses.map(({ resource, ip, node }) => (
         <li key={resource} class="split">
@@ -151,15 +153,16 @@ const Addresses = ({ service: { addresses, state, clients } }: Props): JSX.Eleme
         </li>
       ))}
     </ShortList>
-    {clients !== undefined && <ClientAccess clients={clients} />}
   </Card>
 );
 
 const clientStyles = {
-  reachable: { tone: 'ok', text: 'Other nodes can connect' },
+  reachable: { tone: 'ok', text: 'Reachable: other nodes can connect' },
   unreachable: { tone: 'error', text: 'Unreachable' },
   unverified: { tone: 'neutral', text: 'Client access is not verified' },
 } as const;
+
+const notProbed: ServiceClients = { state: 'unverified', detail: 'no other node probes it' };
 
 const ClientAccess = ({ clients: { state, detail } }: { readonly clients: ServiceClients }): JSX.Element => (
   <StatusLine tone={clientStyles[state].tone}>
@@ -176,16 +179,6 @@ const Failover = ({ failover: { waitsFor, reason } }: { readonly failover: Failo
   </Card>
 );
 
-const Data = ({ data: { description, isInferred, fix } }: { readonly data: ServiceData }): JSX.Element => (
-  <Card title="Data">
-    <StatusLine tone={fix === undefined ? (isInferred === true ? 'neutral' : 'ok') : 'warning'}>
-      Storage: {description}
-    </StatusLine>
-    {isInferred === true && <p class="muted">This is the result of an inspection, which can miss data.</p>}
-    {fix !== undefined && <p class="muted">A failover would leave this data behind. To fix that, {fix}</p>}
-  </Card>
-);
-
 /** One line for each primitive, with the state of its worst instance. */
 function Parts({ service: { resources } }: Props): JSX.Element {
   const own = useCluster().instances.filter(({ name, row }) => resources.includes(row.within ?? name));
@@ -193,9 +186,12 @@ function Parts({ service: { resources } }: Props): JSX.Element {
   return (
     <Card title="Resources">
       <ShortList>
-        {worst.map((one) => (
-          <InstanceRow key={one.row.id} instance={one} note={one.row.agent} />
-        ))}
+        {worst.map((one) => {
+          const { id, partOf, agent } = one.row;
+          // The card on the data has the details of a volume.
+          const label = partOf?.kind === 'data' ? resourceStates[one.state].label : one.label;
+          return <InstanceRow key={id} instance={{ ...one, label }} note={partOf?.name ?? agent} />;
+        })}
       </ShortList>
     </Card>
   );
