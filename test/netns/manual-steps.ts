@@ -100,7 +100,7 @@ export async function follow(
   machines: InstalledMachines,
   adapt = (script: string): string => script,
 ): Promise<void> {
-  const steps = stepsOf(read(page));
+  const steps = stepsOf(read(page)).map((step) => ({ ...step, output: step.output && withLabAddresses(step.output) }));
   expect(steps.length).toBeGreaterThanOrEqual(3);
   await perform(steps, {
     machinesAt: (place) => (place === 'every node' ? machines.lab.nodes : [place === 'a client' ? 'client' : place]),

@@ -23,8 +23,14 @@ export const addOptions = [
   ['--data-from NODE', 'the node whose data is replicated, if several nodes have some'],
   ['--no-data', 'declare that the service needs none of its local files after a failover'],
   ['--needs SERVICE', 'another service that must be running before this one starts; may be repeated', 'repeatable'],
-  ['--start-timeout DURATION', "time allowed for a start, including the warm-up (default: the unit's, or 100s)"],
-  ['--stop-timeout DURATION', "time allowed for a graceful shutdown (default: the unit's, or 10s for a command)"],
+  [
+    '--start-timeout DURATION',
+    "time allowed for a start, including the warm-up (default: the unit's, between 90s and 15min)",
+  ],
+  [
+    '--stop-timeout DURATION',
+    "time allowed for a graceful shutdown (default: the unit's, between 90s and 15min; 10s for a command)",
+  ],
   ['--standby-check COMMAND', 'a command that tests whether the service could start on a standby'],
   [
     '--standby-files PATHS',
