@@ -184,7 +184,7 @@ describe('a service that runs on one node at a time', () => {
     const cluster = clusterWith('db --command a --ip 10.0.0.100');
     const home = cluster.where('db-server');
     const { actions, cause } = set(cluster, 'db --command bad');
-    expect(cause).toContain('db-server failed to start');
+    expect(cause).toContain('db failed to start');
     expect(actions.filter((one) => !one.endsWith(home.join()))).toEqual([]);
     expect(cluster.where('db-server')).toEqual(home);
   });

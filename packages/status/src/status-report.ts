@@ -25,7 +25,7 @@ import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
 import { defined, printable, sh } from '@systole/kernel';
 import { version } from '@systole/kernel/version';
 import { type ClusterState, hotStandbysIn, impairedStandbysIn, readClusterState, reportRolls } from '@systole/pe';
-import { withPartNames } from '@systole/services/state/part-names';
+import { withPartNames } from '@systole/services/part-names';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
 import { failedDeploys } from './failed-deploys.ts';

@@ -1,6 +1,7 @@
 /** Says in plain words what `service add` will do. */
+import type { Program } from '../programs.ts';
 import type { OutsideCopies } from '../steps/copies-outside.ts';
-import { type Program, type Settings, withoutSecretSettings } from './settings.ts';
+import { type Settings, withoutSecretSettings } from './settings.ts';
 import { describeOutside } from './unit-installation.ts';
 
 export interface Announcement {

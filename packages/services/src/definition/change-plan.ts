@@ -17,6 +17,7 @@ import { Draft } from '@systole/language/draft/draft';
 import { observedRows } from '@systole/pe';
 import { stateOf } from '@systole/procedures/services';
 import { crashDetectionMs, operationTimeouts, serviceNamed } from '../parts.ts';
+import { programOf } from '../programs.ts';
 import { fitted } from '../recipes/fitted.ts';
 import { isHotStandby, planRoll } from '../steps/begin-deploy.ts';
 import { endpointsOf } from '../steps/clients.ts';
@@ -29,7 +30,7 @@ import { withAddresses } from './edit-addresses.ts';
 import { withMarks } from './marks.ts';
 import type { SurveyedProgram } from './preflight.ts';
 import { isSameIp, type ServiceRequest } from './request.ts';
-import { isSameProgram, layoutOf, programOf, readSettings, targetOf, unitsOf } from './settings.ts';
+import { isSameProgram, layoutOf, readSettings, targetOf, unitsOf } from './settings.ts';
 import { describeOutside, nodesWithData, outsideCopies } from './unit-installation.ts';
 
 /** For probes and the address, in addition to the service's own timeouts. */

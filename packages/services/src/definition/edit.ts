@@ -4,6 +4,7 @@ import { defined } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
+import { type Program, programOf } from '../programs.ts';
 import { assign, changeMembers, edited, freeId, primitiveFrom, putPrimitive } from './draft-edits.ts';
 import { withAddresses } from './edit-addresses.ts';
 import { withNeeds } from './edit-needs.ts';
@@ -15,8 +16,6 @@ import {
   layoutOf,
   metaOf,
   parameterOf,
-  type Program,
-  programOf,
   readSettings,
   type Setting,
   type Settings,

@@ -4,8 +4,9 @@ import { allPrimitives, checkedPort, type Configuration } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { refused } from '@systole/procedures/run';
 import { byText } from '../by-text.ts';
+import type { Program } from '../programs.ts';
 import { isSameIp, type ServiceRequest } from './request.ts';
-import { parameterOf, type Program, type Settings } from './settings.ts';
+import { parameterOf, type Settings } from './settings.ts';
 import { subnetContains } from './subnet.ts';
 
 export interface SurveyedNode extends ServiceSurvey {

@@ -1,11 +1,12 @@
 /** Fills in the recipe for one program and one address, from the settings and from what the nodes have installed. */
+import type { Program } from '../programs.ts';
 import { application, compose } from '../recipes/application.ts';
 import { hotStandby } from '../recipes/hot-standby.ts';
 import { fill, readParameters } from '../recipes/recipe.ts';
 import { standbyChecks } from '../recipes/recipes.ts';
 import { comparedFiles } from './compared-files.ts';
 import type { SurveyedNode } from './preflight.ts';
-import { type Address, type Program, type Settings, stopFactor, unitMarginMs } from './settings.ts';
+import { type Address, type Settings, stopFactor, unitMarginMs } from './settings.ts';
 
 /** systemd's default of 90 s, and the margin. */
 const defaultTimeoutMs = 100_000;

@@ -15,14 +15,8 @@ import {
   unconditionalValues,
   withoutCredentials,
 } from '@systole/cib';
-import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined, formatDuration } from '@systole/kernel';
-
-export interface Program {
-  readonly kind: 'unit' | 'command' | 'compose';
-  /** The unit's full name, the command line, or the project's directory. */
-  readonly value: string;
-}
+import { type Program, programOf } from '../programs.ts';
 
 export interface Address {
   readonly ip: string;
@@ -81,16 +75,6 @@ export const parameterOf = (resource: Resource | undefined, name: string): strin
 
 export const metaOf = (resource: Resource | undefined, name: string): string | undefined =>
   unconditionalValues(resource?.meta ?? []).get(name);
-
-export function programOf(primitive: Primitive): Program | undefined {
-  const { agent } = primitive;
-  if (agent === undefined) return undefined;
-  const unit = agent.class === 'lsb' ? undefined : ownUnit(agent);
-  if (unit !== undefined) return { kind: 'unit', value: unit };
-  if (isComposeAgent(agent)) return { kind: 'compose', value: parameterOf(primitive, 'directory') ?? '' };
-  const isCommand = agent.provider === 'systole' && agent.type === 'command';
-  return isCommand ? { kind: 'command', value: parameterOf(primitive, 'command') ?? '' } : undefined;
-}
 
 export const isSameProgram = (a: Program | undefined, b: Program): boolean => a?.kind === b.kind && a.value === b.value;
 

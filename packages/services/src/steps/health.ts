@@ -4,6 +4,7 @@ import { defined, SystoleError } from '@systole/kernel';
 import { type Failure, progressOf } from '@systole/procedures/driven-record';
 import type { Reply } from '@systole/procedures/driven-requests';
 import { done, isSettled } from '@systole/procedures/driven-steps';
+import { configuredNames } from '../part-names.ts';
 import { nodesOf, problemsOf } from './copies.ts';
 import type { ServiceAction, ServiceDecision, ServiceMemory, ServiceRound } from './memory.ts';
 
@@ -47,7 +48,8 @@ export const starting = (startup: Startup): ServiceAction => ({
     );
     if (problem === undefined) return awaitRunning(round, startup);
     const { resource, what, node, reason, reasonCode } = problem;
-    return { cause: `${resource} ${what} on ${node}: ${reason}`, node, ...defined({ reasonCode }) };
+    const name = configuredNames(round.cib.configuration).of(resource);
+    return { cause: `${name} ${what} on ${node}: ${reason}`, node, ...defined({ reasonCode }) };
   },
 });
 

@@ -1,5 +1,6 @@
 /** Turns the members' results of the standby checks into problems. */
 import type { FileFacts, StandbyProblem, StandbyReport, StandbyResult } from '@systole/api';
+import { ResourceNames } from '@systole/api/resource-names';
 import { counted, printable } from '@systole/kernel';
 
 /** How long a deployment may take to reach all nodes. */
@@ -21,12 +22,13 @@ export function compareReports(
   reports: ReadonlyMap<string, StandbyReport | undefined>,
   earlier: readonly StandbyProblem[],
   now: number,
-  nameOf = (resource: string): string => resource,
+  names = new ResourceNames([]),
 ): readonly StandbyProblem[] {
   const results = [...reports]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(
-      ([node, report]) => report?.results.map((result) => ({ ...result, node, name: nameOf(result.resource) })) ?? [],
+      ([node, report]) =>
+        report?.results.map((result) => ({ ...result, node, name: names.serviceOf(result.resource) })) ?? [],
     );
   const keys = new Set([...reports.values()].flatMap((report) => report?.keyId ?? []));
   const withFiles = Map.groupBy(

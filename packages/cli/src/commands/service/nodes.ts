@@ -5,8 +5,9 @@ import { defined } from '@systole/kernel';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
 import type { SurveyedNode, Surveys } from '@systole/services/definition/preflight';
 import { isSameIp, type ServiceRequest } from '@systole/services/definition/request';
-import { type Program, type Settings, targetOf } from '@systole/services/definition/settings';
+import { type Settings, targetOf } from '@systole/services/definition/settings';
 import { aliasedUnit } from '@systole/services/definition/unit-installation';
+import type { Program } from '@systole/services/programs';
 import type { Context } from '../../shell/context.ts';
 import { announce } from './report.ts';
 

@@ -12,12 +12,12 @@ import {
   type Address,
   isSameProgram,
   noSettings,
-  type Program,
   type Setting,
   type Settings,
   singleOptions,
   variableName,
 } from '@systole/services/definition/settings';
+import type { Program } from '@systole/services/programs';
 import { addOptions, setOptions } from '../../options/service.ts';
 import { durationArgument, pairArgument } from '../../shell/arguments.ts';
 import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';

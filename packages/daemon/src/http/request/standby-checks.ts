@@ -3,7 +3,7 @@ import type { Gathered, ResiliencePreviewRequest, StandbyProblem } from '@systol
 import type { Configuration } from '@systole/cib';
 import type { Logger } from '@systole/linux/system/log';
 import { stateOf } from '@systole/procedures/services';
-import { serviceNamesIn } from '@systole/services/state/part-names';
+import { configuredNames } from '@systole/services/part-names';
 import { compareReports } from '@systole/status/standby/compare-reports';
 import { hasStandbyChecks } from '@systole/status/standby/configured-checks';
 import {
@@ -35,7 +35,7 @@ export async function checkStandbys({ node, request, wall }: Cluster): Promise<r
       new Map(reports.map((one) => [one.node, one.standby])),
       publishedProblems(node.cib),
       wall(),
-      serviceNamesIn(node.cib.configuration),
+      configuredNames(node.cib.configuration),
     );
   }
   const published = publishedValues(node.cib);

@@ -1,9 +1,16 @@
 /** What the resources that the `service` commands have created are to their services, in the operator's terms. */
 import type { ResourceRow, ServicePart } from '@systole/api';
-import { allPrimitives, type Configuration, type Primitive, resourceIdOf, type ServiceParts } from '@systole/cib';
+import { ResourceNames } from '@systole/api/resource-names';
+import {
+  allPrimitives,
+  type Configuration,
+  type Primitive,
+  resourceIdOf,
+  type ServiceParts,
+  servicesOfConfiguration,
+} from '@systole/cib';
 import { defined } from '@systole/kernel';
-import { type Program, programOf } from '../definition/settings.ts';
-import { serviceDefinitions } from './service-rows.ts';
+import { type Program, programOf } from './programs.ts';
 
 type Parts = ReadonlyMap<string, ServicePart>;
 
@@ -17,17 +24,15 @@ export function withPartNames(rows: readonly ResourceRow[], configuration: Confi
   });
 }
 
-/** For messages that are written without a status report. A hand-written resource keeps its ID. */
-export const serviceNamesIn =
-  (configuration: Configuration) =>
-  (id: string): string =>
-    partsIn(configuration).get(id)?.service ?? id;
+/** For messages that are written without a status report. */
+export const configuredNames = (configuration: Configuration): ResourceNames =>
+  new ResourceNames([...partsIn(configuration)].map(([id, partOf]) => ({ id, partOf })));
 
 function partsIn(configuration: Configuration): Parts {
   const cached = known.get(configuration);
   if (cached !== undefined) return cached;
   const primitives = new Map(allPrimitives(configuration.resources).map((one) => [one.id, one]));
-  const parts = new Map(serviceDefinitions(configuration).flatMap((service) => partsOf(service, primitives)));
+  const parts = new Map(servicesOfConfiguration(configuration).flatMap((service) => partsOf(service, primitives)));
   known.set(configuration, parts);
   return parts;
 }

@@ -1,0 +1,19 @@
+/** The program that a primitive runs, as the options of `service add` name it. */
+import { type Primitive, unconditionalValues } from '@systole/cib';
+import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
+
+export interface Program {
+  readonly kind: 'unit' | 'command' | 'compose';
+  /** The unit's full name, the command line, or the project's directory. */
+  readonly value: string;
+}
+
+export function programOf({ agent, parameters }: Primitive): Program | undefined {
+  if (agent === undefined) return undefined;
+  const unit = agent.class === 'lsb' ? undefined : ownUnit(agent);
+  if (unit !== undefined) return { kind: 'unit', value: unit };
+  const parameter = (name: string): string => unconditionalValues(parameters).get(name) ?? '';
+  if (isComposeAgent(agent)) return { kind: 'compose', value: parameter('directory') };
+  const isCommand = agent.provider === 'systole' && agent.type === 'command';
+  return isCommand ? { kind: 'command', value: parameter('command') } : undefined;
+}
