@@ -7,6 +7,7 @@ import type { Configuration } from '../model/configuration.ts';
 import type { AgentName, Resource } from '../model/resources.ts';
 import { metaAttribute, unconditionalValues } from '../options/read.ts';
 import { references } from '../rules/references.ts';
+import { makesPromotable, possiblePairs } from './possible-meta.ts';
 import { allPrimitives, membersOf, templatesIn } from './primitives.ts';
 
 const name = 'allow-duplicates';
@@ -43,13 +44,9 @@ export function allowancesIn(configuration: Configuration): ReadonlyMap<string, 
   const byDefault = settingIn(fromDefaults, configuration.resourceDefaults) ?? false;
 
   // A role exists to keep one writer, so a default never covers it, even if the clone is promotable only under a rule.
-  const mayPromote = (sets: readonly AttributeSet[]): boolean =>
-    sets
-      .flatMap((set) => (set.idRef === undefined ? set : referenced.set(set.idRef))?.pairs ?? [])
-      .some(({ name: key, value = '' }) => key === 'promotable' && metaAttribute(new Map([[key, value]]), key));
   const hasRoles = (resource: Resource): boolean =>
     resource.kind === 'clone' &&
-    mayPromote([...resource.meta, ...configuration.resourceDefaults]) &&
+    possiblePairs([...resource.meta, ...configuration.resourceDefaults], referenced).some(makesPromotable) &&
     !hasOnlyNotifyAgents(resource);
 
   const resolve = (isCheck: (agent: AgentName | undefined) => boolean): ReadonlyMap<string, Allowance> => {

@@ -6,10 +6,11 @@ import type { AttributeSet } from '../model/attributes.ts';
 import type { Configuration } from '../model/configuration.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
 import type { Resource } from '../model/resources.ts';
-import { metaAttribute, unconditionalValues } from '../options/read.ts';
+import { unconditionalValues } from '../options/read.ts';
 import { references } from '../rules/references.ts';
 import { isRemoteAgent } from './connections.ts';
 import { type Allowance, allowancesIn, hasOnlyNotifyAgents, isNodeCheckAgent } from './duplicates.ts';
+import { makesPromotable, type Pair, possiblePairs } from './possible-meta.ts';
 import { allPrimitives, membersOf, templatesIn } from './primitives.ts';
 import { tiesOf } from './recovery-ties.ts';
 
@@ -55,9 +56,11 @@ const heldBack = (allowance: Allowance, obstacle: RecoveryObstacle): Recovery =>
 const treeOf = (resource: Resource): readonly Resource[] => [resource, ...membersOf(resource).flatMap(treeOf)];
 
 /** Whether a meta attribute gives the resource a role, a node of its own or a requirement, even if only under a rule. */
-function contradicts({ name, value = '' }: AttributeSet['pairs'][number]): boolean {
-  if (name === 'promotable') return metaAttribute(new Map([[name, value]]), name);
-  return name === 'requires' ? value !== 'nothing' : name === 'remote-node' || name === 'container';
+function contradicts(pair: Pair): boolean {
+  const { name, value } = pair;
+  return name === 'requires'
+    ? value !== 'nothing'
+    : makesPromotable(pair) || name === 'remote-node' || name === 'container';
 }
 
 /** A clone of notify scripts is stateless despite its roles if it has an explicit `requires=nothing`. */
@@ -71,9 +74,7 @@ function obstacleFinder(configuration: Configuration): (tree: readonly Resource[
   const templates = templatesIn(configuration.resources);
   const known = references(configuration);
   const inSets = (sets: readonly AttributeSet[]): RecoveryObstacle | undefined => {
-    const pair = sets
-      .flatMap((set) => (set.idRef === undefined ? set : known.set(set.idRef))?.pairs ?? [])
-      .find(contradicts);
+    const pair = possiblePairs(sets, known).find(contradicts);
     return pair?.name === undefined ? undefined : { type: 'attribute', name: pair.name };
   };
   const inPart = (part: Resource): RecoveryObstacle | undefined => {

@@ -6,19 +6,16 @@
  * closed in Node's thread pool.
  */
 import { close as closeAside } from 'node:fs';
-import { getSystemErrorName } from 'node:util';
-import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Native } from './library.ts';
+import { callC, type Koffi, type Library, type Native } from './library.ts';
+import { declareSocketCalls, packetsMax, socketFlags, socketLevel } from './socket-calls.ts';
 
 /** From <sys/socket.h> and <linux/if_packet.h>. */
 const packetFamily = 17;
-const datagramSocket = 2 | 0o4000 | 0o2000000; // SOCK_NONBLOCK, SOCK_CLOEXEC
-const socketLevel = 1;
+const datagramSocket = 2 | socketFlags;
 const attachFilter = 26;
 const doNotWait = 0x40;
 
 const packetBytesMax = 2048;
-/** Maximum number of packets read per call, so that a flood cannot block the thread. */
-const packetsMax = 256;
 
 /** One classic BPF instruction: opcode, jump offsets if true and if false, and operand. */
 export type FilterStep = readonly [code: number, ifTrue: number, ifFalse: number, operand: number];
@@ -56,18 +53,7 @@ export const packetSockets = (): Promise<Native<PacketSockets>> => callC(declare
 
 /** @throws Error if packet sockets cannot be opened. */
 function declareSockets(c: Library, koffi: Koffi): PacketSockets {
-  mustBeUsualLayout(koffi);
-  const socket: Call = c.func('int socket(int, int, int)');
-  const bind: Call = c.func('int bind(int, const void *, uint32_t)');
-  const setOption: Call = c.func('int setsockopt(int, int, int, const void *, uint32_t)');
-  const sendTo: Call = c.func('long sendto(int, const void *, size_t, int, const void *, uint32_t)');
-  const receive: Call = c.func('long recv(int, void *, size_t, int)');
-
-  const must = (result: number, what: string): number => {
-    if (result >= 0) return result;
-    const code = getSystemErrorName(-koffi.errno());
-    throw Object.assign(new Error(`${what}: ${code}`), { code });
-  };
+  const { socket, bind, setOption, sendTo, receive, must } = declareSocketCalls(c, koffi);
   const open = (): number => must(socket(packetFamily, datagramSocket, 0), 'cannot open a packet socket');
 
   const sender = open();

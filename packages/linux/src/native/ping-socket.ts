@@ -1,20 +1,16 @@
 /** Sends ICMP echo requests on raw sockets, which Node lacks. Requires the optional package koffi, and `CAP_NET_RAW`. */
 import { randomBytes } from 'node:crypto';
 import { closeSync } from 'node:fs';
-import { getSystemErrorName } from 'node:util';
-import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Native } from './library.ts';
+import { callC, type Koffi, type Library, type Native } from './library.ts';
+import { declareSocketCalls, packetsMax, socketFlags, socketLevel } from './socket-calls.ts';
 
 /** From <sys/socket.h>, <netinet/in.h>, RFC 792 and RFC 4443. */
 const families = {
   4: { domain: 2, protocol: 1, request: 8, reply: 0, socketAddressBytes: 16, addressOffset: 4 },
   6: { domain: 10, protocol: 58, request: 128, reply: 129, socketAddressBytes: 28, addressOffset: 8 },
 } as const;
-const rawSocket = 3 | 0o4000 | 0o2000000; // SOCK_NONBLOCK, SOCK_CLOEXEC
-const socketLevel = 1;
+const rawSocket = 3 | socketFlags;
 const bindToDevice = 25;
-
-/** Maximum number of packets read per call, so that a flood cannot block the thread. */
-const packetsMax = 256;
 
 interface Ping {
   readonly isAnswered: () => boolean;
@@ -35,16 +31,7 @@ export function checksum(bytes: readonly number[]): number {
 }
 
 function declarePing(c: Library, koffi: Koffi): SendPing {
-  mustBeUsualLayout(koffi);
-  const socket: Call = c.func('int socket(int, int, int)');
-  const setOption: Call = c.func('int setsockopt(int, int, int, const void *, uint32_t)');
-  const sendTo: Call = c.func('long sendto(int, const void *, size_t, int, const void *, uint32_t)');
-  const receive: Call = c.func('long recv(int, void *, size_t, int)');
-  const must = (result: number, what: string): number => {
-    if (result >= 0) return result;
-    const code = getSystemErrorName(-koffi.errno());
-    throw Object.assign(new Error(`${what}: ${code}`), { code });
-  };
+  const { socket, setOption, sendTo, receive, must } = declareSocketCalls(c, koffi);
 
   return (address, interfaceName) => {
     const family = families[address.length === 4 ? 4 : 6];
