@@ -512,10 +512,11 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     if (gone.length > 0) this.#dc.noteCause(gone.join(', '));
     for (const member of departed)
       this.#context.emit(memberDeparted(member, clusterOption(this.cib.configuration, 'fencing-enabled')));
-    for (const event of departureEvents(input.number, departed)) this.#context.emit({ type: 'alert', event });
     const before = this.cib;
     this.#applier.applyDepartures(departed, previousFeatures);
     const after = this.cib;
+    for (const event of departureEvents(input.number, departed, before, after))
+      this.#context.emit({ type: 'alert', event });
     this.#loop.take({ type: 'viewEnded' });
     for (const messageId of undelivered) this.#rejected(messageId, 'viewEnded');
     // Their results for this node's transition may have been delivered in another view. Even if they are back in this

@@ -1,41 +1,34 @@
+/** An alert about an unreachable instance follows its attribute, whatever removes or restores that. */
+import { type Cib, emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
-import type { AlertEvent } from '../src/index.ts';
-import { Bus } from './bus.ts';
+import type { ControllerMessage } from '../src/contract/messages.ts';
+import { alertEvents, departureEvents } from '../src/status/alert-events.ts';
+import { fenced, joined, leftCleanly, lost } from '../src/status/node-state.ts';
 
-const members = ['alpha', 'beta', 'gamma'];
+const attributes = { '#unreachable-web': 'connection refused', other: '1' };
+const joining = { incarnation: 1, history: [], attributes };
+const raised = joined(emptyCib, { name: 'n2', ...joining });
+const resolved = { kind: 'attribute', node: 'n2', name: '#unreachable-web', value: null };
 
-const eventsAt = (bus: Bus, name: string): readonly AlertEvent[] =>
-  bus.node(name).effects.flatMap((effect) => (effect.type === 'alert' ? [effect.event] : []));
+const deliver = (from: string, message: object, before: Cib, after: Cib) =>
+  alertEvents([{ from, position: { view: 3, sequence: 1 }, message: message as ControllerMessage }], before, after);
 
-test('all members see the same events, with the same ids', () => {
-  const bus = new Bus();
-  for (const name of members) bus.add(name);
-  bus.view(members);
-  bus.run();
-  bus.say('beta', { type: 'attributes', node: 'beta', values: { pingd: '100', colour: 'blue' } });
-  bus.say('beta', { type: 'attributes', node: 'beta', values: { pingd: '100' } });
-  bus.say('alpha', { type: 'attributes', node: 'beta', values: { note: '1' }, isPrivate: true });
-  bus.say('beta', { type: 'attributes', node: 'beta', values: { colour: null } });
-  bus.run();
-  const events = eventsAt(bus, 'alpha');
-  expect(events.filter(({ kind }) => kind === 'node')).toHaveLength(3);
-  expect(events.filter(({ kind }) => kind === 'attribute')).toMatchObject([
-    { node: 'beta', name: 'colour', value: 'blue' },
-    { node: 'beta', name: 'pingd', value: '100' },
-    { node: 'beta', name: 'colour', value: null },
-  ]);
-  expect(new Set(events.map(({ id }) => id)).size).toBe(events.length);
-  for (const name of members) expect(eventsAt(bus, name)).toEqual(events);
+test.for([
+  ['left', leftCleanly],
+  ['timeout', lost],
+] as const)('it is resolved when its node departs (%s)', ([cause, depart]) => {
+  const events = departureEvents(2, [{ name: 'n2', incarnation: 1, cause }], raised, depart(raised, 'n2'));
+  expect(events).toMatchObject([{ kind: 'node' }, resolved]);
+  expect(new Set(events.map(({ id }) => id)).size).toBe(2);
 });
 
-test('departed members are reported as left or lost', () => {
-  const bus = new Bus();
-  for (const name of members) bus.add(name);
-  bus.view(members);
-  bus.run();
-  bus.view(['alpha'], { cause: 'lost' });
-  expect(eventsAt(bus, 'alpha').slice(-2)).toMatchObject([
-    { kind: 'node', node: 'beta', state: 'lost' },
-    { kind: 'node', node: 'gamma', state: 'lost' },
+test('it is resolved when its node is fenced while it is still a member', () => {
+  expect(deliver('n1', { type: 'fenced', target: 'n2' }, raised, fenced(raised, 'n2'))).toMatchObject([resolved]);
+});
+
+test('it is raised again when its node returns with the problem', () => {
+  expect(deliver('n2', { type: 'join', ...joining }, lost(raised, 'n2'), raised)).toMatchObject([
+    { kind: 'node' },
+    { ...resolved, value: 'connection refused' },
   ]);
 });

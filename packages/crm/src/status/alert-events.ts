@@ -19,14 +19,30 @@ import { featureSet, knowsRetries } from '../contract/feature-set.ts';
  */
 const idOf = ({ view, sequence }: Position, who: string, index = 0): string => `${view}.${sequence}.${index}.${who}`;
 
-/** The events for members that are not in the new view. */
-export const departureEvents = (view: number, departed: readonly DepartedMember[]): readonly AlertEvent[] =>
-  departed.map(({ name: node, cause }) => ({
-    kind: 'node',
-    id: idOf({ view, sequence: 0 }, node),
-    node,
-    ...(cause === 'left' ? { state: 'left' } : { state: 'lost', reason: causeOfLoss(cause) }),
-  }));
+/** The events for members that are not in the new view. `before` and `after` are the CIB without and with their departure. */
+export function departureEvents(
+  view: number,
+  departed: readonly DepartedMember[],
+  before: Cib,
+  after: Cib,
+): readonly AlertEvent[] {
+  const position = { view, sequence: 0 };
+  return departed.flatMap(({ name: node, cause }): readonly AlertEvent[] => [
+    {
+      kind: 'node',
+      id: idOf(position, node),
+      node,
+      ...(cause === 'left' ? { state: 'left' } : { state: 'lost', reason: causeOfLoss(cause) }),
+    },
+    ...unreachableEvents(before, after, node, { from: node, position }),
+  ]);
+}
+
+/** A departure deletes a node's attributes, which must resolve its alerts. They are raised again if it rejoins with them. */
+const unreachableEvents = (...change: Parameters<typeof changedAttributes>): readonly AlertEvent[] =>
+  changedAttributes(...change).filter(
+    (event) => event.kind === 'attribute' && event.name.startsWith(unreachableAlertPrefix),
+  );
 
 interface Delivery {
   readonly from: string;
@@ -55,7 +71,12 @@ function eventsOf({ from, position, message }: Delivery, part: number, before: C
   const id = part === 0 ? idOf(position, from) : `${idOf(position, from)}.${part}`;
   switch (message.type) {
     case 'join':
-      return [{ kind: 'node', id, node: from, state: 'member' }];
+      return [
+        { kind: 'node', id, node: from, state: 'member' },
+        ...unreachableEvents(before, after, from, { from, position }),
+      ];
+    case 'fenced':
+      return unreachableEvents(before, after, message.target, { from, position });
     case 'result': {
       const { resource, record, expectedExitCode, hasSucceeded } = message;
       const ended = { kind: 'resource', id, node: from, resource, record, expectedExitCode, hasSucceeded } as const;
