@@ -88,6 +88,22 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
     ]);
   });
 
+  test.for(['', 'appendonly yes'])(
+    'a primary at maxclients becomes a replica without a failure: %j',
+    async (settings) => {
+      const pair = await Pair.open('dash', settings);
+      await pair.replicate();
+      await pair.redis(a, 'SET', 'last', '1');
+      await pair.redis(a, 'CONFIG', 'SET', 'maxclients', '1');
+      await pair.must(a, 'demote', 'monitor');
+      await pair.must(b, 'promote');
+      await pair.monitorUntil(
+        () => pair.attribute('replication-db', a) === 'in-sync' && pair.attribute('db-position', a) === '',
+      );
+      expect(await pair.redis(b, 'GET', 'last')).toBe('1');
+    },
+  );
+
   test('works without the default user, and saves its data although SHUTDOWN is disabled', async () => {
     const user = `masteruser admin\nuser admin on ${JSON.stringify(`>${password}`)} ~* &* +@all\nuser default off`;
     const pair = await Pair.open('dash', `rename-command SHUTDOWN ""\n${user}`, ['--user', 'admin']);

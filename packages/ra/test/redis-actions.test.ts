@@ -263,6 +263,12 @@ describe('a server that does not answer the agent', () => {
     expect([node.act('stop').status, await node.signal()]).toEqual([0, signal]);
   });
 
+  test('the demotion does not restart a full server that is about to be stopped', async () => {
+    const node = await open({ ...primary, '127.0.0.1.INFO': full });
+    expect([node.act('demote', { notify_stop_uname: 'a b' }).status, await node.signal()]).toEqual([0, 'SIGTERM']);
+    expect(node.read('run/redis-db/pid')).toBeUndefined();
+  });
+
   test('the stop reports a shutdown that it had to abort', async () => {
     const node = await open({ '127.0.0.1.INFO': full }, ignoresTerm);
     const { status, stderr } = node.act('stop', { timeout: '100' });
