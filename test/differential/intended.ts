@@ -1,6 +1,7 @@
 /** The intended differences from the latest release. `packages/pe/DIFFERENCES.md` describes them under the same names. */
-import { unclaimedAddress } from '@systole/cib';
+import { startCallsName, unclaimedAddress } from '@systole/cib';
 import type { Decision } from '@systole/pe';
+import { unreadyReplicaBar } from '../../packages/pe/src/placement/promotion.ts';
 import type { Difference } from './compare.ts';
 
 interface Comparison extends Difference {
@@ -32,6 +33,28 @@ const others: Readonly<Record<string, Test>> = {
     ),
   'Redis receives the number of servers that can start': ({ aspect, details }) =>
     aspect === 'inputs' && details.every((line) => line.includes('meta.expected_instances=')),
+  'A primary is not demoted for a replica without a promotion score': ({ before, after }) =>
+    after.placement.promotionBars
+      .entries()
+      .some(([{ index }, bar]) => bar === unreadyReplicaBar && before.placement.places[index]?.nextRole === 'Promoted'),
+  'A failure stays resolved after a later demotion': ({ before, after }) =>
+    after.clusterState.primitives.some(
+      ({ id, isFailed, histories }) =>
+        !isFailed &&
+        before.clusterState.primitives.some((one) => one.id === id && one.isFailed) &&
+        histories.some(({ source }) =>
+          source.operations.some(
+            ({ operation, other }) => operation === 'demote' && other?.[startCallsName] !== undefined,
+          ),
+        ),
+    ),
+  "A hot standby's pending start is not a change of its members": ({ after }) =>
+    after.clusterState.primitives.some(
+      (one) =>
+        one.parent?.kind === 'group' &&
+        one.pending?.operation === 'start' &&
+        one.parent.parent?.definition.settings.meta.has('hot-standby') === true,
+    ),
 };
 
 export const intendedKinds = Object.keys({ ...corrections, ...others });

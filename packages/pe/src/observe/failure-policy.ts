@@ -4,7 +4,7 @@ import { executionStatus, exitCode as exit } from '@systole/kernel';
 import { resolveOperation } from '../configuration/operations.ts';
 import type { Ban, Failure, Node, RecordedFailure, Response } from './cluster-state.ts';
 import type { Observer } from './observer.ts';
-import { isProbe, isSameOperation, verdictOf } from './records.ts';
+import { isProbe, isSameOperation, startCallsOf, verdictOf } from './records.ts';
 import type { ObservedResource } from './observed-resources.ts';
 
 /** From mildest to most severe. A lasting response stays in effect after recovery, until cleanup or expiry. */
@@ -79,7 +79,9 @@ export function isResolvedBy(
   if (success.operation === 'monitor' && success.exitCode === exit.notRunning) return true;
   if (isLasting(response) || (response === 'reconnect' && definition.reconnectIntervalMs > 0)) return false;
   if (success.operation === 'monitor') return isSameOperation(record, success);
-  return success.operation !== 'demote' || response === 'demote';
+  if (success.operation !== 'demote' || response === 'demote') return true;
+  // A demotion may be only the first step of the recovery. It also replaces the record of a start that has completed the recovery.
+  return (startCallsOf(success)?.began ?? -1) > record.callId;
 }
 
 const localExitCodes: ReadonlySet<number | undefined> = new Set([exit.arguments, exit.permission, exit.installed]);

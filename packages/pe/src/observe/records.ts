@@ -1,5 +1,5 @@
 /** Interprets single operation records, and puts the records of one node in order. */
-import { type OperationRecord, transitionsBetween } from '@systole/cib';
+import { type OperationRecord, startCallsName, transitionsBetween } from '@systole/cib';
 import { executionStatus, exitCode as exit } from '@systole/kernel';
 import type { InstanceRole } from './cluster-state.ts';
 
@@ -77,6 +77,14 @@ export function chronological(records: readonly OperationRecord[]): readonly Ope
     sorted.splice(overtaken < 0 ? sorted.length : overtaken, 0, pending);
   }
   return sorted;
+}
+
+/** The call id of the start that began this run of the resource, and the node's highest call id when that start completed. */
+export function startCallsOf({
+  other,
+}: OperationRecord): { readonly began: number; readonly ended: number } | undefined {
+  const [, began, ended] = /^(\d+)-(\d+)$/.exec(other?.[startCallsName] ?? '') ?? [];
+  return began === undefined ? undefined : { began: Number(began), ended: Number(ended) };
 }
 
 /** When the operation ended, in seconds since the Unix epoch. */

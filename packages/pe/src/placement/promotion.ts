@@ -27,6 +27,8 @@ interface Candidate {
   readonly host: Node;
 }
 
+export const unreadyReplicaBar = 'its agent does not report it as ready to take over';
+
 export function promoteInstances(context: Context, clone: CloneInstance): void {
   const { board } = context;
   const candidates = clone.children.flatMap((instance): readonly Candidate[] => {
@@ -56,7 +58,8 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   const tenureOf = tenure(context, clone);
   // In a failover, every replica has lost its connection, so only the agent's score can tell which are current.
   const isPlanned = clone.children.some(isWorkingPrimary);
-  const isLastChoice = (one: Candidate): boolean => isPlanned && isBrokenReplica(one);
+  const isUnready = (one: Candidate): boolean => isBrokenReplica(one) || (isScored && awaitsScore(context, one));
+  const isLastChoice = (one: Candidate): boolean => isPlanned && isUnready(one);
   const order = descending(scored, (one) => [
     Number(!isLastChoice(one)),
     Number(isIncumbent(one) || !keptFailing(context, one)),
@@ -77,7 +80,9 @@ export function promoteInstances(context: Context, clone: CloneInstance): void {
   const failed = pinned.filter(({ instance }) => instance.isFailed).length;
   for (const candidate of ranked) {
     const limit = clone.promotedMax + (isIncumbent(candidate) ? failed : 0);
-    if (chosen.length >= limit || (chosen.length > 0 && isLastChoice(candidate))) continue;
+    const isPassedOver = chosen.length > 0 && isLastChoice(candidate);
+    if (isPassedOver) board.promotionBars.set(candidate.instance, unreadyReplicaBar);
+    if (chosen.length >= limit || isPassedOver) continue;
     if (chosen.filter(({ node }) => node === candidate.node).length < clone.promotedNodeMax) chosen.push(candidate);
   }
   // An advisory colocation says where the promoted role should be, not whether there should be one.
@@ -115,6 +120,18 @@ const isWorkingPrimary = ({ role, isFailed, activeNodes }: Instance): boolean =>
 /** A primary's own report describes no replica. */
 const isBrokenReplica = (candidate: Candidate): boolean =>
   !isIncumbent(candidate) && replicationOf(candidate).some(({ state }) => state === 'broken');
+
+/**
+ * The bundled agents, and all that report replication, withhold the score of a replica that they would refuse to promote, or that
+ * has not started. A location constraint can outweigh that, but the primary must not be demoted for it.
+ */
+function awaitsScore(context: Context, candidate: Candidate): boolean {
+  const { instance, node } = candidate;
+  if (isIncumbent(candidate) || (agentScore(context, instance, node) ?? unpublishedScore) >= 0) return false;
+  return (
+    primitivesOf(instance).some(({ agent }) => agent.provider === 'systole') || replicationOf(candidate).length > 0
+  );
+}
 
 /** For a node that the dependents reject: a promoted instance without them is better than none. */
 const lastResortScore = 1;

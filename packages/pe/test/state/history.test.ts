@@ -246,3 +246,31 @@ test('failure-timeout is capped at 49 days, as in Pacemaker', () => {
     ).isFailed;
   expect([failed(48), failed(50)]).toEqual([true, false]);
 });
+
+describe.for<Ran>([{ operation: 'promote' }, { operation: 'monitor', interval: 10_000, expected: 8 }])(
+  'a failed $operation that is followed by a successful demotion',
+  (failed) => {
+    const resources = `<clone id="webs">${meta('webs', { promotable: 'true', 'clone-max': 1, 'promoted-max': 0 })}${dummy('web')}</clone>`;
+    // The failure has the call id 2. The demotion has replaced the records of all operations since the failure.
+    const stopsAfter = (startCalls: string): boolean => {
+      const ran: readonly Ran[] = [
+        { resource: 'power', operation: 'start' },
+        { ...failed, exit: 1, id: 'web_last_failure_0' },
+        { resource: 'power', operation: 'monitor', exit: 0 },
+        { operation: 'demote', id: 'web_last_0', startCalls },
+      ];
+      const { transition } = schedule(cibWith({ resources, ran }), { now: noon });
+      return transition.actions.some(
+        ({ resource, operation }) => resource?.startsWith('web') === true && operation === 'stop',
+      );
+    };
+
+    test('still needs a restart if the instance has been running since before the failure', () => {
+      expect(stopsAfter('1-1')).toBe(true);
+    });
+
+    test('is over if the instance has been restarted since', () => {
+      expect(stopsAfter('3-3')).toBe(false);
+    });
+  },
+);

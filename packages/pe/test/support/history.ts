@@ -18,6 +18,8 @@ export interface Ran {
   readonly ago?: number;
   readonly id?: string;
   readonly reason?: string;
+  /** The call ids of the start that began this run, such as `2-2`. */
+  readonly startCalls?: string;
   readonly from?: string;
   readonly to?: string;
   /** The number of the transition that initiated the operation. By default, each operation has its own. */
@@ -51,7 +53,7 @@ function recordOf(ran: Ran, callId: number): string {
   return `<lrm_rsc_op id="${id}" operation_key="${resource}_${operation}_${interval}" operation="${operation}" interval="${interval}"
     call-id="${status === -1 ? -1 : callId}" rc-code="${status === -1 ? 193 : exit}" op-status="${status}" on_node="${node}"
     transition-key="${key}" transition-magic="${status}:${exit};${key}"
-    ${interval === 0 ? `op-digest="${noParameters}"` : ''} last-rc-change="${noon / 1000 - ago}"${migration}${ran.reason === undefined ? '' : ` exit-reason="${ran.reason}"`}/>`;
+    ${interval === 0 ? `op-digest="${noParameters}"` : ''} last-rc-change="${noon / 1000 - ago}"${migration}${ran.startCalls === undefined ? '' : ` start-calls="${ran.startCalls}"`}${ran.reason === undefined ? '' : ` exit-reason="${ran.reason}"`}/>`;
 }
 
 export function cibWith(parts: Parts): Cib {

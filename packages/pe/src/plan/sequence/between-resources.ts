@@ -1,5 +1,6 @@
 /** The order of steps of different resources: dependencies, mutual exclusion and capacity. */
-import { type Action, INFINITY, startCallsName } from '@systole/cib';
+import { type Action, INFINITY } from '@systole/cib';
+import { startCallsOf } from '../../observe/records.ts';
 import { by, byNumber } from '@systole/kernel';
 import type { RoleFilter } from '../../constraints/relations.ts';
 import { type Instance, isReplicated, primitivesOf } from '../../observe/cluster-state.ts';
@@ -137,11 +138,10 @@ function startEvents(
   stop: ResourceStep,
 ): readonly { readonly stop: ResourceStep; readonly time: number; readonly isEnd: boolean }[] {
   const records = stop.instance.histories.find(({ node }) => node === stop.node)?.source.operations ?? [];
-  const [, began, ended] =
-    /^(\d+)-(\d+)$/.exec(records.flatMap(({ other }) => other?.[startCallsName] ?? []).at(-1) ?? '') ?? [];
-  if (began === undefined || Number(ended) < Number(began)) return [];
+  const calls = records.flatMap((record) => startCallsOf(record) ?? []).at(-1);
+  if (calls === undefined || calls.ended < calls.began) return [];
   return [
-    { stop, time: 2 * Number(began), isEnd: false },
-    { stop, time: 2 * Number(ended) + 1, isEnd: true },
+    { stop, time: 2 * calls.began, isEnd: false },
+    { stop, time: 2 * calls.ended + 1, isEnd: true },
   ];
 }
