@@ -53,8 +53,8 @@ test('a broken replica is reported, alerted and waited for', options, async () =
   expect((await lab.trySystole('n2', ['status', 'simple'])).code).toBe(1);
   await alerted('the replica of db on n3 is broken: the disk of /data is full');
 
-  expect((await lab.trySystole('n1', ['resource', 'move', 'dbs', 'n2'])).stderr).toMatch(
-    /error: .*Wait until it is in sync/,
+  expect((await lab.trySystole('n1', ['--wait=3s', 'resource', 'move', 'dbs', 'n2'])).stderr).toMatch(
+    /waiting up to 3 s[^]*error: .*Wait until it is in sync/,
   );
 
   // The wait ends at its timeout, and only a forced drain then leaves the service without a primary.

@@ -22,6 +22,7 @@ const replicationLabels: Readonly<Record<Replication['state'], string>> = {
   'catching-up': 'catching up',
   broken: 'replication broken',
   invalid: 'replication unknown',
+  unknown: 'replication not monitored',
 };
 
 const formatMinute = (at: number): string => `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
@@ -33,7 +34,3 @@ export function replicationLabel(replication: Replication): string {
   const detail = verified === undefined ? describeLag(replication) : `verified ${formatMinute(verified.at)}`;
   return [replicationLabels[replication.state], detail ?? []].flat().join(', ');
 }
-
-/** The label for a resource with these flags. No monitor runs during maintenance, so the agent's report may be outdated. */
-export const replicationNote = (replication: Replication, flags: readonly string[]): string =>
-  `${flags.includes('maintenance') ? 'before maintenance: ' : ''}${replicationLabel(replication)}`;

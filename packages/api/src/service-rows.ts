@@ -5,7 +5,7 @@ import type { RecoveryClass } from '@systole/cib';
  * Most urgent first.
  *
  * - `down`: a part of it is stopped, has failed, has no primary, or keeps failing its health check; or clients can no longer connect.
- * - `unknown`: it may be running on a node that cannot be reached, or its stop has failed.
+ * - `unknown`: it may be running on a node that cannot be reached, or its stop has failed; or its replicas are not monitored.
  * - `degraded`: it is running, but an instance or address has a problem.
  * - `changing`: it is unavailable while it is being started, stopped, moved or promoted.
  * - `healthy`: it is running, and nothing is wrong with it.
@@ -32,6 +32,10 @@ export interface ServiceRow {
   readonly state: (typeof serviceStates)[number];
   /** Why it is not healthy: `failed on n2`, `db has no primary`. */
   readonly reason?: string;
+  /** It is `unknown` only because no monitor confirms its replication during maintenance. */
+  readonly isUnmonitored?: true;
+  /** It is unavailable after it has been in service, as opposed to being new or starting after a deliberate stop. */
+  readonly isInterrupted?: true;
   /** It runs on several nodes at the same time. */
   readonly isCloned: boolean;
   /** The IDs of its resources, including groups and clones. */
@@ -83,6 +87,8 @@ export interface ServiceClients {
 export interface ServiceInstance {
   readonly node: string;
   readonly state: (typeof instanceStates)[number];
+  /** It is `unknown` only because no monitor confirms its replication during maintenance. */
+  readonly isUnmonitored?: true;
   /** For a promotable clone. */
   readonly role?: 'primary' | 'replica';
   /** The cause of its state, or the state of its replication. */
@@ -96,8 +102,8 @@ export interface FailoverRequirements {
   readonly reason: string;
 }
 
-export const isRunning = ({ state }: ServiceInstance): boolean =>
-  ['healthy', 'degraded', 'unreachable', 'unhealthy'].includes(state);
+export const isRunning = ({ state, isUnmonitored }: ServiceInstance): boolean =>
+  isUnmonitored === true || ['healthy', 'degraded', 'unreachable', 'unhealthy'].includes(state);
 
 /** The states that occur, most urgent first. */
 export function countServices(services: readonly ServiceRow[]): readonly (readonly [ServiceRow['state'], number])[] {
@@ -121,12 +127,25 @@ export const describeAddresses = ({ addresses }: Pick<ServiceRow, 'addresses'>):
 
 /** While the cluster is starting, moving or probing a service, no finding may report yet that it is unavailable. */
 export const unavailableServices = (services: readonly ServiceRow[] = []): readonly ServiceRow[] =>
-  services.filter(({ state }) => ['changing', 'down', 'unknown'].includes(state));
+  services.filter(
+    ({ state, isUnmonitored }) => ['changing', 'down', 'unknown'].includes(state) && isUnmonitored !== true,
+  );
 
-/** What to say instead of "Cluster is healthy" if there is no finding, but a service is not available. */
-export function describeWait(services: readonly ServiceRow[] | undefined): string | undefined {
-  const [first, ...others] = unavailableServices(services);
-  return first && `Waiting for ${first.name}${others.length === 0 ? '' : ` and ${others.length} more`}`;
+/** What to say instead of "Cluster is healthy" if there is no finding, but a service is not healthy. */
+export function describeUnhealthy(services: readonly ServiceRow[] = []): string | undefined {
+  const named = ([first, ...others]: readonly ServiceRow[], title: string): string | undefined =>
+    first && `${title} ${first.name}${others.length === 0 ? '' : ` and ${others.length} more`}`;
+  return (
+    named(unavailableServices(services), 'Waiting for') ??
+    named(
+      services.filter(({ state }) => state === 'degraded'),
+      'Degraded:',
+    ) ??
+    named(
+      services.filter(({ state }) => state === 'unknown'),
+      'Not monitored:',
+    )
+  );
 }
 
 /** Why it is not healthy, or that it is healthy only as far as its own nodes can tell. */

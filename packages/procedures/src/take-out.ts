@@ -2,7 +2,7 @@
 import { witnessTest } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption, withoutInput, withQuorum } from '@systole/cib';
-import { replicaTitle, resynchronizingOn, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
+import { awaitedReplica } from '@systole/diagnostics/findings/replicas';
 import { SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
@@ -165,14 +165,11 @@ export const watching = (seen: Observation, mayStop: readonly string[] = []): Re
 });
 
 /**
- * Waits while a replica that has to take over from these nodes, or their own copy of a volume, is catching up. The caller warns of
- * what is left, or refuses.
+ * Waits while a replica that has to take over from these nodes is starting or catching up, or their own copy of a volume is. The
+ * caller warns of what is left, or refuses. `only` limits this to some primitives.
  */
-export function* awaitReplicas(run: Run, nodes: readonly string[]): Steps {
-  const awaitedIn = ({ status }: Observation): string | undefined =>
-    soleCopiesOn(status.resources, nodes).find(({ replicas }) =>
-      replicas.some(({ replication }) => replication.state === 'catching-up'),
-    )?.text ?? resynchronizingOn(status.resources, nodes).map(replicaTitle)[0];
+export function* awaitReplicas(run: Run, nodes: readonly string[], only?: readonly string[]): Steps {
+  const awaitedIn = (seen: Observation): string | undefined => awaitedReplica(seen, nodes, only);
   const awaited = run.options.isForced ? undefined : awaitedIn(yield* run.observe());
   if (awaited === undefined) return;
   const { timeoutMs = catchUpTimeoutMs } = run.options;

@@ -137,7 +137,7 @@ export class SharedStatus {
     // These reasons come from this node's log, so they stay out of `failures`, which is the same on all nodes.
     const failures = bare.failures.map((row) => ({ ...facts.resultOf?.(row), ...row }));
     const report = { ...bare, failures, troubles: collectFindings({ ...bare, failures }, now, facts) };
-    const services = serviceRows(definitions, report, now);
+    const services = serviceRows(definitions, report, now, this.#sources.wasInService);
     return { ...report, services, failures: bare.failures, incidents: incidentsOf(report, now, facts) };
   }
 

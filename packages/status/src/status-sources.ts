@@ -33,6 +33,8 @@ export interface StatusSources {
   readonly interruptions?: () => ReadonlyMap<string, number>;
   /** The same for all services, including those that are waiting for their first start. */
   readonly waits?: () => ReadonlyMap<string, number>;
+  /** Whether a service has been up, and has not been stopped on purpose since. */
+  readonly wasInService?: (name: string) => boolean;
   /** Whether Corosync is the transport. */
   readonly isOverCorosync?: boolean;
   /** This node's address on a link, or undefined while it has none. */

@@ -1,10 +1,11 @@
 /** What agents report about their replicas is part of the status, the resilience analysis and the warnings before a drain. */
 import type { StatusReport } from '@systole/api';
 import { type Cib, diff, parseReplication } from '@systole/cib';
-import { refusalOfBrokenPromotion } from '@systole/diagnostics/questions/broken-promotions';
+import { refusalOfBrokenPromotion, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
 import { plannedChanges } from '@systole/diagnostics/decision/plan';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
+import { awaitedReplica, replicasIn } from '@systole/diagnostics/findings/replicas';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
@@ -183,16 +184,56 @@ test.for([
   'a drain toward replicas that are catching up is refused unless their agent allows a promotion: %s',
   ([isScored, refusal]) => {
     const cib = replicated({ n2: 'catching-up', n3: 'catching-up' }, isScored);
-    for (const line of ['node standby n1', 'configure location move dbs role=Promoted inf: n2'])
+    for (const line of ['node standby n1', 'configure location away dbs role=Promoted -inf: n1'])
       expect(refusalOfBrokenPromotion(cib, edited(cib, [line]), present)).toEqual(refusal);
   },
 );
 
-test('a preference for a replica that is catching up is accepted if the primary stays meanwhile', () => {
-  const values = { 'master-db': '-INFINITY' };
-  const cib = withAttributeUpdate(replicated({ n2: 'catching-up' }), { node: 'n2', values });
-  const after = edited(cib, ['configure location move dbs role=Promoted inf: n2']);
-  expect([refusalOfBrokenPromotion(cib, after, present), primaryAfter(after)]).toEqual([undefined, 'n1']);
+test.for(['-INFINITY', null])(
+  'a preference for a replica that is catching up, with the score %s, is deferred',
+  (score) => {
+    const values = { 'master-db': score };
+    const cib = withAttributeUpdate(replicated({ n2: 'catching-up' }), { node: 'n2', values });
+    const after = edited(cib, ['configure location move dbs role=Promoted inf: n2']);
+    expect([refusalOfBrokenPromotion(cib, after, present), primaryAfter(after)]).toEqual([undefined, 'n1']);
+    expect(unfitTarget(cib, ['db'], 'n2', present)).toMatchObject({ resource: 'db', node: 'n2' });
+    expect(primaryAfter(withAttributeUpdate(after, { node: 'n2', values: { 'master-db': '5' } }))).toBe('n2');
+  },
+);
+
+test('the primary is not demoted for a replica of a bundled agent that has not started', () => {
+  const lines = ['primitive db ocf:systole:pgsql', 'clone dbs db meta promotable=true', 'location off dbs -inf: n2'];
+  const alone = settled(
+    withAttributeUpdate(cluster([fence, ...lines]), { node: 'n1', values: { 'master-db': '10' } }),
+    present,
+  );
+  const moving = edited(alone, ['configure delete off', 'configure location move dbs role=Promoted inf: n2']);
+  expect(plannedChanges(moving, present).map(({ change }) => change)).toEqual(['start']);
+  expect(primaryAfter(withAttributeUpdate(moving, { node: 'n2', values: { 'master-db': '5' } }))).toBe('n2');
+});
+
+test('a move waits only for a replica of its own service that is catching up or about to start', () => {
+  const awaited = (cib: Cib, state: string, only = ['db']) =>
+    awaitedReplica({ status: statusOf(cib), isIdle: state === 'idle' }, ['n1', 'n3'], only);
+  const behind = replicated({ n2: 'catching-up', n3: 'in-sync' });
+  expect(awaited(behind, 'idle')).toBe('the replica of db on n2 is catching up');
+  expect(awaited(behind, 'idle', ['web'])).toBeUndefined();
+  for (const reports of [{ n2: 'in-sync' }, { n2: 'broken' }, {}])
+    expect(awaited(replicated(reports), 'busy')).toBeUndefined();
+  const stopped = edited(settled(edited(behind, ['node standby n2']), present), ['node online n2']);
+  expect([awaited(stopped, 'busy'), awaited(stopped, 'idle')]).toEqual([
+    'no replica of db has started that could take over',
+    undefined,
+  ]);
+});
+
+test('during maintenance, a replica is no longer known to be in sync, but a broken one stays broken', () => {
+  const cib = edited(replicated({ n2: 'in-sync', n3: 'broken' }), ['configure property maintenance-mode=true']);
+  expect(
+    replicasIn(statusOf(cib).resources)
+      .map(({ replication }) => replication.state)
+      .toSorted(),
+  ).toEqual(['broken', 'unknown']);
 });
 
 test('the fix for a standby that is not set up yet is its setup', async () => {

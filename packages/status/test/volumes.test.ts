@@ -1,7 +1,7 @@
 /** A replicated volume is reported as a part of its service, with a remedy for each state of its copies. */
 import { lint } from '@systole/admission/lint/lint';
 import type { StatusReport } from '@systole/api';
-import { replicationLabel, replicationNote } from '@systole/api/resource-rows';
+import { replicationLabel } from '@systole/api/resource-rows';
 import { type Cib, soleCopyRecord } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import {
@@ -12,7 +12,7 @@ import {
 } from '@systole/diagnostics/findings/replicas';
 import { rolledBackCopyFindings } from '@systole/diagnostics/findings/volume-copies';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
-import { refusalOfBrokenPromotion, rowsIn, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
+import { refusalOfBrokenPromotion, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inject } from '@systole/pe';
 import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
@@ -83,7 +83,7 @@ test.for([
   ]);
   expect(await summaryOf(cib)).toMatch(/^Would not survive the loss of n1/);
   expect(soleCopiesOn(statusOf(cib).resources, ['n1'])).toHaveLength(1);
-  expect(unfitTarget(rowsIn(cib, present), ['wiki'], 'n2')).toMatchObject({ resource: 'wiki-volume' });
+  expect(unfitTarget(cib, ['wiki'], 'n2', present)).toMatchObject({ resource: 'wiki-volume' });
   expect(refusalOfBrokenPromotion(cib, edited(cib, ['node standby n1']), present)).toMatch(
     /^wiki-volume would have to be promoted on n2/,
   );
@@ -99,7 +99,7 @@ test('a secondary that could not mount the volume is not counted on, although it
   expect(replicaFindings(statusOf(cib))).toMatchObject([
     { advice: `fix this on n2, where the copy cannot be promoted: ${obstacle}` },
   ]);
-  expect(unfitTarget(rowsIn(cib, present), ['wiki'], 'n2')).toMatchObject({ resource: 'wiki-volume' });
+  expect(unfitTarget(cib, ['wiki'], 'n2', present)).toMatchObject({ resource: 'wiki-volume' });
 });
 
 test('a degraded volume makes its service degraded', () => {
@@ -254,7 +254,12 @@ test.for([
   );
 });
 
-test('a replication state that no monitor confirms is marked as an earlier one', () => {
-  expect(replicationNote({ state: 'in-sync' }, [])).toBe('in sync');
-  expect(replicationNote({ state: 'in-sync' }, ['maintenance'])).toBe('before maintenance: in sync');
+test('during maintenance, neither the copies nor the service are known to be healthy', () => {
+  const cib = edited(copies('in-sync', 'in-sync'), ['configure property maintenance-mode=true']);
+  expect(statusOf(cib).resources.flatMap(({ replication }) => replication?.state ?? [])).toEqual([
+    'unknown',
+    'unknown',
+  ]);
+  expect(servicesOf(cib)).toMatchObject([{ state: 'unknown', isUnmonitored: true }]);
+  expect(replicaFindings(statusOf(cib))).toEqual([]);
 });

@@ -4,10 +4,13 @@ import { legacyVolumeCodes } from './legacy-codes.ts';
 import type { Status } from './status.ts';
 import type { Verification } from './volume-verification.ts';
 
-export const replicationStates = ['in-sync', 'catching-up', 'broken', 'invalid'] as const;
+export const replicationStates = ['in-sync', 'catching-up', 'broken', 'invalid', 'unknown'] as const;
 
 export interface Replication {
-  /** Only an `in-sync` replica may be promoted. `invalid`: the agent's report is malformed, and `cause` quotes it. */
+  /**
+   * Only an `in-sync` replica may be promoted. `invalid`: the agent's report is malformed, and `cause` quotes it. `unknown`: it was in
+   * sync, but is no longer monitored.
+   */
   readonly state: (typeof replicationStates)[number];
   readonly lagSeconds?: number;
   readonly lagBytes?: number;

@@ -4,8 +4,8 @@
  */
 import { styleText } from 'node:util';
 import type { Incident, NodeRow, Resilience, ResourceRow, ServiceRow, StatusReport, StatusFinding } from '@systole/api';
-import { isFenceDevice, replicationNote } from '@systole/api/resource-rows';
-import { describeAddresses, describeWait, isRunning, serviceRemark } from '@systole/api/service-rows';
+import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
+import { describeAddresses, describeUnhealthy, isRunning, serviceRemark } from '@systole/api/service-rows';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { remedies, sinceText } from '@systole/diagnostics/findings/format';
 import { failCountInfinity } from '@systole/diagnostics/findings/resources';
@@ -44,8 +44,8 @@ export function renderStatus(rawReport: StatusReport, view: StatusView, resilien
       : incidentLines(incidents, paint, view);
   // During an outage, what else could go wrong is a distraction.
   const isDown = view.showsFindings !== true && incidents[0]?.level === 'down';
-  const wait = describeWait(report.services);
-  const verdict = wait === undefined ? paint('green', 'Cluster is healthy.') : paint('yellow', `${wait}.`);
+  const unhealthy = describeUnhealthy(report.services);
+  const verdict = unhealthy === undefined ? paint('green', 'Cluster is healthy.') : paint('yellow', `${unhealthy}.`);
   const health = [problems === '' ? verdict : problems, ...(isDown ? [] : resilienceLines(report, resilience, paint))];
   const parts = [
     headline(report, paint),
@@ -234,12 +234,7 @@ const notes = (resource: ResourceRow, paint: Paint): string =>
     ...resource.flags.map((flag) => paint(flag === 'failed' || flag === 'blocked' ? 'red' : 'yellow', flag)),
     ...(resource.replication === undefined
       ? []
-      : [
-          paint(
-            resource.replication.state === 'in-sync' ? 'green' : 'yellow',
-            replicationNote(resource.replication, resource.flags),
-          ),
-        ]),
+      : [paint(resource.replication.state === 'in-sync' ? 'green' : 'yellow', replicationLabel(resource.replication))]),
     ...(isFenceDevice(resource) && resource.nodes.length > 1
       ? [paint('dim', 'a fence device may be on several nodes')]
       : []),

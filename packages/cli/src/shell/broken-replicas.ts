@@ -1,6 +1,9 @@
 /** Delays or refuses a change that would move a primary to a replica that is broken, or that may not be promoted yet. */
 import { type Cib, hasStaleReplica, withQuorum } from '@systole/cib';
+import { awaitedReplica } from '@systole/diagnostics/findings/replicas';
+import { isSteady } from '@systole/diagnostics/findings/running';
 import { SystoleError } from '@systole/kernel';
+import type { Target } from '@systole/language/edits/move';
 import { present } from '../host/time-zone.ts';
 import type { Context } from './context.ts';
 
@@ -16,23 +19,35 @@ export async function refuseBrokenPromotion(context: Context, before: Cib, after
   if (warning !== undefined && !context.remarks.includes(warning)) context.remark(warning);
 }
 
-/** The cluster would keep the primary where it is, so the move could never finish. */
-export async function refuseBrokenTarget(cib: Cib, ids: readonly string[], node: string): Promise<void> {
+/** The cluster would keep the primary where it is, so a temporary move could never finish. A lasting one may take effect later. */
+export async function refuseBrokenTarget(
+  context: Context,
+  cib: Cib,
+  ids: readonly string[],
+  { node = '', isTemporary }: Target,
+): Promise<void> {
   if (!hasStaleReplica(cib.status)) return;
-  const { brokenPromotionRefusal, unfitTarget, rowsIn } =
+  const { brokenPromotionRefusal, mayBeDeferred, unfitTarget } =
     await import('@systole/diagnostics/questions/broken-promotions');
-  const replica = unfitTarget(rowsIn(cib, present()), ids, node);
-  if (replica !== undefined) throw new SystoleError('refused', brokenPromotionRefusal(replica));
+  const replica = unfitTarget(cib, ids, node, present());
+  if (replica === undefined) return;
+  if (isTemporary || !mayBeDeferred(replica)) throw new SystoleError('refused', brokenPromotionRefusal(replica));
+  context.remark(`${replica.resource} will be promoted on ${node} when its replica there is in sync`);
 }
 
-/** The procedures are loaded only if they may have to wait. */
-export async function letReplicasCatchUp(context: Context, nodes: readonly string[]): Promise<void> {
+/** Waits for the replicas that have to take over from these nodes. The procedures are loaded only if there is something to wait for. */
+export async function letReplicasCatchUp(
+  context: Context,
+  nodes: readonly string[],
+  only?: readonly string[],
+): Promise<void> {
   if (context.options.isDryRun || context.copy !== undefined) return;
-  const { resources, isPartial } = await context.client.status();
-  if (isPartial === true || !resources.some(({ replication }) => replication?.state === 'catching-up')) return;
+  const status = await context.client.status();
+  if (status.isPartial === true || awaitedReplica({ status, isIdle: isSteady(status) }, nodes, only) === undefined)
+    return;
   const [{ execute, startRun }, { awaitReplicas }] = await Promise.all([
     import('./procedure.ts'),
     import('@systole/procedures/take-out'),
   ]);
-  await execute(context, awaitReplicas(startRun(context), nodes));
+  await execute(context, awaitReplicas(startRun(context), nodes, only));
 }

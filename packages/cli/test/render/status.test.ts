@@ -17,9 +17,8 @@ describe('the status', () => {
   const busy = { state: 'busy', controller: 'dc.transitioning' } as const;
   const doing = (...operations: string[]) => ({ ...busy, running: operations.map((operation) => ({ operation })) });
   test.for([
-    ['OK', 'is being stopped for a move', 'changing', doing('stop')],
-    ['OK', 'is between its stop and its start', 'down', busy],
-    ['OK', 'is starting', 'changing', doing('monitor', 'start')],
+    ['OK', 'is about to start for the first time', 'down', busy],
+    ['OK', 'is starting for the first time', 'changing', doing('monitor', 'start')],
     ['WARNING', 'is being probed', 'down', doing('monitor')],
     ['WARNING', 'waits for other nodes', 'down', { ...busy, waitsFor: { reason: 'dc-deadtime', until: now + 1 } }],
     ['WARNING', 'may be running', 'unknown', doing('reboot')],
@@ -30,6 +29,25 @@ describe('the status', () => {
       new RegExp(`^${word}: waiting for shop \\(.*0 of 1 services healthy`),
     );
     expect(renderStatus(report({ services, transition }), view)).not.toContain('Cluster is healthy');
+  });
+
+  const shop = { name: 'shop', isCloned: false, resources: ['web'], addresses: [], instances: [] };
+
+  test.for(['changing', 'down'] as const)(
+    'is a warning without a finding while a service that had clients is %s',
+    (state) => {
+      const services = [{ ...shop, state, isInterrupted: true as const }];
+      expect(simpleStatus(report({ services, transition: doing('stop') }), now)).toMatch(/^WARNING: waiting for shop/);
+    },
+  );
+
+  test.for([
+    [{ state: 'degraded' }, 'Degraded: shop.'],
+    [{ state: 'unknown', isUnmonitored: true }, 'Not monitored: shop.'],
+  ] as const)('is OK, but not healthy, beside a service that has no finding: %j', ([state, verdict]) => {
+    const status = report({ services: [{ ...shop, ...state }] });
+    expect(renderStatus(status, view)).toContain(verdict);
+    expect(simpleStatus(status, now)).toMatch(/^OK: 2 of 2/);
   });
 
   test.for(['Stopped', 'Starting'])('is not healthy while the replica of a returning node is %s', (role) => {

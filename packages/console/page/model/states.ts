@@ -1,6 +1,6 @@
 /** Classifies resources and nodes into the few states that the console counts, filters and colours. */
 import type { NodeRow, ResourceRow } from '@systole/api';
-import { replicationNote } from '@systole/api/resource-rows';
+import { replicationLabel } from '@systole/api/resource-rows';
 
 /** A status colour, with its own icon. */
 export type Tone = 'ok' | 'warning' | 'error' | 'busy' | 'neutral';
@@ -63,7 +63,7 @@ function labelOf({ role, failed, flags, serviceState, replication }: ResourceRow
   else if (failed) main = 'Failed';
   else if (serviceState === 'no-primary') main = `${role}, no primary`;
   else if (state === 'inactive' && flags.includes('disabled')) main = 'Disabled';
-  return [main, ...others, ...(replication === undefined ? [] : [replicationNote(replication, flags)])].join(', ');
+  return [main, ...others, ...(replication === undefined ? [] : [replicationLabel(replication)])].join(', ');
 }
 
 export const isProblem = ({ tone }: Instance): boolean => tone === 'error';

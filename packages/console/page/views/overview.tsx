@@ -2,7 +2,7 @@
 import type { Incident, NodeRow, ServiceInstance } from '@systole/api';
 import { consoleRoutes, type Failovers, type Timeline } from '@systole/api/console';
 import { namesIn } from '@systole/api/resource-names';
-import { countServices, healthyShare, instanceStates } from '@systole/api/service-rows';
+import { countServices, describeUnhealthy, healthyShare, instanceStates } from '@systole/api/service-rows';
 import { Boxes, type IconNode, Server, Timer, Vote } from 'lucide';
 import type { ComponentChildren, JSX } from 'preact';
 import { useContext } from 'preact/hooks';
@@ -69,6 +69,8 @@ function Health({ problems }: { readonly problems: readonly Incident[] }): JSX.E
     return <Badge tone={isSevere ? 'error' : 'warning'}>{countOf(open.length, 'problem')}</Badge>;
   }
   if (status.transition.state !== 'idle') return <Badge tone="busy">Applying changes</Badge>;
+  const unhealthy = describeUnhealthy(status.services);
+  if (unhealthy !== undefined) return <Badge tone="warning">{unhealthy}</Badge>;
   return <Badge tone="ok">Cluster is healthy</Badge>;
 }
 

@@ -1,6 +1,6 @@
 /** The wall display: shows from across the room whether anything is wrong, and the most severe problem. */
 import type { ConsoleStatus } from '@systole/api/console';
-import { describeWait } from '@systole/api/service-rows';
+import { describeUnhealthy } from '@systole/api/service-rows';
 import type { JSX } from 'preact';
 import { useCluster } from '../cluster.ts';
 import { Logo } from '../components/icon.tsx';
@@ -42,8 +42,8 @@ function summaryOf(
   }
   const online = `${nodes.filter(({ state }) => state === 'online').length} of ${nodes.length} nodes online`;
   const [worst, ...others] = incidents.filter(({ level }) => level !== 'note');
-  const wait = describeWait(services);
-  if (worst === undefined && wait !== undefined) return { tone: 'busy', text: wait, detail: online };
+  const unhealthy = describeUnhealthy(services);
+  if (worst === undefined && unhealthy !== undefined) return { tone: 'busy', text: unhealthy, detail: online };
   if (worst === undefined) return { tone: 'ok', text: 'Cluster is healthy', detail: online };
   const detail = others.length === 0 ? online : `${online} · ${others.length} more`;
   return { tone: worst.level === 'warning' ? 'warning' : 'error', text: worst.title, detail };

@@ -64,6 +64,10 @@ export class AvailabilityRecorder {
     return this.#file.ledger.waits;
   }
 
+  wasInService(name: string): boolean {
+    return this.#file.ledger.wasInService(name);
+  }
+
   /** Called after every turn. */
   update(): void {
     const [before, cib] = [this.#cib, this.#knownCib()];

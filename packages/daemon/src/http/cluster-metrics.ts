@@ -132,10 +132,11 @@ function serviceMetrics(gauge: CreateGauge): (rows: readonly ServiceRow[]) => vo
 
 function replicaMetrics(gauge: CreateGauge): (rows: readonly ResourceRow[]) => void {
   const labels = ['resource', 'node'];
-  const states = gauge('replica_state', '1 for the state of a replica: in-sync, catching-up, broken or invalid', [
-    ...labels,
-    'state',
-  ]);
+  const states = gauge(
+    'replica_state',
+    '1 for the state of a replica: in-sync, catching-up, broken, invalid or unknown',
+    [...labels, 'state'],
+  );
   const seconds = gauge('replica_lag_seconds', 'lag of a replica, while its agent reports one in seconds', labels);
   const bytes = gauge('replica_lag_bytes', 'lag of a replica, while its agent reports one in bytes', labels);
   return (rows) => {

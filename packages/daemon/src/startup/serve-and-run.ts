@@ -147,6 +147,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     certificateProblem: () => consoleHost.certificateProblem,
     interruptions: () => started.availability.interruptions,
     waits: () => started.availability.waits,
+    wasInService: (name) => started.availability.wasInService(name),
     sessions: consolePeers,
     signIn: new SignIn({
       keys: () => readKeys(configuration.key),

@@ -35,7 +35,7 @@ export function interruptionFindings(
 }
 
 /**
- * A service that was not running before has not been interrupted, so its slow start is only a warning. In a steady cluster, other
+ * A service that was not running before has not been interrupted, so its slow start is only a note. In a steady cluster, other
  * findings explain why it is down.
  */
 export function slowStartFindings(
@@ -54,7 +54,7 @@ export function slowStartFindings(
   return [
     {
       code: 'resource.slowStart',
-      level: 'warning',
+      level: 'note',
       text: `${listed(names)} ${names.length === 1 ? 'has' : 'have'} not started within ${toleratedInterruptionMs / 1000} s`,
       advice: `for details: ${sh`systole history resource ${first}`}`,
       about: second === undefined ? { resource: first } : {},

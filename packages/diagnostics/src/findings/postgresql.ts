@@ -1,6 +1,6 @@
 /** Findings from the transient node attributes that `ocf:systole:pgsql` and the daemon publish about a PostgreSQL pair. */
 import { postgresqlPairs } from '@systole/admission/lint/postgresql';
-import type { StatusFinding } from '@systole/api';
+import type { StatusFinding, WeakPoint } from '@systole/api';
 import { allPrimitives, type Cib, unconditionalValues, type Configuration } from '@systole/cib';
 import { listed, printable, sh } from '@systole/kernel';
 import { keptDataFindings } from './kept-data.ts';
@@ -167,6 +167,23 @@ export const standbysWithoutLibraries = (cib: Cib) =>
       const { resource, node } = server;
       return names.length === 0 ? [] : [{ resource, node, failedCheck: libraryProblem(server, names) }];
     }),
+  );
+
+/** What the standbys report that could make their promotion fail, or the queries after it. */
+export const promotionRisks = (cib: Cib): readonly (Pick<Server, 'resource' | 'node'> & WeakPoint)[] =>
+  pairsIn(cib).flatMap((servers) =>
+    servers
+      .filter(({ isPrimary }) => !isPrimary)
+      .flatMap((server) => {
+        const { resource, node } = server;
+        const libraries = missingLibraries(servers).filter(({ about }) => about.node === node);
+        return [...libraries, ...lostFiles(server), ...lowSpace(server)].map(({ text, advice = '' }) => ({
+          resource,
+          node,
+          text,
+          fix: advice,
+        }));
+      }),
   );
 
 function lostFiles(server: Server): readonly StatusFinding[] {

@@ -23,9 +23,9 @@ export const replicasIn = (rows: readonly ResourceRow[]): readonly Replica[] =>
 
 const isVolumeCopy = (replica: Replica): replica is Replica & VolumeCopy => replica.replication.volume !== undefined;
 
-/** A replica whose agent reports nothing is not known to be behind. */
+/** A replica whose agent reports nothing, or that is not monitored, is not known to be behind. */
 export const isOutOfSync = ({ replication }: { readonly replication?: Replication | undefined }): boolean =>
-  replication !== undefined && replication.state !== 'in-sync';
+  replication !== undefined && replication.state !== 'in-sync' && replication.state !== 'unknown';
 
 /** The replicas of a service outside these nodes, if all of them are out of sync. Otherwise none. */
 export function staleReplicas(
@@ -66,6 +66,33 @@ export const resynchronizingOn = (rows: readonly ResourceRow[], nodes: readonly 
     (one) => isVolumeCopy(one) && one.replication.state === 'catching-up' && nodes.includes(one.node),
   );
 
+/** Why a primary on these nodes should stay there a little longer: the replica that has to take over is starting or catching up. */
+export function awaitedReplica(
+  { status, isIdle }: { readonly status: Pick<StatusReport, 'resources' | 'nodes'>; readonly isIdle: boolean },
+  nodes: readonly string[],
+  only?: readonly string[],
+): string | undefined {
+  const resources = status.resources.filter((row) => only?.includes(serviceNameOf(row)) ?? true);
+  const behind = [
+    ...soleCopiesOn(resources, nodes).flatMap(({ replicas }) => replicas),
+    ...resynchronizingOn(resources, nodes),
+  ].find(({ replication }) => replication.state === 'catching-up');
+  if (behind !== undefined) return replicaTitle(behind);
+  // A stopped instance has no row, and only a busy cluster may be about to start it.
+  const hasTarget = status.nodes.some(
+    ({ name, state, standby }) => state === 'online' && standby !== true && !nodes.includes(name),
+  );
+  if (isIdle || !hasTarget) return undefined;
+  const isLeaving = (row: ResourceRow): boolean => row.nodes.some((node) => nodes.includes(node));
+  const isAlone = (name: string): boolean =>
+    resources.every((row) => serviceNameOf(row) !== name || isLeaving(row) || !isKnownToRun(row));
+  const alone = resources
+    .filter((row) => row.role === 'Promoted' && isLeaving(row))
+    .map(serviceNameOf)
+    .find(isAlone);
+  return alone && `no replica of ${alone} has started that could take over`;
+}
+
 /** The services for which the step from `before` to `after` takes the only current copy out of service. */
 export const soleCopiesLost = (before: readonly ResourceRow[], after: readonly ResourceRow[]): readonly SoleCopy[] =>
   [...Map.groupBy(before, serviceNameOf)].flatMap(([resource, rows]) => {
@@ -88,6 +115,7 @@ const phrases: Readonly<Record<Replication['state'], string>> = {
   'catching-up': 'is catching up',
   broken: 'is broken',
   invalid: 'has an invalid replication report',
+  unknown: 'is not monitored',
 };
 
 export const replicaTitle = ({ resource, node, replication: { state, volume } }: Replica): string =>

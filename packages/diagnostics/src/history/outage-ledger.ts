@@ -65,6 +65,11 @@ export class OutageLedger {
     return this.#waits;
   }
 
+  /** Unlike `interruptions`, this is also right for a service that has gone down since the last observation. */
+  wasInService(name: string): boolean {
+    return this.#interruptions.has(name) || this.#before.get(name)?.state === 'up';
+  }
+
   get record(): AvailabilityRecord {
     const services = [...this.#entries.values()].map((entry) => ({ ...entry, outages: [...entry.outages] }));
     return { observed: this.#observed, services };

@@ -15,8 +15,10 @@ function isActing({ dc, transition: { state, waitsFor, running = [] } }: StatusR
 export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 'CRITICAL' {
   const levels = new Set([...statusFindings(report, now), ...statusIncidents(report, now)].map(({ level }) => level));
   if (levels.has('down') || levels.has('error')) return 'CRITICAL';
-  // An ordinary move must not page anyone. One that takes too long has a finding.
-  const isWaiting = unavailableServices(report.services).some(({ state }) => state === 'unknown' || !isActing(report));
+  // Only a service that has no clients yet may be unavailable, and only while the cluster is starting it.
+  const isWaiting = unavailableServices(report.services).some(
+    ({ state, isInterrupted }) => isInterrupted === true || state === 'unknown' || !isActing(report),
+  );
   return levels.has('warning') || isWaiting ? 'WARNING' : 'OK';
 }
 

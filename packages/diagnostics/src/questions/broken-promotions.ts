@@ -24,12 +24,25 @@ const replicasOutOfSync = (rows: readonly ObservedRow[]): readonly Replica[] =>
 
 const isBroken = ({ replication }: Replica): boolean => replication.state === 'broken';
 
+/** A replica that is catching up is a valid destination if its agent allows that, which a volume never does. */
+function unfitReplicas(cib: Cib, present: Present): readonly Replica[] {
+  const state = readClusterState(policyInput(cib, 'recorded'), present);
+  const hasScore = ({ resource, node }: Replica): boolean => {
+    const host = state.nodeByName.get(node);
+    const instance = host?.running.find(({ configId }) => configId === resource);
+    return (parseScore((host && instance && publishedScore(instance, host)) ?? '') ?? -1) >= 0;
+  };
+  return replicasOutOfSync(observedRows(state)).filter((one) => !mayBeDeferred(one) || !hasScore(one));
+}
+
+/** A change that needs this replica may be accepted now, and take effect once the replica is in sync. */
+export const mayBeDeferred = (replica: Replica): boolean =>
+  !isBroken(replica) && replica.replication.volume === undefined;
+
 /** The replica on `node` that keeps these resources from moving there. A service cannot move ahead of its volume. */
-export const unfitTarget = (rows: readonly ObservedRow[], ids: readonly string[], node: string): Replica | undefined =>
-  replicasOutOfSync(rows).find(
-    (one) =>
-      one.node === node &&
-      (ids.includes(one.replication.volume?.service ?? '') || (isBroken(one) && ids.includes(one.resource))),
+export const unfitTarget = (cib: Cib, ids: readonly string[], node: string, present: Present): Replica | undefined =>
+  unfitReplicas(cib, present).find(
+    (one) => one.node === node && (ids.includes(one.resource) || ids.includes(one.replication.volume?.service ?? '')),
   );
 
 export const brokenPromotionRefusal = (replica: Replica): string =>
@@ -51,16 +64,7 @@ function withoutSoleCopyRecords(cib: Cib): Cib {
 
 /** Why the step from `before` to `after` must be refused, if it must. The policy engine runs only if a replica is not in sync. */
 export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Present): string | undefined {
-  const state = readClusterState(policyInput(before, 'recorded'), present);
-  const hasScore = ({ resource, node }: Replica): boolean => {
-    const host = state.nodeByName.get(node);
-    const instance = host?.running.find(({ configId }) => configId === resource);
-    return (parseScore((host && instance && publishedScore(instance, host)) ?? '') ?? -1) >= 0;
-  };
-  // A replica that is catching up is a valid destination if its agent allows that, which a volume never does.
-  const unfit = replicasOutOfSync(observedRows(state)).filter(
-    (one) => isBroken(one) || !hasScore(one) || one.replication.volume !== undefined,
-  );
+  const unfit = unfitReplicas(before, present);
   if (unfit.length === 0) return undefined;
   const promotedIn = (cib: Cib): readonly Replica[] => {
     const rows = rowsIn(settled(asIfPromotable(cib, unfit), present), present);
@@ -78,9 +82,7 @@ export function refusalOfBrokenPromotion(before: Cib, after: Cib, present: Prese
       (row) =>
         isPrimaryOf(resource, row) && !unfit.some((one) => one.resource === resource && row.nodes.includes(one.node)),
     );
-  const replica = promoted.find(
-    (one) => !anyway.includes(one) && (isBroken(one) || one.replication.volume !== undefined || !isDeferred(one)),
-  );
+  const replica = promoted.find((one) => !anyway.includes(one) && !(mayBeDeferred(one) && isDeferred(one)));
   return replica && brokenPromotionRefusal(replica);
 }
 

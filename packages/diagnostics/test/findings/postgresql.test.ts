@@ -5,6 +5,7 @@ import {
   isExposedPassword,
   logicalSlotWarnings,
   postgresqlFindings,
+  promotionRisks,
   shutdownsAbortedSince,
   standbysWithoutLibraries,
 } from '../../src/findings/postgresql.ts';
@@ -84,6 +85,7 @@ test.each([
 test('only a standby that is missing a library counts against a failover', () => {
   const cib = pair({ 'db-missing-libraries': 'hstore' }, { 'db-missing-libraries': 'vector' });
   expect(standbysWithoutLibraries(cib)).toMatchObject([{ resource: 'db', node: 'n2' }]);
+  expect(promotionRisks(cib)).toMatchObject([{ resource: 'db', node: 'n2', text: expect.stringContaining('vector') }]);
 });
 
 test('a library that both nodes lack, and a check in progress, are not reported', () => {

@@ -128,11 +128,11 @@ describe('failed resources', () => {
       expect(nextOf({ ...starting, transition: planning })).toMatch(/^No action is in progress/u);
     });
 
-    test('the start of a service that was not running before becomes a warning after 30 s', () => {
+    test('the start of a service that was not running before is no warning, even after 30 s', () => {
       const waiting = (ms: number) => ({ waits: since(ms).interruptions });
       expect(incidents(starting, waiting(29_000))).toMatchObject([{ level: 'note' }]);
       expect(incidents(starting, waiting(31_000))[0]).toMatchObject({
-        level: 'warning',
+        level: 'note',
         title: 'www has not started within 30 s',
       });
       expect(incidents(starting, { ...waiting(31_000), ...since(31_000) })).toMatchObject([{ level: 'down' }]);

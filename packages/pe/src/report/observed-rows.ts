@@ -57,12 +57,12 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
         lastVerification(volume, state.nodes),
         replicationOf(state, row, name),
       );
-    if (row.role === 'Promoted') return { ...row, ...defined({ replication: copy }) };
+    if (row.role === 'Promoted') return { ...row, ...defined({ replication: confirmed(row, copy) }) };
     if (row.role === 'Unpromoted')
       return {
         ...row,
         ...(isPassive(state, name, tickets?.promoted.get(name)) && { isPassive: true }),
-        ...defined({ replication: copy ?? replicationOf(state, row, name) }),
+        ...defined({ replication: confirmed(row, copy ?? replicationOf(state, row, name)) }),
       };
     if (row.role !== 'Stopped') return row;
     const ticket = tickets?.started.get(name);
@@ -74,6 +74,12 @@ export function observedRows(state: ClusterState): readonly ObservedRow[] {
     return isLeftStopped(state, row, name) ? { ...row, flags: [...row.flags, 'left-stopped'] } : row;
   });
 }
+
+/** Only a running monitor vouches for `in-sync`. A reported problem stays, because nothing shows that it has ended. */
+const confirmed = ({ flags }: ResourceStatusRow, replication: Replication | undefined): Replication | undefined =>
+  replication?.state === 'in-sync' && flags.includes('maintenance')
+    ? { ...replication, state: 'unknown', cause: 'not monitored during maintenance' }
+    : replication;
 
 /** The attribute outlives its instance, so it counts only while that is known to run. In a bundle, it is on the guest node or its host. */
 function replicationOf({ nodeByName }: ClusterState, row: ResourceStatusRow, name: string): Replication | undefined {

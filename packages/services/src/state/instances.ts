@@ -67,8 +67,10 @@ function stateOn(node: string, rows: readonly ResourceRow[], servers: Servers): 
     return { state: report.healthCheck === undefined ? 'degraded' : 'unhealthy', detail: report.reason };
   const [replication] = rows.flatMap((row) => row.replication ?? []);
   if (replication === undefined) return { state: 'healthy' };
+  const detail = replicationLabel(replication);
+  if (replication.state === 'unknown') return { state: 'unknown', isUnmonitored: true, detail };
   const isBroken = replication.state === 'broken' || replication.state === 'invalid';
-  return { state: isBroken ? 'degraded' : 'healthy', detail: replicationLabel(replication) };
+  return { state: isBroken ? 'degraded' : 'healthy', detail };
 }
 
 function lastFailureOn(node: string, { failures, names }: Servers): string | undefined {

@@ -20,9 +20,17 @@ import {
   servicesOfConfiguration,
   unconditionalValues,
 } from '@systole/cib';
+import { isOutOfSync } from '@systole/diagnostics/findings/replicas';
 import { isSteady } from '@systole/diagnostics/findings/running';
 import { defined, listed } from '@systole/kernel';
-import { isMeantToRun, keepsFailingCheck, type Service, servicesOf, type ServiceState } from '@systole/pe/services';
+import {
+  isMeantToRun,
+  isUnavailable,
+  keepsFailingCheck,
+  type Service,
+  servicesOf,
+  type ServiceState,
+} from '@systole/pe/services';
 import { clientsOf, withReachability } from './clients.ts';
 import { describeFailover } from './failover.ts';
 import { activeInstances, byNode, type Servers, stoppedInstance } from './instances.ts';
@@ -48,7 +56,7 @@ type Report = Pick<
   | 'reachability'
 >;
 type Primitive = Service<ResourceRow>;
-type Verdict = Pick<ServiceRow, 'state' | 'reason'>;
+type Verdict = Pick<ServiceRow, 'state' | 'reason' | 'isUnmonitored'>;
 
 const definitions = new WeakMap<Configuration, readonly ServiceDefinition[]>();
 
@@ -69,11 +77,12 @@ export function serviceDefinitions(configuration: Configuration): readonly Servi
   return found;
 }
 
-/** `now` is Unix time in milliseconds. */
+/** `now` is Unix time in milliseconds. `wasInService` tells whether a primitive was up before, and has not been stopped on purpose. */
 export function serviceRows(
   services: readonly ServiceDefinition[],
   report: Report,
   now: number,
+  wasInService: (primitive: string) => boolean = () => false,
 ): readonly ServiceRow[] {
   const primitives = servicesOf(report);
   const failures = Map.groupBy(report.failures, ({ resource }) => resourceIdOf(resource));
@@ -128,7 +137,8 @@ export function serviceRows(
           ...lostRedundancy(service, volume),
           ...about(volume ? [volume] : []).degraded.map(({ reason }) => reason),
         ]));
-    return [{ ...row, ...verdict }];
+    const isInterrupted = !isStopped && own.some((one) => isUnavailable(one) && wasInService(one.name));
+    return [{ ...row, ...verdict, ...(isInterrupted && { isInterrupted }) }];
   });
 }
 
@@ -191,7 +201,7 @@ const missingOn = (
 const lostRedundancy = ({ volume }: ServiceParts, primitive: Primitive | undefined): readonly string[] =>
   (volume?.copies ?? []).flatMap(({ node }) => {
     const { replication } = primitive?.rows.find(({ nodes }) => nodes.includes(node)) ?? {};
-    if (replication?.state === 'in-sync') return [];
+    if (replication !== undefined && !isOutOfSync({ replication })) return [];
     const cause = replication === undefined ? 'not running' : (replication.cause ?? replicationLabel(replication));
     return `no redundancy (${node}: ${cause})`;
   });
@@ -203,7 +213,8 @@ function impairment(
   missing: readonly string[],
   storage: readonly string[],
 ): Verdict {
-  const isFaulty = ({ state }: ServiceInstance): boolean => state !== 'healthy' && state !== 'changing';
+  const isFaulty = ({ state, isUnmonitored }: ServiceInstance): boolean =>
+    state !== 'healthy' && state !== 'changing' && isUnmonitored !== true;
   const reasons = [
     ...[...Map.groupBy(instances.filter(isFaulty), ({ state }) => state)].map(
       ([state, own]) => `${state} on ${listed(own.map(({ node }) => node))}`,
@@ -224,5 +235,8 @@ function impairment(
       return degraded.some((one) => one.resource === resource) ? `${names.withinService(resource)} is degraded` : [];
     }),
   ];
-  return reasons.length === 0 ? { state: 'healthy' } : { state: 'degraded', reason: reasons.join('; ') };
+  if (reasons.length > 0) return { state: 'degraded', reason: reasons.join('; ') };
+  return primitives.some(({ rows }) => rows.some(({ replication }) => replication?.state === 'unknown'))
+    ? { state: 'unknown', reason: 'replication is not monitored during maintenance', isUnmonitored: true }
+    : { state: 'healthy' };
 }

@@ -3,7 +3,7 @@
  * configuration affect the exit status. A cluster may have weak points by design, and nodes differ during an upgrade.
  */
 import type { Finding, Resilience } from '@systole/api';
-import { describeWait } from '@systole/api/service-rows';
+import { describeUnhealthy } from '@systole/api/service-rows';
 import { allPrimitives, type Configuration, fenceDevicesIn, isAddressAgent } from '@systole/cib';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
@@ -27,10 +27,10 @@ export async function health(context: Context): Promise<number> {
   const units = hazards.filter((hazard) => !isInformational(hazard)).map(({ text, advice }) => `${text}; ${advice}`);
   const machine = [...(await bootConflicts(report.resources)), ...preflight()];
   const setup = await setupChecks(context, cib.configuration);
-  const wait = troubles.length === 0 ? describeWait(report.services) : undefined;
+  const unhealthy = troubles.length === 0 ? describeUnhealthy(report.services) : undefined;
   const lines = [
     ...troubles.map(formatStatusFinding),
-    ...(wait === undefined ? [] : [`note: ${printable(uncapitalized(wait))}`]),
+    ...(unhealthy === undefined ? [] : [`note: ${printable(uncapitalized(unhealthy))}`]),
     ...without(findings, troubles).map(formatDiagnostic),
     ...units.map((text) => `warning: ${text}`),
     ...without(Object.values(setup).flat(), [...troubles, ...findings, ...hazards]).map(formatDiagnostic),

@@ -18,17 +18,19 @@ const readTarget = async (context: Context, args: readonly string[]): Promise<ed
   edits.readTarget(args, operationFacts(context, await context.client.status()));
 
 export async function move(context: Context, args: readonly string[]): Promise<void> {
-  const current = await context.client.cib();
-  const { configuration } = current;
+  const { configuration } = await context.client.cib();
   const target = await readTarget(context, edits.withMovedResource(new Draft(configuration), args));
   const { id, node = '', isTemporary } = target;
   if (edits.isThereAlready(target)) return context.remark(`${id} is already on ${node}`);
-  const hasVolume = servicesOfConfiguration(configuration).some(
-    (one) => one.volume !== undefined && one.ids.includes(id),
-  );
-  if (hasVolume) await letReplicasCatchUp(context, [node]);
-  const latest = hasVolume ? await context.client.cib() : current;
-  await refuseBrokenTarget(latest, [id, ...namesWithin(new Draft(configuration), [id])], node);
+  const moved = [id, ...namesWithin(new Draft(configuration), [id])];
+  // A primary has to move with any other part of its service.
+  const service = servicesOfConfiguration(configuration).find((one) => one.ids.includes(id));
+  const others = configuration.nodes.map(({ name }) => name).filter((name) => name !== node);
+  await letReplicasCatchUp(context, target.node === undefined ? target.at : others, [
+    ...moved,
+    ...(service?.ids ?? []),
+  ]);
+  await refuseBrokenTarget(context, await context.client.cib(), moved, target);
   let ids: readonly string[] = [];
   let planned: Cib | undefined;
   const hasInstances = configuration.resources.some(
@@ -63,9 +65,9 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   const cib = await liveCib(context);
   const constraints = cib.configuration.constraints.filter((each) => !ids.includes(each.id));
   if (constraints.length === cib.configuration.constraints.length) return;
-  const moved = await effectsOf(cib, { ...cib.configuration, constraints });
+  const effects = await effectsOf(cib, { ...cib.configuration, constraints });
   context.remark(
-    `${ids.join(', ')} remains in effect, because without it the cluster would: ${moved.join('; ')}. Remove it with: systole resource clear ${id}`,
+    `${ids.join(', ')} remains in effect, because without it the cluster would: ${effects.join('; ')}. Remove it with: systole resource clear ${id}`,
   );
 }
 

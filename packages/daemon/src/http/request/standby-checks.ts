@@ -1,6 +1,7 @@
 /** Has all members run their standby checks, compares the results and publishes the problems. */
 import type { Gathered, ResiliencePreviewRequest, StandbyProblem } from '@systole/api';
 import type { Configuration } from '@systole/cib';
+import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
 import type { Logger } from '@systole/linux/system/log';
 import { stateOf } from '@systole/procedures/services';
 import { configuredNames } from '@systole/services/part-names';
@@ -53,15 +54,19 @@ export async function checkStandbys({ node, request, wall }: Cluster): Promise<r
   return problems;
 }
 
-/** Runs the checks if an operation would start or promote resources, and returns their problems on those nodes. */
+/** Runs the checks if an operation would start or promote resources. Returns their problems on those nodes, and what the agents report there. */
 export async function problemsAhead(
   cluster: Cluster & Pick<Backend, 'status' | 'timeZone'>,
   operation: ResiliencePreviewRequest,
 ): Promise<readonly StandbyProblem[]> {
-  if (!hasStandbyChecks(cluster.node.cib)) return [];
+  const { cib } = cluster.node;
+  const reported = promotionRisks(cib).map(
+    (risk) => ({ ...risk, kind: 'command', primitives: [risk.resource] }) as const,
+  );
+  if (reported.length === 0 && !hasStandbyChecks(cib)) return [];
   const arrivals = await cluster.status.resilience.arrivals(operation);
   if (arrivals?.length === 0) return [];
-  const problems = await checkStandbys(cluster);
+  const problems = [...reported, ...(hasStandbyChecks(cib) ? await checkStandbys(cluster) : [])];
   if (arrivals === undefined || problems.length === 0) return problems;
   const { stoppedNode = '' } = operation;
   const { nodeByName } = stateOf(cluster.node.cib, { now: cluster.wall(), timeZone: cluster.timeZone });
