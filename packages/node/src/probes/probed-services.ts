@@ -14,6 +14,7 @@ import {
   unconditionalValues,
 } from '@systole/cib';
 import { isPending, lastFailureId, newestOf } from '@systole/crm';
+import { isHotStandby } from '../addresses/standby-health.ts';
 
 export interface ProbedService {
   readonly name: string;
@@ -60,7 +61,7 @@ export function probedServices(configuration: Configuration): readonly ProbedSer
     const primitives = allPrimitives(servers.flatMap((id) => byId.get(id) ?? []));
     return {
       name,
-      isHotStandby: service.isCloned && metaAttribute(meta, 'hot-standby') && !metaAttribute(meta, 'promotable'),
+      isHotStandby: service.isCloned && isHotStandby(meta),
       isManaged:
         !clusterOption(configuration, 'maintenance-mode') &&
         !valuesOf('is-managed').includes(false) &&
