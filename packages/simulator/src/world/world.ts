@@ -103,6 +103,8 @@ export class World {
     const see = (event: WorldEvent): void => {
       report(event);
       this.#aimed.see(event);
+      if (event.type === 'operation' && event.operation === 'migrate_to' && event.instance === address)
+        serviceNetwork?.handingOver(event.machine);
     };
     this.#see = see;
     const ids = firstMachines(settings.nodes);

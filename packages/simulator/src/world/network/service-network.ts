@@ -95,6 +95,11 @@ export class ServiceNetwork {
       this.#parts.events.after(ms, () => this.#series.get(machine) === series && this.#announce(machine));
   }
 
+  /** The address is about to be started on another machine. */
+  handingOver(machine: number): void {
+    this.#silence(machine);
+  }
+
   execute(machine: number, effect: AddressEffect): void {
     if (effect.type === 'watchAddresses') {
       if (effect.resources.length === 0) this.#watching.delete(machine);

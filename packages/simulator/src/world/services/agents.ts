@@ -22,6 +22,9 @@ interface Run {
   readonly count: number;
 }
 
+/** In a planned move, the source keeps a floating address until the target has started it. A stop follows. */
+const addressMove: Readonly<Record<string, string>> = { migrate_to: 'notify', migrate_from: 'start' };
+
 export class Agents {
   readonly #seed: number;
   readonly #services: Services;
@@ -62,8 +65,9 @@ export class Agents {
    * Begins an agent run. A service counts as running from the beginning of its start. `target` is the target of a
    * migration.
    */
-  begin(machine: number, definition: Definition, operation: string, target?: string): AgentProcess {
-    const { instance } = definition;
+  begin(machine: number, definition: Definition, asked: string, target?: string): AgentProcess {
+    const { instance, agent } = definition;
+    const operation = (agent === 'systole:vip' ? addressMove[asked] : undefined) ?? asked;
     const key = `${machine} ${instance} ${operation}`;
     const count = (this.#counts.get(key) ?? 0) + 1;
     this.#counts.set(key, count);
