@@ -26,6 +26,7 @@ export { legacyReasonCode } from './model/legacy-codes.ts';
 export { reasonCodeName, reasonCodeOf, reasonCodes } from './model/reason-code.ts';
 export { digestOf, digestOfPairs, digestWithout, operationDigest } from './changes/parameter-digest.ts';
 export {
+  type Author,
   changesMissingIn,
   type ConfigurationRecord,
   earlierConfigurations,

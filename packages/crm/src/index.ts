@@ -12,7 +12,7 @@ export type {
   ScheduleOutcome,
   ViewMember,
 } from './contract/contract.ts';
-export { checkMessage, type ControllerMessage, type Relayed } from './contract/messages.ts';
+export { authorOf, checkMessage, type ControllerMessage, type Relayed } from './contract/messages.ts';
 export { Controller } from './controller.ts';
 export { asIfPresent, withConstraints } from './dc/grace-plan.ts';
 export { movingResources } from './dc/moving-resources.ts';

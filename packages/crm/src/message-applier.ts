@@ -6,7 +6,7 @@
  * message and on replicated state, never on the local clock or on which node applies it; otherwise the replicas diverge.
  */
 import { type Cib, isHarmlessTwice, type Replica } from '@systole/cib';
-import { describeOutcome, type Epoch, invariant, type Report, unreachable } from '@systole/kernel';
+import { describeOutcome, invariant, type Report, unreachable } from '@systole/kernel';
 import type { CrmInput, CrmOptions } from './contract/contract.ts';
 import type { CrmContext } from './contract/crm-context.ts';
 import { holdsRemoteNodes } from './contract/feature-set.ts';
@@ -16,6 +16,7 @@ import {
   clusterAuthor,
   type ControllerMessage,
   type Position,
+  authorOf,
 } from './contract/messages.ts';
 import {
   configurationChanged,
@@ -201,14 +202,8 @@ export class MessageApplier {
     if (message.type !== 'change') return;
     const before = this.#cib;
     const isOfEpoch = message.ifEpoch === undefined || message.ifEpoch === before.version.epoch;
-    const author = {
-      at: message.at as Epoch,
-      user: message.user,
-      ...(message.command === undefined ? {} : { command: message.command }),
-      ...(message.origin === undefined ? {} : { origin: message.origin }),
-    };
     const accepted = isOfEpoch
-      ? this.#deps.replica.accept(message.change, author)
+      ? this.#deps.replica.accept(message.change, authorOf(message))
       : ({
           ok: false,
           error: [{ path: 'version.epoch', expected: message.ifEpoch, found: before.version.epoch }],

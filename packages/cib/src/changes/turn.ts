@@ -46,5 +46,11 @@ export const describeProcedure = ({ command, user, holder }: Procedure): string 
   `"${command}" (started by ${user} on ${holder})`;
 
 /** Whether the daemons have ended a procedure, and keep it only until its command has read the result. */
-export const hasEnded = ({ data }: Procedure): boolean =>
-  (JSON.parse(data?.['progress'] ?? '{}') as { readonly hasEnded?: true }).hasEnded === true;
+export function hasEnded({ data }: Procedure): boolean {
+  try {
+    return (JSON.parse(data?.['progress'] ?? '{}') as { readonly hasEnded?: true }).hasEnded === true;
+  } catch {
+    // The status must still report a procedure whose progress was masked or edited.
+    return false;
+  }
+}

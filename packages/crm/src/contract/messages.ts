@@ -36,8 +36,9 @@ import type {
   Origin,
   ReplicaState,
   ResourceHistory,
+  Author,
 } from '@systole/cib';
-import { fail, ok, type Result } from '@systole/kernel';
+import { defined, type Epoch, fail, ok, type Result } from '@systole/kernel';
 import type { TransitionAction } from '@systole/pe';
 import { Ajv } from 'ajv';
 import { Type } from 'typebox';
@@ -113,6 +114,13 @@ export interface ChangeMessage {
   readonly at: number;
   readonly ifEpoch?: number;
 }
+
+/** What the history records about a change. */
+export const authorOf = ({ at, user, command, origin }: ChangeMessage): Author => ({
+  at: at as Epoch,
+  user,
+  ...defined({ command, origin }),
+});
 
 export interface Perform {
   readonly type: 'perform';

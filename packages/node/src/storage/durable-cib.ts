@@ -14,6 +14,7 @@ import {
   persistentNodeStates,
   type Rank,
   rankIn,
+  authorOf,
 } from '@systole/crm';
 import { type EngineEffect, type EngineInput, noGeneration } from '@systole/messaging';
 import { type CibFormat, cibFormat, type CibRecord, type NodeEffect, type StoredEntry } from '../context/contract.ts';
@@ -154,10 +155,10 @@ export function restored(record: CibRecord | undefined): (Rank & { readonly stat
     const checked = checkMessage(message);
     if (checked.ok && checked.value.type === 'gaveWay') recordSuperseded(replica, checked.value);
     if (!checked.ok || checked.value.type !== 'change') continue;
-    const { change, user, at, command, ifEpoch } = checked.value;
+    const { change, ifEpoch } = checked.value;
     if (ifEpoch !== undefined && ifEpoch !== replica.cib.version.epoch) continue;
     // A conflicting change is rejected here, exactly as every member rejected it on delivery.
-    replica.accept(change, { at: at as Author['at'], user, ...(command === undefined ? {} : { command }) });
+    replica.accept(change, authorOf(checked.value));
   }
   const state = record.entries.length === 0 ? replica.state : { ...replica.state, cib: withoutVoid(replica.cib) };
   return { state, ...rankOf(record) };
@@ -168,5 +169,3 @@ export const rankOf = (record: CibRecord): Rank =>
   record.entries
     .map((entry) => rankIn({ ...entry, lineage: entry.view }))
     .reduce((highest, rank) => (compareRanks(rank, highest) > 0 ? rank : highest), rankIn(record));
-
-type Author = Parameters<Replica['accept']>[1];
