@@ -40,5 +40,6 @@ export { isNeededForQuorum, witnessHolder } from './quorum/departure.ts';
 export type { AddressClaim } from './addresses/other-hosts.ts';
 export type { AddressEffect, AddressInput, GuardedAddress } from './addresses/contract.ts';
 export type { ProbeEffect, ProbeInput, ProbeOutcome, ProbeTarget } from './probes/contract.ts';
+export { runningSince } from './probes/probed-services.ts';
 export { probeTimeoutMs } from './probes/timing.ts';
 export { isActiveOnlyElsewhere } from './routing/address-router.ts';

@@ -12,7 +12,7 @@
 import { Alerts } from '@systole/alerts/alerts';
 import type { AlertResult, AlertsOptions } from '@systole/alerts/context';
 import { type WaitingAction } from '@systole/api';
-import { type Cib, emptyCib, recoveryClass, earlierConfigurations } from '@systole/cib';
+import { type Cib, earlierConfigurations, emptyCib, type Reachability, recoveryClass } from '@systole/cib';
 import { Controller, mayReceive, mayRun, remoteTerm } from '@systole/crm';
 import { isRecovery } from '@systole/diagnostics/decision/remaining-actions';
 import { LockManager } from '@systole/dlm/lock-manager';
@@ -377,6 +377,10 @@ export class ClusterNode {
   }
 
   /** The DLM lockspaces and what each is waiting for. */
+  verdictOf(service: string): Reachability | undefined {
+    return this.#probes.verdictOf(service);
+  }
+
   lockspaces(now: Instant): readonly LockspaceReport[] {
     return this.#locks.report(now);
   }
@@ -601,6 +605,7 @@ export class ClusterNode {
         break;
       case 'socketsRead':
       case 'serviceProbed':
+      case 'serviceReloaded':
         this.#probes.take(input);
         break;
       case 'arbiters':

@@ -1,5 +1,5 @@
 /** The verdicts of members that probe one service, and see each other's reports immediately. */
-import type { ServiceSocket } from '@systole/cib';
+import { failsClients, type ServiceSocket } from '@systole/cib';
 import { expect, test } from 'vitest';
 import type { ProbeEffect, ProbeInput, ProbeOutcome, ProbeTarget } from '../src/probes/contract.ts';
 import { type ProbedService, runningSince } from '../src/probes/probed-services.ts';
@@ -239,4 +239,26 @@ test.for([
     status: 0,
   }));
   expect(runningSince('web', records)).toBe(callId);
+});
+
+test.for([
+  ['moves a second port to the loopback interface', [tcp('*'), tcp('*', 443)], [tcp('*'), tcp('127.0.0.1', 443)], true],
+  ['drops the family of the address', [tcp('*'), tcp('*', 443)], [tcp('*'), tcp('[::]', 443)], true],
+  ['no longer binds the floating address in advance', [tcp(ip)], [tcp('10.0.0.2')], true],
+  ['opens no socket', [udp('*')], [], true],
+  ['closes a port', [tcp('*'), tcp('*', 443)], [tcp('*')], false],
+  ['keeps a private port', [tcp('*'), tcp('127.0.0.1', 9000)], [tcp('*'), tcp('127.0.0.1', 9000)], false],
+] as const)('whether a standby is avoided if its new release %s', ([, before, now, isAvoided]) => {
+  const cluster = Object.assign(new Cluster(2), { sockets: () => before });
+  after(cluster, { callId: 2, sockets: (node) => (node === 'n2' ? now : before) }, 35);
+  expect(failsClients(cluster.verdict('n2'))).toBe(isAvoided);
+});
+
+test('a reloaded instance keeps its verdict until it has been tested again', () => {
+  const cluster = new Cluster(2).run(5);
+  const probe = cluster.probes.get('n2') ?? expect.unreachable();
+  cluster.connect = closedOn('n2');
+  probe.retest();
+  expect([cluster.run(1).verdict('n2')?.state, probe.isRetesting]).toEqual(['reachable', true]);
+  expect([cluster.run(5).verdict('n2')?.state, probe.isRetesting]).toEqual(['unreachable', false]);
 });

@@ -69,6 +69,13 @@ export const reachabilityIn = ({ status }: Cib): readonly InstanceReachability[]
         }),
     );
 
+export const isPendingVerdict = (verdict: Reachability | undefined): boolean =>
+  verdict?.state === 'unverified' && verdict.reason === 'pending';
+
+/** Whether the instance would serve no client, or fewer than another one. Losing only a secondary port to a firewall does not count. */
+export const failsClients = (verdict: Reachability | undefined): verdict is Unreachable =>
+  verdict?.state === 'unreachable' && (verdict.isAvoided === true || verdict.isOutage === true);
+
 /** The impact, as one phrase. */
 export const describeUnreachable = (service: string, node: string, { isOutage }: Unreachable): string =>
   isOutage === true ? `clients cannot connect to ${service} on ${node}` : `${service} is unreachable on ${node}`;

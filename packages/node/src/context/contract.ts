@@ -6,7 +6,6 @@
  * The host executes effects in order. No effect may run until a preceding `saveMembership` is on disk, because promises
  * to peers must survive a crash. Other saves do not block later effects; the parts that need them wait for `saved`.
  */
-import type { QuorumSettings } from '@systole/quorum';
 import type {
   ConsoleNotice,
   HistoryTopic,
@@ -20,15 +19,16 @@ import type {
 } from '@systole/api';
 import type { Cib } from '@systole/cib';
 import type { Answer, ClientRequest, KeepInput, LastCommit, Rank, ScheduleOutcome } from '@systole/crm';
+import type { KernelLocksEffect, LocksInput } from '@systole/dlm/contract';
 import type { Epoch, KillProcess, ProcessEnded, ProcessGone, Report, StartProcess } from '@systole/kernel';
 import type { Hint, SavedResource, SecretsRead, StraySuspected, WatchResource } from '@systole/lrm';
 import type { Configuration, EngineEffect, EngineInput, KeyRing, StateRecord } from '@systole/messaging';
 import type { SettleRequest } from '@systole/procedures/prediction';
-import type { FencingEvent, FencingRecords } from '@systole/stonith';
+import type { QuorumSettings } from '@systole/quorum';
 import type { RemoteLinkEffect, RemoteLinkInput } from '@systole/remote/remote-link';
-import type { KernelLocksEffect, LocksInput } from '@systole/dlm/contract';
+import type { FencingEvent, FencingRecords } from '@systole/stonith';
 import type { AddressEffect, AddressInput } from '../addresses/contract.ts';
-import type { ProbeEffect, ProbeInput } from '../probes/contract.ts';
+import type { ProbeEffect, ProbeInput, ServiceReloaded } from '../probes/contract.ts';
 
 export type NodeInput =
   /** Network and clock events for messaging. `wakeAt` says when the next `tick` is due. */
@@ -66,6 +66,7 @@ export type NodeInput =
   | RemoteLinkInput
   | AddressInput
   | ProbeInput
+  | ServiceReloaded
   /** Requests and confirmations from the kernel's lock manager. */
   | Extract<LocksInput, { type: 'wanted' | 'locksStopped' | 'fileLock' }>
   /** Whether any arbiter still uses an older cluster key. */

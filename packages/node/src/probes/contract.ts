@@ -34,3 +34,9 @@ export type ProbeInput = { readonly service: string; readonly id: number } & (
   /** In the order of the targets. */
   | { readonly type: 'serviceProbed'; readonly outcomes: readonly ProbeOutcome[] }
 );
+
+/** This node's instance has been reloaded, and must be tested again. */
+export interface ServiceReloaded {
+  readonly type: 'serviceReloaded';
+  readonly service: string;
+}

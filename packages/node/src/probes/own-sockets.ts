@@ -2,17 +2,41 @@
 import { answersOn, type Binding, bindingOf, canonicalHost, type ServiceSocket } from '@systole/cib';
 import type { SocketReading } from './contract.ts';
 import type { ProbedService } from './probed-services.ts';
+import type { ServedPorts } from './reports.ts';
 import { confirmations, nextAttemptAt, probeIntervalMs } from './timing.ts';
 
 /** Keeps a round cheap for a server with many ports. */
 const portsMax = 4;
 /** A reading costs several milliseconds, so it is repeated only every 30 s while the probes would notice an outage. */
 const verifiedDelayMs = 5 * probeIntervalMs;
+/** Bounds the published report. */
+const servedMax = 32;
 const bestFirst: readonly Binding[] = ['wildcard', 'address', 'elsewhere', 'loopback'];
 
 export const isListening = (binding: Binding | undefined): boolean => binding === 'wildcard' || binding === 'address';
 
+/** The sockets of one port, as a client of one floating address finds them. */
+export interface PortBinding {
+  readonly address: string;
+  readonly sockets: readonly ServiceSocket[];
+  readonly binding: Binding;
+}
+
+function bindingsByPort(all: readonly ServiceSocket[], { addresses }: ProbedService): ReadonlyMap<string, PortBinding> {
+  const sorted = all.toSorted(
+    (a, b) => a.port - b.port || Number(a.protocol > b.protocol) - Number(a.protocol < b.protocol),
+  );
+  const entries = [...Map.groupBy(sorted, ({ port, protocol }) => `${port}/${protocol}`)].flatMap(([port, sockets]) =>
+    addresses.map(({ ip: address }) => {
+      const binding = bindingOf(sockets, address) ?? 'elsewhere';
+      return [`${address} ${port}`, { address, sockets, binding }] as const;
+    }),
+  );
+  return new Map(entries);
+}
+
 export class OwnSockets {
+  #byPort: ReadonlyMap<string, PortBinding> = new Map();
   #reading: SocketReading | undefined;
   /** The sockets that decide whether clients are served. */
   #relevant: readonly ServiceSocket[] = [];
@@ -50,6 +74,27 @@ export class OwnSockets {
     return this.#ports;
   }
 
+  get served(): ServedPorts {
+    const served = [...this.#byPort].filter(([, { binding }]) => isListening(binding)).slice(0, servedMax);
+    return Object.fromEntries(served.map(([key, { binding }]) => [key, binding]));
+  }
+
+  /** The processes of its servers are known, and have no socket. */
+  get isEmpty(): boolean {
+    return this.#reading?.sockets?.length === 0;
+  }
+
+  /**
+   * A port that is still open, but no longer answers on the floating address as it does on the `holder`. A server may open a socket
+   * only when the address arrives, unless it has had one as a `standby` before.
+   */
+  withdrawn(holder: ServedPorts, standby: ServedPorts): PortBinding | undefined {
+    return this.#byPort.entries().find(([key, { binding }]) => {
+      if (isListening(binding) || holder[key] === undefined) return false;
+      return holder[key] === 'wildcard' || binding === 'loopback' || standby[key] !== undefined;
+    })?.[1];
+  }
+
   /** Whether any run on this node has had a socket for the floating address. */
   get hasListened(): boolean {
     return this.#hasListened;
@@ -70,6 +115,7 @@ export class OwnSockets {
     this.#reading = undefined;
     this.#pending = undefined;
     this.#ports = [];
+    this.#byPort = new Map();
     this.#misses = 0;
     this.#hasListenedInRun = false;
     this.#dueAt = isRunning ? -Infinity : Infinity;
@@ -84,6 +130,7 @@ export class OwnSockets {
     this.#pending = undefined;
     this.#reading = reading;
     const { sockets = [] } = reading;
+    this.#byPort = bindingsByPort(sockets, service);
     const configured = service.ports.map(({ port }) => port);
     const open = sockets.filter((one) => service.addresses.some(({ ip }) => answersOn([one], ip)));
     for (const { port } of open) if (configured.includes(port)) this.#publicPorts.add(port);

@@ -5,6 +5,9 @@ import type { ProbeFailure, ProbeTarget } from './contract.ts';
 /** Followed by the name of the service. */
 export const probeReportPrefix = '#probes-';
 
+/** By keys such as `10.0.0.100 443/tcp`. */
+export type ServedPorts = Readonly<Record<string, Binding>>;
+
 /** A running instance asks to be probed. */
 export interface ProbeRequest {
   /** Changes whenever earlier results no longer apply: after a restart, a failed check, or a change of the other fields. */
@@ -13,6 +16,8 @@ export interface ProbeRequest {
   readonly addresses: readonly string[];
   readonly ports: readonly number[];
   readonly binding?: Binding;
+  /** From a node with a floating address: the ports on which its sockets answer there, which a standby must not withdraw. */
+  readonly served?: ServedPorts;
 }
 
 /** `doubtful`: it was reached, but the latest attempt has failed. A failure is listed only once it is confirmed. */

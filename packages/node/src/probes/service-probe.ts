@@ -6,6 +6,7 @@ import {
   describeSockets,
   type Reachability,
   type ReachabilityVerdict,
+  type ServiceSocket,
   type Unreachable,
   type UnverifiedReason,
 } from '@systole/cib';
@@ -15,13 +16,16 @@ import { describeLosses, type Evidence, evidenceFor, type Loss, ownTargets, type
 import { Observer } from './observer.ts';
 import { isListening, OwnSockets } from './own-sockets.ts';
 import type { ProbedService } from './probed-services.ts';
-import { type ProbeReport, type ProbeRequest, resultOf } from './reports.ts';
+import { type ProbeReport, type ProbeRequest, resultOf, type ServedPorts } from './reports.ts';
 import { confirmationMs, probeIntervalMs } from './timing.ts';
 
 /** A standby cannot be tested at the floating address, so a failure only there counts against it for this long. */
 const holdDownMs = 600_000;
 /** How long a request may go unanswered before nobody is assumed to observe it. */
 const pendingMaxMs = probeIntervalMs + confirmationMs;
+
+/** Without a health check on its port, a server counts as started before it has opened any socket. */
+const firstSocketMs = 30_000;
 
 export interface ProbeSituation {
   readonly service: ProbedService;
@@ -51,6 +55,13 @@ export class ServiceProbe {
   /** Since when the floating address has been known not to answer. */
   #lostAt: number | undefined;
   #holdDown: { readonly callId: number; readonly until: number; readonly cause: string } | undefined;
+  /** What the floating addresses served when a holder last reported it. */
+  #servedByHolder: ServedPorts = {};
+  /** What a run on this node has been ready to serve without ever having an address. */
+  #servedAsStandby: ServedPorts = {};
+  /** The latest run that has had an address. */
+  #heldIn: number | undefined;
+  #isRetesting = false;
 
   /** `nextId` must not repeat while the daemon runs. */
   constructor(nextId: () => number) {
@@ -64,6 +75,11 @@ export class ServiceProbe {
   /** Undefined unless this node has the floating address, or is a hot standby. */
   get verdict(): ReachabilityVerdict | undefined {
     return this.#verdict;
+  }
+
+  /** The verdict precedes the latest reload. */
+  get isRetesting(): boolean {
+    return this.#isRetesting && this.#verdict !== undefined;
   }
 
   get wakeAt(): number {
@@ -82,12 +98,33 @@ export class ServiceProbe {
     this.#updateRequest(situation, now);
     const reports = (): Reports => new Map([...others, [self, this.report]]);
     const requests = [...reports()].flatMap(([node, { request }]) => (request ? [[node, request] as const] : []));
+    this.#rememberServed(
+      situation,
+      requests.map(([, request]) => request),
+    );
     // A node that is alone has nobody to be a control for.
     const observes = isObserver && requests.some(([node]) => node !== self);
     this.#observer.watch(service, self, new Map(observes ? requests : []));
     this.#updateVerdict(situation, reports(), now);
     if (this.#lostAt !== undefined) this.#observer.refresh(this.#lostAt);
     return this.#dueEffects(service.name, now);
+  }
+
+  /** A reload may change the sockets without a new start. The verdict stays until there is a new one. */
+  retest(): void {
+    this.#placement = '';
+    this.#holdDown = undefined;
+    this.#isRetesting = true;
+  }
+
+  #rememberServed({ callId, addresses }: ProbeSituation, requests: readonly ProbeRequest[]): void {
+    const served = requests.flatMap((one) => (one.served === undefined ? [] : [Object.entries(one.served)]));
+    if (served.length > 0) this.#servedByHolder = Object.fromEntries(served.flat());
+    if (addresses.length > 0) this.#heldIn = callId;
+    if (callId !== this.#heldIn && isListening(this.#own.binding)) {
+      const kept = Object.entries(this.#servedAsStandby).filter(([key]) => key in this.#servedByHolder);
+      this.#servedAsStandby = { ...Object.fromEntries(kept), ...this.#own.served };
+    }
   }
 
   #dueEffects(service: string, now: number): readonly ProbeEffect[] {
@@ -136,7 +173,8 @@ export class ServiceProbe {
     const isSame = before?.addresses.join() === addresses.join() && before.ports.join() === ports.join();
     if (!isSame) this.#requestedAt = now;
     const serial = isSame ? before.serial : String(this.#nextId());
-    this.#request = { serial, addresses, ports, ...defined({ binding }) };
+    const served = service.isHotStandby && addresses.length > 0 ? this.#own.served : undefined;
+    this.#request = { serial, addresses, ports, ...defined({ binding, served }) };
   }
 
   #updateVerdict(situation: ProbeSituation, reports: Reports, now: number): void {
@@ -149,6 +187,7 @@ export class ServiceProbe {
         ? this.#judgeHolder(situation, request, reports, now)
         : this.#judgeStandby(situation, request, reports, now);
     const isPending = found.state === 'unverified' && found.reason === 'pending';
+    this.#isRetesting &&= isPending;
     if (!isPending || this.#verdict === undefined) this.#verdict = { ...found, callId };
   }
 
@@ -172,7 +211,7 @@ export class ServiceProbe {
       const isOutage = isTotal || this.#own.hasListened;
       const hasContrast = others.values().some((one) => one.request?.binding === 'wildcard');
       return {
-        ...this.#notListening(addresses),
+        ...notListening(this.#own.sockets, addresses),
         ...(isOutage && { isOutage }),
         ...(hasContrast && { isAvoided: true }),
       };
@@ -209,9 +248,26 @@ export class ServiceProbe {
       const peers = new Set(others.values().map((one) => one.request?.binding));
       const isCertain = peers.has('wildcard') || (peers.has('address') && binding !== 'elsewhere');
       if (isCertain && absence === 'suspected') return unverified('pending');
-      if (isCertain) return { ...this.#notListening(service.addresses.map(({ ip }) => ip)), isAvoided: true };
+      if (isCertain)
+        return {
+          ...notListening(
+            this.#own.sockets,
+            service.addresses.map(({ ip }) => ip),
+          ),
+          isAvoided: true,
+        };
     }
+    const withdrawn = this.#own.withdrawn(this.#servedByHolder, this.#servedAsStandby);
+    if (withdrawn !== undefined) return { ...notListening(withdrawn.sockets, [withdrawn.address]), isAvoided: true };
     const evidence = evidenceFor(reports, self, ownTargets(self, request));
+    if (
+      this.#own.isEmpty &&
+      evidence.reached.length === 0 &&
+      Object.values(this.#servedByHolder).includes('wildcard')
+    ) {
+      if (now >= this.#requestedAt + firstSocketMs) return { ...notListening([], []), isAvoided: true };
+      if (evidence.losses.length === 0) return unverified('pending');
+    }
     if (isTotalLoss(service, evidence)) {
       this.#holdDown = undefined;
       return { ...noAnswer(evidence.losses), isAvoided: true };
@@ -234,15 +290,14 @@ export class ServiceProbe {
     if (!evidence.isComplete && now < this.#requestedAt + pendingMaxMs) return 'pending';
     return evidence.hasUnknownFailure ? 'never-reached' : 'no-observer';
   }
+}
 
-  #notListening(addresses: readonly string[]): Unreachable {
-    const { sockets } = this.#own;
-    const cause =
-      sockets.length === 0
-        ? 'it has closed all its listening sockets'
-        : `it listens on ${describeSockets(sockets)}, but not on ${addresses.join(', ')}`;
-    return { state: 'unreachable', reason: 'not-listening', cause };
-  }
+function notListening(sockets: readonly ServiceSocket[], addresses: readonly string[]): Unreachable {
+  const cause =
+    sockets.length === 0
+      ? 'it has no listening socket'
+      : `it listens on ${describeSockets(sockets)}, but not on ${addresses.join(', ')}`;
+  return { state: 'unreachable', reason: 'not-listening', cause };
 }
 
 const noAnswer = (losses: readonly Loss[]): Unreachable => ({

@@ -8,6 +8,7 @@ import {
   linkProblemPrefix,
   type NodeState,
   parseBoolean,
+  type Reachability,
   reachabilityPrefix,
   type ReachabilityVerdict,
   resourceIdOf,
@@ -15,7 +16,7 @@ import {
   unreachableAlertPrefix,
 } from '@systole/cib';
 import { attributeChanges, type Controller, nodeState, transientAttributes } from '@systole/crm';
-import type { ProbeInput } from '../probes/contract.ts';
+import type { ProbeInput, ServiceReloaded } from '../probes/contract.ts';
 import { type ProbedService, probedServices, runningSince } from '../probes/probed-services.ts';
 import { parseReport, probeReportPrefix } from '../probes/reports.ts';
 import { type ProbeSituation, ServiceProbe } from '../probes/service-probe.ts';
@@ -70,10 +71,17 @@ export class ProbeRouter {
     this.#wakeBy(this.#context.now() + batchMs);
   }
 
-  take(input: ProbeInput): void {
+  /** The verdict on this node's instance. It is pending after a reload, until the instance has been tested again. */
+  verdictOf(service: string): Reachability | undefined {
+    const { probe } = this.#probed.get(service) ?? {};
+    return probe?.isRetesting === true ? { state: 'unverified', reason: 'pending' } : probe?.verdict;
+  }
+
+  take(input: ProbeInput | ServiceReloaded): void {
     const probed = this.#probed.get(input.service);
     if (probed === undefined) return;
-    this.#step(probed, input);
+    if (input.type === 'serviceReloaded') probed.probe.retest();
+    this.#step(probed, input.type === 'serviceReloaded' ? undefined : input);
     this.#wakeBy(this.#hasChanges ? this.#context.now() + batchMs : Infinity);
     this.#wakeBy(probed.probe.wakeAt);
   }
