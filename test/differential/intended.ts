@@ -1,6 +1,7 @@
 /** The intended differences from the latest release. `packages/pe/DIFFERENCES.md` describes them under the same names. */
-import { startCallsName, unclaimedAddress } from '@systole/cib';
-import type { Decision } from '@systole/pe';
+import { reachabilityPrefix, restartCheckPrefix, startCallsName, unclaimedAddress } from '@systole/cib';
+import { type Decision, isHotStandby } from '@systole/pe';
+import { verdictOn } from '../../packages/pe/src/observe/verdicts.ts';
 import { unreadyReplicaBar } from '../../packages/pe/src/placement/promotion.ts';
 import type { Difference } from './compare.ts';
 
@@ -31,6 +32,15 @@ const others: Readonly<Record<string, Test>> = {
     after.clusterState.nodes.some(({ attributes }) =>
       attributes.keys().some((name) => name.startsWith(unclaimedAddress.prefix)),
     ),
+  'A hot standby waits for the tests of its instances': ({ after: { clusterState, constraints } }) =>
+    clusterState.roots.filter(isHotStandby).some((clone) => {
+      const has = (prefix: string): boolean =>
+        clone.activeNodes.some(({ attributes }) => attributes.has(prefix + clone.id));
+      if (constraints.rolls.has(clone)) return has(reachabilityPrefix) || has(restartCheckPrefix);
+      return has(reachabilityPrefix) && clone.activeNodes.some((node) => verdictOn(clone, node)?.state !== 'reachable');
+    }),
+  'A procedure does not hold back a rolling restart': ({ after }) =>
+    after.clusterState.cib.status.procedure?.data?.['rolls'] !== undefined,
   'Redis receives the number of servers that can start': ({ aspect, details }) =>
     aspect === 'inputs' && details.every((line) => line.includes('meta.expected_instances=')),
   'A primary is not demoted for a replica without a promotion score': ({ before, after }) =>

@@ -87,10 +87,9 @@ describe('client probes', skipIf(notHere, needs('python3', 'ss').unmet), () => {
     await lab.file('bind-n1-8080', '127.0.0.1 10.77.0.1');
     expect(await lab.trySystole('n1', ['service', 'deploy', 'web', '--min-uptime', '1s'])).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('web listens only on 10.77.0.1:8080, 127.0.0.1:8080 on n1'),
+      stderr: expect.stringContaining('web is unreachable on n1: it listens on 10.77.0.1:8080, 127.0.0.1:8080'),
     });
     expect(await cluster.runsOn('address')).toBe('n2');
-    await lab.systole('n1', 'resource', 'clear', 'web', 'n1');
     await expect
       .poll(() => shell('status'), patiently)
       .toMatch(/web is unreachable on n1.*but not on 10\.77\.0\.100/su);

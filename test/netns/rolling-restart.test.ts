@@ -1,4 +1,5 @@
 /** Edits and restarts of a hot standby on real daemons, while a client opens 100 connections a second. */
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { needs, skipIf } from '../support/needs.ts';
@@ -7,7 +8,7 @@ import { tooSlow } from '../support/tier.ts';
 import { address, notHere, openCluster } from './cluster.ts';
 
 const configuration = `
-primitive app ocf:trial:flaky params faults=FOLDER meta health-check=http://127.0.0.1:8080/health op monitor interval=2s
+primitive app ocf:trial:flaky params faults=FOLDER meta health-check=http://127.0.0.1:8080/health standby-check="test ! -e FOLDER/invalid" op monitor interval=2s
 clone web app meta hot-standby=true allow-duplicates=true
 primitive address ocf:systole:vip params ip=${address} cidr_netmask=24 meta allow-duplicates=true resource-stickiness=100 op monitor interval=10s
 colocation address-with-web 1000: address web
@@ -15,7 +16,7 @@ colocation address-with-web 1000: address web
 const nodes = ['n1', 'n2', 'n3'];
 
 describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), () => {
-  test('a good edit, a bad edit with its undo, and a restart each cost at most one request', async () => {
+  test('good and bad edits and restarts each cost at most one request', async () => {
     await using cluster = await openCluster(configuration, {
       settings: { initial_self_healing: true, timing: { profile: 'wan' } },
       agents: [join(root, 'test', 'netns', 'agents')],
@@ -48,5 +49,21 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
     });
     expect(undone).toBe(1);
     expect(await withoutOutage(() => lab.systole('n2', 'resource', 'restart', 'web'))).toBe(3);
-  }, 400_000);
+
+    /** Restarts the service while a fault is installed, and returns the number of instances that it has reached. */
+    async function stalling(fault: string, cause: RegExp): Promise<number> {
+      await lab.file(fault, '');
+      const count = await withoutOutage(async () => {
+        const { code, stderr } = await lab.trySystole('n1', ['resource', 'restart', 'web']);
+        expect([code, stderr]).toEqual([1, expect.stringMatching(cause)]);
+      });
+      await rm(join(lab.folder, fault));
+      return count;
+    }
+    const holder = await cluster.runsOn('address');
+    expect(await stalling('invalid', /the standby check of web fails on n\d/u)).toBe(0);
+    expect(await stalling('local', /web is unreachable on n\d: it listens on 127\.0\.0\.1:8080/u)).toBe(1);
+    expect(await cluster.runsOn('address')).toBe(holder);
+    expect(await withoutOutage(() => lab.systole('n2', 'service', 'deploy', 'web'))).toBe(3);
+  }, 600_000);
 });

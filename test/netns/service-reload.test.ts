@@ -76,6 +76,14 @@ describe('service reload', skipIf(tooSlow, notHere, needs('nginx', 'openssl', 'c
     });
     await must(holder, 'rm /etc/nginx/conf.d/broken.conf');
 
+    // nginx keeps port 80, so the health check passes.
+    await onAll(`sed -i 's/listen 443/listen [::1]:443/' /etc/nginx/conf.d/shop.conf`);
+    expect(await reload('web')).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining(`web is unreachable on ${standby}: it listens on [::1]:443`),
+    });
+    expect(await served()).toContain('new');
+
     await onAll(`cd /etc/systemd/system; echo '${worker}' >worker.service; head -2 worker.service >idle.service`);
     await must('n1', `systole --wait configure load update - <<'END'\n${workers}\nEND`);
     const invocations = () => onAll('systemctl show -p InvocationID nginx worker');

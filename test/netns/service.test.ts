@@ -57,7 +57,7 @@ describe.for(['this release', 'the latest release'])('a stateless service on dae
 
     await install('local');
     const { code, stderr } = await deploy();
-    expect([code, stderr]).toEqual([1, expect.stringContaining('listens only on 127.0.0.1:8080')]);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/listens (?:only )?on 127\.0\.0\.1:8080/)]);
     expect(stderr).not.toContain('cannot load the release');
     expect(await served()).toBe('one');
 

@@ -31,7 +31,7 @@ test.for(['add', 'set', 'remove'] as const)('the daemons finish a killed "servic
 });
 
 test('a change that makes the service unreachable is undone at the first standby', () => {
-  expect(textOf('set', { isUnreachable: true })).toMatch(/service set standby: rolled back[^]*listens only on/);
+  expect(textOf('set', { isUnreachable: true })).toMatch(/service set standby: rolled back[^]*is unreachable on/);
 });
 
 test('a new service that cannot be reached at its address is removed again', () => {

@@ -2,11 +2,11 @@
  * A cluster of whole nodes in virtual time, configured in the shell's language and driven step by step by a test. Agents and
  * fence agents are functions, and every call of one is recorded.
  */
-import { predict } from '@systole/diagnostics/decision/stranded-services';
-import { Session } from '@systole/language/session';
-import { type Cib, diff } from '@systole/cib';
+import { answersOn, type Cib, diff, servicesOfConfiguration, type ServiceSocket } from '@systole/cib';
 import type { Answer } from '@systole/crm';
+import { predict } from '@systole/diagnostics/decision/stranded-services';
 import { epoch, instant, seededRandom, type StartProcess } from '@systole/kernel';
+import { Session } from '@systole/language/session';
 import { cryptoSeal, protocolRange, type StateRecord } from '@systole/messaging';
 import { standardPlaces } from '@systole/ra';
 import {
@@ -16,6 +16,7 @@ import {
   type NodeEffect,
   type NodeInput,
   type NodeRequest,
+  type ProbeEffect,
 } from '../../packages/node/src/index.ts';
 import { schedule } from './engine.ts';
 
@@ -69,6 +70,8 @@ export class ScriptedCluster {
   /** Effects that the cluster does not carry out, such as `dialRemote`, and those that a test may want to count. */
   readonly effects: { readonly at: number; readonly node: string; readonly effect: NodeEffect }[] = [];
   conduct: (call: Call) => Conduct | undefined = () => undefined;
+  /** The sockets of any service on a node. Without this, the client probes get no results, and publish no verdict. */
+  sockets: ((node: string) => readonly ServiceSocket[]) | undefined;
   /** Whether a fence agent that succeeds really powers its target off. */
   fencesForReal = true;
   readonly #machines: readonly Machine[];
@@ -273,12 +276,28 @@ export class ScriptedCluster {
     if (effect.type === 'stop') machine.node = undefined;
     if (effect.type === 'resetSelf') this.powerOff(machine.name);
     if (effect.type === 'startProcess') this.#startProcess(machine, effect, effect.owner === 'alerts');
+    if (effect.type === 'readSockets' || effect.type === 'probeService') this.#probe(machine, effect);
     if (effect.type === 'predict')
       this.#later(machine, 1, () => ({ type: 'predicted', cib: predict(effect.query, effect.cib, effect.present) }));
     if (effect.type === 'schedule') {
       const outcome = { type: 'transition', transition: schedule(effect.cib, { now: effect.at }).transition } as const;
       this.#later(machine, 1, () => ({ type: 'scheduled', scheduleId: effect.scheduleId, outcome }));
     }
+  }
+
+  #probe(machine: Machine, effect: ProbeEffect): void {
+    const { sockets } = this;
+    if (sockets === undefined) return;
+    const { service, id } = effect;
+    this.#later(machine, 1, () => {
+      const addresses = servicesOfConfiguration(this.cib.configuration).flatMap((one) =>
+        one.addresses.map(({ ip }) => ip),
+      );
+      if (effect.type === 'readSockets')
+        return { type: 'socketsRead', service, id, addresses, sockets: sockets(machine.name) };
+      const outcomes = effect.targets.map(({ node }) => (answersOn(sockets(node), '10.0.0.1') ? 'open' : 'refused'));
+      return { type: 'serviceProbed', service, id, outcomes };
+    });
   }
 
   #startProcess(machine: Machine, process: StartProcess, isAlert: boolean): void {

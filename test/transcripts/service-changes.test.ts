@@ -3,10 +3,10 @@ import { type Cib, type Configuration, diff, unreachableNodes, withProcedure, wi
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { rolledBack } from '@systole/language/draft/agent-state';
 import { type DrivenClaim, newProcedure, progressOf } from '@systole/procedures/driven-record';
-import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
+import type { Reply, Request } from '@systole/procedures/driven-requests';
 import { Driver } from '@systole/procedures/driven/driver';
 import { planChange, stagesOf } from '@systole/services/definition/change-plan';
-import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
+import { changeClaim, deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
 import { kinds } from '@systole/services/steps/kinds';
 import { describe, expect, test } from 'vitest';
 import { added, change, service, surveyed } from '../../packages/services/test/definition/support.ts';
@@ -29,15 +29,12 @@ function clusterWith(...lines: readonly string[]): ScriptedCluster {
     const isBad = action === 'start' ? values['OCF_RESKEY_command'] === 'bad' : values['target'] === 'bad';
     return { durationMs: 100, ...(isBad && { code: 1 }) };
   };
+  cluster.sockets = () => [{ protocol: 'tcp', address: '*', port: 443 }];
   return cluster.run(10_000);
 }
 
 /** Returns the starts and stops, and why the procedure has failed. */
-function drive(
-  cluster: ScriptedCluster,
-  claim: DrivenClaim,
-  listenersOn: (node: string) => NodeSurvey['listeners'] = () => [],
-) {
+function drive(cluster: ScriptedCluster, claim: DrivenClaim) {
   const present = () => ({ now: cluster.wall, timeZone: 'UTC' });
   const cib = withQuorum(cluster.cib, true);
   const earlier = cluster.calls.length;
@@ -51,7 +48,7 @@ function drive(
     for (const target of wanted.type === 'cleanUp' ? wanted.targets : [])
       cluster.ask({ type: 'cleanUp', ...target, isWhole: false });
     return {
-      surveys: nodes.map((node) => ({ node, isBusy: false, listeners: listenersOn(node) })),
+      surveys: nodes.map((node) => ({ node, isBusy: false, listeners: cluster.sockets?.(node) ?? [] })),
       ...(wanted.type === 'cleanUp' && { isCleaned: true }),
     };
   };
@@ -86,7 +83,7 @@ function set(cluster: ScriptedCluster, line: string) {
   const request = change(cib.configuration, line);
   const stages = stagesOf(cib.configuration, request, surveyed(request));
   const input = planChange(cib, { now: cluster.wall, timeZone: 'UTC' }, request, surveyed(request), stages);
-  const claim = { kind: 'service-set', node: 'n1', command: line, input, rolls: input.running?.roll && request.name };
+  const claim = changeClaim(input, line, 'n1');
   const { interim, ...result } = drive(cluster, claim);
   const expected = result.cause === undefined ? stages.final : cib.configuration;
   expect(cluster.cib.configuration).toEqual(expected);
@@ -95,21 +92,25 @@ function set(cluster: ScriptedCluster, line: string) {
   return result;
 }
 
-/** Deploys a release that listens on port 443 of this address. */
-function deploy(cluster: ScriptedCluster, address: string) {
-  const cib = withQuorum(cluster.cib, true);
-  const plan = planRoll(cib, { now: cluster.wall, timeZone: 'UTC' }, { name: 'web', minUptimeMs: 1000 });
-  const earlier = cluster.callsOf('start').length;
+/** The instances that start from now on listen on port 443 of this address. */
+function install(cluster: ScriptedCluster, address: string): void {
+  const [earlier, before] = [cluster.callsOf('start').length, cluster.sockets];
   const isRestarted = (node: string): boolean =>
     cluster
       .callsOf('start')
       .slice(earlier)
-      .some((one) => one.node === node);
-  const { cause } = drive(cluster, deployClaim(cib, plan, 'n1'), (node) => [
-    { address: isRestarted(node) ? address : '*', port: 443 },
-  ]);
-  cluster.run(2000);
-  return { cause, running: cluster.where('web-server'), banned: unreachableNodes(cluster.cib.configuration, 'web') };
+      .some((one) => one.node === node && one.subject.startsWith('web-server'));
+  cluster.sockets = (node) => (isRestarted(node) ? [{ protocol: 'tcp', address, port: 443 }] : (before?.(node) ?? []));
+}
+
+/** Returns the nodes on which the server was stopped, in order. */
+function deploy(cluster: ScriptedCluster, address: string, options: { node?: string; hasEarlierMembers?: true } = {}) {
+  const cib = withQuorum(cluster.cib, true);
+  const plan = planRoll(cib, { now: cluster.wall, timeZone: 'UTC' }, { name: 'web', minUptimeMs: 1000, ...options });
+  install(cluster, address);
+  const { cause, actions } = drive(cluster, deployClaim(cib, plan, 'n1'));
+  const stopped = actions.filter((one) => one.startsWith('stop web-server')).map((one) => one.slice(-2));
+  return { cause, stopped, banned: unreachableNodes(cluster.run(2000).cib.configuration, 'web') };
 }
 
 describe('a stateless service', () => {
@@ -153,11 +154,37 @@ describe('a stateless service', () => {
   test('loses only the first standby to an unreachable release, until a deploy succeeds', () => {
     const cluster = web();
     const { configuration } = cluster.cib;
-    const failed = { cause: expect.stringContaining('127.0.0.1:443 on n2'), running: ['n1', 'n3'], banned: ['n2'] };
-    expect(deploy(cluster, '127.0.0.1')).toEqual(failed);
-    expect(deploy(cluster, '127.0.0.1')).toEqual(failed);
-    expect(deploy(cluster, '*')).toEqual({ running: nodes, banned: [] });
+    const cause = 'web is unreachable on n2: it listens on 127.0.0.1:443, but not on 10.0.0.100';
+    expect(deploy(cluster, '127.0.0.1')).toEqual({ cause, stopped: ['n2'], banned: [] });
+    expect(deploy(cluster, '127.0.0.1', { node: 'n2' })).toEqual({ cause, stopped: ['n2'], banned: [] });
+    expect(deploy(cluster, '127.0.0.1')).toEqual({ cause, stopped: ['n2'], banned: [] });
+    expect(deploy(cluster, '*')).toEqual({ stopped: ['n2', 'n3', 'n1'], banned: [] });
     expect(cluster.cib.configuration).toEqual(configuration);
+  });
+
+  test('keeps its address away from an unreachable instance that has rebooted', () => {
+    const cluster = web().configure('location best web-ip 500: n2');
+    install(cluster, '127.0.0.1');
+    cluster.powerOff('n2');
+    const moves = cluster.run(10_000).callsOf('migrate_from').length;
+    cluster.boot('n2').run(20_000);
+    expect([cluster.where('web-server'), cluster.callsOf('migrate_from').length]).toEqual([nodes, moves]);
+  });
+
+  test('has an unreachable instance banned while a member runs an earlier release, until the next deploy', () => {
+    const cluster = web();
+    expect(deploy(cluster, '127.0.0.1', { hasEarlierMembers: true })).toMatchObject({ banned: ['n2'] });
+    expect(deploy(cluster, '*')).toEqual({ stopped: ['n3', 'n1'], banned: [] });
+    expect(cluster.where('web-server')).toEqual(nodes);
+  });
+
+  test('is repaired by a deploy after a release has failed to start', () => {
+    const cluster = web();
+    const { conduct } = cluster;
+    cluster.conduct = (call) => (call.action === 'start' ? { code: 1 } : conduct(call));
+    expect(deploy(cluster, '*').cause).toContain('web failed on n2');
+    cluster.run(100_000).conduct = conduct;
+    expect(deploy(cluster, '*')).toEqual({ stopped: ['n3', 'n1'], banned: [] });
   });
 
   test('gets a new address before it loses the old one, without a restart', () => {

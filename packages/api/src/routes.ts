@@ -486,7 +486,12 @@ export const routes = {
     path: '/v1/features',
     summary: 'Get the features that work only once all members have been upgraded',
     permission: 'read',
-    response: json<{ runsTasks: boolean; derivesVolumeSecrets?: boolean; testsProbes?: boolean }>(),
+    response: json<{
+      runsTasks: boolean;
+      derivesVolumeSecrets?: boolean;
+      testsProbes?: boolean;
+      testsRestarts?: boolean;
+    }>(),
   },
   fetchReplicationLogin: {
     method: 'POST',

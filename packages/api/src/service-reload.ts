@@ -26,4 +26,6 @@ export interface ReloadResult {
   readonly units: readonly string[];
   /** Its units that cannot, and its resources that are not systemd units. */
   readonly unsupported: readonly string[];
+  /** Present if the client probes cannot reach the instance after its reload. */
+  readonly unreachable?: { readonly reason: 'not-listening' | 'no-answer'; readonly cause: string };
 }

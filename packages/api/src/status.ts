@@ -193,6 +193,12 @@ export interface RollingRestart {
   /** The nodes that do not have it yet, in the order of their turns. */
   readonly outdated: readonly string[];
   readonly failed: readonly string[];
+  /** Why it has stalled. `reason` and `node` are those of the first cause, and `text` describes all. */
+  readonly stall?: {
+    readonly reason: 'failed' | 'unreachable' | 'standbyCheck';
+    readonly node: string;
+    readonly text: string;
+  };
 }
 
 /** `hasAddress`: the node has one of the service's floating addresses. */

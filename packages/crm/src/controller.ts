@@ -34,6 +34,7 @@ import {
   derivesVolumeSecrets,
   holdsAddresses,
   testsProbes,
+  testsRestarts,
   knowsBundles,
   knowsStatelessChecks,
   knowsStatelessOnly,
@@ -359,6 +360,10 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
 
   get alertsUnreachable(): boolean {
     return this.#agreement.commonFeatureSet >= alertsUnreachable;
+  }
+
+  get testsRestarts(): boolean {
+    return this.#agreement.commonFeatureSet >= testsRestarts;
   }
 
   get rollsStandbys(): boolean {

@@ -2,16 +2,16 @@
 import { INFINITY, type PolicyInput } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { Options } from './configuration/options.ts';
-import { readConstraints } from './rolling/read-constraints.ts';
 import type { Constraints } from './constraints/relations.ts';
+import type { Roll } from './constraints/roll.ts';
 import type { Transition, TransitionSettings, Watch } from './graph/transition.ts';
 import { planWithHealing } from './healing/heal.ts';
 import { cloneOf, type ClusterState, type Instance, type Message, type Recheck } from './observe/cluster-state.ts';
-import { readClusterState, type ReadOptions } from './observe/read-cluster-state.ts';
 import { changesMachine } from './observe/links.ts';
+import { readClusterState, type ReadOptions } from './observe/read-cluster-state.ts';
 import type { Placement } from './placement/placement.ts';
 import type { Plan } from './plan/plan.ts';
-import type { Roll } from './constraints/roll.ts';
+import { readConstraints } from './rolling/read-constraints.ts';
 
 export interface ScheduleOptions extends ReadOptions {
   /** For predictions, which must not count on a node where a self-healing resource has recently failed. */
@@ -76,7 +76,7 @@ const resumptionOf = ({ state }: Roll): Recheck | undefined =>
 
 const watchesOf = ({ state, standbys, outdated: [next] }: Roll): readonly Watch[] =>
   state.type === 'watching'
-    ? standbys.map(({ id }) => ({ resource: id, node: state.node.name, next: next.node.name }))
+    ? standbys.map(({ id }) => ({ awaits: state.awaits, resource: id, node: state.node.name, next: next.node.name }))
     : [];
 
 const namesMax = 5;

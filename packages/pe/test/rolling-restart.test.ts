@@ -1,10 +1,16 @@
-import { healthName, pendingOperations, withProcedure } from '@systole/cib';
+import {
+  changeToCheck,
+  healthName,
+  pendingOperations,
+  type Reachability,
+  reachabilityPrefix,
+  restartCheckPrefix,
+} from '@systole/cib';
 import { Draft } from '@systole/language/draft/draft';
 import { beyondOperating } from '@systole/language/edits/operating';
-import { restartResources } from '@systole/language/edits/restart';
+import { callsOf, requestRoll, restartResources } from '@systole/language/edits/restart';
 import { hotStandbysIn, impairedStandbysIn, laterChanges, reportRolls, resourceRows } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
-import { schedule } from './support/checked.ts';
 import { basics, running } from './support/running.ts';
 import type { Scenario } from './support/scenario.ts';
 
@@ -181,25 +187,6 @@ describe('a changed definition', () => {
     const cluster = established().configure('set app.v 2').inject({ hasQuorum: false });
     expect(run(cluster)).toBe('');
     expect(rollOf(cluster)?.state).toBe('noQuorum');
-  });
-
-  test('is left to a procedure that rolls the clone', () => {
-    const cluster = established().configure('set app.v 2');
-    const claim = {
-      runId: 'r',
-      kind: 'deploy',
-      node: 'n1',
-      holder: 'n1',
-      user: '',
-      command: '',
-      startedAt: 0,
-      step: '',
-    };
-    const decide = (rolls: string) =>
-      schedule(withProcedure(cluster.cib, { ...claim, data: { rolls } }), { now: cluster.now });
-    expect(decide('web').transition.actions).toEqual([]);
-    expect(reportRolls(decide('web').clusterState)).toEqual([]);
-    expect(decide('other').transition.actions).not.toEqual([]);
   });
 
   test('is undone although a node has never had the software', () => {
@@ -456,4 +443,82 @@ describe('a requested restart', () => {
     const cluster = established().configure('node n2 attributes standby=on\nnode n3 attributes standby=on').settle();
     expect(run(request(cluster))).toBe('stop app n1');
   });
+});
+
+describe('the verdict of the client probes', () => {
+  const reachable: Reachability = { state: 'reachable' };
+  const unreachable: Reachability = { state: 'unreachable', reason: 'no-answer', cause: 'refused', isAvoided: true };
+  function publish(cluster: Scenario, node: string, verdict: Reachability): Scenario {
+    const calls = callsOf(cluster.cib.status, ['app']).filter((one) => one.startsWith(`${node}:`));
+    const callId = Math.max(...calls.map((one) => Number(one.split(':')[1])));
+    return cluster.setAttribute(node, `${reachabilityPrefix}web`, JSON.stringify({ ...verdict, callId }));
+  }
+  const probed = (): Scenario => ['n1', 'n2', 'n3'].reduce((one, node) => publish(one, node, reachable), established());
+  /** The first standby has been up for its minimum uptime, and still has the verdict on its earlier start. */
+  const afterFirst = (cluster = probed()): Scenario => later(cluster.configure('set app.v 2').settle(), 10);
+  const awaited = (cluster: Scenario) => cluster.decide().transition.watches?.map(({ awaits, node }) => [awaits, node]);
+  const nextStop = (cluster: Scenario) => cluster.nextActions().find(({ operation }) => operation === 'stop')?.node;
+
+  test('must be about the new start, and no longer pending', () => {
+    const cluster = afterFirst();
+    expect(awaited(cluster)).toEqual([['client probes', 'n2']]);
+    expect(awaited(publish(cluster, 'n2', { state: 'unverified', reason: 'pending' }))).toHaveLength(1);
+    expect(nextStop(publish(cluster, 'n2', reachable))).toBe('n3');
+  });
+
+  test.for<Reachability>([
+    { state: 'unverified', reason: 'never-reached' },
+    { state: 'unverified', reason: 'no-observer' },
+    { state: 'unreachable', reason: 'no-answer', cause: 'a secondary port' },
+  ])('does not hold up a roll if it is %o', (verdict) => {
+    expect(nextStop(publish(afterFirst(), 'n2', verdict))).toBe('n3');
+  });
+
+  test('is not awaited indefinitely from a silent node', () => {
+    expect(run(afterFirst())).toBe(`|, ${restart('n3')}, |, |, move ip n2, ${restart('n1')}`);
+  });
+
+  test('stalls a roll at an unreachable instance, which is restarted first by the next change', () => {
+    const cluster = publish(later(afterFirst(), 3600).configure('set app.v 3').settle(), 'n2', unreachable);
+    expect(run(cluster)).toMatch(/^[|, ]*$/);
+    expect(rollOf(cluster)).toMatchObject({ state: 'stalled', stall: { text: 'web is unreachable on n2: refused' } });
+    const third = publish(probed(), 'n3', unreachable).configure('set app.v 2');
+    expect(rollOf(third)?.outdated).toEqual(['n3', 'n2', 'n1']);
+  });
+
+  test('does not stall a forced restart, or one of an instance that is unreachable too', () => {
+    const stalls = (): Scenario => publish(afterFirst(), 'n2', unreachable);
+    expect(nextStop(publish(stalls(), 'n3', unreachable))).toBe('n3');
+    const cluster = stalls();
+    const draft = new Draft(cluster.cib.configuration);
+    requestRoll(draft, 'web', { calls: [], isForced: true }, cluster);
+    expect(nextStop(cluster.load(draft.finish()))).toBe('n3');
+  });
+
+  test('is awaited before the address moves to a preferred node, but not in a failover', () => {
+    const moves = (cluster: Scenario) => cluster.nextActions().some(({ resource }) => resource === 'ip');
+    const preferred = (): Scenario => afterFirst().configure('location better ip 500: n2');
+    expect([moves(preferred()), moves(publish(preferred(), 'n2', reachable))]).toEqual([false, true]);
+    const alone = preferred()
+      .inject({ nodesDown: ['n1'] })
+      .configure('location never ip -inf: n3');
+    expect(alone.nextActions()).toContainEqual(expect.objectContaining({ resource: 'ip', node: 'n2' }));
+  });
+});
+
+test('an instance is stopped only when its standby check has passed since the change', () => {
+  const publish = (cluster: Scenario, failure?: string): Scenario =>
+    cluster.setAttribute(
+      'n2',
+      `${restartCheckPrefix}web`,
+      JSON.stringify({ ...changeToCheck(cluster.cib.configuration), failure }),
+    );
+  const cluster = publish(established()).configure('set app.v 2');
+  expect(cluster.decide().transition).toMatchObject({
+    actions: [],
+    watches: [{ awaits: 'standby check', node: 'n2' }],
+  });
+  expect(run(publish(cluster, 'exit status 1'))).toBe('');
+  expect(rollOf(cluster)).toMatchObject({ state: 'stalled', stall: { reason: 'standbyCheck', node: 'n2' } });
+  expect(run(publish(cluster))).toBe(wholeRoll);
 });

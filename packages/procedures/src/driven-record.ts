@@ -38,7 +38,7 @@ export interface Progress<Memory = object> {
 export interface DrivenClaim extends Pick<TurnClaim, 'kind' | 'node' | 'command'> {
   /** Every node derives the same steps from it. */
   readonly input: unknown;
-  /** The hot standby clone whose instances only this procedure may restart for a changed definition. */
+  /** For a member of release 0.7.0: the hot standby that it restarts itself, and that its policy engine must leave alone. */
   readonly rolls?: string | undefined;
 }
 

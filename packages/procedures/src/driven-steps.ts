@@ -84,6 +84,8 @@ export type Step<Memory = object> = Action<Memory> & {
   readonly undo?: readonly Action<Memory>[];
   /** Its command prints its text even without a terminal, as it does the text of any `Commit`. */
   readonly isAnnounced?: true;
+  /** Its `undo` only stops it, so the procedure has failed instead of being rolled back. */
+  readonly isIrreversible?: true;
   /** Collects evidence if this step has failed, before the rollback destroys it. */
   readonly explain?: Action<Memory>;
   readonly ban?: Ban;

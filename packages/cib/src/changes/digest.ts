@@ -1,8 +1,8 @@
 /** Hash functions: the CIB digest, for checking that two members have the same copy, and MD5 for parameter digests. */
 import { createHash, hash } from 'node:crypto';
 import { byCodeUnit } from '@systole/kernel';
-import type { Json } from './change.ts';
 import type { Cib } from '../model/cib.ts';
+import type { Json } from './change.ts';
 
 /**
  * The first 16 hexadecimal digits of the SHA-256 of the version, configuration and status. Independent of field order.
@@ -17,6 +17,9 @@ export function cibDigest(cib: Cib): string {
 
 /** MD5 as 32 hexadecimal digits. Pacemaker's parameter digests use it; no security property depends on it. */
 export const md5 = (text: string): string => hash('md5', text);
+
+/** Identifies a part of the CIB on every member, whatever the order of its fields. */
+export const contentDigest = (part: object): string => md5(canonical(part as Json));
 
 /**
  * JSON with sorted object fields. Written out because a `JSON.stringify` replacer that copies each object is three

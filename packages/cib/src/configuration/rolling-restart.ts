@@ -37,6 +37,37 @@ export const callOf = (node: string, { callId, exitCode, other }: OperationRecor
 export const pendingCallOf = (node: string, { transitionKey = '' }: OperationRecord): string =>
   `${node}:${transitionKey}`;
 
+export interface RestartRequest {
+  readonly calls: readonly string[];
+  /** How long each restarted instance must stay up, if not for the default time. */
+  readonly uptimeSeconds?: number | undefined;
+  /** Neither the standby check, nor an unreachable instance, nor the lack of another instance stops the restart. */
+  readonly isForced?: boolean | undefined;
+}
+
+const uptimeWord = 'uptime=';
+const forceWord = 'force';
+
+/** The options are further words in the list, which release 0.7.0 ignores. */
+export const formatRestartRequest = ({ calls, uptimeSeconds, isForced }: RestartRequest): string =>
+  [calls, uptimeSeconds === undefined ? [] : uptimeWord + uptimeSeconds, isForced === true ? forceWord : []]
+    .flat()
+    .join(' ');
+
+export function parseRestartRequest(value: string): RestartRequest {
+  const words = value.split(' ');
+  const uptime = Number(words.find((word) => word.startsWith(uptimeWord))?.slice(uptimeWord.length));
+  return {
+    calls: words.filter((word) => word.includes(':')),
+    uptimeSeconds: Number.isFinite(uptime) ? uptime : undefined,
+    isForced: words.includes(forceWord),
+  };
+}
+
+/** Whether a request with these calls was made after the start or failure had begun. */
+export const isListedCall = (calls: readonly string[], node: string, record: OperationRecord): boolean =>
+  calls.includes(callOf(node, record)) || calls.includes(pendingCallOf(node, record));
+
 /** The comment on the ban with which a deploy stops an instance that other nodes cannot reach. */
 export const unreachableMarker = 'unreachable-after-deploy';
 

@@ -33,3 +33,8 @@ export async function runDriven(context: Context, claim: Claim, input: unknown):
   await needDrivenProcedures(context);
   await execute(context, drive(startRun(context), claim, input));
 }
+
+/** Whether a member runs a release whose rolling restart does not test the instances. The DC is then such a member. */
+export async function hasEarlierMembers(context: Context): Promise<boolean> {
+  return !(await daemonsDrive(context)) || (await context.client.getFeatures()).testsRestarts !== true;
+}

@@ -36,8 +36,8 @@ async function requireFinishedRolls(context: Context, before: Cib): Promise<void
   if (report?.rollingRestarts?.[0] === undefined) return;
   const { unfinishedRolls } = await import('./unfinished-rolls.ts');
   const unmet = unfinishedRolls(report, before, await context.client.cib()).map(
-    ({ resource, outdated, failed }) =>
-      `${resource} ${failed.length === 0 ? '' : `failed on ${failed.join(', ')}, and `}still has the old definition on ${outdated.join(', ')}`,
+    ({ resource, outdated, stall }) =>
+      `${resource} still has the old definition on ${outdated.join(', ')}${stall === undefined ? '' : `, because ${stall.text}`}`,
   );
   if (unmet.length > 0)
     throw await failure(report, 'failed', 'the change was saved, but not applied everywhere', unmet);

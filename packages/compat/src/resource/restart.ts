@@ -1,4 +1,5 @@
 /** `crm_resource --wait` and `--restart`. */
+import { stallsOfRestart } from '@systole/diagnostics/decision/stalled-restart';
 import { factsOf } from '@systole/language/edits/operation';
 import { notRestarted, restartInstance, restartResources } from '@systole/language/edits/restart';
 import { type ClusterState, primitivesOf, reportRolls, startBlockers, topOf } from '@systole/pe';
@@ -19,8 +20,8 @@ export async function wait(call: ResourceCall): Promise<CommandOutput> {
   if (typeof timeoutMs !== 'number') return timeoutMs;
   if (!(await call.context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
   const errors = reportRolls(call.context.clusterState()).map(
-    ({ resource, outdated }) =>
-      `warning: the rolling restart of ${resource} has not reached ${outdated.join(', ')}; see systole status`,
+    ({ resource, outdated, stall }) =>
+      `warning: the rolling restart of ${resource} has not reached ${outdated.join(', ')}${stall === undefined ? '' : `, because ${stall.text}`}; see systole status`,
   );
   return { ...success(), errors };
 }
@@ -50,9 +51,11 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
   if (startBlockers(call.state, id).length > 0 && !(await context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
   const { status } = context.cib;
   const facts = { ...factsOf(context.status(), context.wall), timeoutMs: given, status };
+  let requested = context.cib.configuration;
   const begun = await changeDraft(context, changeOptions(call, `restart ${id}${where}`), (draft) => {
     if (isOneInstance) restartInstance(draft, top.configId, node.name, placement.role ?? 'Started', facts);
     else restartResources(draft, [id], facts);
+    requested = draft.finish();
     return success();
   });
   if (begun.code !== exitCodes.ok) return begun;
@@ -62,8 +65,11 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
     (one) => one.node === (node?.name ?? one.node),
   );
   // A ban of the promoted role only demotes the instance.
-  if (remaining[0] !== undefined && placement.role !== 'Promoted')
-    return failure(exitCodes.error, `${id} is still running on ${remaining[0].node}; see systole explain ${id}`);
+  if (remaining[0] !== undefined && placement.role !== 'Promoted') {
+    const [stall] = stallsOfRestart(requested, context.cib, { now: context.wall, timeZone: context.timeZone });
+    const cause = stall === undefined ? `; see systole explain ${id}` : `, because ${stall}`;
+    return failure(exitCodes.error, `${id} is still running on ${remaining[0].node}${cause}`);
+  }
   if (nodesIn(context.clusterState()).length > 0) return success();
   return failure(exitCodes.error, `${id} was stopped, but is not running${where} again; see systole explain ${id}`);
 }

@@ -137,6 +137,9 @@ export const knowsStatelessChecks = 14;
 /** The DC restarts the instances of a hot standby one at a time. */
 export const rollsStandbys = 14;
 
+/** The DC's rolling restart waits for the client probes and the standby check, and honors the options of a request. */
+export const testsRestarts = 15;
+
 /** The DC keeps other resources off a member that may run only stateless ones (`statelessOnlyAttribute`). */
 export const knowsStatelessOnly = 14;
 

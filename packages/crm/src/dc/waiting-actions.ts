@@ -35,11 +35,11 @@ export function waitingActions({ held, blocked, delayed, watches = [] }: Waiting
         ...(blocker === undefined ? { cause: 'limit' as const } : { waitsFor: named(blocker) }),
       })),
     ...delayed.filter(isShown).map((action) => ({ ...named(action), cause: 'transition-delay' as const })),
-    ...watches.map(({ resource, node, next }) => ({
+    ...watches.map(({ awaits, resource, node, next }) => ({
       operation: 'update',
       resource,
       node: next,
-      waitsFor: { operation: 'minimum uptime', resource, node },
+      waitsFor: { operation: awaits, resource, node },
     })),
   ];
   return { actions: all.slice(0, listedMax), unlisted: Math.max(0, all.length - listedMax) };

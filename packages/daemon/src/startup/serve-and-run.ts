@@ -2,46 +2,47 @@
 import { randomBytes } from 'node:crypto';
 import process from 'node:process';
 import { requestsClusterStop } from '@systole/cib';
+import { networkFindings } from '@systole/diagnostics/findings/network';
 import { defined } from '@systole/kernel';
-import type { DaemonConfiguration } from '../configuration/configuration.ts';
-import { serve } from '../http/server.ts';
 import { systemClock } from '@systole/linux/system/clock';
+import type { Logger } from '@systole/linux/system/log';
 import { strongRandom } from '@systole/linux/system/random';
+import { notifySupervisor } from '@systole/linux/system/supervisor';
+import { configuredPrimitives } from '@systole/status/configured-resources';
+import { memberNames, nodeAddresses } from '@systole/status/membership';
+import { networkProblemsOf } from '@systole/status/network-problems';
+import { SharedStatus } from '@systole/status/shared-status';
+import { rebootDismissals } from '@systole/status/unclean-reboots';
+import type { DaemonConfiguration } from '../configuration/configuration.ts';
+import { readKeys } from '../configuration/key-file.ts';
 import { AddressTracker } from '../host/addresses/address-tracker.ts';
+import { agentStateDirectory, runtimesIn } from '../host/agent-places.ts';
 import { ConsoleHost } from '../host/console/console-host.ts';
 import { Passwords } from '../host/console/passwords.ts';
 import { failureDateCheck } from '../host/failure-dates.ts';
-import { agentStateDirectory, runtimesIn } from '../host/agent-places.ts';
 import { HealthReporter } from '../host/health-reporter.ts';
+import { pendingRestart } from '../host/installed-version.ts';
 import { runWhileNeeded } from '../host/periodic-check.ts';
-import { exposedPasswordCheck } from './exposed-passwords.ts';
 import { procedureReporter } from '../host/procedure-reporter.ts';
+import { QuorumOverrideRecorder } from '../host/quorum-override.ts';
 import { LocalDataMarks } from '../host/readiness/local-data-marks.ts';
 import { ReadinessReporter } from '../host/readiness/readiness-reporter.ts';
+import { RestartChecks } from '../host/readiness/restart-checks.ts';
 import { UnitSupervisor } from '../host/readiness/unit-supervisor.ts';
 import { ReplicaReporter } from '../host/replica-reporter.ts';
 import { alertCheck, ResilienceReporter } from '../host/resilience-reporter.ts';
-import { QuorumOverrideRecorder } from '../host/quorum-override.ts';
-import { periodicStandbyCheck } from '../http/request/standby-checks.ts';
-import { Identity } from '../http/request/caller-identity.ts';
+import { SiteService } from '../host/sites/site-service.ts';
 import { firstFullDirectory } from '../host/storage/run-space.ts';
-import { readKeys } from '../configuration/key-file.ts';
-import type { Logger } from '@systole/linux/system/log';
-import { notifySupervisor } from '@systole/linux/system/supervisor';
 import { createApp } from '../http/app.ts';
-import { answerRemote } from '../http/routes/agents.ts';
-import type { Backend } from '../http/request/backend.ts';
-import { configuredPrimitives } from '@systole/status/configured-resources';
-import { memberNames, nodeAddresses } from '@systole/status/membership';
-import { networkFindings } from '@systole/diagnostics/findings/network';
-import { networkProblemsOf } from '@systole/status/network-problems';
-import { rebootDismissals } from '@systole/status/unclean-reboots';
-import { SharedStatus } from '@systole/status/shared-status';
 import { createClusterMetrics } from '../http/cluster-metrics.ts';
 import { createConsoleApp } from '../http/console-app.ts';
+import type { Backend } from '../http/request/backend.ts';
+import { Identity } from '../http/request/caller-identity.ts';
+import { periodicStandbyCheck } from '../http/request/standby-checks.ts';
+import { answerRemote } from '../http/routes/agents.ts';
+import { serve } from '../http/server.ts';
 import { SignIn } from '../http/sessions/sign-in.ts';
-import { pendingRestart } from '../host/installed-version.ts';
-import { SiteService } from '../host/sites/site-service.ts';
+import { exposedPasswordCheck } from './exposed-passwords.ts';
 import { procedureDriver } from './procedure-driver.ts';
 import { rebootDriver } from './reboot-driver.ts';
 import type { StartedNode } from './start-node.ts';
@@ -249,7 +250,15 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     log,
   });
   daemon.afterTurn(() => readiness.update());
+  const restartChecks = new RestartChecks({
+    self: node.self,
+    cib: () => node.cib,
+    run: (primitives) => started.standbyChecks.commandFailures(primitives),
+    publish: (values) => backend.request({ type: 'setAttributes', node: node.self, values }),
+    failed: (err) => log.warn({ event: 'readiness.failed', err }, 'could not run the standby checks'),
+  });
   const stopChecks = runWhileNeeded(daemon, [
+    ...restartChecks.periodicChecks,
     failureDateCheck(backend),
     units.periodicCheck,
     periodicStandbyCheck(backend, log),

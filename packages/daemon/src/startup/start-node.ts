@@ -233,7 +233,13 @@ export async function startNode(
     key: async () => fileDigestKey((await readKeys(configuration.key))[0] as ClusterKey),
     launch,
   });
-  const reloader = new ServiceReloader({ ...member, places, standbyChecks });
+  const reloader = new ServiceReloader({
+    ...member,
+    places,
+    standbyChecks,
+    retest: (service) => later.daemon?.give({ type: 'serviceReloaded', service }),
+    verdictOf: (service) => node.verdictOf(service),
+  });
   const availability = new AvailabilityRecorder(
     { node, timeZone, wall: () => systemClock.wall(), events: history.events, problem: availabilityProblem },
     availabilityFile,

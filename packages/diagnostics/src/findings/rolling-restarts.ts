@@ -14,7 +14,7 @@ export const rollingRestartFindings = ({
   );
 
 function findingOf(
-  { resource, state, isRequested, updated, outdated, failed }: RollingRestart,
+  { resource, state, isRequested, updated, outdated, failed, stall }: RollingRestart,
   waitsFor: readonly string[],
 ): StatusFinding {
   const subject = `the ${isRequested ? 'rolling restart' : 'change'} of ${resource}`;
@@ -23,6 +23,11 @@ function findingOf(
   const restart = sh`systole resource restart ${resource}`;
   // The cluster removes a request as soon as it is idle, which it is during a pause or a stall.
   const cancelled = `the restart is being cancelled; fix the cause, and run it again: ${restart}`;
+  const resumption = {
+    failed: `fix the cause, and continue with: ${sh`systole resource cleanup ${resource}`}`,
+    unreachable: `fix the cause, and run: ${restart}; to continue anyway, add --force`,
+    standbyCheck: 'fix the files, after which it continues by itself',
+  }[stall?.reason ?? 'failed'];
   const common = { about: { resource }, cures: [] };
   const paused = {
     ...common,
@@ -53,10 +58,8 @@ function findingOf(
         code: 'roll.stalled',
         level: 'error',
         text: `${subject} has stalled: ${progress}`,
-        cause: `${resource} failed on ${listed(failed)}${isRequested ? '' : '; any other instance that fails also restarts with the new definition'}`,
-        advice: isRequested
-          ? cancelled
-          : `fix the cause, and continue with: ${sh`systole resource cleanup ${resource}`}; or ${revertAdvice}`,
+        cause: `${stall?.text ?? `${resource} failed on ${listed(failed)}`}${isRequested ? '' : '; any other instance that fails also restarts with the new definition'}`,
+        advice: isRequested ? cancelled : `${resumption}; or ${revertAdvice}`,
       };
   }
 }

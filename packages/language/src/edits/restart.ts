@@ -6,12 +6,14 @@ import {
   type AttributeSet,
   callOf,
   type Cib,
+  formatRestartRequest,
   INFINITY,
   type OperationRecord,
   pendingCallOf,
   relocateId,
   resourceIdOf,
   restartId,
+  type RestartRequest,
   restartRequestName,
   temporaryRuleId,
 } from '@systole/cib';
@@ -34,6 +36,7 @@ const expiryOf = ({ now, timeoutMs = 0 }: Facts): number => now + Math.max(timeo
 interface RestartFacts extends Facts, Pick<OperationFacts, 'resources' | 'unavailableNodes' | 'hotStandbys'> {
   /** Needed for a rolling restart. */
   readonly status?: Status;
+  readonly isForced?: boolean;
 }
 
 export const cannotStartAgain = (id: string, needed: readonly string[]): SystoleError =>
@@ -60,7 +63,7 @@ export function restartResources(draft: Draft, given: readonly string[], facts: 
   if (!ids.some((id) => rowsNamed(facts.resources, id).some(({ nodes }) => nodes.length > 0)))
     throw new SystoleError('refused', `${given.join(', ')} is not running; to find out why: systole explain ${first}`);
   for (const id of ids) needStartable(draft, id, facts);
-  const stopping = ids.filter((id) => !requestRoll(draft, id, facts));
+  const stopping = ids.filter((id) => !rollsInstead(draft, id, facts));
   const [batch = ''] = stopping;
   for (const id of namesWithin(draft, stopping)) {
     const item = findResource(draft, id);
@@ -73,34 +76,43 @@ export function restartResources(draft: Draft, given: readonly string[], facts: 
  * Returns false unless the resource is, or is part of, a clone that rolls. A single available instance restarts in place,
  * unless others have failed: they are tried first, because it would most likely fail in the same way.
  */
-function requestRoll(draft: Draft, id: string, facts: RestartFacts): boolean {
-  const { status, resources, unavailableNodes = [], hotStandbys = [] } = facts;
-  const names = namesWithin(draft, [id]);
+function rollsInstead(draft: Draft, id: string, facts: RestartFacts): boolean {
+  const { status, resources, unavailableNodes = [], hotStandbys = [], isForced } = facts;
   const clone = hotStandbys.find((one) => namesWithin(draft, [one]).includes(id));
   if (status === undefined || clone === undefined) return false;
-  const recordsOf = (ids: readonly string[]) =>
-    status.nodes.flatMap(({ id: nodeId, name: node = nodeId, history }) =>
-      history
-        .filter((one) => ids.includes(resourceIdOf(one.id)))
-        .flatMap(({ operations }) => operations.map((record) => ({ node, record }))),
-    );
-  const failures = recordsOf(namesWithin(draft, [clone])).filter(({ record }) => isFailure(record));
+  const failures = recordsOf(status, namesWithin(draft, [clone])).filter(({ record }) => isFailure(record));
   const running = rowsNamed(resources, id).flatMap(({ nodes }) => nodes);
   const nodes = new Set([...running, ...failures.map(({ node }) => node)]);
   if (nodes.difference(new Set(unavailableNodes)).size < 2) return false;
-  for (const item of names.map((name) => findResource(draft, name))) {
-    if (item.kind !== 'primitive') continue;
-    const calls = recordsOf([item.id])
-      .filter(({ record }) => record.intervalMs === 0 || isFailure(record))
-      .flatMap(({ node, record }) => {
-        if (record.callId >= 0) return callOf(node, record);
-        return record.operation === 'start' ? pendingCallOf(node, record) : [];
-      });
-    const value = [...new Set(calls)].join(' ');
-    override(draft, item, expiring(restartId(item.id), id, restartRequestName, value, expiryOf(facts)));
-  }
+  requestRoll(draft, id, { calls: callsOf(status, namesWithin(draft, [id])), isForced }, facts);
   return true;
 }
+
+/** Asks the policy engine for a rolling restart of a hot standby, or of a part of one. Repeating a request restarts nothing twice. */
+export function requestRoll(draft: Draft, id: string, request: RestartRequest, facts: Facts): void {
+  const value = formatRestartRequest(request);
+  for (const item of namesWithin(draft, [id]).map((name) => findResource(draft, name)))
+    if (item.kind === 'primitive')
+      override(draft, item, expiring(restartId(item.id), id, restartRequestName, value, expiryOf(facts)));
+}
+
+/** The starts and failures of these primitives so far. */
+export function callsOf(status: Status, ids: readonly string[]): readonly string[] {
+  const calls = recordsOf(status, ids)
+    .filter(({ record }) => record.intervalMs === 0 || isFailure(record))
+    .flatMap(({ node, record }) => {
+      if (record.callId >= 0) return callOf(node, record);
+      return record.operation === 'start' ? pendingCallOf(node, record) : [];
+    });
+  return [...new Set(calls)];
+}
+
+const recordsOf = ({ nodes }: Status, ids: readonly string[]) =>
+  nodes.flatMap(({ id: nodeId, name: node = nodeId, history }) =>
+    history
+      .filter((one) => ids.includes(resourceIdOf(one.id)))
+      .flatMap(({ operations }) => operations.map((record) => ({ node, record }))),
+  );
 
 const isFailure = ({ id }: OperationRecord): boolean => id.endsWith('_last_failure_0');
 

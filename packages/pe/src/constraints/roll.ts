@@ -36,23 +36,32 @@ export interface Seat {
   readonly absentSince: number;
 }
 
+/** Why a rolling restart does not continue. `detail` is what the node has reported. */
+export type Stall<Where = Node> =
+  | { readonly reason: 'failed'; readonly node: Where }
+  | { readonly reason: 'unreachable' | 'standbyCheck'; readonly node: Where; readonly detail: string };
+
+/** A test of the instance on `node` that ends by itself. Its result may arrive before `until`. */
+export interface Wait {
+  readonly awaits: 'minimum uptime' | 'client probes' | 'standby check';
+  readonly node: Node;
+  readonly until: number;
+}
+
 export type RollState =
   /** The first outdated seat may be updated. */
   | { readonly type: 'ready' }
   /** Another seat has an operation or a recovery in progress. */
   | { readonly type: 'busy' }
-  /** The instance on `node` has not been up for long enough. */
-  | { readonly type: 'watching'; readonly node: Node; readonly until: number }
-  /** The current definition has failed on these nodes. At `until`, all will have been stable since. */
-  | { readonly type: 'stalled'; readonly nodes: readonly Node[]; readonly until: number }
+  | ({ readonly type: 'watching' } & Wait)
+  /** At `until`, all instances that have failed will have been stable since. */
+  | { readonly type: 'stalled'; readonly stalls: readonly Stall[]; readonly until: number }
   /** A change could not be undone without quorum. */
   | { readonly type: 'noQuorum' }
   /** No other instance could serve the clients, but one may return. */
   | { readonly type: 'lastInstance' }
   /** A stopped instance could not start again until these services are running. */
-  | { readonly type: 'neededServiceDown'; readonly services: readonly string[] }
-  /** A procedure restarts the instances itself, and verifies each. */
-  | { readonly type: 'procedure' };
+  | { readonly type: 'neededServiceDown'; readonly services: readonly string[] };
 
 export interface Roll {
   /** The hot standby clones, which roll together if they have a prerequisite in common. */

@@ -1,49 +1,60 @@
 /** Describes the rolling restarts for the status and for predictions. */
-import type { Roll } from '../constraints/roll.ts';
-import { relationsOf } from './cached-relations.ts';
-import type { Change } from './summarize.ts';
+import type { Roll, Stall } from '../constraints/roll.ts';
 import type { ClusterState, Node } from '../observe/cluster-state.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
 import { describeCause } from '../plan/decide/cause.ts';
-import type { Decision } from '../schedule.ts';
+import { describeStall } from '../rolling/instance-tests.ts';
 import { findRolls, rollingClones } from '../rolling/rolls.ts';
+import type { Decision } from '../schedule.ts';
+import { relationsOf } from './cached-relations.ts';
+import type { Change } from './summarize.ts';
 
-interface RollReport {
+export interface RollReport {
   readonly resource: string;
   readonly state: 'running' | 'stalled' | 'noQuorum' | 'lastInstance' | 'neededServiceDown';
   readonly isRequested: boolean;
   readonly updated: readonly string[];
   readonly outdated: readonly string[];
   readonly failed: readonly string[];
+  readonly stall?: { readonly reason: Stall['reason']; readonly node: string; readonly text: string };
 }
 
 const names = (nodes: readonly Node[]): readonly string[] => nodes.map(({ name }) => name);
+
+const failedNodes = (stalls: readonly Stall[]): readonly string[] => [...new Set(stalls.map(({ node }) => node.name))];
 
 /** The clones that restart one node at a time: the hot standbys, and their interleaved prerequisites. */
 export const hotStandbysIn = (state: ClusterState): readonly string[] =>
   state.roots.some(isHotStandby) ? rollingClones(state, relationsOf(state)).map(({ id }) => id) : [];
 
-/** A procedure reports its own progress. */
 export function reportRolls(clusterState: ClusterState): readonly RollReport[] {
   if (!clusterState.roots.some(isHotStandby)) return [];
   return [...new Set(findRolls(clusterState, relationsOf(clusterState), false).values())].flatMap(
     ({ state, standbys, updated, outdated }) => {
       const { type } = state;
-      if (type === 'procedure') return [];
+      const stalls = state.type === 'stalled' ? state.stalls : [];
+      const [first] = stalls;
       return standbys.map(({ id }) => ({
         resource: id,
         state: type === 'ready' || type === 'busy' || type === 'watching' ? 'running' : type,
         isRequested: outdated.some(({ restartReasons }) => [...restartReasons.values()].includes('requested')),
         updated: names(updated),
         outdated: names(outdated.map(({ node }) => node)),
-        failed: state.type === 'stalled' ? names(state.nodes) : [],
+        failed: failedNodes(stalls),
+        ...(first && {
+          stall: {
+            reason: first.reason,
+            node: first.node.name,
+            text: stalls.map((one) => describeStall(id, one)).join('; '),
+          },
+        }),
       }));
     },
   );
 }
 
 function obstacleOf({ state }: Roll): string | undefined {
-  if (state.type === 'stalled') return `the rolling restart has failed on ${names(state.nodes).join(', ')}`;
+  if (state.type === 'stalled') return `the rolling restart has failed on ${failedNodes(state.stalls).join(', ')}`;
   if (state.type === 'lastInstance') return 'no other instance could serve its clients';
   if (state.type === 'neededServiceDown') return `it could not start again without ${state.services.join(', ')}`;
   return state.type === 'noQuorum' ? describeCause({ type: 'quorum' }) : undefined;

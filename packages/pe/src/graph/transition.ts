@@ -21,8 +21,10 @@ export interface Transition {
   readonly unfinished?: readonly string[];
 }
 
-/** The instance of a hot standby on `next` is updated when the one on `node` has been up for long enough. */
+/** The instance of a hot standby on `next` is updated when a test of the one on `node` has ended. */
 export interface Watch {
+  /** The name of the test. */
+  readonly awaits: string;
   readonly resource: string;
   readonly node: string;
   readonly next: string;

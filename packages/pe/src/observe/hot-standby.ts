@@ -27,7 +27,7 @@ export const isHotStandby = (instance: Instance): instance is CloneInstance =>
   instance.kind === 'clone' && instance.isHotStandby;
 
 /** The histories of the clone's primitives on a node. An instance serves without the members that were added since its start. */
-function historiesOn(clone: CloneInstance, node: Node): readonly (History | undefined)[] {
+export function historiesOn(clone: CloneInstance, node: Node): readonly (History | undefined)[] {
   const ids = clone.children[0] === undefined ? [] : primitivesOf(clone.children[0]).map(({ configId }) => configId);
   const all = ids.map((id) =>
     primitivesOf(clone)
@@ -47,7 +47,7 @@ const hasProvedItself = ({ observation: { current, warnings } }: History): boole
 export const passesCheck = (history: History): boolean => hasProvedItself(history) && passingSince(history) < Infinity;
 
 /** Since when the instance on the node has been passing its check; infinite if it is not. */
-const servingSince = (clone: CloneInstance, node: Node): number =>
+export const servingSince = (clone: CloneInstance, node: Node): number =>
   Math.max(...historiesOn(clone, node).map((one) => (one && hasProvedItself(one) ? passingSince(one) : Infinity)));
 
 /** After a cleanup, nothing is known until the next probe. That is no reason to leave. */

@@ -30,11 +30,12 @@ import { InstanceBuilder } from './instances.ts';
 import { linkInstances } from './links.ts';
 import { readNodes } from './nodes.ts';
 import { numberingOrder } from './numbering.ts';
+import { ObservedResources } from './observed-resources.ts';
 import type { Observer, Setting } from './observer.ts';
 import { isTroubled } from './primitive-state.ts';
 import { isSameOperation } from './records.ts';
-import { ObservedResources } from './observed-resources.ts';
 import { survey } from './survey.ts';
+import { verdictTimeouts } from './verdicts.ts';
 
 export interface ReadOptions {
   /** Milliseconds since the Unix epoch. */
@@ -80,7 +81,8 @@ export function readClusterState(
   const index = linkInstances(observer, [...configured, ...removed]);
 
   watchDeferredRules(context, index.primitives);
-  for (const at of takeoverTimes(index)) if (at < Infinity) recheckAt(at, 'a hot standby instance may take over');
+  for (const at of [...takeoverTimes(index), ...verdictTimeouts(index)])
+    if (at < Infinity) recheckAt(at, 'a hot standby instance may take over');
   reportUnsupported(context);
   if (lacksFencing(options) && index.primitives.some(needsFencing))
     reportError(

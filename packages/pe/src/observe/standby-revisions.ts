@@ -1,9 +1,10 @@
 /** Compares what the records of a hot standby instance say about its start with the current configuration. */
 import {
-  callOf,
+  isListedCall,
   md5,
   type OperationRecord,
-  pendingCallOf,
+  parseRestartRequest,
+  type RestartRequest,
   restartRequestName,
   type StandbyRevision,
   standbyRevisionOf,
@@ -40,10 +41,15 @@ export const isAddedMember = (id: string, own: History | undefined, all: readonl
   !isActiveRole(own?.observation.role ?? 'Unknown') &&
   all.some((history) => runningRevision(history)?.members.includes(id) === false);
 
+export function restartRequestOf({ settings }: Definition): RestartRequest | undefined {
+  const value = settings.meta.get(restartRequestName);
+  return value === undefined ? undefined : parseRestartRequest(value);
+}
+
 /** Whether `resource restart` was run after this start or failure had begun. */
-export function precedesRestartRequest({ settings }: Definition, { name }: Node, record: OperationRecord): boolean {
-  const calls = settings.meta.get(restartRequestName)?.split(' ');
-  return calls !== undefined && (calls.includes(callOf(name, record)) || calls.includes(pendingCallOf(name, record)));
+export function precedesRestartRequest(definition: Definition, { name }: Node, record: OperationRecord): boolean {
+  const request = restartRequestOf(definition);
+  return request !== undefined && isListedCall(request.calls, name, record);
 }
 
 /** Whether a failure precedes a restart request or an edit, either of which may be the fix. */

@@ -1,8 +1,9 @@
 /** What is colocated with a hot standby clone follows an instance that is serving, and stays where it is if none is. */
-import { INFINITY, parseReachability, reachabilityPrefix, unclaimedAddress } from '@systole/cib';
+import { INFINITY, unclaimedAddress } from '@systole/cib';
+import { nodeToLeave } from '../constraints/roll.ts';
 import { type CloneInstance, type ClusterState, type Node, primitivesOf } from '../observe/cluster-state.ts';
 import { isRunningOn, isServing, takeoverTime, unreliableUntil } from '../observe/hot-standby.ts';
-import { nodeToLeave } from '../constraints/roll.ts';
+import { verdictAwaitedUntil, verdictOn } from '../observe/verdicts.ts';
 import type { Context } from './context.ts';
 import type { Link } from './links.ts';
 import type { ScoreSheet } from './score-sheet.ts';
@@ -17,15 +18,14 @@ const mayBeServedElsewhere = ({ nodes, hasQuorum }: ClusterState): boolean =>
  */
 function unreachableAmong(
   candidates: readonly Node[],
-  { id }: CloneInstance,
+  clone: CloneInstance,
   holders: readonly Node[],
 ): readonly Node[] {
-  const verdictOn = ({ attributes }: Node) => parseReachability(attributes.get(reachabilityPrefix + id));
   const avoided = candidates.filter((node) => {
-    const verdict = verdictOn(node);
+    const verdict = verdictOn(clone, node);
     return verdict?.state === 'unreachable' && verdict.isAvoided === true;
   });
-  if (candidates.some((node) => verdictOn(node)?.state !== 'unreachable')) return avoided;
+  if (candidates.some((node) => verdictOn(clone, node)?.state !== 'unreachable')) return avoided;
   const kept = candidates.some((node) => holders.includes(node))
     ? holders
     : candidates.filter((node) => !avoided.includes(node));
@@ -52,7 +52,15 @@ export function followServing(
     clone,
     dependent.activeNodes,
   );
-  const serving = reliable.filter((node) => !unreachable.includes(node));
+  const usable = reliable.filter((node) => !unreachable.includes(node));
+  // An instance that has just started gets no clients before its verdict, unless an operator insists or no other is known to serve.
+  const isUntested = (node: Node): boolean => verdictAwaitedUntil(clone, node) > state.now;
+  const hasTested = usable.some(
+    (node) => scores.on(node) >= 0 && !isUntested(node) && verdictOn(clone, node)?.state !== 'unreachable',
+  );
+  const serving = usable.filter(
+    (node) => !hasTested || !isUntested(node) || dependent.activeNodes.includes(node) || scores.on(node) >= INFINITY,
+  );
   const isReplaced = (holder: Node): boolean =>
     isFlapping(holder) ||
     unreachable.includes(holder) ||
@@ -71,6 +79,7 @@ export function followServing(
   const whyNot = (node: Node): string => {
     if (node === restarting) return 'is about to restart';
     if (unreachable.includes(node)) return 'cannot be reached by clients';
+    if (usable.includes(node)) return 'is still being tested by the client probes';
     return isFlapping(node) ? 'keeps failing its health check' : 'is not ready to serve';
   };
   return scores.banning(

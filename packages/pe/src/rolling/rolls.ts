@@ -2,10 +2,10 @@
  * Finds the hot standby clones that have outdated instances, and decides which node is next. Everything is derived from
  * the CIB, so a new DC continues where the previous one stopped.
  */
-import { INFINITY } from '@systole/cib';
+import { failsClients, INFINITY } from '@systole/cib';
 import { by, byNumber } from '@systole/kernel';
 import type { OrderRelation, Relations } from '../constraints/relations.ts';
-import type { FormerMembers, Roll, Rolls, RollState, Seat } from '../constraints/roll.ts';
+import type { FormerMembers, Roll, Rolls, RollState, Seat, Stall } from '../constraints/roll.ts';
 import { append } from '../graph/lists.ts';
 import {
   type CloneInstance,
@@ -18,15 +18,17 @@ import {
 import { stableSeconds } from '../observe/failure-backoff.ts';
 import { formerCloneIn } from '../observe/former-members.ts';
 import { isHotStandby } from '../observe/hot-standby.ts';
-import { runningRevision } from '../observe/standby-revisions.ts';
+import { restartRequestOf, runningRevision } from '../observe/standby-revisions.ts';
+import { verdictOn } from '../observe/verdicts.ts';
 import type { ChangeContext } from '../operations/changes.ts';
 import { followsHotStandby } from '../placement/links.ts';
 import { isAllowed } from '../placement/scope.ts';
+import { testFiles, testReachability } from './instance-tests.ts';
 import { neededServicesDown } from './needed-services.ts';
 import { seatsOf } from './seats.ts';
 
 /** How long an updated instance must stay up before the next one follows. Records have whole seconds, so it is 5 to 6 s. */
-const minUptimeSeconds = 6;
+const defaultUptimeSeconds = 6;
 
 type Needs = ReadonlyMap<CloneInstance, readonly CloneInstance[]>;
 type Family = Pick<Roll, 'standbys' | 'prerequisites'>;
@@ -125,6 +127,10 @@ export const isAvailable = (node: Node): boolean =>
 
 const isUp = ({ upSince }: Seat): boolean => upSince < Infinity;
 
+/** Instances are updated in ascending order of the harm that a bad release would do there. */
+export const impactOf = ({ isHealthy, hasClients }: Readonly<Record<'isHealthy' | 'hasClients', boolean>>): number =>
+  Number(isHealthy) + 2 * Number(hasClients);
+
 function rollOf(
   state: ClusterState,
   relations: Relations,
@@ -135,7 +141,9 @@ function rollOf(
   const welcoming = new Set(standbys.flatMap((clone) => nodesFor(state, relations, clone)));
   const seats = all.filter(({ node, running }) => isAvailable(node) && (running.length > 0 || welcoming.has(node)));
   const holders = new Set(followers.flatMap(({ activeNodes }) => activeNodes));
-  const rank = (seat: Seat): number => 2 * Number(holders.has(seat.node)) + Number(isUp(seat));
+  const isHealthy = (seat: Seat): boolean =>
+    isUp(seat) && !standbys.some((clone) => failsClients(verdictOn(clone, seat.node)));
+  const rank = (seat: Seat): number => impactOf({ isHealthy: isHealthy(seat), hasClients: holders.has(seat.node) });
   const [next, ...later] = seats
     .filter(({ update }) => update !== undefined)
     .toSorted(by((seat) => rank(seat) * state.nodes.length + seat.node.index, byNumber));
@@ -161,23 +169,44 @@ function rollOf(
     standbys.some(({ max }) => max > 1) &&
     (welcoming.values().some((node) => !isAvailable(node)) || later.length > 0 || troubled.length > 0);
 
+  const requests = clonesOf(family)
+    .flatMap(primitivesOf)
+    .flatMap(({ definition }) => restartRequestOf(definition) ?? []);
+  const isForced = requests.some((one) => one.isForced === true);
+  const uptimeSeconds = requests.find((one) => one.uptimeSeconds !== undefined)?.uptimeSeconds ?? defaultUptimeSeconds;
+  // An instance that serves nobody has nothing to lose, and a changed monitor affects no client.
+  const tests = standbys.flatMap((clone) => {
+    if (isForced || !isUp(next) || next.update === 'monitor') return [];
+    const others = isHealthy(next) ? current.filter(isUp) : [];
+    return [
+      ...others.flatMap(({ node }) => testReachability(state, clone, node) ?? []),
+      ...(next.update === 'restart' ? [testFiles(state, clone, next.node) ?? []].flat() : []),
+    ];
+  });
+
   const decide = (): RollState => {
-    const rolled = state.cib.status.procedure?.data?.['rolls'];
-    if (standbys.some(({ id }) => id === rolled)) return { type: 'procedure' };
     const failed = troubled.filter((seat) => state.now < trustedAt(seat));
     const blocked = [next, ...later].filter(({ running }) => running.some(({ isBlocked }) => isBlocked));
-    if (failed.length + blocked.length > 0) {
-      const until = blocked.length > 0 ? Infinity : Math.max(...failed.map(trustedAt));
-      return { type: 'stalled', nodes: [...failed, ...blocked].map(({ node }) => node), until };
+    const stalls: readonly Stall[] = [
+      ...[...failed, ...blocked].map(({ node }) => ({ reason: 'failed' as const, node })),
+      ...tests.filter((one) => 'reason' in one),
+    ];
+    if (stalls.length > 0) {
+      const until = stalls.length > failed.length ? Infinity : Math.max(...failed.map(trustedAt));
+      return { type: 'stalled', stalls, until };
     }
     if (!state.hasQuorum && state.options.noQuorumPolicy !== 'ignore') return { type: 'noQuorum' };
     const services = next.update === 'restart' ? neededServicesDown(state, relations, clonesOf(family)) : [];
     if (services.length > 0) return { type: 'neededServiceDown', services };
     if (seats.some((seat) => seat !== next && seat.isBusy)) return { type: 'busy' };
     const [youngest] = current.filter(isUp).toSorted((a, b) => b.upSince - a.upSince);
-    if (youngest !== undefined && state.now < youngest.upSince + minUptimeSeconds)
-      return { type: 'watching', node: youngest.node, until: youngest.upSince + minUptimeSeconds };
-    return { type: next.update === 'restart' && peers.length === 0 && mayGetPeer ? 'lastInstance' : 'ready' };
+    const until = (youngest?.upSince ?? -Infinity) + uptimeSeconds;
+    if (youngest !== undefined && state.now < until)
+      return { type: 'watching', awaits: 'minimum uptime', node: youngest.node, until };
+    const wait = tests.find((one) => 'awaits' in one);
+    if (wait !== undefined) return { type: 'watching', ...wait };
+    const isLast = next.update === 'restart' && peers.length === 0 && mayGetPeer;
+    return { type: isLast && !isForced ? 'lastInstance' : 'ready' };
   };
   return { ...family, outdated: [next, ...later], updated: updated.map(({ node }) => node), peers, state: decide() };
 }

@@ -200,7 +200,7 @@ function entered(
   const action = actionAt(steps, progress);
   const after = (ms: number): number => Math.ceil((now + ms) / 1000);
   const isForward = progress.rollback === undefined;
-  const isUndone = !isForward && steps.some(({ undo }) => undo !== undefined);
+  const isUndone = !isForward && steps.some(({ undo, isIrreversible }) => undo !== undefined && !isIrreversible);
   if (action === undefined) {
     const unsuccessful = isUndone ? 'rolled back' : 'failed';
     const ended = { ...procedure, step: isForward ? 'finished' : unsuccessful, deadline: after(endedMs) };

@@ -147,7 +147,7 @@ export function planChange(
   if (isHotStandby(cib, name) && !isEqual(runtimeOf(before, name), runtimeOf(final, name))) {
     const { startMs, stopMs } = operationTimeouts(final, name);
     const plan = planRoll(cib, present, { name });
-    const roll = { ...plan, endpoints, timeoutMs: plan.timeoutMs + startMs + stopMs };
+    const roll = { ...plan, endpoints, timeoutMs: plan.timeoutMs + startMs + stopMs, method: 'roll' } as const;
     const primitives = serviceNamed(final, name).addresses.map(({ id }) => id);
     return { ...common, ...finish, running: { ...running, after: { ...running.after, primitives }, roll } };
   }

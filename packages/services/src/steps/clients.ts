@@ -14,6 +14,7 @@ import {
 } from '@systole/cib';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined } from '@systole/kernel';
+import { describeStall, isHotStandby, testReachability } from '@systole/pe';
 import { isForced } from '@systole/procedures/driven-record';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
 import { done } from '@systole/procedures/driven-steps';
@@ -151,7 +152,15 @@ function verify(
   };
 }
 
-/** Returns true once a restarted instance could serve clients if it had the address. */
+/** Returns true once the instance of a hot standby has passed the test of a rolling restart. */
+export function awaitVerdict({ state, procedure }: ServiceRound, name: string, node: string): ServiceDecision | true {
+  const [clone, seat] = [state.instancesByConfigId.get(name)?.find(isHotStandby), state.nodeByName.get(node)];
+  const result = isForced(procedure) ? undefined : clone && seat && testReachability(state, clone, seat);
+  if (result === undefined) return true;
+  return 'reason' in result ? { node, cause: describeStall(name, result) } : undefined;
+}
+
+/** The same for an instance that the client probes do not judge. */
 export function verifyInstance(round: ServiceRound, endpoints: Endpoints, node: string): ServiceDecision | true {
   const { before } = round.memory;
   if (before === undefined || isForced(round.procedure)) return true;

@@ -23,7 +23,19 @@ export interface Reachability {
   readonly bindsOnArrival?: readonly string[];
 }
 
-/** The restart that is in progress. */
+/** What a request for a rolling restart is made of. */
+export interface RollRequest {
+  /** When it was prepared, as Unix time in milliseconds. */
+  readonly at: number;
+  /** The starts and failures that preceded it, as the policy engine identifies them. */
+  readonly calls: readonly string[];
+  /** The same starts, as in `Copy.start`. */
+  readonly starts: readonly string[];
+  /** How often it has been made for the current instance. */
+  readonly attempts: number;
+}
+
+/** The restart in place that is in progress. */
 export interface Restart {
   /** Absent for a service that runs on one node at a time. */
   readonly node?: string;
@@ -40,14 +52,13 @@ export interface Restart {
 }
 
 export interface Roll {
-  /** The nodes on which a restart has begun. */
-  readonly begun: readonly string[];
+  /** Unused, but a member of release 0.7.0 that continues the procedure requires it. */
+  readonly begun: readonly [];
   /** The verified nodes, each with the start that it must keep. */
   readonly restarted: Readonly<Record<string, string>>;
-  readonly current?: Restart;
-  /** The next restart would interrupt the service, but may not once the lost nodes have been fenced. */
-  readonly awaitsFencing?: boolean;
-  /** Ends the roll, once the ban of the unreachable instance has been committed. */
+  readonly current?: Restart | Pick<Restart, 'node' | 'at'>;
+  readonly request?: RollRequest;
+  /** Ends a restart in place, once the ban of the unreachable instance has been committed. */
   readonly failure?: Failure;
 }
 
@@ -60,8 +71,6 @@ export interface ServiceMemory {
   /** The problems that the service had before it was changed. */
   readonly known?: readonly string[];
   readonly roll?: Roll;
-  /** The restarts that undo those of `roll`. */
-  readonly rollBack?: Roll;
   /** By node and source, the last lines of each log that has no timestamps. */
   readonly logEnds?: Readonly<Record<string, readonly string[]>>;
   /** What the service has logged on the node where it failed. */

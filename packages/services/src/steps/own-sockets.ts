@@ -16,10 +16,23 @@ export interface MissingSockets {
   readonly addresses: readonly string[];
 }
 
+const sshPort = 22;
+
 const portOf = ({ protocol, port }: ServiceSocket): string => `${port}/${protocol}`;
 
 const answersOnAny = ({ sockets = [] }: NodeSurvey, addresses: readonly string[]): boolean =>
   addresses.some((address) => answersOn(sockets, address));
+
+/** The ports on which other programs, such as a reverse proxy, accept connections to the address. */
+const foreignPorts = ({ listeners, sockets = [] }: NodeSurvey, address: string): readonly string[] =>
+  listeners
+    .filter(({ port, process = '' }) => port !== sshPort && !/^(?:sshd|systole)/.test(process))
+    .map((one) => ({ ...one, protocol: 'tcp' as const }))
+    .filter(
+      (one) =>
+        answersOn([one], address) && !sockets.some((own) => own.port === one.port && own.address === one.address),
+    )
+    .map(portOf);
 
 export function servedBefore(holder: NodeSurvey, surveys: readonly NodeSurvey[], addresses: readonly string[]): Served {
   // A holder that has lost its sockets is no standard for the release that should repair it.
@@ -42,14 +55,15 @@ export function servedBefore(holder: NodeSurvey, surveys: readonly NodeSurvey[],
 /** After a restart, an instance may have closed a port or changed it, but must not have moved it off the floating address. */
 export function missingAfterRestart(
   { servedPorts = {}, bindsOnArrival = [] }: Served,
-  { node, sockets }: NodeSurvey,
+  survey: NodeSurvey,
   addresses: readonly string[],
   hasAddress: boolean,
 ): MissingSockets | undefined {
+  const { node, sockets } = survey;
   if (sockets === undefined) return undefined;
   for (const address of addresses) {
     const served = (servedPorts[familyOf(address)] ?? []).filter(
-      (port) => hasAddress || !bindsOnArrival.includes(port),
+      (port) => (hasAddress || !bindsOnArrival.includes(port)) && !foreignPorts(survey, address).includes(port),
     );
     if (served.length === 0) continue;
     const byPort = [...Map.groupBy(sockets, portOf)];
@@ -60,7 +74,10 @@ export function missingAfterRestart(
   return undefined;
 }
 
-/** A service without sockets may be reached through the kernel or a container, so only one that listens elsewhere is found. */
+/**
+ * A service without sockets may be reached through the kernel or a container, so only one that listens elsewhere is found,
+ * and only if no other program could pass its clients on.
+ */
 export function missingAtFirstStart(
   holder: NodeSurvey,
   surveys: readonly NodeSurvey[],
@@ -70,8 +87,10 @@ export function missingAtFirstStart(
   // Some servers, such as BIND, open a socket for each address of their machine when it arrives.
   const mayBindOnArrival = (one: NodeSurvey): boolean =>
     one !== holder && !bindingsOf(holder).includes('wildcard') && bindingsOf(one).includes('elsewhere');
+  const mayHaveProxy = (one: NodeSurvey): boolean => addresses.some((address) => foreignPorts(one, address).length > 0);
   const found = [holder, ...surveys].find(
-    (one) => (one.sockets ?? []).length > 0 && !answersOnAny(one, addresses) && !mayBindOnArrival(one),
+    (one) =>
+      (one.sockets ?? []).length > 0 && !answersOnAny(one, addresses) && !mayBindOnArrival(one) && !mayHaveProxy(one),
   );
   return found && { node: found.node, sockets: found.sockets ?? [], addresses };
 }

@@ -1,9 +1,16 @@
 /** Whether a service may be restarted, and in which order its nodes are restarted or reloaded. */
 import type { ResourceRow } from '@systole/api';
-import { resourceIdOf, type ServiceParts, unreachableNodes } from '@systole/cib';
+import {
+  failsClients,
+  type InstanceReachability,
+  reachabilityIn,
+  resourceIdOf,
+  type ServiceParts,
+  unreachableNodes,
+} from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { noNode } from '@systole/language/edits/operation';
-import { type ClusterState, observedRows } from '@systole/pe';
+import { type ClusterState, impactOf, observedRows } from '@systole/pe';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
 import { copiesOf, holdersOf } from './copies.ts';
@@ -31,16 +38,24 @@ interface Candidate {
   readonly hasClients: boolean;
 }
 
-/** Sorts nodes by the harm that a bad release or configuration would do there. */
-function byImpact(candidates: readonly Candidate[]): readonly string[] {
-  const impact = ({ isHealthy, hasClients }: Candidate): number => Number(isHealthy) + 2 * Number(hasClients);
+/** The order of the policy engine's rolling restart. */
+function byImpact(
+  name: string,
+  candidates: readonly Candidate[],
+  verdicts: readonly InstanceReachability[],
+): readonly string[] {
+  const fails = (node: string): boolean =>
+    failsClients(verdicts.find((one) => one.service === name && one.node === node));
+  const impact = ({ node, isHealthy, hasClients }: Candidate): number =>
+    impactOf({ isHealthy: isHealthy && !fails(node), hasClients });
   return candidates.toSorted((a, b) => impact(a) - impact(b) || (a.node < b.node ? -1 : 1)).map(({ node }) => node);
 }
 
 /** The nodes that run the whole service: first the standbys, and then those with an address or the promoted role. */
 export function reloadOrder(
-  { servers, addresses, followers }: Pick<ServiceParts, 'servers' | 'addresses' | 'followers'>,
+  { name, servers, addresses, followers }: Pick<ServiceParts, 'name' | 'servers' | 'addresses' | 'followers'>,
   running: readonly Pick<ResourceRow, 'id' | 'role' | 'nodes'>[],
+  verdicts: readonly InstanceReachability[] = [],
 ): readonly string[] {
   const rowsOf = (...ids: readonly string[]) => running.filter(({ id }) => ids.includes(resourceIdOf(id)));
   const [first = [], ...others] = servers.map((id) => rowsOf(id).flatMap(({ nodes }) => nodes));
@@ -49,7 +64,11 @@ export function reloadOrder(
     ...rowsOf(...servers).filter(({ role }) => role === 'Promoted'),
   ].flatMap(({ nodes }) => nodes);
   const complete = [...new Set(first)].filter((node) => others.every((nodes) => nodes.includes(node)));
-  return byImpact(complete.map((node) => ({ node, isHealthy: true, hasClients: active.includes(node) })));
+  return byImpact(
+    name,
+    complete.map((node) => ({ node, isHealthy: true, hasClients: active.includes(node) })),
+    verdicts,
+  );
 }
 
 /** The nodes where the service is broken, then the standbys, and then those with its address. */
@@ -62,11 +81,13 @@ export function restartOrder(state: ClusterState, service: ServiceParts): readon
   const copies =
     service.isCloned || all.every(({ isActive }) => !isActive) ? all : all.filter(({ isActive }) => isActive);
   return byImpact(
+    service.name,
     copies.map(({ node, isServing, hasFailed }) => ({
       node,
       isHealthy: isServing && !hasFailed,
       hasClients: holders.includes(node),
     })),
+    reachabilityIn(state.cib),
   );
 }
 

@@ -38,7 +38,9 @@ import {
 } from './health.ts';
 import type { ServiceAction, ServiceMemory, ServiceStep } from './memory.ts';
 import { type Pin, pinned } from './pin.ts';
-import { rolling, type RollPlan } from './roll.ts';
+import { restarting } from './restart.ts';
+import type { RollPlan } from './restart-plan.ts';
+import { preparingRoll, rolling, rollingBack, withoutRollRequest } from './roll.ts';
 import { confirmingNewest, guardingUnits, releasing, type VolumeRelease } from './volume-tasks.ts';
 
 export interface ServiceAddition extends Startup {
@@ -84,9 +86,6 @@ export interface ServiceRemoval {
   readonly timeoutMs: number;
   readonly volume?: VolumeRelease;
 }
-
-/** An instance that returns to its earlier settings needs no long observation. */
-const rollbackUptimeMs = 1000;
 
 /** The service's own constraints go first, so that only changes to other constraints are remarked on. */
 export function removeService(draft: Draft, given: readonly string[]): void {
@@ -170,7 +169,11 @@ export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
         ]
       : [
           // A unit that is already running may be serving clients, so it is stopped only with its instance.
-          reversible(text, change, [rollingBack({ ...roll, endpoints: before.endpoints }, outside), ...recovery]),
+          {
+            text,
+            edit: applying(change),
+            undo: [restoringRolled(name, change), atBest(rollingBack(roll)), ...recovery],
+          },
           { ...starting(after), text, explain },
           { ...rolling(roll), explain },
         ];
@@ -182,7 +185,7 @@ export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
   ];
   return [
     check,
-    recordingProblems(name, before.primitives),
+    roll === undefined ? recordingProblems(name, before.primitives) : preparingRoll(roll, before.primitives),
     markingLogs(name),
     recordingReachability(before.endpoints),
     ...disable,
@@ -204,12 +207,10 @@ function withdrawing({ change, stop }: ServiceChange, timeoutMs: number): readon
   ];
 }
 
-/** Restarts the instances that have the change. All of them have a unit that was adopted. */
-function rollingBack(roll: RollPlan, outside: readonly OutsideCopies[]): ServiceAction {
-  const adopted = outside.flatMap(({ running }) => running);
-  const plan = { ...roll, minUptimeMs: rollbackUptimeMs };
-  return atBest(rolling(plan, 'rollBack', (memory) => [...(memory.roll?.begun ?? []), ...adopted]));
-}
+const restoringRolled = (name: string, change: Change): Action<ServiceMemory> => ({
+  text: 'restoring the configuration',
+  edit: (cib) => applying(invertChange(change, change.base))(withoutRollRequest(name)(cib)),
+});
 
 const settling = (text: string, ids: readonly string[]): ServiceAction => ({
   text,
@@ -220,11 +221,14 @@ const settling = (text: string, ids: readonly string[]): ServiceAction => ({
 export function deploySteps(deploy: ServiceDeploy): readonly ServiceStep[] {
   const { endpoints } = deploy;
   const explain = readingLog(endpoints.name);
+  const withdraw = { text: `ending the restart of ${endpoints.name}`, edit: withoutRollRequest(endpoints.name) };
+  const restart: ServiceStep =
+    deploy.method === 'roll' ? { ...rolling(deploy), undo: [withdraw], isIrreversible: true } : restarting(deploy);
   return [
     clearingDeployFailure(endpoints.name),
     markingLogs(endpoints.name),
     recordingReachability(endpoints),
-    { ...rolling(deploy), explain },
+    { ...restart, explain },
     { ...verifyingAddresses(endpoints), explain },
   ];
 }

@@ -57,3 +57,17 @@ test.for([
   const holder = surveyOf('n1', held);
   expect(missingAtFirstStart(holder, [holder, surveyOf('n2', standby)], addresses)?.node).toBe(node);
 });
+
+test.for([
+  [22, 'n1'],
+  [80, undefined],
+] as const)('a new service behind another program on port %i fails on %s', ([port, node]) => {
+  const holder = { ...surveyOf('n1', '10.0.0.1:8080'), listeners: [{ address: '*', port }] };
+  expect(missingAtFirstStart(holder, [holder], addresses)?.node).toBe(node);
+});
+
+test('a restarted instance may leave its port to another program', () => {
+  const holder = surveyOf('n1', '*:80');
+  const proxied = { ...surveyOf('n1', '127.0.0.1:8080'), listeners: [{ address: '*', port: 80 }] };
+  expect(missingAfterRestart(servedBefore(holder, [holder], addresses), proxied, addresses, true)).toBeUndefined();
+});

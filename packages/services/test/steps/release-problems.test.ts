@@ -1,16 +1,23 @@
 import type { StandbyProblem } from '@systole/api';
+import { restartCheckPrefix } from '@systole/cib';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { stateOf } from '@systole/procedures/services';
 import { expect, test } from 'vitest';
-import { cluster } from '../../../status/test/resilience-support.ts';
+import { cluster, present } from '../../../status/test/resilience-support.ts';
 import { serviceNamed } from '../../src/parts.ts';
 import { releaseProblems } from '../../src/steps/release-problems.ts';
 
-const web = serviceNamed(cluster(['primitive web ocf:heartbeat:Dummy']).configuration, 'web');
+const cib = cluster(['primitive web ocf:heartbeat:Dummy']);
+const web = serviceNamed(cib.configuration, 'web');
+const passed = withAttributeUpdate(cib, { node: 'n2', values: { [`${restartCheckPrefix}web`]: '{}' } });
 
 test.for([
-  ['command', true],
-  ['restart', true],
-  ['files', false],
-] as const)('a standby problem of the kind %s stops a deploy before it stops an instance: %s', ([kind, blocks]) => {
+  ['a failed command', 'command', cib, true],
+  ['a check that has passed beside a running instance before', 'restart', passed, true],
+  ['a check that has never passed beside a running instance', 'restart', cib, false],
+  ['a difference in the files', 'files', cib, false],
+] as const)('whether %s stops a deploy', ([, kind, seen, blocks]) => {
   const problem: StandbyProblem = { kind, resource: 'web', primitives: ['web'], node: 'n2', text: '', fix: '' };
-  expect(releaseProblems(web, [problem], [])).toEqual({ all: [problem], blocking: blocks ? [problem] : [] });
+  const found = releaseProblems(web, [problem], [], stateOf(seen, present));
+  expect(found).toEqual({ all: [problem], blocking: blocks ? [problem] : [] });
 });

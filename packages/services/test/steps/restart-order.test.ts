@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { reloadOrder } from '../../src/steps/restart-order.ts';
 
-const service = { servers: ['php', 'nginx'], addresses: [{ id: 'ip', ip: '10.0.0.100' }], followers: [] };
+const service = { name: 'web', servers: ['php', 'nginx'], addresses: [{ id: 'ip', ip: '10.0.0.100' }], followers: [] };
 const on = (id: string, nodes: string, role = 'Started') =>
   nodes.split(' ').map((node) => ({ id, role, nodes: [node] }));
 

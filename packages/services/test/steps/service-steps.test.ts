@@ -1,13 +1,22 @@
 /** The decisions of the service procedures. `test/simulation/service-changes.test.ts` runs them through faults. */
 import type { ServiceListener } from '@systole/api';
-import { type Cib, diff, pendingOperations, unreachableNodes, withoutOperations, withProcedure } from '@systole/cib';
+import {
+  type Cib,
+  diff,
+  pendingOperations,
+  reachabilityPrefix,
+  unreachableNodes,
+  withoutOperations,
+  withProcedure,
+} from '@systole/cib';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { rolledBack } from '@systole/language/draft/agent-state';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { banUnreachable } from '@systole/language/edits/placement';
 import { inject } from '@systole/pe';
-import { inputOf, newProcedure, progressOf } from '@systole/procedures/driven-record';
+import { inputOf, newProcedure, progressOf, withProgress } from '@systole/procedures/driven-record';
 import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
-import { editing } from '@systole/procedures/driven-steps';
+import { applying, editing } from '@systole/procedures/driven-steps';
 import { Driver } from '@systole/procedures/driven/driver';
 import { turnIsTaken } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
@@ -31,6 +40,10 @@ const web = cluster([
   'primitive web-ip ocf:systole:vip params ip=10.0.0.100',
   'colocation web-ip-with-web 1000: web-ip web',
 ]);
+const probed = withAttributeUpdate(web, {
+  node: 'n1',
+  values: { [`${reachabilityPrefix}web`]: '{"state":"reachable"}' },
+});
 const author = { runId: 'a', user: 'root', node: 'n1' };
 const endpoints = { name: 'web', addresses: ['10.0.0.100'], ports: [80] };
 const startup = { name: 'web', primitives: ['web-server'], stableMs: 0, timeoutMs: 60_000, endpoints };
@@ -180,19 +193,25 @@ describe('the rollback of service set', () => {
   });
 
   test('restores the configuration of a hot standby whose roll has failed', () => {
-    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
+    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000, method: 'roll' } as const;
     const input: ServiceChange = { name: 'web', change, outside: [], running: { ...running, roll } };
     const { step, cib } = drive(begun(web, 'service-set', input), 'n1', reply);
     expect([step, cib.configuration]).toEqual(['rolled back', web.configuration]);
   });
 
-  test('ends even if the service can no longer be restarted', () => {
-    const unmanaged = edited(web, ['resource unmanage web']);
+  test('ends a change of a hot standby that release 0.7.0 has begun', () => {
     const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
-    const outside = [{ target: { name: 'web', unit: 'new' }, running: ['n2'], enabled: [], unused: [], problems: [] }];
-    const input: ServiceChange = { name: 'web', change, outside, running: { ...running, roll } };
-    const { step, warnings } = drive(begun(unmanaged, 'service-set', input), 'n1', reply);
-    expect([step, warnings]).toEqual(['rolled back', [expect.stringContaining('web is unmanaged')]]);
+    const input: ServiceChange = { name: 'web', change, outside: [], running: { ...running, roll } };
+    const { procedure } = begun(web, 'service-set', input).status;
+    const current = { node: 'n2', at: present.now, phase: 'starting', starts: [], known: [], wasServing: true };
+    const progress = { position: 6, memory: { roll: { begun: ['n2'], restarted: {}, current } } };
+    const stored = withProcedure(
+      applying(change)(web),
+      withProgress({ ...(procedure ?? expect.unreachable()) }, progress),
+    );
+    const { step, rollback, cib } = drive(stored, 'n1', reply);
+    expect([step, rollback?.cause]).toEqual(['rolled back', expect.stringContaining('an upgrade of Systole')]);
+    expect(cib.configuration).toEqual(web.configuration);
   });
 
   test('lets the service leave its node only if that is lost', () => {
@@ -217,33 +236,40 @@ describe('the rollback of service set', () => {
   });
 });
 
-test('a deploy holds back the rolling restart of the policy engine, and keeps its turn without a command', () => {
+test('a deploy keeps its turn without a command', () => {
   const cib = beginDeploy(web, present, { name: 'web' }, author);
   const { procedure } = cib.status;
-  expect(procedure?.data?.['rolls']).toBe('web');
   expect(procedure && needsSupervision(procedure, 'n1')).toBe(false);
   expect(() => beginDeploy(cib, present, { name: 'web' }, author)).toThrow('only one procedure');
   expect(JSON.stringify(procedure && turnIsTaken(procedure).details)).not.toContain('input');
 });
 
-test('a deploy that cannot move the address waits until a lost node has been fenced', () => {
-  const holder = activeNodeOf(stateOf(web, present), serviceNamed(web.configuration, 'web')) ?? '';
-  const other = names.find((node) => node !== holder) ?? '';
-  const lost = inject(web, { nodesFailed: [other] }, present.now);
-  if (!lost.ok) throw new Error(lost.error.join());
-  const reply = (): Reply => ({ surveys: names.map((node) => surveyOf(node)), settled: web });
-  const deploying = beginDeploy(lost.value, present, { name: 'web', node: holder }, { ...author, node: holder });
-  const waiting = `waiting for ${other} to be fenced`;
-  const { cib, step } = drive(deploying, holder, reply, waiting);
-  expect(step).toBe(waiting);
-  const fenced = withProcedure(without(web, other), cib.status.procedure);
-  const driver = new Driver(holder, kinds);
-  const nextIn = (seen: Cib) => driver.next({ cib: seen, present, remaining: [], addressOf: (node) => node });
-  expect(nextIn(cib)).toBeUndefined();
-  expect(nextIn(fenced)).toMatchObject({ cib: { status: { procedure: { step: 'preparing to restart web' } } } });
+test.for([
+  ['its address cannot move', ['configure location home web-ip rule -inf: #uname ne n1']],
+  ['no other node has a healthy instance', ['configure location home web rule -inf: #uname ne n1']],
+] as const)('a deploy is refused before any restart if %s', ([reason, lines]) => {
+  const before = settled(edited(probed, lines), present);
+  const reply = (request: Request): Reply =>
+    request.type === 'settle' ? { settled: settled(request.cib, present) } : listening();
+  const { rollback, cib } = drive(beginDeploy(before, present, { name: 'web' }, author), 'n1', reply);
+  expect(rollback).toMatchObject({ code: 'refused', cause: expect.stringContaining(reason) });
+  expect(cib.configuration).toEqual(before.configuration);
 });
 
-describe('a deploy on a cluster that acts', () => {
+test('a deploy that is cancelled withdraws its request', () => {
+  const holder = activeNodeOf(stateOf(web, present), serviceNamed(web.configuration, 'web'));
+  const reply = (request: Request): Reply =>
+    request.type === 'settle' ? { settled: settled(request.cib, present) } : listening();
+  const first = `restarting web on ${names.find((node) => node !== holder)}`;
+  const { cib } = drive(beginDeploy(probed, present, { name: 'web' }, author), 'n1', reply, first);
+  const procedure = cib.status.procedure ?? expect.unreachable();
+  expect(pendingOperations(cib.configuration)).toHaveLength(1);
+  const cancelled = withProgress(procedure, { ...(progressOf(procedure) ?? expect.unreachable()), isCancelled: true });
+  const ended = drive(withProcedure(cib, cancelled), 'n1', reply);
+  expect([ended.step, ended.cib.configuration]).toEqual(['failed', web.configuration]);
+});
+
+describe('a deploy without client probes', () => {
   const holder = activeNodeOf(stateOf(web, present), serviceNamed(web.configuration, 'web')) ?? '';
   const [first = '', second] = names.filter((node) => node !== holder);
 
@@ -290,21 +316,6 @@ describe('a deploy on a cluster that acts', () => {
 
   test('bans the first instance that other nodes cannot reach', () => {
     expect(deploy('private')).toEqual({ step: 'failed', restarted: [first], banned: [first] });
-  });
-
-  test('also bans an instance that is still unreachable after the rollback of a change', () => {
-    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
-    const input: ServiceChange = {
-      name: 'web',
-      change: diff(web, web),
-      outside: [],
-      running: { before: startup, after: startup, roll },
-    };
-    expect(deploy('private', begun(web, 'service-set', input))).toEqual({
-      step: 'rolled back',
-      restarted: [first, first],
-      banned: [first],
-    });
   });
 
   test('has its ban kept, and not brought back, by a return to an earlier configuration', () => {

@@ -57,8 +57,10 @@ export function claimOf(command: ServiceCommand | VolumeCommand, { seen, ...find
 
 function planOf(command: ServiceCommand | VolumeCommand, context: Context): Planned {
   const { name, cib, present, status } = context;
-  if (command.type === 'deploy')
-    return deployClaim(cib, planRoll(cib, present, { name, minUptimeMs: UPTIME_MS }), status.node);
+  if (command.type === 'deploy') {
+    const request = { name, minUptimeMs: UPTIME_MS, hasEarlierMembers: command.isDrivenByCommand === true };
+    return deployClaim(cib, planRoll(cib, present, request), status.node);
+  }
   if (command.type === 'volume')
     return command.replaces === undefined ? replication(context) : replacement(context, machineName(command.replaces));
   if (command.verb === 'set') return change(context, command.needs);
@@ -108,7 +110,7 @@ function change(context: Context, needs: readonly string[] | undefined): Planned
   const stages = stagesOf(cib.configuration, request, programs);
   if (diff(cib, { ...cib, configuration: stages.final }).edits.length === 0) throw refused('nothing to change');
   const input = planChange(cib, present, request, programs, stages);
-  return { kind: 'service-set', input, rolls: input.running?.roll && name };
+  return { kind: 'service-set', input };
 }
 
 function removal({ name, cib, status }: Context): Planned {

@@ -3,7 +3,7 @@ import type { ResourceRow, StatusReport } from '@systole/api';
 import { failCountName, namedResources, type OperationRecord, resourceIdOf } from '@systole/cib';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
-import { executionStatusWord, exitCodeWord, sh, SystoleError } from '@systole/kernel';
+import { executionStatusWord, exitCodeWord, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { namesWithin, untagged } from '@systole/language/edits/find';
@@ -174,25 +174,22 @@ export async function restart(context: Context, ids: readonly string[]): Promise
   const begun = await changeConfiguration(
     withoutWaiting(context),
     `resource restart ${ids.join(' ')}`,
-    (draft, { status }) => restartResources(draft, ids, { ...operationFacts(context, before), status }),
+    (draft, { status }) =>
+      restartResources(draft, ids, { ...operationFacts(context, before), status, isForced: context.options.isForced }),
     ids,
   );
   if (begun === undefined) return;
   context.committed = begun.version;
   const draft = new Draft(begun.cib.configuration);
   const resources = untagged(draft, ids);
-  for (const id of resources.filter((one) => before.hotStandbys?.includes(one)))
-    context.remark(
-      `note: a restart does not test whether clients can reach ${id}; for a new release, use: ${sh`systole service deploy ${id}`}`,
-    );
   await untilFinished(context, started(subjectsOf(draft, resources), before, true));
-  const after = await context.client.cib();
+  const after = await liveCib(context);
   const left = notRestarted(begun.cib.status, after.status, namesWithin(draft, resources));
-  if (left.length > 0)
-    throw await unreached(
-      context,
-      left.map(({ id, node }) => `${id} was not stopped on ${node}`),
-    );
+  if (left.length > 0) {
+    const { stallsOfRestart } = await import('@systole/diagnostics/decision/stalled-restart');
+    const unmet = left.map(({ id, node }) => `${id} was not stopped on ${node}`);
+    throw await unreached(context, [...stallsOfRestart(begun.cib.configuration, after, present()), ...unmet]);
+  }
   const { shutdownsAbortedSince } = await import('@systole/diagnostics/findings/postgresql');
   const [aborted] = shutdownsAbortedSince(begun.cib, after);
   if (aborted !== undefined)

@@ -2,6 +2,7 @@
 import type { ServiceParts } from '@systole/cib';
 import { defined, indented, sh, SystoleError } from '@systole/kernel';
 import type { Failure } from '@systole/procedures/driven-record';
+import { stateOf } from '@systole/procedures/services';
 import { serviceNamed } from '@systole/services/parts';
 import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
 import { awaitNeededServices } from '@systole/services/steps/needed-services';
@@ -12,6 +13,7 @@ import { durationArgument } from '../../shell/arguments.ts';
 import { liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
+import { hasEarlierMembers } from '../../shell/driven.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { execute, startRun } from '../../shell/procedure.ts';
 import { serviceRow } from './list.ts';
@@ -28,7 +30,12 @@ export async function deploy(context: Context, args: readonly string[]): Promise
   await inTurn(context, 'deploy', async (turn) => {
     await execute(context, awaitNeededServices(startRun(context), [name]));
     const cib = await liveCib(context);
-    const plan = planRoll(cib, present(), { name, node: values.node, minUptimeMs });
+    const plan = planRoll(cib, present(), {
+      name,
+      node: values.node,
+      minUptimeMs,
+      hasEarlierMembers: await hasEarlierMembers(context),
+    });
     const service = serviceNamed(cib.configuration, name);
     await checkStandbys(context, service);
     if (!service.isCloned) context.remark(`${name} runs on one node at a time, so it is unavailable while it restarts`);
@@ -64,7 +71,8 @@ export async function deploy(context: Context, args: readonly string[]): Promise
 async function checkStandbys(context: Context, service: ServiceParts): Promise<void> {
   const { standbyProblems = [], recentDifferences = [] } = await context.client.getResilience({ wait: true });
   const { failures } = await context.client.status();
-  const { all, blocking } = releaseProblems(service, [...standbyProblems, ...recentDifferences], failures);
+  const state = stateOf(await liveCib(context), present());
+  const { all, blocking } = releaseProblems(service, [...standbyProblems, ...recentDifferences], failures, state);
   if (blocking.length > 0 && !context.options.isForced)
     throw new SystoleError(
       'refused',

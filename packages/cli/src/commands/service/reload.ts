@@ -1,9 +1,10 @@
 /** `systole service reload`: reloads a service's units gracefully, one node at a time. It changes nothing in the CIB. */
 import { randomUUID } from 'node:crypto';
 import type { ReloadResult, ServiceReloadRequest } from '@systole/api';
-import type { ServiceParts } from '@systole/cib';
+import { failsClients, type ServiceParts } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { noNode } from '@systole/language/edits/operation';
+import { describeStall } from '@systole/pe';
 import { isKnownToRun } from '@systole/pe/services';
 import { serviceNamed } from '@systole/services/parts';
 import { reloadOrder } from '@systole/services/steps/restart-order';
@@ -22,13 +23,18 @@ export async function reload(context: Context, args: readonly string[]): Promise
   const [name, extra] = positionals;
   if (name === undefined) throw new UsageError('service reload: missing argument NAME');
   if (extra !== undefined) throw new UsageError(`service reload: unexpected argument "${extra}"`);
-  const [{ configuration }, { nodes }] = await Promise.all([context.client.cib(), context.client.status()]);
+  const [{ configuration }, { nodes, reachability = [] }] = await Promise.all([
+    context.client.cib(),
+    context.client.status(),
+  ]);
   const service = serviceNamed(configuration, name);
   const names = nodes.map((one) => one.name);
   if (values.node !== undefined && !names.includes(values.node)) throw noNode(values.node, names);
   const isWanted = (node: string): boolean => (values.node ?? node) === node;
-  const currentOrder = async (): Promise<readonly string[]> =>
-    reloadOrder(service, (await context.client.status()).resources.filter(isKnownToRun)).filter(isWanted);
+  const currentOrder = async (): Promise<readonly string[]> => {
+    const status = await context.client.status();
+    return reloadOrder(service, status.resources.filter(isKnownToRun), status.reachability).filter(isWanted);
+  };
 
   if (service.servers.length === 0) throw new SystoleError('refused', `${name} has no server to reload`);
   const order = await currentOrder();
@@ -52,13 +58,28 @@ export async function reload(context: Context, args: readonly string[]): Promise
     if (node === undefined) break;
     const readLog = await markLog(context.client, name, node);
     const result = (await runStep(context, { name, step: 'reload', nodes: [node] })).get(node);
-    const problems = result?.problems ?? ['the node did not respond'];
+    const wasUnreachable = failsClients(reachability.find((one) => one.service === name && one.node === node));
+    const problems =
+      result === undefined ? ['the node did not respond'] : problemsOf(context, result, { name, node, wasUnreachable });
     if (problems.length > 0) throw failure(name, problems, await readLog(), { node, reloaded, left });
     reloaded.push(node);
   }
   for (const node of order.filter((one) => !reloaded.includes(one)))
     context.remark(`warning: ${name} has stopped on ${node}, and was not reloaded there`);
   context.answer({ service: name, reloaded }, `${name} was reloaded on ${reloaded.join(', then on ') || 'no node'}.`);
+}
+
+/** A firewall that was already in the way must not keep a renewed certificate from the other nodes. */
+function problemsOf(
+  context: Context,
+  { problems, unreachable }: ReloadResult,
+  { name, node, wasUnreachable }: { readonly name: string; readonly node: string; readonly wasUnreachable: boolean },
+): readonly string[] {
+  if (unreachable === undefined) return problems;
+  const text = describeStall(name, { reason: 'unreachable', node: { name: node }, detail: unreachable.cause });
+  if (!context.options.isForced && !(wasUnreachable && unreachable.reason === 'no-answer')) return [text];
+  context.remark(`warning: ${text}`);
+  return [];
 }
 
 /** Returns the results of the nodes that responded. */

@@ -5,10 +5,11 @@ import { describeEffects, planChange, stagesOf } from '@systole/services/definit
 import { refuseDuplicates } from '@systole/services/definition/preflight';
 import { describeDifference, differences, readSettings } from '@systole/services/definition/settings';
 import { serviceNamed } from '@systole/services/parts';
+import { changeClaim } from '@systole/services/steps/begin-deploy';
 import { present } from '../../host/time-zone.ts';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
-import { needDrivenProcedures } from '../../shell/driven.ts';
+import { hasEarlierMembers, needDrivenProcedures } from '../../shell/driven.ts';
 import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { surveyNodes } from './nodes.ts';
@@ -56,7 +57,7 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
       return context.answer({ service: name, changed: true, changes }, `The command would ${summary}`);
     announce(context, `The command will ${summary}`);
     const command = commandLine('set', args, stages.final);
-    const claim = { kind: 'service-set', node: status.node, command, input, rolls: input.running?.roll && name };
+    const claim = changeClaim(input, command, status.node, (await hasEarlierMembers(context)) ? status.dc : undefined);
     const progress = await runService(context, turn, claim, {
       progress: announcing(context),
     });

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { RollPlan } from '@systole/services/steps/roll';
+import type { RollPlan } from '@systole/services/steps/restart-plan';
 import { expect, onTestFinished, test } from 'vitest';
 import { cluster, factsOf, fence } from '../../../../status/test/resilience-support.ts';
 import { deploy } from '../../../src/commands/service/deploy.ts';

@@ -68,14 +68,14 @@ export class LocalStandbyChecks {
     return { keyId: this.#latest?.keyId ?? 0, results: [{ resource, primitives, isRunning, failure }] };
   }
 
-  /** Runs the commands of these primitives now, even if they are running here, and describes the failures. */
-  async commandFailures(ids: readonly string[]): Promise<readonly string[]> {
+  /** Runs the commands of these primitives now, even if they are running here, and describes the failures. Undefined if they have none. */
+  async commandFailures(ids: readonly string[]): Promise<readonly string[] | undefined> {
     const { self, cib, present } = this.#parts;
     const own = checksOn(self, cib(), present()).filter(({ primitives }) => primitives.some((id) => ids.includes(id)));
     const failures: (string | undefined)[] = [];
     for (const command of new Set(own.flatMap((one) => one.command ?? [])))
       failures.push(await this.#failureOf(command));
-    return failures.filter((text) => text !== undefined);
+    return failures.length === 0 ? undefined : failures.filter((text) => text !== undefined);
   }
 
   async #round(): Promise<StandbyReport> {

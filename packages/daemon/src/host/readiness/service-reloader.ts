@@ -3,7 +3,15 @@ import { mkdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadResult, ServiceReloadRequest } from '@systole/api';
-import { type Cib, secretsIn, withoutCredentials, withoutSecrets } from '@systole/cib';
+import {
+  type Cib,
+  failsClients,
+  isPendingVerdict,
+  type Reachability,
+  secretsIn,
+  withoutCredentials,
+  withoutSecrets,
+} from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
 import { type UnitService, unitServices } from '@systole/diagnostics/findings/service-units';
 import { withParts } from '@systole/diagnostics/findings/unit-facts';
@@ -26,6 +34,9 @@ const reloadTimeoutMs = 120_000;
 const settleMs = 2000;
 /** How long a reloaded service may take to pass its health check. */
 const recoveryMs = 5000;
+/** As long as a rolling restart waits for the client probes. */
+const verdictTimeoutMs = 45_000;
+const pollMs = 100;
 /** How long a result is kept for the command to fetch. */
 const resultKeptMs = 60_000;
 
@@ -35,6 +46,9 @@ interface ReloaderParts {
   readonly present: () => Present;
   readonly places: AgentPlaces;
   readonly standbyChecks: Pick<LocalStandbyChecks, 'commandFailures'>;
+  /** Makes the client probes test this node's instance again. */
+  readonly retest: (service: string) => void;
+  readonly verdictOf: (service: string) => Reachability | undefined;
 }
 
 export class ServiceReloader {
@@ -86,8 +100,20 @@ export class ServiceReloader {
       ...servers.filter((id) => !services.some((one) => one.id === id)),
     ];
     const problems =
-      step === 'check' ? await standbyChecks.commandFailures(servers) : await this.#reload(units, services);
-    return { problems, units, unsupported };
+      step === 'check' ? ((await standbyChecks.commandFailures(servers)) ?? []) : await this.#reload(units, services);
+    const verdict = step === 'reload' && problems.length === 0 ? await this.#newVerdict(name) : undefined;
+    const unreachable = failsClients(verdict) ? { unreachable: { reason: verdict.reason, cause: verdict.cause } } : {};
+    return { problems, units, unsupported, ...unreachable };
+  }
+
+  async #newVerdict(service: string): Promise<Reachability | undefined> {
+    const { retest, verdictOf } = this.#parts;
+    if (verdictOf(service) === undefined) return undefined;
+    retest(service);
+    const end = performance.now() + verdictTimeoutMs;
+    do await sleep(pollMs);
+    while (isPendingVerdict(verdictOf(service)) && performance.now() < end);
+    return verdictOf(service);
   }
 
   async #reload(units: readonly string[], services: readonly UnitService[]): Promise<readonly string[]> {

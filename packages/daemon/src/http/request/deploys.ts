@@ -5,6 +5,7 @@ import type { DraftPlan } from '@systole/diagnostics/questions/plan-draft';
 import { defined, SystoleError } from '@systole/kernel';
 import { commandOf, effectOf } from '@systole/language/edits/remedies';
 import { type Progress, progressOf } from '@systole/procedures/driven-record';
+import { stateOf } from '@systole/procedures/services';
 import { serviceNamed } from '@systole/services/parts';
 import { beginDeploy, planRoll } from '@systole/services/steps/begin-deploy';
 import type { ServiceMemory } from '@systole/services/steps/memory';
@@ -36,13 +37,14 @@ export async function planDeploy(
   const { cib, present } = presentOf(backend);
   const name = draft.service;
   const service = serviceNamed(cib.configuration, name);
-  const { nodes } = planRoll(cib, present, { name });
+  const request = { name, hasEarlierMembers: !node.controller.testsRestarts };
+  const { nodes } = planRoll(cib, present, request);
   const { procedure } = cib.status;
   // A procedure that has ended keeps the turn for a few seconds, only so that its result can be read.
   const free =
     procedure !== undefined && progressOf(procedure)?.hasEnded === true ? withProcedure(cib, undefined) : cib;
-  const after = beginDeploy(free, present, { name }, { runId, user: access.caller.user, node: node.self });
-  const { all, blocking } = releaseProblems(service, problems, failures);
+  const after = beginDeploy(free, present, request, { runId, user: access.caller.user, node: node.self });
+  const { all, blocking } = releaseProblems(service, problems, failures, stateOf(cib, present));
   const { isCloned } = service;
   const steps = (isCloned ? nodes : nodes.slice(0, 1)).map((one): PlanStep => ({
     text: `restart and verify ${name} on ${one}`,

@@ -43,6 +43,7 @@ export function clusterHandlers(backend: Backend) {
       ok({
         runsTasks: node.controller.runsTasks,
         testsProbes: node.controller.testsProbes,
+        testsRestarts: node.controller.testsRestarts,
         derivesVolumeSecrets: node.controller.derivesVolumeSecrets,
       }),
     readmitNode: { forward: ({ body }) => ({ type: 'readmit', node: body.target }) },

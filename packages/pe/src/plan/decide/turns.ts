@@ -1,4 +1,5 @@
 /** Decides which outdated instances of a hot standby keep running as they are, because it is not their turn. */
+import type { RestartReason, Roll, Seat } from '../../constraints/roll.ts';
 import {
   type CloneInstance,
   cloneOf,
@@ -7,7 +8,6 @@ import {
   primitivesOf,
 } from '../../observe/cluster-state.ts';
 import { hasUnhealthyCopy } from '../../observe/failure-backoff.ts';
-import type { RestartReason, Roll, Seat } from '../../constraints/roll.ts';
 import type { Situation } from './situation.ts';
 
 export interface Turns {
@@ -71,16 +71,11 @@ function isNextDue({ targetOf }: Situation, roll: Roll, placed: Placed): boolean
 }
 
 /** An instance that does not work has nothing to lose, and the update may be its fix. */
-function needsNoTurn(
-  { state, standbys, formerMembers }: Roll,
-  seat: Seat,
-  placed: readonly PrimitiveInstance[],
-): boolean {
+function needsNoTurn({ standbys, formerMembers }: Roll, seat: Seat, placed: readonly PrimitiveInstance[]): boolean {
   const isDown = (one: PrimitiveInstance): boolean =>
     one.isFailed || (one.copies.length === 0 && !seat.added.has(one.configId));
   // The members of a group can start only in their new order.
   if (seat.hasOtherMembers && placed.some(isDown)) return true;
-  if (state.type === 'procedure') return false;
   // A new check has no effect until it has passed once.
   if (seat.update === 'monitor' && seat.isFailing) return true;
   // A healthy hot standby that restarts with it does have something to lose.

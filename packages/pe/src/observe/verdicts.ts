@@ -1,0 +1,31 @@
+/** Reads the verdict that a node has published on whether clients can reach its instance of a hot standby. */
+import { isPendingVerdict, parseReachability, reachabilityPrefix, type ReachabilityVerdict } from '@systole/cib';
+import type { CloneInstance, ClusterState, Node } from './cluster-state.ts';
+import { historiesOn, isHotStandby, servingSince } from './hot-standby.ts';
+import { originOf } from './standby-revisions.ts';
+
+/** Longer than a node takes to decide, even if the instance opens no socket. It matters only if the node stays silent. */
+const verdictTimeoutSeconds = 45;
+
+/** Undefined unless it is about the instance that is running now. */
+export function verdictOn(clone: CloneInstance, node: Node): ReachabilityVerdict | undefined {
+  const verdict = parseReachability(node.attributes.get(reachabilityPrefix + clone.id));
+  if (verdict === undefined) return undefined;
+  const calls = historiesOn(clone, node).map((history) => (history && originOf(history)?.callId) ?? Infinity);
+  return verdict.callId >= Math.max(...calls) ? verdict : undefined;
+}
+
+/**
+ * Until when the first verdict on a serving instance is awaited, or 0 if it is not. None comes if the service is not probed, which
+ * shows in that no instance has one.
+ */
+export function verdictAwaitedUntil(clone: CloneInstance, node: Node): number {
+  const isProbed = clone.activeNodes.some(({ attributes }) => attributes.has(reachabilityPrefix + clone.id));
+  if (!isProbed || node.kind !== 'member') return 0;
+  const [verdict, since] = [verdictOn(clone, node), servingSince(clone, node)];
+  const isPending = verdict === undefined || isPendingVerdict(verdict);
+  return isPending && since < Infinity ? since + verdictTimeoutSeconds : 0;
+}
+
+export const verdictTimeouts = ({ instances }: Pick<ClusterState, 'instances'>): readonly number[] =>
+  instances.filter(isHotStandby).flatMap((clone) => clone.activeNodes.map((node) => verdictAwaitedUntil(clone, node)));
