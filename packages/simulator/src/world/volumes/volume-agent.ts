@@ -150,7 +150,7 @@ export class VolumeAgent {
     if (isPeerCurrent(state)) yield* this.#locked(this.#release());
     else if (state.disk === 'UpToDate' && (state.peerDisk === 'Outdated' || state.peerDisk === 'Inconsistent'))
       yield* this.#locked(this.#claim());
-    this.#parts.drbd.down(this.#parts.machine);
+    yield* this.#takeDown();
     this.#attached = undefined;
     yield* this.#setAttributes(null, null);
     yield* this.#setCopyReport(null);
@@ -256,6 +256,16 @@ export class VolumeAgent {
     if (disk !== undefined) drbd.up(machine, disk);
   }
 
+  /** A secondary that DRBD has outdated on its way out records the primary. */
+  *#takeDown(): Procedure {
+    const device = this.#device;
+    const wasInSync = device?.disk === 'UpToDate' && isPeerCurrent(device);
+    this.#parts.drbd.down(this.#parts.machine);
+    if (!wasInSync || device.disk !== 'Outdated') return;
+    const record = this.#recordFor(this.#parts.peer, '', evidenceOf(device.backing).position);
+    yield* this.#locked(this.#replace(undefined, record));
+  }
+
   /** Takes a few different steps. Returns the facts after them, unless the daemon does not respond. */
   *#advance(): Procedure<Observation | undefined> {
     const taken = new Set<VolumeStep>();
@@ -270,11 +280,11 @@ export class VolumeAgent {
   }
 
   *#take(step: Exclude<VolumeStep, 'grow'>): Procedure {
-    const { drbd, machine, now } = this.#parts;
+    const { drbd, now } = this.#parts;
     const device = this.#device;
     if (step === 'release') yield* this.#locked(this.#release());
     else if (step === 'reattach') {
-      drbd.down(machine);
+      yield* this.#takeDown();
       const { id, at = -Infinity } = this.#attached ?? {};
       if (id !== this.copyId || now() - at >= REATTACH_INTERVAL_MS) this.#attach();
     } else if (device === undefined) return;
@@ -362,20 +372,22 @@ export class VolumeAgent {
   }
 
   /** Each claim has a new rule ID, so a release that is still in flight no longer matches. */
-  *#writeClaim(facts: Observation): Procedure<boolean> {
-    const { holder, record, isForced, disk, peerDisk } = facts;
-    const { node, now, isPeerBound, savedLogs } = this.#parts;
+  #recordFor(node: string, mark: string, witness: number | undefined): Constraint {
     const claim = soleCopyRecord(volumeIds, node, 'created');
-    const mark = isForced && disk !== 'UpToDate' ? 'forced' : '';
-    const witness = this.#chooseWitness(facts);
     const id = `${claim.id}-node${witness === undefined ? '' : `-at-${witness}`}`;
     const rules = claim.rules.map((rule) => ({
       ...rule,
-      id: `${claim.id}-${mark}${node}-${now()}`,
+      id: `${claim.id}-${mark}${node}-${this.#parts.now()}`,
       expressions: rule.expressions.map((expression) => ({ ...expression, id })),
     }));
-    if (holder === 'peer' || !isPeerBound() || !(yield* this.#replace(record, { ...claim, rules })) || !isPeerBound())
-      return false;
+    return { ...claim, rules };
+  }
+
+  *#writeClaim(facts: Observation): Procedure<boolean> {
+    const { holder, record, isForced, disk, peerDisk } = facts;
+    const { node, isPeerBound, savedLogs } = this.#parts;
+    const claim = this.#recordFor(node, isForced && disk !== 'UpToDate' ? 'forced' : '', this.#chooseWitness(facts));
+    if (holder === 'peer' || !isPeerBound() || !(yield* this.#replace(record, claim)) || !isPeerBound()) return false;
     const backing = this.#device?.backing;
     if (this.#sharedPosition !== undefined && peerDisk !== 'UpToDate' && backing !== undefined)
       savedLogs.push(backing.lastWrite);
