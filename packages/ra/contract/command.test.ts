@@ -111,6 +111,12 @@ test('waiting for the check ends when the command exits, with the output of that
   expect((await check('false', true)).exitReason).toMatch(/code 4$/);
 });
 
+test('a command that puts itself in the background is reported with a code, also while its check waits', async () => {
+  await act('start', { command: 'true' });
+  for (const { exitReason, reasonCode } of [await check('false', true), await act('monitor')])
+    expect([exitReason?.endsWith('unless forking=true'), reasonCode]).toEqual([true, 'daemonized']);
+});
+
 test('a start waits for its check, and a monitor tries once', async () => {
   await act('start', { command: 'sleep 60' });
   const thirdTime = `echo >>${work}/tries; test $(wc -l <${work}/tries) = 3`;
