@@ -1,6 +1,7 @@
 /** What the CIB records for the rolling restart of a hot standby. The policy engine derives everything else. */
 import type { Configuration } from '../model/configuration.ts';
 import { type OperationRecord, startCallsName } from '../model/status.ts';
+import { constraintPurpose } from './constraint-purpose.ts';
 
 /** The keys of a `StandbyRevision` in an action's meta attributes, and in the `other` attributes of its record. */
 export const standbyRevisionMeta = 'standby_revision';
@@ -68,11 +69,9 @@ export function parseRestartRequest(value: string): RestartRequest {
 export const isListedCall = (calls: readonly string[], node: string, record: OperationRecord): boolean =>
   calls.includes(callOf(node, record)) || calls.includes(pendingCallOf(node, record));
 
-/** The comment on the ban with which a deploy stops an instance that other nodes cannot reach. */
-export const unreachableMarker = 'unreachable-after-deploy';
-
-export const isUnreachableBan = ({ comments = [] }: Configuration['constraints'][number]): boolean =>
-  comments.some((text) => text.trim() === unreachableMarker);
+/** The ban with which a deploy stops an instance that other nodes cannot reach. */
+export const isUnreachableBan = (constraint: Configuration['constraints'][number]): boolean =>
+  constraintPurpose(constraint) === 'failed-deploy';
 
 /** Such a ban describes the release that is installed now, so a return to an earlier configuration must not change it. */
 export function withCurrentUnreachableBans(earlier: Configuration, live: Configuration): Configuration {

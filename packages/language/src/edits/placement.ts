@@ -8,7 +8,6 @@ import {
   resourceMeta,
   restartId,
   type Rule,
-  unreachableMarker,
   withPurpose,
 } from '@systole/cib';
 import { sh, SystoleError } from '@systole/kernel';
@@ -69,9 +68,9 @@ export function banResource(
   draft.update({ kind: 'constraint', id: constraint.id, value: constraint });
 }
 
-/** An ordinary ban, with a comment that tells the status and the next deploy why it exists. */
+/** An ordinary ban, with a purpose that tells the status and the next deploy why it exists. */
 export function banUnreachable(draft: Draft, id: string, node: string): void {
-  const value = { ...locationOf(findResource(draft, id), node, -INFINITY, {}), comments: [unreachableMarker] };
+  const value = withPurpose(locationOf(findResource(draft, id), node, -INFINITY, {}), 'failed-deploy');
   draft.update({ kind: 'constraint', id: value.id, value });
 }
 
