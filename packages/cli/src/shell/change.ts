@@ -1,7 +1,20 @@
 /** Changes to the live configuration: edits a draft, previews or confirms the effect, and commits it atomically. */
 import type { Override } from '@systole/api';
-import { type Cib, diff, secretsIn, withoutSecrets, withQuorum, type ServiceOrigin } from '@systole/cib';
-import { SystoleError, sh } from '@systole/kernel';
+import {
+  addressAgentTypes,
+  allPrimitives,
+  type Cib,
+  type Configuration,
+  diff,
+  isEqual,
+  type Json,
+  secretsIn,
+  type ServiceOrigin,
+  unconditionalValues,
+  withoutSecrets,
+  withQuorum,
+} from '@systole/cib';
+import { sh, SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { namesWithin, untagged } from '@systole/language/edits/find';
 import { type AttributeUpdate, factsOf, namedNodes, withAttributeUpdate } from '@systole/language/edits/operation';
@@ -106,6 +119,7 @@ export async function commit(
     if (!context.options.isDryRun && context.copy === undefined) await waitIfAsked(context, wanted);
     return undefined;
   }
+  const withAddresses = await checkAddresses(context, before, after, override);
   await warnOfRiskyChange(context, before, after);
   if (context.options.isDryRun && context.isJson) {
     printWarnings(context, await admitLocally(before, after, override, origin ?? { type: 'other' }));
@@ -136,8 +150,25 @@ export async function commit(
   context.committed = text;
   if (context.copy === undefined && after.configuration.constraints.some(({ kind }) => kind === 'ticket'))
     await (await import('./ticket-warnings.ts')).warnOfTickets(context, before);
-  if (context.copy === undefined) await waitIfAsked(context, wanted, before);
+  if (context.copy === undefined) await waitIfAsked(context, wanted ?? withAddresses, before);
   return { version: text, cib: after };
+}
+
+/** A copy is checked when it is committed. Most edits change no address, and need not load the check. */
+async function checkAddresses(
+  context: Context,
+  before: Cib,
+  after: Cib,
+  override: Override | undefined,
+): Promise<WantedState | undefined> {
+  const [old, next] = [before.configuration, after.configuration];
+  const parametersOf = ({ resources }: Configuration): Json =>
+    allPrimitives(resources)
+      .filter(({ agent }) => addressAgentTypes.has(agent?.type ?? ''))
+      .map(({ id, parameters }) => [id, Object.fromEntries(unconditionalValues(parameters))]);
+  if (context.copy !== undefined || isEqual(parametersOf(old), parametersOf(next))) return undefined;
+  const { checkChangedAddresses } = await import('./changed-addresses.ts');
+  return await checkChangedAddresses(context, old, next, override !== undefined);
 }
 
 async function answerDryRun(context: Context, before: Cib, after: Cib): Promise<void> {

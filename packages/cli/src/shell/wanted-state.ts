@@ -135,6 +135,16 @@ export const deployed = (subjects: readonly Subject[]): WantedState =>
     return hasFailures(service, report) || services.values().every(({ state }) => state !== 'no-primary');
   });
 
+/** None of these primitives is down, unless the same change has stopped it on purpose. */
+export function notLost(ids: readonly string[]): WantedState {
+  const concerns = concerning(ids.map((id): Subject => ({ id, kind: 'primitive', isCloned: false })));
+  const unmet: WantedState['unmet'] = (report) =>
+    [...servicesOf(report).values()]
+      .filter((service) => ids.includes(service.name) && isUnavailable(service))
+      .map(({ name }) => `${name} is not running`);
+  return { concerns, unmet };
+}
+
 /** No subject has failed again since the cleanup. */
 export function withoutFailures(subjects: readonly Subject[], node: string | undefined): WantedState {
   const concerns = concerning(subjects);

@@ -89,7 +89,14 @@ function installationProblems(nodes: readonly SurveyedNode[]): readonly string[]
   ]);
 }
 
-function addressProblems(ip: string, nic: string | undefined, found: Installation, isNew: boolean): readonly string[] {
+/** @param nicAdvice How the operator can name the interface. */
+export function addressProblems(
+  ip: string,
+  nic: string | undefined,
+  found: Installation,
+  isNew: boolean,
+  nicAdvice = 'specify --nic',
+): readonly string[] {
   const { networks, addressOwner } = found;
   const own = networks.find(({ address }) => isSameIp(ip, address));
   if (isNew && own !== undefined) return [`${ip} is already assigned to ${own.nic}; choose an unused address`];
@@ -97,7 +104,7 @@ function addressProblems(ip: string, nic: string | undefined, found: Installatio
   if (nic !== undefined) return networks.some((one) => one.nic === nic) ? [] : [`the interface ${nic} has no address`];
   const usable = networks.filter((one) => one.nic !== 'lo');
   if (usable.some(({ address, prefix }) => subnetContains(`${address}/${prefix}`, ip))) return [];
-  return [`${ip} is not on a connected network (see: ip -brief address); choose an address on one, or specify --nic`];
+  return [`${ip} is not on a connected network (see: ip -brief address); choose an address on one, or ${nicAdvice}`];
 }
 
 /** A socket unit holds the ports of the service that it starts. */

@@ -18,10 +18,11 @@ import { describeVolume, onDataNodes, setupOf } from '@systole/services/volume/p
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
+import { survey } from '../../shell/survey.ts';
 import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { askAboutLocalData, noteUnknownData, warnOfLocalData } from './local-data.ts';
-import { survey, surveyNodes } from './nodes.ts';
+import { surveyNodes } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
 import { readNewService } from './request.ts';

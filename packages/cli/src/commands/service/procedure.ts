@@ -24,7 +24,7 @@ import { daemonsDrive } from '../../shell/driven.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
 import { interrupt, onInterrupt } from '../../shell/interrupt.ts';
 import { executeOn, hostOf, startRun } from '../../shell/procedure.ts';
-import { survey } from './nodes.ts';
+import { survey } from '../../shell/survey.ts';
 import { announce } from './report.ts';
 
 export interface Turn {

@@ -19,9 +19,9 @@ import {
 import { changeConfiguration, liveCib, serviceCommand } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { needDrivenProcedures } from '../../shell/driven.ts';
+import { survey } from '../../shell/survey.ts';
 import { fencingProblem } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
-import { survey } from './nodes.ts';
 import { announcing, commandLine, inTurn, runService, type Turn } from './procedure.ts';
 import { announce, needSuccess } from './report.ts';
 import { warnOfMountPoints } from './volume-removal.ts';

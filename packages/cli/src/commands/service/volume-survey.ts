@@ -6,8 +6,8 @@ import { indented } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import type { StorageNode } from '@systole/services/volume/checks';
 import type { Context } from '../../shell/context.ts';
+import { survey } from '../../shell/survey.ts';
 import { firewallAdvice } from '../cluster/firewall.ts';
-import { survey } from './nodes.ts';
 
 /** @throws SystoleError `refused` if one of the `needed` nodes does not answer. */
 export async function surveyStorage(
