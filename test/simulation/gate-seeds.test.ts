@@ -43,6 +43,16 @@ describe('the seeds of the gate', () => {
     expect(clusters.filter(({ fencing }) => !fencing).length).toBeGreaterThanOrEqual(count / 15);
   });
 
+  test('combine service commands with a volume, rolls and a node that stays off', () => {
+    const plans = seeds.map((seed) => planFor(seed, mixedLimits(seed, quickLimits)));
+    const faults = plans.flatMap(({ settings, entries }) => (settings.volume ? entries.map(({ fault }) => fault) : []));
+    const commands = faults.flatMap((fault) => (fault.kind === 'operator' ? fault.command : []));
+    expect(commands.map((one) => (one.type === 'service' ? one.verb : one.type))).toEqual(
+      expect.arrayContaining(['add', 'set', 'remove', 'deploy', 'volume', 'begin', 'parameter']),
+    );
+    expect(faults.filter((fault) => fault.kind === 'power' && fault.forMs > 60_000).length).toBeGreaterThan(2);
+  });
+
   test('include a careless operator, whose plans exclude all other variations', () => {
     expect(read('.ci/gate')).toMatch(/npm run sim -- --careless --seeds \d+/u);
   });

@@ -2,16 +2,16 @@
 import { emptyCib } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { attributeSets, configurationFor } from '../src/configuration/cluster-configuration.ts';
-import type { WorldEvent } from '../src/reporting/world-event.ts';
-import type { Law, TrueWorld } from '../src/laws/shared/law.ts';
 import { bounds } from '../src/laws/daemon/s11-bounds.ts';
+import { oneQuorum } from '../src/laws/membership/s2-quorum-to-start.ts';
+import { followsNoQuorumPolicy } from '../src/laws/membership/s9-policy.ts';
+import { commandsAreHarmless } from '../src/laws/procedures/s41-careless-commands.ts';
 import { exclusive } from '../src/laws/resources/s1-exclusive.ts';
 import { asStarted } from '../src/laws/resources/s15-as-started.ts';
-import { oneQuorum } from '../src/laws/membership/s2-quorum-to-start.ts';
 import { idleOnlyWhenDone } from '../src/laws/resources/s24-idle.ts';
-import { commandsAreHarmless } from '../src/laws/procedures/s41-careless-commands.ts';
-import { followsNoQuorumPolicy } from '../src/laws/membership/s9-policy.ts';
+import type { Law, TrueWorld } from '../src/laws/shared/law.ts';
 import { planFor } from '../src/plan/plan-from-seed.ts';
+import type { WorldEvent } from '../src/reporting/world-event.ts';
 import type { Service } from '../src/world/services/services.ts';
 
 const settings = {
@@ -27,6 +27,7 @@ class FakeWorld implements TrueWorld {
   readonly clientDestinations = () => [];
   readonly servesClients = () => true;
   readonly serviceRows = () => [];
+  readonly hasOnlyCopy = () => false;
   readonly isUnplugged = () => false;
   now = 0;
   readonly settings = settings;

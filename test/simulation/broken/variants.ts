@@ -1011,4 +1011,25 @@ export const variants: readonly Variant[] = [
     took: 1,
     scenario: 'S81-lost-membership-record.json',
   },
+  {
+    name: 'services: --needs waits for the volume of the other service',
+    file: 'services/src/definition/edit-needs.ts',
+    find: 'const [address] = needed.addressTops;',
+    replace: 'const [address] = needed.tops.slice(1);',
+    ...inMixedSeeds(5),
+  },
+  {
+    name: 'services: a volume belongs to the first resource that is colocated with it',
+    file: 'cib/src/configuration/service-members.ts',
+    find: "candidates.get(storedOwner(part) ?? inferredOwner(part) ?? '')",
+    replace: 'tops.find(({ id }) => part.partners.includes(id))',
+    ...inMixedSeeds(53),
+  },
+  {
+    name: 'services: no member continues a change whose node is lost, so its ban stays',
+    file: 'procedures/src/driven/advance.ts',
+    find: 'const isInCharge = node === self || successorOf(node, state) === self;',
+    replace: 'const isInCharge = node === self;',
+    ...inMixedSeeds(23),
+  },
 ];

@@ -57,6 +57,8 @@ import { clientsAreServed } from './resources/s75-clients.ts';
 import { restartsRoll } from './resources/s85-rolling-restarts.ts';
 import { volumeLaws } from './resources/s88-volumes.ts';
 import { clientProbeLaws } from './resources/s95-client-probes.ts';
+import { outageBudgets } from './resources/s97-outage-budget.ts';
+import { needsAreMet } from './resources/s98-needs.ts';
 import type { Law } from './shared/law.ts';
 import { whileAdded } from './shared/service-procedures.ts';
 
@@ -88,6 +90,8 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
     ...clientsAreServed(settings),
   ]),
   ...clientProbeLaws(settings),
+  ...outageBudgets(settings),
+  ...needsAreMet(settings),
   quorumSurvivesChanges(),
   joinKeepsQuorum(),
   oldMachinesStayOut(),

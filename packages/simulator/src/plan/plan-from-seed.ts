@@ -5,21 +5,29 @@
 import { byNumber, defined } from '@systole/kernel';
 import { between, draw, pick, share } from '../determinism/random-choices.ts';
 import { carelessFoundersFor, carelessPlan } from './careless-operator.ts';
+import { clientProbePlan } from './client-probes.ts';
 import { withClusterStops } from './cluster-stops.ts';
+import { combinedServicesPlan } from './combined-services.ts';
+import { withDegradedPrelude } from './degraded-machines.ts';
+import { deployPlan } from './deploys.ts';
+import { failingApplicationsPlan, failingChecksPlan } from './failing-applications.ts';
+import { failoverPlan } from './failovers.ts';
+import type { AgentFault, Fault, FaultKind, NetworkConditions } from './fault.ts';
+import type { FaultPlan, PlanEntry } from './fault-plan.ts';
+import { withGrace } from './grace.ts';
 import { leavesNodesAbleToStop } from './harmless-faults.ts';
+import { hotStandbyPlan } from './hot-standby.ts';
+import { withLongTimeouts } from './long-operations.ts';
 import { bundleId, firstGuest, firstMachines, firstRemote } from './machine-numbers.ts';
 import { foundersFor, withMemberChanges, withSpares } from './member-changes.ts';
-import { withGrace } from './grace.ts';
-import { withLongTimeouts } from './long-operations.ts';
-import { remoteFaultsFor } from './remote-faults.ts';
-import { withDegradedPrelude } from './degraded-machines.ts';
 import { mistakenOperatorPlan } from './mistaken-operator.ts';
+import type { OperatorCommand } from './operator-command.ts';
 import { powerFaultPlan, withDeadMachines } from './power-faults.ts';
-import { rareFaultsFor } from './rare-faults.ts';
 import { quorumChangePlan } from './quorum-changes.ts';
+import { rareFaultsFor } from './rare-faults.ts';
 import { rebootPlan } from './reboots.ts';
-import { adaptedTo, situationFor, withSituation } from './situations.ts';
-import type { FaultPlan, PlanEntry } from './fault-plan.ts';
+import { remoteFaultsFor } from './remote-faults.ts';
+import { rollingRestartPlan } from './rolling-restarts.ts';
 import {
   type ClusterSettings,
   containersOf,
@@ -31,18 +39,11 @@ import {
   type ResourceSettings,
   withFileSystemResource,
 } from './settings.ts';
-import type { OperatorCommand } from './operator-command.ts';
-import type { AgentFault, Fault, FaultKind, NetworkConditions } from './fault.ts';
+import { adaptedTo, situationFor, withSituation } from './situations.ts';
 import type { PlanLimits } from './variations.ts';
-import { withUnconditionalWitness } from './witness-faults.ts';
-import { failoverPlan } from './failovers.ts';
-import { failingApplicationsPlan, failingChecksPlan } from './failing-applications.ts';
 import { volumePlan } from './volumes.ts';
 import { watchdogFaultPlan } from './watchdog-faults.ts';
-import { deployPlan } from './deploys.ts';
-import { rollingRestartPlan } from './rolling-restarts.ts';
-import { clientProbePlan } from './client-probes.ts';
-import { hotStandbyPlan } from './hot-standby.ts';
+import { withUnconditionalWitness } from './witness-faults.ts';
 
 const WITNESS_SHARE = 0.06;
 const FENCE_DISKS_SHARE = 0.05;
@@ -56,6 +57,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
     const witness = defined({ witness: limits.witness });
     return carelessPlan(seed, settingsFor(seed, { ...quickLimits, ...witness }, carelessFoundersFor(seed)));
   }
+  if (limits.hasServices === true) return combinedServicesPlan(seed, limits);
   if (limits.hasPowerFaults === true) return powerFaultPlan(seed);
   if (limits.hasReboots === true) return rebootPlan(seed);
   if (limits.isSelfHealing === true) return failingApplicationsPlan(seed);

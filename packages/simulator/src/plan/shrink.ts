@@ -3,8 +3,10 @@
  * the same law is still violated. Random choices are keyed by name rather than drawn in sequence, so removing one thing
  * changes nothing else.
  */
-import type { FaultPlan, PlanEntry } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
+import type { FaultPlan, PlanEntry } from './fault-plan.ts';
+import type { ResourceSettings } from './settings.ts';
+import { volumeIds } from './volumes.ts';
 
 /** Whether a plan still violates the law in question. */
 export type Fails = (plan: FaultPlan) => boolean;
@@ -31,9 +33,11 @@ export function shrink(plan: FaultPlan, fails: Fails, { runsMax, isLate }: Shrin
   if (last !== undefined) keep({ ...best, faultsMs: Math.min(best.faultsMs, last.at + 5000) });
   withoutEntries(() => best, keep);
   for (const resource of [...best.settings.resources].toReversed()) {
-    const resources = best.settings.resources.filter(
-      (each) => each !== resource && each.with !== resource.id && each.tie?.other !== resource.id,
+    const resources = best.settings.resources.filter((each) => each !== resource && !dependsOn(each, resource.id));
+    const isWhole = resources.every(
+      (each) => !best.settings.resources.some((one) => !resources.includes(one) && dependsOn(each, one.id)),
     );
+    if (!isWhole || (best.settings.volume !== undefined && resource.id === volumeIds.name)) continue;
     if (resources.length > 0) keep({ ...best, settings: { ...best.settings, resources } });
   }
   if (best.settings.links > 1) keep({ ...best, settings: { ...best.settings, links: 1 } });
@@ -53,6 +57,9 @@ export function shrink(plan: FaultPlan, fails: Fails, { runsMax, isLate }: Shrin
   withoutEntries(() => best, keep);
   return best;
 }
+
+const dependsOn = (resource: ResourceSettings, other: string): boolean =>
+  [resource.with, resource.follows, resource.tie?.other, ...(resource.service?.needs ?? [])].includes(other);
 
 /** Delta debugging over the faults: removes halves first, then ever smaller parts. */
 function withoutEntries(best: () => FaultPlan, keep: (candidate: FaultPlan) => boolean): void {

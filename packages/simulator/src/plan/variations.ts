@@ -53,6 +53,11 @@ export const variations = [
     text: 'a hot standby service gets good and bad releases, by commands that overlap or are killed',
   },
   { flag: 'rolls', limit: 'hasRolls', text: 'a hot standby is edited and restarted, with good and bad values' },
+  {
+    flag: 'services',
+    limit: 'hasServices',
+    text: 'service commands, rolls, a volume and clients meet, with --needs and hand-written constraints',
+  },
   { flag: 'volumes', limit: 'hasVolume', text: 'a service writes to a replicated volume' },
   {
     flag: 'hot-standby',
@@ -78,7 +83,7 @@ export const variations = [
 /**
  * Each variation is enabled by its `limit`. `careless` excludes all other variations. The plans of `power-faults`,
  * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `clients`, `deploys`, `rolls`, `volumes`, `watchdog-faults` and `failovers`
- * ignore all other limits. `copies` and `devices` need several
+ * ignore all other limits, and those of `services` all but `grace` and `alerts`. `copies` and `devices` need several
  * nodes, and `situations` a cluster of a fixed size.
  */
 export interface PlanLimits extends Readonly<Partial<Record<(typeof variations)[number]['limit'], boolean>>> {
@@ -109,6 +114,7 @@ const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], 
   deploys: 0,
   rolls: 0,
   volumes: 0,
+  services: 0,
   'watchdog-faults': 0,
   'stop-all': 0.08,
   mistakes: 0.08,
@@ -123,5 +129,7 @@ const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], 
 /** `limits` plus the variations that this seed chooses. */
 export function mixedLimits(seed: number, limits: PlanLimits): PlanLimits {
   const drawn = variations.filter(({ flag }) => share(seed, 'mixed', flag) < (otherShares[flag] ?? MIXED_SHARE));
-  return { ...limits, ...Object.fromEntries(drawn.map(({ limit }) => [limit, true])) };
+  // A plan of services excludes most other variations, so it takes regular turns.
+  const services = seed % 6 === 5 && { hasServices: true };
+  return { ...limits, ...services, ...Object.fromEntries(drawn.map(({ limit }) => [limit, true])) };
 }

@@ -384,6 +384,10 @@ export class World {
     return node === undefined || host.isPaused ? [] : serviceRowsOf(node, host);
   }
 
+  hasOnlyCopy(machine: number): boolean {
+    return this.volumes?.hasOnlyCopy(machine) === true;
+  }
+
   isUnplugged(machine: number): boolean {
     return this.#parts.serviceNetwork?.has(machine, 'unplugged') === true;
   }

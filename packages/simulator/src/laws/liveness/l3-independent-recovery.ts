@@ -1,14 +1,15 @@
 /**
  * L3: operations in flight and grace periods do not delay independent recovery. The law runs the policy engine on the DC's
  * current CIB to find the actions that could start. It determines independence from the run's settings, not from the code under test:
- * resources are related if `with` connects them, and so is everything that runs on or hosts a remote or guest node.
+ * resources are related if `with` connects them, and so is everything that runs on or hosts a remote or guest node. So are
+ * the services of `service add`, because commands tie them together at any time; S97 judges their delays.
  */
 import { type Cib, policyInput } from '@systole/cib';
 import { type CrmEffect, type Ordered, withCommandsPending } from '@systole/crm';
 import { schedule, type Transition, type TransitionAction } from '@systole/pe';
 import { type ClusterSettings } from '../../plan/settings.ts';
-import { GracePeriods } from './l3-grace-periods.ts';
 import type { Law, TrueWorld } from '../shared/law.ts';
+import { GracePeriods } from './l3-grace-periods.ts';
 
 /**
  * Maximum delay. The pause after a failed transition takes one second, and detecting a stalled transition takes two.
@@ -263,6 +264,7 @@ const configured = (name: string, { resources }: ClusterSettings): ClusterSettin
 
 function familyOf(name: string, settings: ClusterSettings): string {
   const resource = configured(name, settings);
+  if (resource?.service !== undefined) return 'services';
   return resource?.with ?? resource?.id ?? name;
 }
 

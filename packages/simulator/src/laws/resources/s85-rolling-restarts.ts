@@ -57,7 +57,10 @@ export function restartsRoll({ resources, nodes }: ClusterSettings): readonly La
     if (event.type === 'fault') {
       const { fault } = event;
       const given = fault.kind === 'operator' ? fault.command : undefined;
-      if (given?.type === 'parameter' || given?.type === 'begin') {
+      if (
+        (given?.type === 'parameter' || given?.type === 'begin') &&
+        [server, address.follows].includes(given.resource)
+      ) {
         if (given.type === 'parameter') value = given.value;
         [isActive, command] = [true, { at: now, isRestart: given.type === 'begin' }];
       } else {

@@ -3,38 +3,90 @@
  * S96: a fault of the ports restarts and fences nothing, and an observer's own fault moves nothing.
  */
 import { resourceIdOf } from '@systole/cib';
-import { clientServices } from '../../plan/client-services.ts';
+import { type ClientService, clientServices } from '../../plan/client-services.ts';
 import type { Fault } from '../../plan/fault.ts';
 import { firstMachines } from '../../plan/machine-numbers.ts';
 import type { ClusterSettings } from '../../plan/settings.ts';
-import type { Law } from '../shared/law.ts';
+import type { WorldEvent } from '../../reporting/world-event.ts';
+import { LastReports, tagText } from '../shared/last-reports.ts';
+import type { Law, TrueWorld } from '../shared/law.ts';
 
 const SAMPLE_MS = 250;
 /** The interval of 5 s, three attempts of 2 s with 1 s between them, and a second to publish the result. */
 const HEALTHY_MAX_MS = 14_000;
+/** A member learns the port, and probes it. */
+const REACHED_MS = 12_000;
 
 export const clientProbeLaws = (settings: ClusterSettings): readonly Law[] =>
   settings.resources.some(({ ip }) => ip !== undefined) ? [healthyMeansServed(settings), probesDoNoHarm(settings)] : [];
 
+/** The members that have had a probe interval to reach a service from another node, since their daemons started. */
+class Witnesses {
+  readonly #lastReports = new LastReports();
+  /** Since when each member could reach each service. */
+  readonly #since = new Map<string, Map<number, number>>();
+  readonly #reached = new Map<string, Set<number>>();
+  readonly #blockedUntil = new Map<number, number>();
+
+  see(event: WorldEvent, now: number): void {
+    this.#lastReports.see(event, now);
+    if (event.type === 'daemonEnded') for (const machines of this.#reached.values()) machines.delete(event.machine);
+    if (event.type === 'fault' && event.fault.kind === 'port' && event.fault.fault === 'blocksOutgoing')
+      this.#blockedUntil.set(event.fault.node, now + event.fault.forMs);
+  }
+
+  sample(service: ClientService, isServed: boolean, world: TrueWorld): void {
+    const { name } = service;
+    const able = (isServed ? this.#observers(service, world) : []).filter(
+      (machine) => world.now >= (this.#blockedUntil.get(machine) ?? 0),
+    );
+    const since = new Map(able.map((machine) => [machine, this.#since.get(name)?.get(machine) ?? world.now]));
+    const reached = able.filter((machine) => world.now - (since.get(machine) ?? 0) > REACHED_MS);
+    this.#since.set(name, since);
+    this.#reached.set(name, new Set([...(this.#reached.get(name) ?? []), ...reached]));
+  }
+
+  remain(service: ClientService, world: TrueWorld, inViewOf: number): boolean {
+    const isWitness = (machine: number): boolean => this.#reached.get(service.name)?.has(machine) === true;
+    return this.#observers(service, world).some(
+      (one) => isWitness(one) && this.#viewOf(one) === this.#viewOf(inViewOf),
+    );
+  }
+
+  /** The other members in the view of a node that has the address. */
+  #observers({ address }: ClientService, world: TrueWorld): readonly number[] {
+    const members = this.#lastReports.all.filter(({ isActive }) => isActive).map(({ machine }) => machine);
+    const holders = members.filter((one) => world.running(one).some(({ instance }) => instance === address?.id));
+    const views = new Set(holders.map((holder) => this.#viewOf(holder)));
+    return members.filter((one) => !holders.includes(one) && views.has(this.#viewOf(one)));
+  }
+
+  #viewOf(machine: number): string | undefined {
+    const view = this.#lastReports.all.find((one) => one.machine === machine)?.view;
+    return view && tagText(view);
+  }
+}
+
 function healthyMeansServed(settings: ClusterSettings): Law {
   const services = clientServices(settings);
+  const witnesses = new Witnesses();
   /** By service and machine. */
   const wrongSince = new Map<string, number>();
-  let sampleAt = Infinity;
-  let hasLostMember = false;
+  let [sampleAt, hasFault] = [0, false];
   const see: Law['see'] = (event, world) => {
     const { now } = world;
-    if (event.type === 'fault') sampleAt = Math.min(sampleAt, now);
-    if (event.type === 'fault') hasLostMember ||= event.fault.kind !== 'port' && event.fault.kind !== 'agent';
+    witnesses.see(event, now);
+    hasFault ||= event.type === 'fault';
     if (now < sampleAt) return undefined;
     sampleAt = now + SAMPLE_MS;
     for (const service of services) {
       const isServed = world.servesClients(service);
-      for (const machine of firstMachines(settings.nodes)) {
+      witnesses.sample(service, isServed, world);
+      for (const machine of hasFault ? firstMachines(settings.nodes) : []) {
         const key = `${service.name} ${machine}`;
         const row = isServed ? undefined : world.serviceRows(machine).find(({ name }) => name === service.name);
-        // The members that had reached it may be gone, and the status must then say that it has no evidence.
-        const isUnverified = row?.clients?.state === 'unverified' && hasLostMember;
+        // Without a member that has reached it, the status must say that it has no evidence.
+        const isUnverified = row?.clients?.state === 'unverified' && !witnesses.remain(service, world, machine);
         if (row?.state !== 'healthy' || isUnverified) wrongSince.delete(key);
         else if (!wrongSince.has(key)) wrongSince.set(key, now);
         const forMs = now - (wrongSince.get(key) ?? now);

@@ -7,8 +7,8 @@ import type { Cib } from '@systole/cib';
 import type { QueueUsage } from '@systole/kernel';
 import type { ClientService } from '../../plan/client-services.ts';
 import { firstMachines } from '../../plan/machine-numbers.ts';
-import type { WorldEvent } from '../../reporting/world-event.ts';
 import type { ClusterSettings } from '../../plan/settings.ts';
+import type { WorldEvent } from '../../reporting/world-event.ts';
 import type { Service } from '../../world/services/services.ts';
 
 export interface Violation {
@@ -42,6 +42,8 @@ export interface TrueWorld {
   servesClients(service: ClientService): boolean;
   /** The services in the status of a machine's daemon; empty while that cannot respond. */
   serviceRows(machine: number): readonly ServiceRow[];
+  /** Whether no other machine has all the data of the service with the volume, or may be promoted with it. */
+  hasOnlyCopy(machine: number): boolean;
   isUnplugged(machine: number): boolean;
   /** Whether the resource's replica on that machine receives no changes. */
   isStale(machine: number, resource: string): boolean;

@@ -148,6 +148,12 @@ export class Volumes {
 
   // --- queries ---
 
+  /** Until the first synchronization has finished, that is the source node. */
+  hasOnlyCopy(machine: number): boolean {
+    if (machine > firstVolume.copies.length || this.#isRedundant(machine)) return false;
+    return machine === sourceMachine || this.#isRedundant(3 - machine);
+  }
+
   isInUse(disk: BackingDisk | undefined, machine: number): boolean {
     return disk !== undefined && this.#drbd.on(machine)?.backing === disk;
   }
