@@ -21,6 +21,8 @@ const resultsByCode: Readonly<Record<string, ConnectionResult>> = {
   ABORT_ERR: 'timeout',
 };
 
+export const resultOfError = ({ code = '' }: NodeJS.ErrnoException): ConnectionResult => resultsByCode[code] ?? 'error';
+
 /** Never rejects. `socket` must be unconnected, and is closed afterwards. */
 export async function tryConnection(
   endpoint: Endpoint,
@@ -31,7 +33,7 @@ export async function tryConnection(
     await once(socket.connect(endpoint), 'connect', { signal: AbortSignal.timeout(timeoutMs) });
     return 'open';
   } catch (error) {
-    return resultsByCode[(error as NodeJS.ErrnoException).code ?? ''] ?? 'error';
+    return resultOfError(error as NodeJS.ErrnoException);
   } finally {
     socket.destroy();
   }

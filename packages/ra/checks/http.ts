@@ -28,13 +28,19 @@ const isKeepalived = ({ options }: Check): boolean => options['client'] === 'kee
 const needsBody = (check: Check): boolean =>
   isKeepalived(check) || ['contains', 'lacks', 'md5'].some((name) => check.options[name] !== undefined);
 
-function requestOf(check: Check, { host: address, port }: Target): string {
+interface HttpClient {
+  readonly userAgent: string;
+  /** Receives the socket before it has connected. */
+  readonly watch?: (socket: Socket) => void;
+}
+
+function requestOf(check: Check, { host: address, port }: Target, { userAgent }: HttpClient): string {
   const { path = '/', method = 'GET', host, user, password = '', version } = check.options;
   const name = address.includes(':') ? `[${address}]` : address;
   const authority = port === (check.kind === 'https' ? 443 : 80) ? name : `${name}:${port}`;
   const head = isKeepalived(check)
     ? `HTTP/${version ?? '1.0'}\r\nUser-Agent: KeepAliveClient\r\nHost: ${host ?? `${name}:${port}`}`
-    : `HTTP/${version ?? '1.1'}\r\nUser-Agent: systole-ipvs\r\nHost: ${host ?? authority}\r\nAccept: */*`;
+    : `HTTP/${version ?? '1.1'}\r\nUser-Agent: ${userAgent}\r\nHost: ${host ?? authority}\r\nAccept: */*`;
   const close = isKeepalived(check) && version === undefined ? '' : 'Connection: close\r\n';
   const length = /^(?:POST|PUT|PATCH)$/iu.test(method) ? 'Content-Length: 0\r\n' : '';
   const login =
@@ -61,7 +67,11 @@ function open(check: Check, { host, port }: Target, receive: (text: string) => v
     .on('data', receive);
 }
 
-export function checkHttp(check: Check, target: Target): Promise<CheckResult> {
+export function checkHttp(
+  check: Check,
+  target: Target,
+  client: HttpClient = { userAgent: 'systole-ipvs' },
+): Promise<CheckResult> {
   return new Promise((resolve) => {
     let received = '';
     let head: Head | undefined;
@@ -87,7 +97,8 @@ export function checkHttp(check: Check, target: Target): Promise<CheckResult> {
     const closed = (reason: string): void => done(head === undefined ? bad(reason) : judge(check, head, received));
     socket.on('error', (error) => closed(connectionFailure(error)));
     socket.on('end', () => closed('the connection closed before an HTTP response'));
-    socket.write(requestOf(check, target));
+    client.watch?.(socket);
+    socket.write(requestOf(check, target, client));
   });
 }
 

@@ -1,12 +1,16 @@
 /** Sends the request of a resource's health check to another node, and judges the status of the response. */
+import type { Socket } from 'node:net';
 import { parseHealthCheck } from './attribute.ts';
 import type { Check } from './check-line.ts';
+import { type ConnectionResult, resultOfError } from './connections.ts';
 import { timeoutReason } from './reasons.ts';
 
 export interface RemoteCheckResult {
   /** `failed`: a wrong status, or a connection that was refused or closed. */
   readonly outcome: 'passed' | 'failed' | 'timeout';
   readonly reason: string;
+  /** The result of the TCP handshake. */
+  readonly connection: ConnectionResult;
 }
 
 /** The options that describe the request. The body is not matched, and no file is read, because this runs inside the daemon. */
@@ -35,7 +39,15 @@ export async function checkRemotely(
   if (check === undefined) return undefined;
   // A cluster without such a check does not load the TLS module.
   const { checkHttp } = await import('./http.ts');
-  const { ok, reason } = await checkHttp(check, target);
-  if (ok) return { outcome: 'passed', reason };
-  return { outcome: reason === timeoutReason(timeoutMs) ? 'timeout' : 'failed', reason };
+  let connection: ConnectionResult = 'timeout';
+  const watch = (socket: Socket): void => {
+    socket.once('connect', () => (connection = 'open'));
+    socket.prependOnceListener(
+      'error',
+      (error) => (connection = connection === 'open' ? 'open' : resultOfError(error)),
+    );
+  };
+  const { ok, reason } = await checkHttp(check, target, { userAgent: 'systole-probe', watch });
+  if (ok) return { outcome: 'passed', reason, connection };
+  return { outcome: reason === timeoutReason(timeoutMs) ? 'timeout' : 'failed', reason, connection };
 }

@@ -8,7 +8,7 @@ import type { Native } from '@systole/linux/native/library';
 import type { SocketFinder } from '@systole/machine/survey/socket-finder';
 import { type ProbeEffect, type ProbeInput, type ProbeOutcome, type ProbeTarget, probeTimeoutMs } from '@systole/node';
 import { tryConnection } from '@systole/ra/connections';
-import { checkRemotely } from '@systole/ra/remote-check';
+import { checkRemotely, type RemoteCheckResult } from '@systole/ra/remote-check';
 
 /** Further probes wait, so that hundreds of services cannot use up the daemon's file descriptors. */
 const socketsMax = 128;
@@ -89,16 +89,20 @@ export class ClientProber {
     // With a local copy of the floating address, as on a load balancer's real server, the probe would not leave this machine.
     const isLocal = address !== undefined && local.some((one) => canonicalHost(one) === canonicalHost(address));
     if (family === 0 || isLocal) return 'error';
+    // Each probe is a single connection, because a firewall may limit their rate.
+    const result = check === undefined ? undefined : await checkRemotely(check, { host, port }, probeTimeoutMs);
+    if (result !== undefined) return outcomeOf(result);
     const { calls: open } = await (this.#halfOpen ??= halfOpenSockets());
     const socket = open?.(family === 6 ? 6 : 4);
     // A complete connection is harmless only on a port that the health check connects to anyway.
     if (socket === undefined && check === undefined) return 'error';
-    const connection = await tryConnection({ host, port }, probeTimeoutMs, socket);
-    if (connection !== 'open' || check === undefined) return connection;
-    const result = await checkRemotely(check, { host, port }, probeTimeoutMs);
-    // A slow server is left to its own health check, which has the timeout that the operator has chosen.
-    if (result === undefined || result.outcome === 'timeout') return 'open';
-    if (result.outcome === 'passed') return 'passed';
-    return result.reason.startsWith('status 4') ? 'denied' : 'rejected';
+    return await tryConnection({ host, port }, probeTimeoutMs, socket);
   }
+}
+
+function outcomeOf({ connection, outcome, reason }: RemoteCheckResult): ProbeOutcome {
+  // A slow server is left to its own health check, which has the timeout that the operator has chosen.
+  if (connection !== 'open' || outcome === 'timeout') return connection;
+  if (outcome === 'passed') return 'passed';
+  return reason.startsWith('status 4') ? 'denied' : 'rejected';
 }

@@ -28,9 +28,12 @@ test.for([
   [200, 'passed'],
   [403, 'denied'],
   [503, 'rejected'],
-] as const)('a check with the status %i is %s', async ([status, outcome]) => {
-  const { port } = await serverWith(status);
+] as const)('a check with the status %i is %s, and takes one connection', async ([status, outcome]) => {
+  const { server, port, connections } = await serverWith(status);
+  const request = once(server, 'request');
   expect(await probe({ node: 'n1', port, check: 'http://localhost/' })).toMatchObject({ outcomes: [outcome] });
+  expect(await request).toMatchObject([{ headers: { 'user-agent': 'systole-probe' } }, {}]);
+  expect(connections).toHaveLength(1);
 });
 
 test('a port without a health check is tested without the server noticing', async () => {
@@ -45,11 +48,14 @@ test('a port without a health check is tested without the server noticing', asyn
   expect(connections.length - 1).toBeLessThan(attempts);
 });
 
-test('a closed port is refused', async () => {
-  const { server, port } = await serverWith(200);
-  await once(server.close(), 'close');
-  expect(await probe({ node: 'n1', port, check: 'tcp://localhost:1' })).toMatchObject({ outcomes: ['refused'] });
-});
+test.for(['tcp://localhost:1', 'http://localhost/', 'https://localhost/'])(
+  'a closed port refuses %s',
+  async (check) => {
+    const { server, port } = await serverWith(200);
+    await once(server.close(), 'close');
+    expect(await probe({ node: 'n1', port, check })).toMatchObject({ outcomes: ['refused'] });
+  },
+);
 
 test('nothing is sent to a node without an address, or to a floating address that this machine has', async () => {
   const { port, connections } = await serverWith(200);
