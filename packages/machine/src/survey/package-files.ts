@@ -36,14 +36,15 @@ const hooks =
 
 /**
  * The paths to compare. A directory that is named like the package or the unit is taken as a whole, because the operator adds
- * files to it, such as zones to /etc/bind.
+ * files to it, as to /etc/bind or /etc/dnsmasq.d.
  */
 export function configurationOfPackage({ name, configuration }: PackageFiles, unit: string): readonly string[] {
   const paths = configuration
     .filter((path) => !hooks.test(path))
     .map((path) => {
       const directory = /^\/etc\/([^/]+)\//u.exec(path)?.[1];
-      const isOwn = directory !== undefined && [name, unit].some((one) => one.startsWith(directory));
+      const isOwn =
+        directory !== undefined && [name, unit].some((one) => one.startsWith(directory.replace(/\.d$/u, '')));
       return isOwn ? `/etc/${directory}` : path;
     });
   // Debian often keeps the main file in a second package, such as samba-common. systemd's directory holds every service's units.

@@ -47,3 +47,8 @@ test("the package's own directory is compared as a whole, and its hooks for othe
   const files = { name: 'bind9', configuration: configuration.map((path) => `/etc/${path}`) };
   expect(configurationOfPackage(files, 'named')).toEqual(['/etc/bind', '/etc/pam.d/named', '/etc/bind9']);
 });
+
+test("the package's drop-in directory is compared as a whole", () => {
+  const files = { name: 'dnsmasq', configuration: ['/etc/dnsmasq.d/README'] };
+  expect(configurationOfPackage(files, 'dnsmasq')).toContain('/etc/dnsmasq.d');
+});
