@@ -581,6 +581,8 @@ export interface ProbeTest {
   readonly interface: string;
   /** With `requests`, ordinary ARP requests are answered, but probes from 0.0.0.0 are not. */
   readonly answered: 'probes' | 'requests' | 'nothing';
+  /** The gateway of that interface, if the node pings it and gets no answer. */
+  readonly silentGateway?: string;
 }
 
 /** One member's reply to a cluster-wide query. Only the requested fields are present. */

@@ -1,6 +1,6 @@
 /** The verdicts of the client probes, with the place of each floating address. */
 import type { ReachabilityRow, StatusReport } from '@systole/api';
-import { type Cib, describeUnreachable, reachabilityIn } from '@systole/cib';
+import { addressHoldPrefix, type Cib, describeUnreachable, parseAddressHold, reachabilityIn } from '@systole/cib';
 import type { Service } from '@systole/pe/services';
 import { serviceDefinitions } from '@systole/services/state/service-rows';
 
@@ -17,6 +17,15 @@ export function reachabilityRows(cib: Cib, resources: StatusReport['resources'])
       return standby;
     }),
   );
+}
+
+/** The only member leaves a floating address to another host, so it cannot tell whether clients are served. */
+export function isCutOffFromServer({ status: { nodes } }: Cib): boolean {
+  const members = nodes.filter(({ inCluster }) => inCluster === 'true');
+  if (members.length !== 1) return false;
+  return members
+    .flatMap(({ transientAttributes }) => transientAttributes.flatMap(({ pairs }) => pairs))
+    .some(({ name = '', value }) => name.startsWith(addressHoldPrefix) && parseAddressHold(value)?.kind === 'served');
 }
 
 const outagesByCib = new WeakMap<Cib, ReadonlyMap<string, string>>();

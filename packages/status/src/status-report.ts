@@ -163,7 +163,7 @@ const yieldedAddresses = ({ nodes }: ClusterState, names: ResourceNames): Status
       const hold = isOnline && attribute.startsWith(addressHoldPrefix) ? parseAddressHold(value) : undefined;
       if (hold?.kind !== 'served') return [];
       const resource = attribute.slice(addressHoldPrefix.length);
-      const text = `${name} does not take ${names.of(resource)}: ${describeAddressHold(hold)}; it takes over when that host stops serving`;
+      const text = `${name} does not take ${names.of(resource)}: ${describeAddressHold(hold)}; if clients get no response, check the network and firewall of that host, or power it off`;
       return [{ level: 'warning', text } as const];
     }),
   );

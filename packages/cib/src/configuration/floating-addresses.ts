@@ -5,8 +5,8 @@
 import type { Configuration } from '../model/configuration.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
 import type { AgentName } from '../model/resources.ts';
-import { recoveryClass } from './recovery-class.ts';
 import { allPrimitives } from './primitives.ts';
+import { recoveryClass } from './recovery-class.ts';
 
 export const isAddressAgent = (agent: AgentName | undefined): boolean =>
   agent?.type === 'vip' && agent.provider === 'systole' && agent.class.toLowerCase() === 'ocf';
@@ -64,5 +64,5 @@ export function parseAddressHold(value: string | undefined): AddressHold | undef
 
 export const describeAddressHold = (hold: AddressHold): string =>
   hold.kind === 'served'
-    ? `another host (${hold.hardware}) is serving the address`
-    : 'the node is checking whether another host is serving the address';
+    ? `another host (${hold.hardware}) claims the address`
+    : 'the node is checking whether another host has the address';

@@ -10,8 +10,8 @@ import { readClusterState, servicesIn } from '@systole/pe';
 import { progressOf } from '@systole/procedures/driven-record';
 import type { EventSource } from '@systole/status/change-times';
 import { withoutEmptyProbes } from '@systole/status/empty-probes';
+import { clientOutages, isCutOffFromServer, withClientOutages } from '@systole/status/reachability';
 import type { StatusSources } from '@systole/status/status-sources';
-import { clientOutages, withClientOutages } from '@systole/status/reachability';
 import type { AvailabilityFile } from './storage/availability-file.ts';
 import { touchEveryMs } from './storage/journal.ts';
 
@@ -95,6 +95,7 @@ export class AvailabilityRecorder {
   #knownCib(): Cib | undefined {
     const { cib, self, controller } = this.#sources.node;
     const { quorum, isAgreed } = controller.state;
+    if (isCutOffFromServer(cib)) return undefined;
     if (this.#cib !== undefined) return quorum === 'lost' ? undefined : cib;
     const hasJoined = cib.status.nodes.some(({ name, join }) => name === self && join === 'member');
     return quorum === 'held' && isAgreed && hasJoined ? cib : undefined;

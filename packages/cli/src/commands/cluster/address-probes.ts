@@ -12,6 +12,12 @@ export async function addressProbes(context: Context): Promise<readonly Finding[
       if (problem !== undefined) context.remark(`note: could not test the ARP probes of ${node}: ${problem}`);
       return probes.map((test) => ({ node, ...test }));
     });
+  // Among more nodes, the quorum shows which one is cut off.
+  const silent = parts.length === 2 ? new Set(tests.flatMap(({ silentGateway }) => silentGateway ?? [])) : [];
+  for (const gateway of silent)
+    context.remark(
+      `note: the gateway ${gateway} does not answer pings, so a node whose IP packets are dropped would keep its floating addresses; allow ICMP echo requests from the nodes to the gateway`,
+    );
   return tests.flatMap(probeFinding);
 }
 

@@ -1,9 +1,9 @@
 /** Sends the probes and announcements that the node asks for, and passes it the claims of other hosts. It decides nothing. */
 import { isIPv4 } from 'node:net';
 import type { ProbeTest } from '@systole/api';
-import { errorText } from '@systole/linux/system/error-text';
 import type { PacketSockets } from '@systole/linux/native/packet-socket';
 import type { SendPing } from '@systole/linux/native/ping-socket';
+import { errorText } from '@systole/linux/system/error-text';
 import type { AddressEffect, AddressInput } from '@systole/node';
 import { checkRemotely } from '@systole/ra/remote-check';
 import type { PlacedAddress } from './announcement-file.ts';
@@ -17,6 +17,8 @@ import { testProbes } from './probe-test.ts';
 const urgentReadMs = 40;
 /** Below the time after which the node considers the other host hung. */
 const serviceTimeoutMs = 2000;
+/** A gateway counts as silent after this many pings in a row, of which the last may still be answered. */
+const silentPings = 3;
 
 export interface ProbedAddress {
   readonly resource: string;
@@ -51,6 +53,8 @@ export class AddressProber {
   readonly #failing = new Set<string>();
   /** The resources whose service is being checked. */
   readonly #checking = new Set<string>();
+  /** By gateway, the pings since its last answer. */
+  readonly #unanswered = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(parts: ProberParts) {
@@ -89,7 +93,11 @@ export class AddressProber {
     const links = new Links(sockets, this.#floating);
     if (effect.type === 'pingGateway') {
       const { gateway, withArp } = effect;
-      const answered = (layer: 'ip' | 'link'): void => give({ type: 'gatewayAnswered', gateway, layer });
+      this.#unanswered.set(gateway, (this.#unanswered.get(gateway) ?? 0) + 1);
+      const answered = (layer: 'ip' | 'link'): void => {
+        if (layer === 'ip') this.#unanswered.delete(gateway);
+        give({ type: 'gatewayAnswered', gateway, layer });
+      };
       const resource = this.#addresses.values().find((one) => one.gateway === gateway)?.resource ?? '';
       const ping = (): void => pingGateway({ sendPing, claims: this.#claims, links, answered }, gateway, withArp);
       return this.#guarded(resource, ping, `ping the gateway ${gateway}`);
@@ -116,9 +124,17 @@ export class AddressProber {
   test(resources: (id: string) => boolean): Promise<readonly ProbeTest[]> {
     const links = new Links(this.#parts.sockets, this.#floating);
     const candidates = [...this.#addresses.values()].flatMap(
-      ({ resource, placed: [first], checksDuplicates, hasLink }) =>
+      ({ resource, placed: [first], checksDuplicates, hasLink, gateway = '' }) =>
         first && checksDuplicates && hasLink && resources(resource) && links.hasNeighbours(first.interface)
-          ? [{ resource, ...first }]
+          ? [
+              {
+                resource,
+                ...first,
+                ...((this.#unanswered.get(gateway) ?? 0) >= silentPings && {
+                  silentGateway: gateway.replace(/%.*/u, ''),
+                }),
+              },
+            ]
           : [],
     );
     const chosen = new Map(candidates.toReversed().map((one) => [`${one.interface} ${isIPv4(one.address)}`, one]));
