@@ -3,7 +3,9 @@ import { clientProbePlan, type Fault, type FaultPlan, probedResources, run, ship
 import { expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
-const FAULT_S = 20;
+/** After the first minute, in which the probes confirm a failure only after a pause. */
+const FAULT_S = 80;
+const END_S = FAULT_S + 40;
 const pair = { nodes: 2, quorum: 'twoNode', fencing: false } as const;
 
 test.for([1])('client probes keep every law in seed %i', (seed) => {
@@ -18,12 +20,12 @@ const port = (fault: Extract<Fault, { kind: 'port' }>['fault'], ...nodes: readon
 function moves(faults: readonly Fault[], settings: Partial<FaultPlan['settings']>): readonly number[] {
   const resources = probedResources.map((one) => (one.follows ? { ...one, prefers: 2, stickiness: 0 } : one));
   const timed = faults.map((fault) => [FAULT_S, fault] as const);
-  const faulty = { ...plan(timed, { selfHealing: true, loadMs: 0, resources, ...settings }), faultsMs: 60_000 };
+  const faulty = { ...plan(timed, { selfHealing: true, loadMs: 0, resources, ...settings }), faultsMs: END_S * 1000 };
   const { violation, transcript } = run(faulty, shipped);
   expect(violation, transcript.lines((violation?.at ?? Infinity) - 8000).join('\n')).toBeUndefined();
   return transcript
     .lines(FAULT_S * 1000, Number.MAX_SAFE_INTEGER)
-    .filter((line) => parseFloat(line) < 60 && / address: starting → started/u.test(line))
+    .filter((line) => parseFloat(line) < END_S && / address: starting → started/u.test(line))
     .map((line) => parseFloat(line) - FAULT_S);
 }
 
@@ -32,7 +34,7 @@ test.for([
   ['closedAtAddress', 'a pair', pair],
   ['unbound', 'three nodes', {}],
 ] as const)('if the port is %s on the holder of %s, the address moves once', ([fault, , settings]) => {
-  expect(moves(port(fault, 2), settings)).toEqual([expect.toSatisfy((seconds: number) => seconds < 17)]);
+  expect(moves(port(fault, 2), settings)).toEqual([expect.toSatisfy((seconds: number) => seconds < 22)]);
 });
 
 test.for([
@@ -53,7 +55,7 @@ test('a standby that cannot be reached still gets the address as a last resort',
         [
           ...port('closed', 1).map((fault) => [FAULT_S, fault] as const),
           [
-            40,
+            FAULT_S + 20,
             {
               kind: 'agent',
               fault: { kind: 'fails', resource: 'standby-p', operation: 'health-check', machine: 2 },
@@ -68,10 +70,42 @@ test('a standby that cannot be reached still gets the address as a last resort',
           resources: probedResources.map((one) => (one.follows ? { ...one, prefers: 2 } : one)),
         },
       ),
-      faultsMs: 60_000,
+      faultsMs: END_S * 1000,
     },
     shipped,
   );
   expect(violation).toBeUndefined();
-  expect(transcript.lines(40_000, 60_000).join('\n')).toMatch(/n1 .* address: starting → started/u);
+  expect(transcript.lines((FAULT_S + 20) * 1000, END_S * 1000).join('\n')).toMatch(
+    /n1 .* address: starting → started/u,
+  );
+});
+
+/** The lines about the hot standby in a pair with these faults, which last for the whole run. */
+function history(faults: readonly (readonly [number, Fault])[], seconds: number): readonly string[] {
+  const resources = probedResources.map((one) => (one.follows ? { ...one, prefers: 2, stickiness: 0 } : one));
+  const timed = faults.map(([at, one]) => [at, one.kind === 'port' ? { ...one, forMs: seconds * 1000 } : one] as const);
+  const faulty = { ...plan(timed, { ...pair, selfHealing: true, loadMs: 0, resources }), faultsMs: seconds * 1000 };
+  const { violation, transcript } = run(faulty, shipped);
+  expect(violation, transcript.lines((violation?.at ?? Infinity) - 8000).join('\n')).toBeUndefined();
+  return transcript.lines(0, Number.MAX_SAFE_INTEGER).filter((line) => parseFloat(line) < seconds);
+}
+
+const at = (seconds: number, faults: readonly Fault[]) => faults.map((fault) => [seconds, fault] as const);
+
+const holders = (lines: readonly string[]): readonly string[] =>
+  lines.flatMap((line) => / (n\d) .* address: starting → started/u.exec(line)?.[1] ?? []);
+
+test('the address avoids a node that has never answered, and leaves it again after a failover', () => {
+  const lines = history([...at(0, port('closed', 2)), [50, { kind: 'power', node: 1, forMs: 20_000 }]], 130);
+  expect(holders(lines).slice(-3)).toEqual(['n1', 'n2', 'n1']);
+});
+
+test.for([
+  ['rateLimited', 30],
+  ['tightlyLimited', 0],
+  ['boundToAddress', FAULT_S],
+] as const)('nothing is unreachable if the port is %s', ([fault, seconds]) => {
+  const lines = history(at(seconds, port(fault, 1, 2)), 200);
+  expect(lines.filter((line) => /is unreachable on|clients cannot connect/u.test(line))).toEqual([]);
+  expect(holders(lines).at(-1)).toBe('n2');
 });

@@ -19,7 +19,7 @@ export interface Resilience {
   readonly fix?: string;
   /** Further weak points, the most serious first. */
   readonly otherWeakPoints?: readonly WeakPoint[];
-  /** For `resilient`: the services that are assumed to have no data, because none was found or declared. It does not affect the state. */
+  /** For `resilient`: the standbys that are assumed to be reachable, and the services that are assumed to have no data. It does not affect the state. */
   readonly assumption?: WeakPoint;
   /** Present if the cluster has not decided whether to use self-healing. It does not affect the state. */
   readonly suggestion?: WeakPoint;

@@ -27,5 +27,5 @@ export interface ReloadResult {
   /** Its units that cannot, and its resources that are not systemd units. */
   readonly unsupported: readonly string[];
   /** Present if the client probes cannot reach the instance after its reload. */
-  readonly unreachable?: { readonly reason: 'not-listening' | 'no-answer'; readonly cause: string };
+  readonly unreachable?: { readonly reason: 'not-listening' | 'no-answer' | 'http-error'; readonly cause: string };
 }

@@ -79,8 +79,14 @@ export const clientStates = ['reachable', 'unreachable', 'unverified'] as const;
 /** Whether other nodes can connect to a service through its floating address. */
 export interface ServiceClients {
   readonly state: (typeof clientStates)[number];
-  /** Why it is unreachable, or not verified. */
+  /** Why it is unreachable or not verified, or which ports are verified. */
   readonly detail?: string;
+  /** For `unverified`: the reason as a code, such as `never-reached`. */
+  readonly reason?: string;
+  /** For `reachable`: the ports that have answered, as `80/tcp`. */
+  readonly verifiedPorts?: readonly string[];
+  /** The other ports that clients may use. UDP is never tested. */
+  readonly unverifiedPorts?: readonly string[];
 }
 
 /** The resources of a service on one node, without its addresses. */
@@ -149,5 +155,9 @@ export function describeUnhealthy(services: readonly ServiceRow[] = []): string 
 }
 
 /** Why it is not healthy, or that it is healthy only as far as its own nodes can tell. */
-export const serviceRemark = ({ reason, clients }: Pick<ServiceRow, 'reason' | 'clients'>): string | undefined =>
-  reason ?? (clients?.state === 'unverified' ? 'client access not verified' : undefined);
+export function serviceRemark({ reason, clients }: Pick<ServiceRow, 'reason' | 'clients'>): string | undefined {
+  if (reason !== undefined || clients === undefined) return reason;
+  const { state, verifiedPorts = [], unverifiedPorts } = clients;
+  if (state === 'unverified') return 'client access not verified';
+  return unverifiedPorts === undefined ? undefined : `client access verified only on ${verifiedPorts.join(', ')}`;
+}

@@ -313,6 +313,8 @@ export class MessageApplier {
       }
       case 'cleaned': {
         this.#deps.dc.resetAttempts();
+        if (message.node === undefined || message.node === this.#deps.options.self)
+          this.#context.emit({ type: 'cleanedUp', resource: message.resource });
         const reason = `cleanup of ${message.resource ?? 'all resources'}`;
         // A cleanup that found nothing to clear retries failed fencing, but does not invalidate a plan.
         if (hasChanged || message.isWhole) this.#deps.loop.statusChanged(reason);

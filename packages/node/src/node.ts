@@ -334,7 +334,7 @@ export class ClusterNode {
       this.#context,
     );
     this.#crmRouter = new CrmRouter(
-      { ...shared, messaging: this.#messagingRouter, remoteNodes, wallClock },
+      { ...shared, messaging: this.#messagingRouter, probes: this.#probes, remoteNodes, wallClock },
       this.#context,
     );
 

@@ -29,6 +29,16 @@ class Cluster {
     this.#service = { name: 'web', isHotStandby: true, isManaged: true, servers: [], addresses, ports: [], ...service };
   }
 
+  get now(): number {
+    return this.#now;
+  }
+
+  /** Its daemon loses all memory. */
+  reboot(node: string): this {
+    this.probes.set(node, new ServiceProbe(() => (this.#id += 1)));
+    return this;
+  }
+
   run(seconds: number): this {
     for (const end = this.#now + seconds * 1000; this.#now < end; this.#now += 1000)
       for (const self of this.probes.keys()) this.#step(self);
@@ -61,7 +71,14 @@ class Cluster {
     }
     const sockets = this.sockets(self);
     const addresses = self === this.holder && this.isOnInterface ? [ip] : [];
-    return { type: 'socketsRead', service, id, addresses, ...(sockets && { sockets }) };
+    return {
+      type: 'socketsRead',
+      service,
+      id,
+      addresses,
+      nodeAddress: `10.0.0.${self.slice(1)}`,
+      ...(sockets && { sockets }),
+    };
   }
 }
 
@@ -70,15 +87,16 @@ const closedOn =
   (from: string, { node }: ProbeTarget): ProbeOutcome =>
     from !== node && nodes.includes(node) ? 'timeout' : 'open';
 
-const after = (cluster: Cluster, change: Partial<Cluster>, seconds = 12): Cluster =>
-  Object.assign(cluster.run(5), change).run(seconds);
+/** The change comes after the first minute, in which a failure might be a rate limit. */
+const after = (cluster: Cluster, change: Partial<Cluster>, seconds = 16): Cluster =>
+  Object.assign(cluster.run(Math.max(5, 65 - cluster.now / 1000)), change).run(seconds);
 
-test('a steady service is reachable, and no report changes', () => {
-  const cluster = new Cluster(3).run(5);
+test('a steady service is reachable, and a lost probe changes no report', () => {
+  const cluster = new Cluster(3).run(65);
   const published = (): string => JSON.stringify([...cluster.probes.values()].map((one) => [one.report, one.verdict]));
   const before = published();
   let attempts = 0;
-  cluster.connect = () => ((attempts += 1) % 7 === 0 ? 'timeout' : 'open');
+  cluster.connect = () => ((attempts += 1) === 7 ? 'timeout' : 'open');
   for (let second = 0; second < 60; second += 1) expect(cluster.run(1) && published()).toBe(before);
   expect(['n1', 'n2'].map((node) => cluster.verdict(node)?.state)).toEqual(['reachable', 'reachable']);
 });
@@ -193,7 +211,10 @@ test.for(['denied', 'rejected'] as const)('a check that is %s from the start is 
 
 test('a check that has passed from another node must keep passing there', () => {
   const cluster = Object.assign(new Cluster(2, checked), { connect: () => 'passed' });
-  expect(after(cluster, { connect: () => 'rejected' }).verdict('n1')).toHaveProperty('isOutage');
+  expect(after(cluster, { connect: () => 'rejected' }).verdict('n1')).toMatchObject({
+    reason: 'http-error',
+    isOutage: true,
+  });
 });
 
 test("an address that is not on its holder's interfaces is never contacted", () => {
@@ -255,10 +276,158 @@ test.for([
 });
 
 test('a reloaded instance keeps its verdict until it has been tested again', () => {
-  const cluster = new Cluster(2).run(5);
+  const cluster = new Cluster(2).run(65);
   const probe = cluster.probes.get('n2') ?? expect.unreachable();
   cluster.connect = closedOn('n2');
   probe.retest();
   expect([cluster.run(1).verdict('n2')?.state, probe.isRetesting]).toEqual(['reachable', true]);
   expect([cluster.run(5).verdict('n2')?.state, probe.isRetesting]).toEqual(['unreachable', false]);
 });
+
+test('a standby that has never answered is avoided if another instance has', () => {
+  const cluster = Object.assign(new Cluster(2), { connect: closedOn('n2') }).run(30);
+  expect(cluster.verdict('n2')).toMatchObject({ reason: 'only-others-reached', isAvoided: true });
+});
+
+test('a holder that has never answered is avoided only if its own address fails too', () => {
+  const closed = Object.assign(new Cluster(2), { connect: closedOn('n1') }).run(30);
+  expect(closed.verdict('n1')).toMatchObject({ state: 'unverified', isAvoided: true });
+  const connect: Cluster['connect'] = (_from, { address }) => (address === undefined ? 'open' : 'timeout');
+  const restricted = Object.assign(new Cluster(2), { connect }).run(200);
+  expect(restricted.verdict('n1')).toEqual({ state: 'unverified', reason: 'never-reached', callId: 1 });
+});
+
+test('a holder that is down is avoided, although it has never answered and its observer has rebooted', () => {
+  const cluster = Object.assign(new Cluster(2), { connect: closedOn('n2') }).run(30);
+  expect(Object.assign(cluster.reboot('n1'), { holder: 'n2' }).run(16).verdict('n2')).toMatchObject({
+    isOutage: true,
+    isAvoided: true,
+  });
+});
+
+test('if the floating address fails on both nodes, only a cleanup ends the hold-down', () => {
+  const connect: Cluster['connect'] = (_from, { address }) => (address === undefined ? 'open' : 'timeout');
+  const cluster = after(after(new Cluster(2), { connect }), { holder: 'n2' }, 700);
+  expect([cluster.verdict('n1'), cluster.verdict('n2')]).toMatchObject([{ isHeld: true }, { isOutage: true }]);
+  cluster.probes.get('n1')?.release();
+  expect(cluster.run(1).verdict('n1')?.state).toBe('reachable');
+});
+
+test('a hold-down ends as soon as a failure that the standby shows has ended', () => {
+  const cluster = after(after(new Cluster(2), { connect: closedOn('n1') }), { holder: 'n2' }, 2);
+  expect(cluster.verdict('n1')).toMatchObject({ isAvoided: true });
+  expect(after(cluster, { connect: () => 'open' }).verdict('n1')?.state).toBe('reachable');
+});
+
+/** As the `recent` match of iptables: one list for all ports, in which a rejected connection counts twice. */
+function limited(cluster: Cluster, hitCount: number, seconds: number) {
+  const seen = new Map<string, readonly number[]>();
+  const rejectedAt: number[] = [];
+  cluster.connect = (from, { node }) => {
+    const hits = [...(seen.get(from + node) ?? []), cluster.now].filter((at) => cluster.now - at <= seconds * 1000);
+    const isRejected = from !== node && hits.length >= hitCount;
+    seen.set(from + node, isRejected ? [...hits, cluster.now] : hits);
+    if (isRejected) rejectedAt.push(cluster.now);
+    return isRejected ? 'refused' : 'open';
+  };
+  return rejectedAt;
+}
+
+test('the probes of one port stay below the limit of ufw', () => {
+  const cluster = new Cluster(2);
+  const rejectedAt = limited(cluster, 6, 30);
+  cluster.run(200);
+  expect(rejectedAt).toEqual([]);
+});
+
+test.for([
+  [6, 30, 2],
+  [4, 60, 1],
+  [7, 60, 1],
+] as const)(
+  'a limit of %i connections in %i s on %i ports causes no failure, and slows the probes',
+  ([hits, seconds, ports]) => {
+    const cluster = Object.assign(new Cluster(2), { sockets: () => [tcp('*'), tcp('*', 443)].slice(0, ports) });
+    const rejectedAt = limited(cluster, hits, seconds);
+    const verdicts = new Set<string>();
+    while (cluster.run(1).now < 600_000) verdicts.add(JSON.stringify([cluster.verdict('n1'), cluster.verdict('n2')]));
+    expect([...verdicts].join()).not.toMatch(/unreachable|isAvoided/u);
+    expect(rejectedAt.at(-1)).toBeLessThan(480_000);
+    expect(cluster.verdict('n1')?.state).toBe('reachable');
+  },
+);
+
+test.for([
+  [3, 2],
+  [2, 3],
+] as const)('a token bucket of %i connections a minute, with a burst of %i, causes no failure', ([rate, burst]) => {
+  const cluster = new Cluster(2);
+  const emptyAt = new Map<string, number>();
+  cluster.connect = (from, { node }) => {
+    if (from === node) return 'open';
+    const next = Math.max(emptyAt.get(node) ?? -Infinity, cluster.now - (burst * 60_000) / rate) + 60_000 / rate;
+    if (next > cluster.now) return 'timeout';
+    emptyAt.set(node, next);
+    return 'open';
+  };
+  const states = new Set<string>();
+  while (cluster.run(1).now < 450_000)
+    for (const node of ['n1', 'n2']) states.add(cluster.verdict(node)?.state ?? 'unverified');
+  expect([...states].toSorted()).toEqual(['reachable', 'unverified']);
+});
+
+test('an outage in the first minute is not verified during a pause, and then confirmed', () => {
+  const cluster = Object.assign(new Cluster(2).run(15), { connect: closedOn('n1') });
+  expect(cluster.run(10).verdict('n1')).toMatchObject({ state: 'unverified', reason: 'paused' });
+  expect(cluster.run(75).verdict('n1')).toMatchObject({ isOutage: true, isAvoided: true });
+});
+
+test('a standby that is rebound to the floating address is no longer probed, and never unreachable', () => {
+  const cluster = new Cluster(2).run(65);
+  cluster.sockets = () => [tcp('127.0.0.1'), tcp(ip)];
+  cluster.connect = (_from, { address }) => (address === undefined ? 'refused' : 'open');
+  while (cluster.run(1).now < 110_000) expect(cluster.verdict('n2')?.state).not.toBe('unreachable');
+  cluster.attempts.length = 0;
+  expect(cluster.run(20).verdict('n2')).toMatchObject({ reason: 'floating-only' });
+  expect(cluster.attempts.filter(({ node }) => node === 'n2')).toEqual([]);
+});
+
+test.for([
+  ['answers on all ports', 0, true],
+  ['has lost the other port', 9103, false],
+] as const)('whether a holder that has lost one port is avoided if the standby %s', ([, closed, isAvoided]) => {
+  const cluster = Object.assign(new Cluster(2, { ports: [{ port: 9103 }] }), {
+    sockets: () => [tcp('*', 9003), tcp('*', 9103)],
+  });
+  after(cluster, {
+    connect: (_from, { node, port }) => (port === (node === 'n1' ? 9003 : closed) ? 'timeout' : 'open'),
+  });
+  expect([cluster.verdict('n1')?.state, failsClients(cluster.verdict('n1'))]).toEqual(['unreachable', isAvoided]);
+});
+
+test('the verdict names the ports that have answered, and those that have not or cannot be tested', () => {
+  const cluster = Object.assign(new Cluster(2, { ports: [{ port: 80 }] }), {
+    sockets: () => [tcp('127.0.0.1'), tcp('*', 53), udp('*')],
+    connect: (_from: string, { port }: ProbeTarget) => (port === 80 ? 'refused' : 'open'),
+  });
+  expect(cluster.run(30).verdict('n1')).toMatchObject({
+    verifiedPorts: ['53/tcp'],
+    unverifiedPorts: ['80/tcp', '53/udp'],
+  });
+});
+
+test.for([
+  ['opens one', true, [{ reason: 'no-port' }, { reason: 'udp-only' }]],
+  ['opens none', false, [{ reason: 'udp-only' }, { reason: 'not-listening', isAvoided: true }]],
+] as const)(
+  'a standby without a socket for the address is not verified until it %s on arrival',
+  ([, binds, verdicts]) => {
+    const cluster = new Cluster(2);
+    const bound = (): string => (binds ? cluster.holder : 'n1');
+    cluster.sockets = (node) => [udp('10.0.0.9'), ...(node === bound() ? [udp(ip)] : [])];
+    expect(cluster.run(30).verdict('n2')).toMatchObject({ reason: 'no-socket' });
+    after(cluster, { holder: 'n2' });
+    expect([cluster.verdict('n1'), cluster.verdict('n2')]).toMatchObject(verdicts);
+    expect(failsClients(after(cluster, { holder: 'n1' }).verdict('n2'))).toBe(!binds);
+  },
+);

@@ -12,18 +12,19 @@ import type {
 } from '@systole/api';
 import { allPrimitives, applyChange, type Cib, clusterRecoveryClass, reachabilityIn, withQuorum } from '@systole/cib';
 import { noneStranded, type Predicted, type Prediction } from '@systole/diagnostics/decision/prediction';
+import { isSteady } from '@systole/diagnostics/findings/running';
 import { defined, epoch, SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
 import { watchdogDevice } from '@systole/stonith';
-import { isSteady } from '@systole/diagnostics/findings/running';
 import { withoutEmptyProbes } from './empty-probes.ts';
 import { memberFacts } from './finding-facts.ts';
 import { type Arrival, arrivalsIn, type Planner, previewResilience } from './resilience-preview.ts';
+import { assumptionOf } from './resilience/assumptions.ts';
 import { withCurrentOutages } from './resilience/current-outages.ts';
 import { type FenceCheck, pendingFenceChecks } from './resilience/fence-checks.ts';
 import { FencingCoverage } from './resilience/fencing-coverage.ts';
 import { fencingEvidence } from './resilience/fencing-proofs.ts';
-import { dataAssumption, withLocalData } from './resilience/local-data.ts';
+import { withLocalData } from './resilience/local-data.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
@@ -106,8 +107,7 @@ export class ResilienceMonitor {
       ...(problems.length === 0 ? {} : { standbyProblems: problems }),
       ...(recent.length === 0 ? {} : { recentDifferences: recent }),
       ...defined({
-        assumption:
-          result.state === 'resilient' && unchecked === undefined ? dataAssumption(report.services ?? []) : undefined,
+        assumption: result.state === 'resilient' && unchecked === undefined ? assumptionOf(report) : undefined,
         suggestion: suggestionFor(cib, { now: this.#parts.sources.wall(), timeZone: this.#parts.sources.timeZone }),
       }),
     };

@@ -1,6 +1,7 @@
 /** What the verdicts of the client probes mean for the status, the availability record and the policy engine. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, policyInput, type Reachability, reachabilityPrefix } from '@systole/cib';
+import { serviceRemark } from '@systole/api/service-rows';
+import { addressHoldPrefix, type Cib, policyInput, type Reachability, reachabilityPrefix } from '@systole/cib';
 
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { OutageLedger } from '@systole/diagnostics/history/outage-ledger';
@@ -11,7 +12,8 @@ import { readClusterState, servicesIn } from '@systole/pe';
 import { expect, test } from 'vitest';
 import { withAttributes } from '../../crm/src/status/node-state.ts';
 import { report } from '../../diagnostics/test/status-report.ts';
-import { withClientOutages } from '../src/reachability.ts';
+import { assumptionOf } from '../src/resilience/assumptions.ts';
+import { isCutOffFromServer, withClientOutages } from '../src/reachability.ts';
 import { readCib } from '../src/status-report.ts';
 import { cluster, edited, fence, present } from './resilience-support.ts';
 
@@ -27,10 +29,12 @@ const web = cluster([
 const lost = { state: 'unreachable', reason: 'no-answer', cause: 'connection refused' } as const;
 const [outage, avoided] = [{ ...lost, isOutage: true } as const, { ...lost, isAvoided: true } as const];
 
+const neverAnswered = { state: 'unverified', reason: 'only-others-reached', isAvoided: true } as const;
+
 const judged = (verdicts: Readonly<Record<string, Reachability>>, cib = web): Cib =>
   Object.entries(verdicts).reduce(
     (before, [node, verdict]) =>
-      withAttributes(before, node, { [`${reachabilityPrefix}web`]: JSON.stringify({ ...verdict, callId: 1 }) }),
+      withAttributes(before, node, { [`${reachabilityPrefix}web`]: JSON.stringify({ ...verdict, callId: 1000 }) }),
     cib,
   );
 
@@ -85,9 +89,44 @@ test.for([
     ['configure location p web-ip 500: n2'],
     'n1',
   ],
+  ['leaves a holder that has never answered', { n1: neverAnswered, n2: neverAnswered }, [], 'n3'],
+  ['stays on such a holder if no node is better', { n1: neverAnswered, n2: avoided, n3: avoided }, [], 'n1'],
+  [
+    "follows an operator's move, whatever the verdict",
+    { n2: avoided },
+    ['configure location cli-prefer-web-ip web-ip inf: n2'],
+    'n2',
+  ],
   ['prefers a standby that may be reached', { n2: avoided }, ['node standby n1'], 'n3'],
   ['goes to an unreachable standby as a last resort', { n2: avoided }, ['node standby n1', 'node standby n3'], 'n2'],
 ] as const)('the address %s', ([, verdicts, lines, node]) => {
   const [service] = statusOf(settled(edited(judged(verdicts), lines), present)).services ?? [];
   expect(service?.addresses[0]?.node).toBe(node);
+});
+
+test.for([neverAnswered, { state: 'unverified', reason: 'no-socket' } as const])(
+  'a standby with $reason is a stated assumption, and changes no exit code',
+  (n2) => {
+    const status = statusOf(judged({ n1: { state: 'reachable' }, n2 }));
+    expect(assumptionOf(status)?.text).toMatch(/web on n2.*not verified/u);
+    expect(simpleStatus(status, present.now)).toMatch(/^OK/u);
+  },
+);
+
+test('the status claims only the ports that have answered', () => {
+  const n1 = { state: 'reachable', verifiedPorts: ['53/tcp'], unverifiedPorts: ['53/udp'] } as const;
+  const [service = expect.unreachable()] = statusOf(judged({ n1 })).services ?? [];
+  expect([serviceRemark(service), service.clients?.detail]).toEqual([
+    'client access verified only on 53/tcp',
+    'verified on 53/tcp, but not on 53/udp (UDP is not tested)',
+  ]);
+});
+
+test('a lone member that yields an address cannot judge availability', () => {
+  const yielding = withAttributes(web, 'n2', { [`${addressHoldPrefix}web-ip`]: 'served 52:54:00:8b:06:c7' });
+  const alone = ({ status, ...cib }: Cib): Cib => ({
+    ...cib,
+    status: { ...status, nodes: status.nodes.filter(({ name }) => name === 'n2') },
+  });
+  expect([alone(yielding), alone(web), yielding].map(isCutOffFromServer)).toEqual([true, false, false]);
 });

@@ -16,25 +16,49 @@ export const unreachableAlertPrefix = '#unreachable-';
  * - `no-port`: it has no known port.
  * - `udp-only`: it has a socket for the address, but no TCP port to test.
  * - `never-reached`: no probe has ever succeeded, which may be intended.
+ * - `paused`: a probe has failed, and is repeated after a pause in case the probes have tripped a rate limit.
+ * - `only-others-reached`: a standby has never been reached on a port on which another instance has.
+ * - `floating-only`: a standby listens on the floating address, but not on its node's own.
+ * - `no-socket`: a standby would have to open a socket when the address arrives, which no instance has been seen to do.
  */
-export type UnverifiedReason = 'pending' | 'no-observer' | 'no-port' | 'udp-only' | 'never-reached';
+export type UnverifiedReason =
+  | 'pending'
+  | 'no-observer'
+  | 'no-port'
+  | 'udp-only'
+  | 'never-reached'
+  | 'paused'
+  | 'only-others-reached'
+  | 'floating-only'
+  | 'no-socket';
 
 export interface Unreachable {
   readonly state: 'unreachable';
-  /** `not-listening`: none of its sockets would answer on the floating address. `no-answer`: it has stopped answering the probes. */
-  readonly reason: 'not-listening' | 'no-answer';
+  /**
+   * `not-listening`: none of its sockets would answer on the floating address. `no-answer`: it has stopped answering the probes.
+   * `http-error`: it accepts their connections, but fails their HTTP requests.
+   */
+  readonly reason: 'not-listening' | 'no-answer' | 'http-error';
   /** What was observed. */
   readonly cause: string;
   /** It has a floating address that has worked before, and now serves nobody there. */
   readonly isOutage?: true;
   /** A hot standby's address should go to another instance, if one can serve. */
   readonly isAvoided?: true;
+  /** It has failed while it had the address, which cannot be tested again on a standby. */
+  readonly isHeld?: true;
 }
 
 /** For the node that has the floating address, it is about that address. For a hot standby, it is about the node's own. */
 export type Reachability =
-  | { readonly state: 'reachable' }
-  | { readonly state: 'unverified'; readonly reason: UnverifiedReason }
+  | {
+      readonly state: 'reachable';
+      /** For the floating address: the ports that have answered, as `80/tcp`, and the others that clients may use. */
+      readonly verifiedPorts?: readonly string[];
+      readonly unverifiedPorts?: readonly string[];
+    }
+  /** With `isAvoided`, another instance is reached where this one is not, and is preferred for the address. */
+  | { readonly state: 'unverified'; readonly reason: UnverifiedReason; readonly isAvoided?: true }
   | Unreachable;
 
 export type ReachabilityVerdict = Reachability & {
@@ -70,7 +94,7 @@ export const reachabilityIn = ({ status }: Cib): readonly InstanceReachability[]
     );
 
 export const isPendingVerdict = (verdict: Reachability | undefined): boolean =>
-  verdict?.state === 'unverified' && verdict.reason === 'pending';
+  verdict?.state === 'unverified' && (verdict.reason === 'pending' || verdict.reason === 'paused');
 
 /** Whether the instance would serve no client, or fewer than another one. Losing only a secondary port to a firewall does not count. */
 export const failsClients = (verdict: Reachability | undefined): verdict is Unreachable =>

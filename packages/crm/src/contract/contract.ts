@@ -241,6 +241,8 @@ export type CrmEffect =
   /** Another node has been instructed to migrate a resource to this one. */
   | { readonly type: 'expectArrival'; readonly request: Extract<CrmEffect, { type: 'execute' }> }
   | { readonly type: 'readmit'; readonly node: string }
+  /** An operator has cleared the failures on this node, of one resource or of all. */
+  | { readonly type: 'cleanedUp'; readonly resource: string | undefined }
   | {
       readonly type: 'forget';
       readonly operationId?: string;

@@ -9,6 +9,10 @@ export const unverifiedTexts: Readonly<Record<UnverifiedReason, string>> = {
   'no-port': 'its port is not known',
   'udp-only': 'it listens on UDP only, which is not probed',
   'never-reached': 'no other node has ever been able to connect to it',
+  paused: 'a probe has failed, and is repeated after a minute in case the probes have tripped a rate limit',
+  'only-others-reached': 'other nodes have never been able to connect to it there, although they can on another node',
+  'floating-only': 'it listens only on the floating address, which cannot be probed on a standby',
+  'no-socket': 'it has no socket for the floating address, and has not been seen to open one when the address arrives',
 };
 
 export const reachabilityFindings = ({
@@ -42,7 +46,17 @@ function findingsOf(row: ReachabilityRow): readonly StatusFinding[] {
   ];
 }
 
-export const unreachableFix = ({ service, node, reason }: Extract<ReachabilityRow, { state: 'unreachable' }>): string =>
-  reason === 'not-listening'
-    ? `make ${service} listen on all addresses on ${node}, and restart it`
-    : `check the firewall on ${node}, and the addresses that ${service} listens on`;
+export function unreachableFix({
+  service,
+  node,
+  reason,
+  isHeld,
+}: Extract<ReachabilityRow, { state: 'unreachable' }>): string {
+  const fix = {
+    'not-listening': `make ${service} listen on all addresses on ${node}, and restart it`,
+    'no-answer': `check the firewall on ${node}, and the addresses that ${service} listens on`,
+    'http-error': `check the log of ${service} on ${node} for errors in requests from other hosts`,
+  }[reason];
+  if (isHeld !== true) return fix;
+  return `${fix}; ${node} is then still avoided for ten minutes or more, unless you run: ${sh`systole resource cleanup ${service}`}`;
+}

@@ -7,7 +7,7 @@ export interface ProbeTarget {
   /** A floating address that this member has. If it is absent, the probe goes to the member's own address. */
   readonly address?: string;
   readonly port: number;
-  /** A health check to run there once a connection has succeeded, if it can run remotely. */
+  /** A health check to run over the connection, if it can run remotely. */
   readonly check?: string;
 }
 
@@ -22,10 +22,12 @@ export interface SocketReading {
   readonly sockets?: readonly ServiceSocket[];
   /** The addresses on this machine's interfaces. */
   readonly addresses: readonly string[];
+  /** The address at which the other members probe this one. */
+  readonly nodeAddress?: string;
 }
 
 export type ProbeEffect = { readonly service: string; readonly id: number } & (
-  | { readonly type: 'readSockets' }
+  | { readonly type: 'readSockets'; readonly node: string }
   | { readonly type: 'probeService'; readonly targets: readonly ProbeTarget[] }
 );
 

@@ -5,7 +5,7 @@ import { endpointOf, isFailure, isReached, type ProbeReport, type ProbeRequest, 
 /** By member, including this one. */
 export type Reports = ReadonlyMap<string, ProbeReport>;
 
-/** An endpoint that was reached before, and that no observer reaches now. */
+/** An endpoint that no observer reaches. */
 export interface Loss {
   readonly target: ProbeTarget;
   readonly observers: readonly string[];
@@ -14,9 +14,12 @@ export interface Loss {
 
 export interface Evidence {
   readonly reached: readonly ProbeTarget[];
+  /** The failed targets that were reached before. */
   readonly losses: readonly Loss[];
-  /** Observers fail to connect to a target that nobody has ever reached. */
-  readonly hasUnknownFailure: boolean;
+  /** The failed targets that nobody has ever reached. */
+  readonly misses: readonly Loss[];
+  /** An observer has paused its probes. */
+  readonly isPaused: boolean;
   /** Every target has a result from some observer. */
   readonly isComplete: boolean;
 }
@@ -24,18 +27,37 @@ export interface Evidence {
 export const ownTargets = (node: string, request: ProbeRequest | undefined): readonly ProbeTarget[] =>
   request?.ports.map((port) => ({ node, port })) ?? [];
 
+export const floatingTargets = (node: string, request: ProbeRequest | undefined): readonly ProbeTarget[] =>
+  request?.addresses.flatMap((address) => request.ports.map((port) => ({ node, address, port }))) ?? [];
+
 const outside = (reports: Reports, node: string) => [...reports].filter(([observer]) => observer !== node);
 
 /** An observer is at fault itself if it has lost another instance, which a third party still reaches. */
 function isAtFault(reports: Reports, report: ProbeReport, judged: string): boolean {
-  return outside(reports, judged).some(([node, { request }]) =>
-    ownTargets(node, request).some(
-      (target) =>
-        isFailure(resultOf(report, target, request)) &&
-        report.known?.includes(endpointOf(target)) === true &&
-        outside(reports, node).some(([, other]) => resultOf(other, target, request) === 'reached'),
-    ),
-  );
+  return outside(reports, judged).some(([node, { request }]) => {
+    const targets = [...ownTargets(node, request), ...floatingTargets(node, request)];
+    const isReachedAt = (port: number): boolean =>
+      outside(reports, node).some(([, other]) =>
+        targets.some((one) => one.port === port && resultOf(other, one, request) === 'reached'),
+      );
+    return targets.some((target) => {
+      const result = resultOf(report, target, request);
+      const hasFailed = isFailure(result) || result === 'paused';
+      return hasFailed && report.known?.includes(endpointOf(target)) === true && isReachedAt(target.port);
+    });
+  });
+}
+
+/** Whether a member has ever reached another instance than `node`'s, or a floating address, on this port. */
+export function isKnownElsewhere(reports: Reports, node: string, addresses: readonly string[], port: number): boolean {
+  return reports.entries().some(([observer, { known = [] }]) => {
+    const siblings = [...reports.keys()].filter((one) => one !== node && one !== observer);
+    const targets = [
+      ...siblings.map((one) => ({ node: one, port })),
+      ...addresses.map((address) => ({ node, address, port })),
+    ];
+    return targets.some((target) => known.includes(endpointOf(target)));
+  });
 }
 
 /** All targets must be on `node`. */
@@ -62,21 +84,22 @@ export function evidenceFor(reports: Reports, node: string, targets: readonly Pr
       target,
       failures: isAwaited ? [] : failures,
       isOpen: results.some(({ result }) => isReached(result)),
+      isPaused: results.some(({ result }) => result === 'paused'),
       isKnown: witnesses.some(([, report]) => knows(report)),
       hasResult: !isAwaited && results.some(({ result }) => result !== undefined),
     };
   });
   const failed = rows.filter(({ isOpen, failures }) => !isOpen && failures.length > 0);
+  const lossOf = ({ target, failures }: (typeof rows)[number]): Loss => ({
+    target,
+    observers: failures.map(({ observer }) => observer),
+    failure: failures[0]?.result ?? 'timeout',
+  });
   return {
     reached: rows.filter(({ isOpen }) => isOpen).map(({ target }) => target),
-    losses: failed
-      .filter(({ isKnown }) => isKnown)
-      .map(({ target, failures }) => ({
-        target,
-        observers: failures.map(({ observer }) => observer),
-        failure: failures[0]?.result ?? 'timeout',
-      })),
-    hasUnknownFailure: failed.some(({ isKnown }) => !isKnown),
+    losses: failed.filter(({ isKnown }) => isKnown).map(lossOf),
+    misses: failed.filter(({ isKnown }) => !isKnown).map(lossOf),
+    isPaused: rows.some(({ isPaused }) => isPaused),
     isComplete: rows.every(({ hasResult, isOpen }) => hasResult || isOpen),
   };
 }
@@ -85,7 +108,7 @@ const failureTexts: Readonly<Record<Loss['failure'], string>> = {
   refused: 'connection refused',
   timeout: 'connection timed out',
   unreachable: 'no route to host',
-  rejected: 'the health check fails',
+  rejected: 'HTTP request failed, although the local health check passes',
 };
 
 /** `10.0.0.100:80 from n2, n3: connection refused`. */

@@ -3,12 +3,12 @@ import { answersOn, type Binding, bindingOf, canonicalHost, type ServiceSocket }
 import type { SocketReading } from './contract.ts';
 import type { ProbedService } from './probed-services.ts';
 import type { ServedPorts } from './reports.ts';
-import { confirmations, nextAttemptAt, probeIntervalMs } from './timing.ts';
+import { confirmations, nextAttemptAt, readingIntervalMs } from './timing.ts';
 
 /** Keeps a round cheap for a server with many ports. */
 const portsMax = 4;
 /** A reading costs several milliseconds, so it is repeated only every 30 s while the probes would notice an outage. */
-const verifiedDelayMs = 5 * probeIntervalMs;
+const verifiedDelayMs = 5 * readingIntervalMs;
 /** Bounds the published report. */
 const servedMax = 32;
 const bestFirst: readonly Binding[] = ['wildcard', 'address', 'elsewhere', 'loopback'];
@@ -50,6 +50,7 @@ export class OwnSockets {
   #misses = 0;
   #pending: number | undefined;
   #dueAt = Infinity;
+  #readAt = -Infinity;
 
   /** `isVerified`: other nodes reach the instance. */
   wakeAt(isVerified: boolean): number {
@@ -72,6 +73,21 @@ export class OwnSockets {
 
   get ports(): readonly number[] {
     return this.#ports;
+  }
+
+  /** A port that answers on the floating address, but not on the node's own, can be tested only while the address is here. */
+  standbyPorts({ addresses }: ProbedService): readonly number[] {
+    const { sockets = [], nodeAddress = '0.0.0.0' } = this.#reading ?? {};
+    return this.#ports.filter((port) => {
+      const own = sockets.filter((one) => one.protocol === 'tcp' && one.port === port);
+      return answersOn(own, nodeAddress) || !addresses.some(({ ip }) => answersOn(own, ip));
+    });
+  }
+
+  /** All the ports that clients may use, as `53/udp`. */
+  get clientPorts(): readonly string[] {
+    const served = Object.keys(this.served).map((key) => key.slice(key.indexOf(' ') + 1));
+    return [...new Set([...this.#ports.map((port) => `${port}/tcp`), ...served])];
   }
 
   get served(): ServedPorts {
@@ -121,6 +137,12 @@ export class OwnSockets {
     this.#dueAt = isRunning ? -Infinity : Infinity;
   }
 
+  /** Whether the sockets have been read since that time. If not, a reading becomes due. */
+  refresh(since: number): boolean {
+    if (this.#readAt < since) this.#dueAt = -Infinity;
+    return this.#readAt >= since;
+  }
+
   begin(id: number): void {
     this.#pending = id;
   }
@@ -129,6 +151,7 @@ export class OwnSockets {
     if (id !== this.#pending) return;
     this.#pending = undefined;
     this.#reading = reading;
+    this.#readAt = now;
     const { sockets = [] } = reading;
     this.#byPort = bindingsByPort(sockets, service);
     const configured = service.ports.map(({ port }) => port);
@@ -147,6 +170,6 @@ export class OwnSockets {
     const tcp = (open.length > 0 ? open : sockets).filter(({ protocol }) => protocol === 'tcp');
     const found = sockets.length === 0 ? this.#ports : tcp.map(({ port }) => port).toSorted((a, b) => a - b);
     this.#ports = [...new Set([...configured, ...found])].slice(0, portsMax);
-    this.#dueAt = nextAttemptAt(now, this.absence === 'suspected');
+    this.#dueAt = nextAttemptAt(now, readingIntervalMs, this.absence === 'suspected');
   }
 }

@@ -12,6 +12,8 @@ export type ServedPorts = Readonly<Record<string, Binding>>;
 export interface ProbeRequest {
   /** Changes whenever earlier results no longer apply: after a restart, a failed check, or a change of the other fields. */
   readonly serial: string;
+  /** The call id of its start. */
+  readonly callId: number;
   /** The floating addresses on its node's interfaces. */
   readonly addresses: readonly string[];
   readonly ports: readonly number[];
@@ -20,8 +22,13 @@ export interface ProbeRequest {
   readonly served?: ServedPorts;
 }
 
-/** `doubtful`: it was reached, but the latest attempt has failed. A failure is listed only once it is confirmed. */
-export type ProbeResult = 'reached' | 'doubtful' | ProbeFailure;
+/**
+ * A failure is listed only once it is confirmed.
+ *
+ * - `doubtful`: it was reached, but the latest attempt has failed.
+ * - `paused`: the probes may have tripped a rate limit, and are repeated after a pause.
+ */
+export type ProbeResult = 'reached' | 'doubtful' | 'paused' | ProbeFailure;
 
 export interface Observation {
   readonly serial: string;
@@ -35,6 +42,8 @@ export interface ProbeReport {
   readonly observations?: Readonly<Record<string, Observation>>;
   /** The endpoints that this member has reached at some time. */
   readonly known?: readonly string[];
+  /** This member's instance has opened a socket for the floating address when the address arrived. */
+  readonly bindsOnArrival?: true;
 }
 
 /** `10.0.0.100:80` for a floating address, and `n1:80` for a node's own. */
@@ -45,7 +54,7 @@ export const isReached = (result: ProbeResult | undefined): boolean => result ==
 
 /** An `error` is the observer's own. */
 export const isFailure = (result: ProbeResult | undefined): result is Exclude<ProbeFailure, 'error'> =>
-  result !== undefined && result !== 'error' && !isReached(result);
+  result !== undefined && result !== 'error' && result !== 'paused' && !isReached(result);
 
 /** The result for the request that a node has published last. */
 export function resultOf(

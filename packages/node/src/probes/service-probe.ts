@@ -12,15 +12,23 @@ import {
 } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import type { ProbeEffect, ProbeInput, ProbeTarget } from './contract.ts';
-import { describeLosses, type Evidence, evidenceFor, type Loss, ownTargets, type Reports } from './evidence.ts';
+import {
+  describeLosses,
+  type Evidence,
+  evidenceFor,
+  floatingTargets,
+  isKnownElsewhere,
+  type Loss,
+  ownTargets,
+  type Reports,
+} from './evidence.ts';
+import { HoldDown } from './hold-down.ts';
 import { Observer } from './observer.ts';
 import { isListening, OwnSockets } from './own-sockets.ts';
 import type { ProbedService } from './probed-services.ts';
 import { type ProbeReport, type ProbeRequest, resultOf, type ServedPorts } from './reports.ts';
 import { confirmationMs, probeIntervalMs } from './timing.ts';
 
-/** A standby cannot be tested at the floating address, so a failure only there counts against it for this long. */
-const holdDownMs = 600_000;
 /** How long a request may go unanswered before nobody is assumed to observe it. */
 const pendingMaxMs = probeIntervalMs + confirmationMs;
 
@@ -50,11 +58,16 @@ export class ServiceProbe {
   #request: ProbeRequest | undefined;
   #requestedAt = 0;
   #verdict: ReachabilityVerdict | undefined;
-  /** Whether the floating address has answered since it arrived on this node. */
+  /** Whether a floating address has ever answered on this node. */
   #hasAnswered = false;
-  /** Since when the floating address has been known not to answer. */
+  /** Since when a port of the floating address has been known not to answer. */
   #lostAt: number | undefined;
-  #holdDown: { readonly callId: number; readonly until: number; readonly cause: string } | undefined;
+  /** Since when a reachable instance has been about to become unreachable. */
+  #failedAt: number | undefined;
+  #holdDown: HoldDown | undefined;
+  /** The run that has had no socket for the floating address, as a standby, or even as its holder. */
+  #unbound: { readonly callId: number; readonly asHolder: boolean } | undefined;
+  #bindsOnArrival = false;
   /** What the floating addresses served when a holder last reported it. */
   #servedByHolder: ServedPorts = {};
   /** What a run on this node has been ready to serve without ever having an address. */
@@ -69,7 +82,8 @@ export class ServiceProbe {
   }
 
   get report(): ProbeReport {
-    return { ...defined({ request: this.#request }), ...this.#observer.report };
+    const arrival = this.#bindsOnArrival && ({ bindsOnArrival: true } as const);
+    return { ...defined({ request: this.#request }), ...this.#observer.report, ...arrival };
   }
 
   /** Undefined unless this node has the floating address, or is a hot standby. */
@@ -107,14 +121,20 @@ export class ServiceProbe {
     this.#observer.watch(service, self, new Map(observes ? requests : []));
     this.#updateVerdict(situation, reports(), now);
     if (this.#lostAt !== undefined) this.#observer.refresh(this.#lostAt);
-    return this.#dueEffects(service.name, now);
+    return this.#dueEffects(service.name, self, now);
   }
 
   /** A reload may change the sockets without a new start. The verdict stays until there is a new one. */
   retest(): void {
     this.#placement = '';
-    this.#holdDown = undefined;
+    this.release();
     this.#isRetesting = true;
+  }
+
+  /** Discards what counts against this node only because it has failed as the holder. */
+  release(): void {
+    this.#holdDown = undefined;
+    this.#unbound = undefined;
   }
 
   #rememberServed({ callId, addresses }: ProbeSituation, requests: readonly ProbeRequest[]): void {
@@ -127,16 +147,17 @@ export class ServiceProbe {
     }
   }
 
-  #dueEffects(service: string, now: number): readonly ProbeEffect[] {
+  #dueEffects(service: string, node: string, now: number): readonly ProbeEffect[] {
     const effects: ProbeEffect[] = [];
     if (this.#readAt <= now) {
       const id = this.#nextId();
       this.#own.begin(id);
-      effects.push({ type: 'readSockets', service, id });
+      effects.push({ type: 'readSockets', service, node, id });
     }
     if (this.#observer.wakeAt <= now) {
       const id = this.#nextId();
-      effects.push({ type: 'probeService', service, id, targets: this.#observer.begin(id, now) });
+      const targets = this.#observer.begin(id, now);
+      if (targets.length > 0) effects.push({ type: 'probeService', service, id, targets });
     }
     return effects;
   }
@@ -149,7 +170,6 @@ export class ServiceProbe {
     this.#placement = placement;
     this.#own.reset(isJudged);
     this.#request = undefined;
-    this.#hasAnswered = false;
     this.#lostAt = undefined;
     const verdict = isJudged && this.#verdict?.callId === callId ? this.#verdict : undefined;
     // The same run keeps its verdict until there is a new one, so that an address does not return to it in between.
@@ -160,10 +180,11 @@ export class ServiceProbe {
     }
   }
 
-  #updateRequest({ service, addresses: started }: ProbeSituation, now: number): void {
+  #updateRequest({ service, callId = 0, addresses: started }: ProbeSituation, now: number): void {
     // An address that is not on this machine belongs to someone else, and is never probed.
     const addresses = started.filter((one) => this.#own.isOnInterface(one));
-    const { isRead, ports, binding } = this.#own;
+    const { isRead, binding } = this.#own;
+    const ports = addresses.length > 0 ? this.#own.ports : this.#own.standbyPorts(service);
     const before = this.#request;
     if (!isRead || (addresses.length === 0 && !service.isHotStandby)) {
       this.#request = undefined;
@@ -174,66 +195,97 @@ export class ServiceProbe {
     if (!isSame) this.#requestedAt = now;
     const serial = isSame ? before.serial : String(this.#nextId());
     const served = service.isHotStandby && addresses.length > 0 ? this.#own.served : undefined;
-    this.#request = { serial, addresses, ports, ...defined({ binding, served }) };
+    this.#request = { serial, callId, addresses, ports, ...defined({ binding, served }) };
   }
 
   #updateVerdict(situation: ProbeSituation, reports: Reports, now: number): void {
     const [request, { callId }] = [this.#request, situation];
     if (request === undefined || callId === undefined) return;
-    // A hold-down is only for a fault that a standby cannot show.
-    if (this.#own.absence === 'confirmed') this.#holdDown = undefined;
+    // A hold-down is only for a fault that the sockets do not show.
+    if (this.#own.absence === 'confirmed' || this.#holdDown?.callId !== callId) this.#holdDown = undefined;
+    this.#followBinding(request);
     const found =
       request.addresses.length > 0
         ? this.#judgeHolder(situation, request, reports, now)
         : this.#judgeStandby(situation, request, reports, now);
+    // A port may have stopped answering because it was closed or rebound on purpose, which only a new reading shows.
+    const isNewFailure = found.state === 'unreachable' && this.#verdict?.state === 'reachable';
+    this.#failedAt = isNewFailure ? (this.#failedAt ?? now) : undefined;
+    if (this.#failedAt !== undefined && !this.#own.refresh(this.#failedAt)) return;
     const isPending = found.state === 'unverified' && found.reason === 'pending';
     this.#isRetesting &&= isPending;
     if (!isPending || this.#verdict === undefined) this.#verdict = { ...found, callId };
   }
 
+  /** Some servers, such as BIND, open a socket when the address arrives. Others, such as dnsmasq with `bind-interfaces`, do not. */
+  #followBinding({ callId, addresses }: ProbeRequest): void {
+    const { absence, binding } = this.#own;
+    const before = this.#unbound?.callId === callId ? this.#unbound : undefined;
+    const isHolder = addresses.length > 0;
+    const asHolder = before?.asHolder === true || (isHolder && absence === 'confirmed');
+    if (isHolder && before !== undefined && binding === 'address') this.#bindsOnArrival = true;
+    else if (asHolder) this.#bindsOnArrival = false;
+    this.#unbound = absence === undefined ? undefined : { callId, asHolder };
+  }
+
   #judgeHolder(situation: ProbeSituation, request: ProbeRequest, reports: Reports, now: number): Reachability {
-    const { service, self, others, callId = 0 } = situation;
-    const { addresses, ports } = request;
-    const targets = addresses.flatMap((address) => ports.map((port) => ({ node: self, address, port })));
-    const evidence = evidenceFor(reports, self, targets);
+    const { service, self, others } = situation;
+    const evidence = evidenceFor(reports, self, floatingTargets(self, request));
     const { reached, losses } = evidence;
     const isTotal = isTotalLoss(service, evidence);
-    this.#lostAt = isTotal ? (this.#lostAt ?? now) : undefined;
-    if (reached.length > 0 && !isTotal) {
-      this.#hasAnswered = true;
+    const isServing = reached.length > 0 && !isTotal;
+    // The nodes may be kept from the floating address on purpose, so its own address must fail too.
+    const atNode = evidenceFor(reports, self, ownTargets(self, request));
+    const isMissed = reached.length === 0 && evidence.misses.length > 0 && atNode.reached.length === 0;
+    const failures = losses.length > 0 ? losses : isMissed ? [...atNode.losses, ...atNode.misses] : [];
+    this.#lostAt = failures.length > 0 ? (this.#lostAt ?? now) : undefined;
+    this.#hasAnswered ||= isServing;
+    if (isServing && losses.length === 0) {
       this.#holdDown = undefined;
-      return losses.length === 0 ? { state: 'reachable' } : noAnswer(losses);
+      return this.#verified(reached);
     }
-    const open = this.#whyUnverified(situation, evidence, now);
-    if (this.#own.absence === 'suspected' || (open === 'pending' && !isTotal)) return unverified('pending');
-    if (this.#own.absence === 'confirmed') {
+    const open = this.#whyUnverified(situation, request, evidence, now);
+    if (!isServing && (this.#own.absence === 'suspected' || (open === 'pending' && !isTotal)))
+      return unverified('pending');
+    if (!isServing && this.#own.absence === 'confirmed') {
       // The address of a service that has never listened on it may be meant for something else.
       const isOutage = isTotal || this.#own.hasListened;
-      const hasContrast = others.values().some((one) => one.request?.binding === 'wildcard');
+      const hasContrast = others.values().some((one) => isListening(one.request?.binding));
       return {
-        ...notListening(this.#own.sockets, addresses),
+        ...notListening(this.#own.sockets, request.addresses),
         ...(isOutage && { isOutage }),
         ...(hasContrast && { isAvoided: true }),
       };
     }
-    if (!isTotal) return unverified(open);
-    const isLostAtNode = isTotalLoss(service, evidenceFor(reports, self, ownTargets(self, request)));
-    const hasStopped = this.#hasAnswered || isLostAtNode;
-    const isAvoided = hasStopped && this.#hasContrast(situation, losses, now);
-    const found = noAnswer(losses);
-    this.#holdDown = isAvoided && !isLostAtNode ? { callId, until: now + holdDownMs, cause: found.cause } : undefined;
-    return { ...found, isOutage: true, ...(isAvoided && { isAvoided }) };
+    const isAvoided = this.#hasContrast(situation, failures, isServing ? reached : [], now);
+    if (losses.length === 0) return { state: 'unverified', reason: open, ...(isAvoided && { isAvoided }) };
+    const [found, ports] = [noAnswer(losses), losses.map(({ target }) => target.port)];
+    if (isAvoided) this.#holdDown = new HoldDown(request.callId, found, ports, now);
+    return { ...found, ...(isTotal && { isOutage: true }), ...(isAvoided && { isAvoided }) };
+  }
+
+  #verified(reached: readonly ProbeTarget[]): Reachability {
+    const verifiedPorts = [...new Set(reached.map(({ port }) => `${port}/tcp`))];
+    const unverifiedPorts = this.#own.clientPorts.filter((one) => !verifiedPorts.includes(one));
+    return { state: 'reachable', verifiedPorts, ...(unverifiedPorts.length > 0 && { unverifiedPorts }) };
   }
 
   /**
-   * Whether an observer that has lost the floating address reaches a standby. Its own instance is behind no network, so this node
-   * must have reached that too, after the loss.
+   * Whether an observer that fails on a port here reaches a standby on that port, and on those that are `working` here. Its own
+   * instance is behind no network, so this node must have reached that too, after the failure.
    */
-  #hasContrast({ others }: ProbeSituation, losses: readonly Loss[], now: number): boolean {
-    return losses.some(({ observers, target: { port } }) =>
+  #hasContrast(
+    { others }: ProbeSituation,
+    failures: readonly Loss[],
+    working: readonly ProbeTarget[],
+    now: number,
+  ): boolean {
+    return failures.some(({ observers, target }) =>
       observers.some((observer) =>
         others.entries().some(([node, { request }]) => {
-          if (resultOf(others.get(observer) ?? {}, { node, port }, request) !== 'reached') return false;
+          const answers = ({ port }: ProbeTarget): boolean =>
+            resultOf(others.get(observer) ?? {}, { node, port }, request) === 'reached';
+          if (![target, ...working].every(answers)) return false;
           return node !== observer || this.#observer.hasReached(node, this.#lostAt ?? now);
         }),
       ),
@@ -241,56 +293,58 @@ export class ServiceProbe {
   }
 
   #judgeStandby(situation: ProbeSituation, request: ProbeRequest, reports: Reports, now: number): Reachability {
-    const { service, self, others, callId } = situation;
+    const { service, self, others } = situation;
     const { absence, binding } = this.#own;
+    const addresses = service.addresses.map(({ ip }) => ip);
+    const peers = new Set(others.values().map((one) => one.request?.binding));
     if (absence !== undefined) {
-      // Some servers, such as BIND, open a socket only when the address arrives. Another instance shows how this one should behave.
-      const peers = new Set(others.values().map((one) => one.request?.binding));
-      const isCertain = peers.has('wildcard') || (peers.has('address') && binding !== 'elsewhere');
+      // Another instance shows how this one should behave.
+      const isCertain =
+        this.#unbound?.asHolder === true || peers.has('wildcard') || (peers.has('address') && binding !== 'elsewhere');
       if (isCertain && absence === 'suspected') return unverified('pending');
-      if (isCertain)
-        return {
-          ...notListening(
-            this.#own.sockets,
-            service.addresses.map(({ ip }) => ip),
-          ),
-          isAvoided: true,
-        };
+      if (isCertain) return { ...notListening(this.#own.sockets, addresses), isAvoided: true };
     }
     const withdrawn = this.#own.withdrawn(this.#servedByHolder, this.#servedAsStandby);
     if (withdrawn !== undefined) return { ...notListening(withdrawn.sockets, [withdrawn.address]), isAvoided: true };
     const evidence = evidenceFor(reports, self, ownTargets(self, request));
-    if (
-      this.#own.isEmpty &&
-      evidence.reached.length === 0 &&
-      Object.values(this.#servedByHolder).includes('wildcard')
-    ) {
+    const { reached, losses, misses } = evidence;
+    if (this.#own.isEmpty && reached.length === 0 && Object.values(this.#servedByHolder).includes('wildcard')) {
       if (now >= this.#requestedAt + firstSocketMs) return { ...notListening([], []), isAvoided: true };
-      if (evidence.losses.length === 0) return unverified('pending');
+      if (losses.length === 0) return unverified('pending');
     }
-    if (isTotalLoss(service, evidence)) {
-      this.#holdDown = undefined;
-      return { ...noAnswer(evidence.losses), isAvoided: true };
+    if (this.#holdDown?.isOver(evidence, worksOnHolder(reports), now) === true) this.#holdDown = undefined;
+    if (losses.length > 0) {
+      const isAvoided = isTotalLoss(service, evidence) || this.#holdDown !== undefined;
+      return { ...noAnswer(losses), ...(isAvoided && { isAvoided }) };
     }
-    const held = this.#holdDown;
-    if (held !== undefined && held.callId === callId && now < held.until) {
-      const cause = `${held.cause}, while it had the floating address`;
-      return { state: 'unreachable', reason: 'no-answer', cause, isAvoided: true };
-    }
-    if (evidence.losses.length > 0) return noAnswer(evidence.losses);
-    return evidence.reached.length > 0
+    if (this.#holdDown !== undefined) return this.#holdDown.verdict;
+    const mayNotBind = absence !== undefined && peers.has('address');
+    if (mayNotBind && !reports.values().some((one) => one.bindsOnArrival === true)) return unverified('no-socket');
+    const hasContrast = misses.some(({ target }) => isKnownElsewhere(reports, self, addresses, target.port));
+    // A firewall may admit only the floating address, so a node on which that has answered is not avoided.
+    if (hasContrast)
+      return { state: 'unverified', reason: 'only-others-reached', ...(!this.#hasAnswered && { isAvoided: true }) };
+    return reached.length > 0
       ? { state: 'reachable' }
-      : unverified(this.#whyUnverified(situation, evidence, now));
+      : unverified(this.#whyUnverified(situation, request, evidence, now));
   }
 
-  #whyUnverified({ others }: ProbeSituation, evidence: Evidence, now: number): UnverifiedReason {
+  #whyUnverified({ others }: ProbeSituation, request: ProbeRequest, evidence: Evidence, now: number): UnverifiedReason {
     const { ports, binding } = this.#own;
     if (ports.length === 0) return isListening(binding) ? 'udp-only' : 'no-port';
+    if (request.ports.length === 0) return 'floating-only';
     if (others.size === 0) return 'no-observer';
+    if (evidence.isPaused) return 'paused';
     if (!evidence.isComplete && now < this.#requestedAt + pendingMaxMs) return 'pending';
-    return evidence.hasUnknownFailure ? 'never-reached' : 'no-observer';
+    return evidence.misses.length > 0 ? 'never-reached' : 'no-observer';
   }
 }
+
+const worksOnHolder = (reports: Reports): boolean =>
+  reports.entries().some(([node, { request }]) => {
+    const { reached, losses } = evidenceFor(reports, node, floatingTargets(node, request));
+    return reached.length > 0 && losses.length === 0;
+  });
 
 function notListening(sockets: readonly ServiceSocket[], addresses: readonly string[]): Unreachable {
   const cause =
@@ -302,7 +356,7 @@ function notListening(sockets: readonly ServiceSocket[], addresses: readonly str
 
 const noAnswer = (losses: readonly Loss[]): Unreachable => ({
   state: 'unreachable',
-  reason: 'no-answer',
+  reason: losses.every(({ failure }) => failure === 'rejected') ? 'http-error' : 'no-answer',
   cause: describeLosses(losses),
 });
 

@@ -5,12 +5,13 @@
 import { type Cib, mayLeaveServices } from '@systole/cib';
 import { type Controller, type CrmEffect, nodesGoneDown, removedNodes } from '@systole/crm';
 import { type Epoch, nodeIdOf, unreachable } from '@systole/kernel';
-import { sameGuards } from './fencer-settings.ts';
 import type { FencerRouter } from './fencer-router.ts';
+import { sameGuards } from './fencer-settings.ts';
 import type { MessagingRouter } from './messaging-router.ts';
 import type { MessagingSettings } from './messaging-settings.ts';
 import type { NodeContext } from './node-context.ts';
 import type { Persistence } from './persistence.ts';
+import type { ProbeRouter } from './probe-router.ts';
 import type { RemoteNodesRequirement } from './remote-nodes-requirement.ts';
 
 interface CrmRouterParts {
@@ -19,6 +20,7 @@ interface CrmRouterParts {
   readonly messaging: MessagingRouter;
   readonly settings: MessagingSettings;
   readonly persistence: Persistence;
+  readonly probes: Pick<ProbeRouter, 'cleanUp'>;
   readonly remoteNodes: RemoteNodesRequirement;
   readonly wallClock: () => Epoch;
 }
@@ -69,6 +71,9 @@ export class CrmRouter {
       case 'acknowledge':
       case 'releaseRemotes':
         enqueue({ for: 'links', input: effect });
+        break;
+      case 'cleanedUp':
+        this.#parts.probes.cleanUp(effect.resource);
         break;
       case 'readmit':
         enqueue({ for: 'messaging', input: { type: 'readmit', node: nodeIdOf(effect.node) } });

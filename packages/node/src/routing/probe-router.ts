@@ -86,6 +86,18 @@ export class ProbeRouter {
     this.#wakeBy(probed.probe.wakeAt);
   }
 
+  /** Ends the hold-down of the service that a resource belongs to, or of all services. */
+  cleanUp(resource: string | undefined): void {
+    for (const { probe, situation } of this.#probed.values()) {
+      const { name, servers, addresses } = situation.service;
+      const ids = [name, ...servers, ...addresses.map(({ id }) => id)];
+      if (resource !== undefined && !ids.includes(resourceIdOf(resource))) continue;
+      probe.release();
+      this.#isOutdated = true;
+      this.#wakeBy(this.#context.now() + batchMs);
+    }
+  }
+
   /** If the update was refused, the CIB still differs, and it is sent again. */
   answered(): void {
     this.#isPublishing = false;

@@ -6,6 +6,8 @@ import { originOf } from './standby-revisions.ts';
 
 /** Longer than a node takes to decide, even if the instance opens no socket. It matters only if the node stays silent. */
 const verdictTimeoutSeconds = 45;
+/** The probes pause for over a minute if they may have tripped a rate limit. */
+const pausedTimeoutSeconds = 120;
 
 /** Undefined unless it is about the instance that is running now. */
 export function verdictOn(clone: CloneInstance, node: Node): ReachabilityVerdict | undefined {
@@ -24,7 +26,8 @@ export function verdictAwaitedUntil(clone: CloneInstance, node: Node): number {
   if (!isProbed || node.kind !== 'member') return 0;
   const [verdict, since] = [verdictOn(clone, node), servingSince(clone, node)];
   const isPending = verdict === undefined || isPendingVerdict(verdict);
-  return isPending && since < Infinity ? since + verdictTimeoutSeconds : 0;
+  const isPaused = verdict?.state === 'unverified' && verdict.reason === 'paused';
+  return isPending && since < Infinity ? since + (isPaused ? pausedTimeoutSeconds : verdictTimeoutSeconds) : 0;
 }
 
 export const verdictTimeouts = ({ instances }: Pick<ClusterState, 'instances'>): readonly number[] =>

@@ -23,14 +23,24 @@ function unreachableAmong(
 ): readonly Node[] {
   const avoided = candidates.filter((node) => {
     const verdict = verdictOn(clone, node);
-    return verdict?.state === 'unreachable' && verdict.isAvoided === true;
+    return verdict !== undefined && verdict.state !== 'reachable' && verdict.isAvoided === true;
   });
-  if (candidates.some((node) => verdictOn(clone, node)?.state !== 'unreachable')) return avoided;
+  if (candidates.some((node) => !avoided.includes(node) && verdictOn(clone, node)?.state !== 'unreachable'))
+    return avoided;
   const kept = candidates.some((node) => holders.includes(node))
     ? holders
     : candidates.filter((node) => !avoided.includes(node));
   return kept.length === 0 ? [] : avoided.filter((node) => !kept.includes(node));
 }
+
+/** The probes can be wrong, so an operator's `resource move` outranks their verdict. */
+const isMoveTarget = (scores: ScoreSheet, node: Node): boolean =>
+  scores
+    .contributionsOn(node)
+    .some(
+      ({ score, source }) =>
+        score >= INFINITY && source.type === 'location' && source.constraint.startsWith('cli-prefer-'),
+    );
 
 /** Returns undefined if no instance is serving, here or possibly elsewhere, and there is no node to stay on. */
 export function followServing(
@@ -51,7 +61,7 @@ export function followServing(
     reliable.filter((node) => scores.on(node) >= 0),
     clone,
     dependent.activeNodes,
-  );
+  ).filter((node) => !isMoveTarget(scores, node));
   const usable = reliable.filter((node) => !unreachable.includes(node));
   // An instance that has just started gets no clients before its verdict, unless an operator insists or no other is known to serve.
   const isUntested = (node: Node): boolean => verdictAwaitedUntil(clone, node) > state.now;
@@ -78,7 +88,10 @@ export function followServing(
       if (findsUnclaimed(node) && stays(node) && isRunningOn(clone, node)) allowed.add(node);
   const whyNot = (node: Node): string => {
     if (node === restarting) return 'is about to restart';
-    if (unreachable.includes(node)) return 'cannot be reached by clients';
+    if (unreachable.includes(node))
+      return verdictOn(clone, node)?.state === 'unreachable'
+        ? 'cannot be reached by clients'
+        : 'has never answered a client probe';
     if (usable.includes(node)) return 'is still being tested by the client probes';
     return isFlapping(node) ? 'keeps failing its health check' : 'is not ready to serve';
   };

@@ -15,6 +15,13 @@ export function clientsOf(rows: readonly ReachabilityRow[]): ServiceClients | un
   const [row] = ['unreachable', 'unverified', 'reachable'].flatMap((state) =>
     holders.filter((one) => one.state === state),
   );
-  if (row === undefined || row.state === 'reachable') return row && { state: row.state };
-  return { state: row.state, detail: row.state === 'unreachable' ? row.cause : unverifiedTexts[row.reason] };
+  if (row === undefined) return undefined;
+  if (row.state === 'unreachable') return { state: row.state, detail: row.cause };
+  if (row.state === 'unverified') return { state: row.state, detail: unverifiedTexts[row.reason], reason: row.reason };
+  const { state, verifiedPorts, unverifiedPorts } = row;
+  if (verifiedPorts === undefined) return { state };
+  const udp = unverifiedPorts?.some((one) => one.endsWith('/udp')) === true ? ' (UDP is not tested)' : '';
+  const rest = unverifiedPorts === undefined ? '' : `, but not on ${unverifiedPorts.join(', ')}${udp}`;
+  const detail = `verified on ${verifiedPorts.join(', ')}${rest}`;
+  return { state, detail, verifiedPorts, ...(unverifiedPorts !== undefined && { unverifiedPorts }) };
 }

@@ -10,6 +10,8 @@ import { plainSettings, type ResourceSettings, startupMs } from './settings.ts';
 
 const ROUND_MS = 45_000;
 const ROUNDS = 2;
+/** A limit below a rate that has already been accepted cannot be told from an outage. */
+const suddenFaults = portFaults.filter((one) => one !== 'tightlyLimited');
 
 export const probedResources: readonly ResourceSettings[] = [
   ...plainSettings.resources.slice(0, 1),
@@ -27,9 +29,10 @@ export const probedResources: readonly ResourceSettings[] = [
 export function clientProbePlan(seed: number): FaultPlan {
   const settings = { ...hotStandbySettings(seed), resources: probedResources };
   const { nodes } = settings;
-  const start = startupMs(settings) + 30_000;
+  // In their first minute, the probes confirm a failure only after a pause.
+  const start = startupMs(settings) + (seed % 4 === 0 ? 30_000 : 70_000);
   const portFaultsOf = (round: number): readonly Timed[] => {
-    const fault = pick(portFaults, seed, 'portFault', round);
+    const fault = pick(suddenFaults, seed, 'portFault', round);
     const forMs = pick([3000, 25_000, 35_000], seed, 'portFaultMs', round);
     const isEverywhere = fault !== 'blocksOutgoing' && share(seed, 'portFaultShared', round) < 0.25;
     const victims = isEverywhere

@@ -67,9 +67,18 @@ export type Obstacle = (typeof obstacles)[number];
 /**
  * The port of all services on a node. `closed`: its firewall drops connections from other machines, or with `closedAtAddress`, only
  * those to a floating address. `unbound`: the services listen only on the node's own address. `blocksOutgoing`: the node cannot connect
- * to that port anywhere.
+ * to that port anywhere. `boundToAddress`: the services listen only on their floating addresses, even as standbys. `rateLimited`: its firewall
+ * rejects a source's sixth connection in 30 s, as `ufw limit` does, or with `tightlyLimited` its fourth in a minute.
  */
-export const portFaults = ['closed', 'closedAtAddress', 'unbound', 'blocksOutgoing'] as const;
+export const portFaults = [
+  'closed',
+  'closedAtAddress',
+  'unbound',
+  'blocksOutgoing',
+  'boundToAddress',
+  'rateLimited',
+  'tightlyLimited',
+] as const;
 export type PortFault = (typeof portFaults)[number];
 
 /** Takes a snapshot of the disk of the node's copy, and restores it after `afterMs`, during an outage that lasts `forMs`. */

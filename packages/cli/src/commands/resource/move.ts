@@ -1,5 +1,5 @@
 /** `systole resource move`, `ban`, `clear` and `relocate`. */
-import { type Cib, servicesOfConfiguration } from '@systole/cib';
+import { type Cib, describeUnreachable, reachabilityIn, servicesOfConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { namesWithin } from '@systole/language/edits/find';
@@ -7,12 +7,12 @@ import { rowsNamed } from '@systole/language/edits/find';
 import * as edits from '@systole/language/edits/move';
 import { clearPlacement } from '@systole/language/edits/placement';
 import { relocateResources } from '@systole/language/edits/restart';
+import { present } from '../../host/time-zone.ts';
 import { letReplicasCatchUp, refuseBrokenTarget } from '../../shell/broken-replicas.ts';
 import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { operationFacts, untilFinished, withoutWaiting } from '../../shell/operations.ts';
 import type { WantedState } from '../../shell/wanted-state.ts';
-import { present } from '../../host/time-zone.ts';
 
 const readTarget = async (context: Context, args: readonly string[]): Promise<edits.Target> =>
   edits.readTarget(args, operationFacts(context, await context.client.status()));
@@ -30,7 +30,9 @@ export async function move(context: Context, args: readonly string[]): Promise<v
     ...moved,
     ...(service?.ids ?? []),
   ]);
-  await refuseBrokenTarget(context, await context.client.cib(), moved, target);
+  const latest = await context.client.cib();
+  await refuseBrokenTarget(context, latest, moved, target);
+  if (service !== undefined) warnIfUnreachable(context, latest, service.name, node);
   let ids: readonly string[] = [];
   let planned: Cib | undefined;
   const hasInstances = configuration.resources.some(
@@ -69,6 +71,16 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   context.remark(
     `${ids.join(', ')} remains in effect, because without it the cluster would: ${effects.join('; ')}. Remove it with: systole resource clear ${id}`,
   );
+}
+
+function warnIfUnreachable(context: Context, cib: Cib, name: string, node: string): void {
+  const verdict = reachabilityIn(cib).find((one) => one.service === name && one.node === node);
+  if (verdict?.state === 'unreachable')
+    context.remark(`warning: ${describeUnreachable(verdict.service, node, verdict)}: ${verdict.cause}`);
+  else if (verdict?.state === 'unverified' && verdict.isAvoided === true)
+    context.remark(
+      `warning: ${verdict.service} has never answered a client probe on ${node}; check the firewall there`,
+    );
 }
 
 /** Describes how running resources would be interrupted. */

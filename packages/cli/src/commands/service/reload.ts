@@ -77,7 +77,7 @@ function problemsOf(
 ): readonly string[] {
   if (unreachable === undefined) return problems;
   const text = describeStall(name, { reason: 'unreachable', node: { name: node }, detail: unreachable.cause });
-  if (!context.options.isForced && !(wasUnreachable && unreachable.reason === 'no-answer')) return [text];
+  if (!context.options.isForced && !(wasUnreachable && unreachable.reason !== 'not-listening')) return [text];
   context.remark(`warning: ${text}`);
   return [];
 }

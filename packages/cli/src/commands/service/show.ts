@@ -1,5 +1,5 @@
 /** `systole service show`: the settings of one service, under the names of their options. */
-import type { ServiceData } from '@systole/api';
+import type { ServiceClients, ServiceData } from '@systole/api';
 import type { Configuration, ServiceParts } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import {
@@ -31,6 +31,12 @@ function storageRows({ name, isCloned }: ServiceParts, data: ServiceData | undef
   ];
 }
 
+function clientRows(clients: ServiceClients | undefined): Rows {
+  if (clients?.detail === undefined) return [];
+  const prefix = { reachable: '', unreachable: 'unreachable: ', unverified: 'not verified: ' }[clients.state];
+  return [['client access', prefix + clients.detail]];
+}
+
 /** What the standby checks leave out. */
 function comparisonRows(configuration: Configuration, service: ServiceParts, { standbyFiles }: Settings): Rows {
   const { own, containers } = layoutOf(configuration, service);
@@ -44,7 +50,7 @@ export async function show(context: Context, name: string): Promise<void> {
   const service = serviceNamed(configuration, name);
   const settings = withoutSecretSettings(readSettings(configuration, service));
   const { programs, addresses, isForking = false, ...rest } = settings;
-  const { data } = (await context.client.status()).services?.find((one) => one.name === name) ?? {};
+  const { data, clients } = (await context.client.status()).services?.find((one) => one.name === name) ?? {};
   const { directories = [], copies = [], sizeMib, port } = service.volume ?? {};
   const ofVolume = [
     ...directories.map((path) => ['data', path]),
@@ -60,7 +66,7 @@ export async function show(context: Context, name: string): Promise<void> {
       volume: { directories, disks: copies.map(({ node, disk }) => ({ node, disk })), sizeMib, port },
     }),
     resources: service.ids,
-    ...defined({ storage: data }),
+    ...defined({ storage: data, clients }),
   };
   const rows = [
     ['service', name],
@@ -68,6 +74,7 @@ export async function show(context: Context, name: string): Promise<void> {
     ...comparisonRows(configuration, service, settings),
     ...ofVolume,
     ...storageRows(service, data),
+    ...clientRows(clients),
     ['resources', service.ids.join(', ')],
   ];
   context.answer(facts, table(rows.map(([option = '', value = '']) => [`${option}:`, value])));

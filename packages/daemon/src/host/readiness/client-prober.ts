@@ -43,7 +43,8 @@ export class ClientProber {
     const addresses = (await this.#attempt('addresses', service, () => this.#localAddresses())) ?? [];
     if (effect.type === 'readSockets') {
       const sockets = await this.#attempt('sockets', service, () => this.#parts.sockets.socketsOf(service));
-      return { type: 'socketsRead', service, id, addresses, ...defined({ sockets }) };
+      const nodeAddress = this.#parts.addressOf(effect.node);
+      return { type: 'socketsRead', service, id, addresses, ...defined({ sockets, nodeAddress }) };
     }
     const probeAll = () => Promise.all(effect.targets.map((one) => this.#inTurn(() => this.#probe(one, addresses))));
     const outcomes = (await this.#attempt('probes', service, probeAll)) ?? effect.targets.map(() => 'error' as const);

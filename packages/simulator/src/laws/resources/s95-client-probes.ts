@@ -1,10 +1,10 @@
 /**
  * S95: no member's status calls a service healthy for longer than a check interval and its confirmation while no client is served.
- * S96: a fault of the ports restarts and fences nothing, and an observer's own fault moves nothing.
+ * S96: a fault of the ports restarts and fences nothing, and one that affects only the probes moves nothing.
  */
 import { resourceIdOf } from '@systole/cib';
 import { type ClientService, clientServices } from '../../plan/client-services.ts';
-import type { Fault } from '../../plan/fault.ts';
+import type { Fault, PortFault } from '../../plan/fault.ts';
 import { firstMachines } from '../../plan/machine-numbers.ts';
 import type { ClusterSettings } from '../../plan/settings.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
@@ -12,10 +12,19 @@ import { LastReports, tagText } from '../shared/last-reports.ts';
 import type { Law, TrueWorld } from '../shared/law.ts';
 
 const SAMPLE_MS = 250;
-/** The interval of 5 s, three attempts of 2 s with 1 s between them, and a second to publish the result. */
-const HEALTHY_MAX_MS = 14_000;
+/** The interval of 10 s, three attempts of 2 s with 1 s between them, and a second to publish the result. */
+const HEALTHY_MAX_MS = 19_000;
+/** The same with a pause of up to 75 s for a suspected rate limit, during which the status must say so. */
+const PAUSED_MAX_MS = HEALTHY_MAX_MS + 75_000;
+/** Clients are served during these. */
+const harmlessFaults: ReadonlySet<PortFault> = new Set([
+  'blocksOutgoing',
+  'boundToAddress',
+  'rateLimited',
+  'tightlyLimited',
+]);
 /** A member learns the port, and probes it. */
-const REACHED_MS = 12_000;
+const REACHED_MS = 17_000;
 
 export const clientProbeLaws = (settings: ClusterSettings): readonly Law[] =>
   settings.resources.some(({ ip }) => ip !== undefined) ? [healthyMeansServed(settings), probesDoNoHarm(settings)] : [];
@@ -90,7 +99,7 @@ function healthyMeansServed(settings: ClusterSettings): Law {
         if (row?.state !== 'healthy' || isUnverified) wrongSince.delete(key);
         else if (!wrongSince.has(key)) wrongSince.set(key, now);
         const forMs = now - (wrongSince.get(key) ?? now);
-        if (forMs > HEALTHY_MAX_MS)
+        if (forMs > (row?.clients?.reason === 'paused' ? PAUSED_MAX_MS : HEALTHY_MAX_MS))
           return `${world.nameOf(machine)} has called ${service.name} healthy for ${forMs} ms, in which no client was served`;
       }
     }
@@ -110,13 +119,13 @@ function probesDoNoHarm(settings: ClusterSettings): Law {
     if (faults.length === 0 || faults.some(({ kind }) => kind !== 'port')) return undefined;
     if (event.type === 'power') return `${world.nameOf(event.machine)} lost power after a fault of a port`;
     if (event.after !== 'stopping') return undefined;
-    const isObserverFault = faults.every((one) => one.kind === 'port' && one.fault === 'blocksOutgoing');
-    if (moving.has(resourceIdOf(event.instance)) && !isObserverFault) return undefined;
-    return `${event.instance} was stopped on ${world.nameOf(event.machine)} after a fault of ${isObserverFault ? 'an observer' : 'a port'}`;
+    const isHarmless = faults.every((one) => one.kind === 'port' && harmlessFaults.has(one.fault));
+    if (moving.has(resourceIdOf(event.instance)) && !isHarmless) return undefined;
+    return `${event.instance} was stopped on ${world.nameOf(event.machine)} after a fault of a port${isHarmless ? ' that affects no client' : ''}`;
   };
   return {
     id: 'S96',
-    statement: "client probes move only a hot standby's address, and not for an observer's fault",
+    statement: "client probes move only a hot standby's address, and not for a fault that affects only the probes",
     see,
   };
 }

@@ -17,6 +17,11 @@ import type { ServiceNetwork } from './service-network.ts';
 
 export const servicePort = 80;
 
+const rateLimits = [
+  { fault: 'rateLimited', hitCount: 6, windowMs: 30_000 },
+  { fault: 'tightlyLimited', hitCount: 4, windowMs: 60_000 },
+] as const;
+
 interface ServicePortsParts {
   readonly seed: number;
   readonly events: EventQueue;
@@ -36,6 +41,8 @@ export class ServicePorts {
   readonly #unreachableReleases = new Set<string>();
   /** The instances that were started from such a release. */
   readonly #unreachable = new WeakSet<Service>();
+  /** The times of the connections that a rate limit has counted, by source, destination and service. */
+  readonly #hits = new Map<string, readonly number[]>();
   #isHealed = false;
 
   constructor(parts: ServicePortsParts) {
@@ -117,11 +124,8 @@ export class ServicePorts {
   #read(machine: number, { address, servers }: ClientService) {
     const own = `10.0.0.${machine}`;
     const addresses = [own, ...(address !== undefined && this.#runsAll(machine, [address.id]) ? [address.ip] : [])];
-    const bound = this.#isLoopbackOnly(machine, servers)
-      ? '127.0.0.1'
-      : this.#has(machine, 'unbound')
-        ? own
-        : '0.0.0.0';
+    const open = this.#has(machine, 'boundToAddress') && address !== undefined ? address.ip : '0.0.0.0';
+    const bound = this.#isLoopbackOnly(machine, servers) ? '127.0.0.1' : this.#has(machine, 'unbound') ? own : open;
     const socket = { protocol: 'tcp', address: bound, port: servicePort } as const;
     return { addresses, ...(this.#runsAll(machine, servers) && { sockets: [socket] }) };
   }
@@ -131,13 +135,25 @@ export class ServicePorts {
     if (from === to) return this.#runsAll(to, service.servers) ? 'open' : 'refused';
     if (!this.#isConnected(from)) return 'timeout';
     if (isAtAddress && !this.#runsAll(to, [service.address?.id ?? ''])) return 'unreachable';
-    return this.#accepts(to, service, isAtAddress);
+    return this.#isLimited(from, to, service) ? 'refused' : this.#accepts(to, service, isAtAddress);
+  }
+
+  /** As with the `recent` match of iptables, a rejected connection counts twice. */
+  #isLimited(from: number, to: number, { name }: ClientService): boolean {
+    const limit = rateLimits.find(({ fault }) => this.#has(to, fault));
+    if (limit === undefined) return false;
+    const [key, { now }] = [`${from} ${to} ${name}`, this.#parts.events];
+    const hits = [...(this.#hits.get(key) ?? []), now].filter((at) => now - at <= limit.windowMs);
+    const isLimited = hits.length >= limit.hitCount;
+    this.#hits.set(key, isLimited ? [...hits, now] : hits);
+    return isLimited;
   }
 
   #accepts(machine: number, { servers }: ClientService, isAtAddress: boolean): ProbeOutcome {
     const isFiltered = this.#has(machine, 'closed') || (isAtAddress && this.#has(machine, 'closedAtAddress'));
     if (isFiltered || !this.#isConnected(machine)) return 'timeout';
-    const isUnbound = this.#isLoopbackOnly(machine, servers) || (isAtAddress && this.#has(machine, 'unbound'));
+    const isUnbound =
+      this.#isLoopbackOnly(machine, servers) || this.#has(machine, isAtAddress ? 'unbound' : 'boundToAddress');
     return this.#runsAll(machine, servers) && !isUnbound ? 'open' : 'refused';
   }
 
