@@ -49,7 +49,9 @@ test('a release that only its own node can reach is tried on one standby, howeve
     [50, deploy(1, { isUnreachable: true })],
   );
   expect(violation).toBeUndefined();
-  expect(text).toMatch(/service deploy[^\n]*is unreachable on (\w+): it listens on 127.0.0.1:80[^]*service deploy[^\n]*is unreachable on \1/);
+  expect(text).toMatch(
+    /service deploy[^\n]*is unreachable on (\w+): it listens on 127.0.0.1:80[^]*service deploy[^\n]*is unreachable on \1/,
+  );
 });
 
 test('in a mixed cluster, the daemons finish the restart of a killed command, and release its turn', () => {

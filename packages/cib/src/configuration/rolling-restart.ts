@@ -1,6 +1,7 @@
 /** What the CIB records for the rolling restart of a hot standby. The policy engine derives everything else. */
 import type { Configuration } from '../model/configuration.ts';
 import { type OperationRecord, startCallsName } from '../model/status.ts';
+import { metaAttribute } from '../options/read.ts';
 import { constraintPurpose } from './constraint-purpose.ts';
 
 /** The keys of a `StandbyRevision` in an action's meta attributes, and in the `other` attributes of its record. */
@@ -94,3 +95,7 @@ export const unreachableNodes = ({ constraints }: Configuration, clone: string):
 
 /** Followed by a service's name. This transient attribute holds the cause of a failed deploy that no command has reported. */
 export const deployFailurePrefix = 'deploy-failed-';
+
+/** Whether a clone with these meta attributes is a hot standby. The attribute has no effect on a promotable clone. */
+export const declaresHotStandby = (meta: ReadonlyMap<string, string>): boolean =>
+  metaAttribute(meta, 'hot-standby') && !metaAttribute(meta, 'promotable');

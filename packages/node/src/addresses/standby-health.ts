@@ -2,7 +2,7 @@
 import {
   allPrimitives,
   type Configuration,
-  metaAttribute,
+  declaresHotStandby,
   type NodeState,
   type Resource,
   resourceIdOf,
@@ -12,10 +12,6 @@ import { isActive, isPending, lastFailureId, newestOf } from '@systole/crm';
 
 const primitivesOf = (resource: Resource): readonly string[] => allPrimitives([resource]).map(({ id }) => id);
 
-/** As in the policy engine, the attribute has no effect on a promotable clone. */
-export const isHotStandby = (meta: ReadonlyMap<string, string>): boolean =>
-  metaAttribute(meta, 'hot-standby') && !metaAttribute(meta, 'promotable');
-
 function findStandbys({ resources, constraints }: Configuration): ReadonlyMap<string, readonly string[]> {
   const roots = new Map<string | undefined, Resource>();
   for (const root of resources) for (const id of [root.id, ...primitivesOf(root)]) roots.set(id, root);
@@ -24,7 +20,7 @@ function findStandbys({ resources, constraints }: Configuration): ReadonlyMap<st
     if (constraint.kind !== 'colocation' || (constraint.score ?? 0) <= 0) continue;
     const [dependent, primary] = [roots.get(constraint.dependent), roots.get(constraint.primary)];
     if (dependent === undefined || primary?.kind !== 'clone') continue;
-    if (!isHotStandby(unconditionalValues(primary.meta))) continue;
+    if (!declaresHotStandby(unconditionalValues(primary.meta))) continue;
     for (const id of primitivesOf(dependent)) found.set(id, [...(found.get(id) ?? []), ...primitivesOf(primary)]);
   }
   return found;

@@ -1,8 +1,9 @@
 /** Finds the services that are probed, and what runs of them on one node. */
 import {
   allPrimitives,
-  type Configuration,
   clusterOption,
+  type Configuration,
+  declaresHotStandby,
   healthOf,
   metaAttribute,
   type OperationRecord,
@@ -14,7 +15,6 @@ import {
   unconditionalValues,
 } from '@systole/cib';
 import { isPending, lastFailureId, newestOf } from '@systole/crm';
-import { isHotStandby } from '../addresses/standby-health.ts';
 
 export interface ProbedService {
   readonly name: string;
@@ -61,7 +61,7 @@ export function probedServices(configuration: Configuration): readonly ProbedSer
     const primitives = allPrimitives(servers.flatMap((id) => byId.get(id) ?? []));
     return {
       name,
-      isHotStandby: service.isCloned && isHotStandby(meta),
+      isHotStandby: service.isCloned && declaresHotStandby(meta),
       isManaged:
         !clusterOption(configuration, 'maintenance-mode') &&
         !valuesOf('is-managed').includes(false) &&

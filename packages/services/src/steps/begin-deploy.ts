@@ -1,7 +1,7 @@
 /** Begins a deploy, for the shell and the console. */
 import {
   type Cib,
-  metaAttribute,
+  declaresHotStandby,
   reachabilityIn,
   type TurnClaim,
   unconditionalValues,
@@ -35,7 +35,7 @@ const marginMs = 30_000;
 
 export const isHotStandby = ({ configuration }: Cib, name: string): boolean =>
   configuration.resources.some(
-    ({ id, kind, meta }) => id === name && kind === 'clone' && metaAttribute(unconditionalValues(meta), 'hot-standby'),
+    ({ id, kind, meta }) => id === name && kind === 'clone' && declaresHotStandby(unconditionalValues(meta)),
   );
 
 /** `cib` must say whether the cluster has quorum. @throws SystoleError if the service cannot be restarted now. */
