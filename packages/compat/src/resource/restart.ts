@@ -14,16 +14,27 @@ const defaultTimeoutMs = 3_600_000;
 const stillBusy = (timeoutMs: number): CommandOutput =>
   failure(exitCodes.timeout, `the cluster still has pending actions after ${timeoutMs / 1000} s; see systole status`);
 
-/** Scripts use this to wait for an idle cluster, also before they repair something, so an unfinished roll is only a warning. */
+/**
+ * Fails if a rolling restart stalls during the wait. Scripts also use this to wait for an idle cluster before they repair something,
+ * so one that had stalled before, or that is only paused, is a warning.
+ */
 export async function wait(call: ResourceCall): Promise<CommandOutput> {
+  const { context } = call;
   const timeoutMs = timeoutOf(call) ?? defaultTimeoutMs;
   if (typeof timeoutMs !== 'number') return timeoutMs;
-  if (!(await call.context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
-  const errors = reportRolls(call.context.clusterState()).map(
-    ({ resource, outdated, stall }) =>
-      `warning: the rolling restart of ${resource} has not reached ${outdated.join(', ')}${stall === undefined ? '' : `, because ${stall.text}`}; see systole status`,
+  const running = reportRolls(context.clusterState()).flatMap(({ resource, state }) =>
+    state === 'running' ? resource : [],
   );
-  return { ...success(), errors };
+  if (!(await context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
+  const unfinished = reportRolls(context.clusterState());
+  const hasStalled = unfinished.some(({ resource, state }) => state === 'stalled' && running.includes(resource));
+  const texts = unfinished.map(
+    ({ resource, outdated, stall }) =>
+      `the rolling restart of ${resource} has not reached ${outdated.join(', ')}${stall === undefined ? '' : `, because ${stall.text}`}; see systole status`,
+  );
+  return hasStalled
+    ? failure(exitCodes.error, ...texts)
+    : { ...success(), errors: texts.map((text) => `warning: ${text}`) };
 }
 
 /** With `--node`, restarts only the instance of a clone or bundle on that node. The cluster continues after a timeout. */
