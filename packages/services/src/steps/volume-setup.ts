@@ -8,6 +8,7 @@ import { sh } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { moveResource } from '@systole/language/edits/placement';
 import { setRole } from '@systole/language/edits/resource-meta';
+import { withValue } from '@systole/language/model/values';
 import { observedRows } from '@systole/pe';
 import {
   announced,
@@ -59,6 +60,8 @@ export interface VolumeSetup extends VolumeFiles {
   readonly outside: readonly OutsideCopies[];
   /** Present if the cluster already manages the service. */
   readonly existing?: { readonly startup: Startup; readonly isStarted: boolean };
+  /** The previous values of the existing service's meta attributes that `change` edits. One without a value was not set. */
+  readonly previousMeta?: readonly { readonly id: string; readonly name: string; readonly value?: string }[];
 }
 
 const connectTimeoutMs = 60_000;
@@ -163,7 +166,13 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
   const stop = (all: readonly OutsideCopies[]) =>
     all.toReversed().flatMap((copies) => stopping(copies, timeoutMs).map(announced));
   const disable = (all: readonly OutsideCopies[]) => all.flatMap((copies) => disabling(copies, true));
-  const remove = (draft: Draft): void => removeService(draft, created);
+  const remove = (draft: Draft): void => {
+    removeService(draft, created);
+    for (const one of setup.previousMeta ?? []) {
+      const item = draft.find(one.id);
+      if (item !== undefined) draft.update(withValue(item, 'meta', one.name, one.value));
+    }
+  };
   const resources = [name, volume.clone];
   const removal = stopAndRemove({ resources, primitives, remove, stopTimeoutMs: timeoutMs });
   const explain = readingLog(name);

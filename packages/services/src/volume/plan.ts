@@ -1,6 +1,16 @@
 /** The plan for a new replicated volume, and the input of the procedure that creates it. */
 import type { Ownership } from '@systole/api';
-import { type Cib, type Configuration, diff, type Volume, type VolumeCopy } from '@systole/cib';
+import {
+  type Cib,
+  type Configuration,
+  diff,
+  serviceMetaName,
+  serviceRoleMetaName,
+  type Volume,
+  type VolumeCopy,
+} from '@systole/cib';
+import { Draft } from '@systole/language/draft/draft';
+import { readValue } from '@systole/language/model/values';
 import { startupOf } from '../definition/change-plan.ts';
 import type { Surveys } from '../definition/preflight.ts';
 import { serviceNamed } from '../parts.ts';
@@ -31,6 +41,23 @@ export function onDataNodes(surveys: Surveys, { copies }: Volume): Surveys {
   return { ...surveys, programs: surveys.programs.map(only), addresses: surveys.addresses.map(only) };
 }
 
+/** A volume marks its service, and replaces `--no-data`. A rollback restores these values. */
+function changedMeta(
+  before: Configuration,
+  after: Configuration,
+  service: string,
+): NonNullable<VolumeSetup['previousMeta']> {
+  const [old, next] = [new Draft(before), new Draft(after)];
+  return serviceNamed(before, service).ids.flatMap((id) =>
+    [serviceMetaName, serviceRoleMetaName, 'data-storage'].flatMap((name) => {
+      const value = readValue(old.need(id), 'meta', name);
+      return value === readValue(next.need(id), 'meta', name)
+        ? []
+        : [{ id, name, ...(value !== undefined && { value }) }];
+    }),
+  );
+}
+
 /** @param configuration Has the service, but not yet its volume. */
 export function setupOf(
   cib: Cib,
@@ -56,7 +83,7 @@ export function setupOf(
     startup: { ...startup, primitives: [primitive, ...startup.primitives] },
     endpoints: endpointsOf(after, name),
     outside: outside.map((one) => ({ ...one, unused: one.unused.filter(isDataNode) })),
-    ...(existing !== undefined && { existing }),
+    ...(existing !== undefined && { existing, previousMeta: changedMeta(configuration, after, name) }),
   };
 }
 
