@@ -7,8 +7,10 @@ import type { Constraint } from '../model/constraints.ts';
 /** Whether `id` is `base` or one of `base2`, `base3`, …, which the service commands use if it is taken. */
 const isNumbered = (id: string, base: string): boolean => id.startsWith(base) && /^\d*$/.test(id.slice(base.length));
 
-export function inferredPurpose(constraint: Constraint): 'needs' | 'volume-nodes' | undefined {
+export function inferredPurpose(constraint: Constraint): 'needs' | 'address' | 'volume-nodes' | undefined {
   const { id } = constraint;
+  if (constraint.kind === 'colocation')
+    return id === `${constraint.primary}-ip-with-${constraint.primary}` ? 'address' : undefined;
   if (constraint.kind === 'order')
     return constraint.symmetrical === false && id.startsWith(`${constraint.then}-after-`) ? 'needs' : undefined;
   return constraint.kind === 'location' && id === `${constraint.resource}-nodes` ? 'volume-nodes' : undefined;

@@ -204,7 +204,8 @@ describe('a wrong mark', () => {
 
   test('leaves a part without an owner if the evidence is even', () => {
     const text = 'primitive app Dummy\nclone blog app\n# systole-address\ncolocation c 10: shop-ip blog';
-    const after = load(text, rewritten(all, withoutComments));
+    const renamed = rewritten(all, (old) => withoutComments(old).replace('shop-ip-with-shop', 'follows'));
+    const after = load(text, renamed);
     expect(members(after)).toMatchObject({ shop: 'shop', blog: 'blog', 'shop-ip': 'shop-ip' });
   });
 
@@ -298,4 +299,10 @@ describe('the addresses of a clone', () => {
     const after = set(set(two, 'backup --needs shop'), 'shop --unset ip');
     expect(printConfiguration(after)).toContain('order backup-after-shop Mandatory: shop backup symmetrical=false');
   });
+});
+
+test('a service of release 0.7.0 keeps its address if that is also colocated with something else', () => {
+  const tied = load('colocation near 10: shop-ip backup', unmarked(all));
+  expect(members(tied)).toEqual(expected);
+  expect(members(withMarks(tied, 'shop'))).toEqual(expected);
 });
