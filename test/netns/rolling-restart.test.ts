@@ -74,5 +74,15 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
     expect(await stalling('local', /web is unreachable on n\d: .*connection refused/u)).toBe(1);
     expect(await cluster.runsOn('address')).toBe(holder);
     expect(await withoutOutage(() => lab.systole('n2', 'service', 'deploy', 'web', '--min-uptime=1s'))).toBe(3);
+
+    // The only instance restarts in place, and is tested too.
+    const last = await cluster.runsOn('address');
+    for (const node of nodes.filter((one) => one !== last))
+      await lab.systole('n1', '--wait=60', 'node', 'standby', node);
+    await lab.file('invalid', '');
+    const pid = await lab.machine(String(last)).run('cat', '/run/flaky.pid');
+    const refusal = await lab.trySystole('n1', ['resource', 'restart', 'web']);
+    expect(refusal.stderr).toContain('web was not restarted');
+    expect(await lab.machine(String(last)).run('cat', '/run/flaky.pid')).toBe(pid);
   }, 600_000);
 });

@@ -171,6 +171,8 @@ async function statusBeforeRestart(context: Context, ids: readonly string[]): Pr
 
 export async function restart(context: Context, ids: readonly string[]): Promise<void> {
   const before = await statusBeforeRestart(context, ids);
+  const checks = before.hotStandbys?.length ? await import('../../shell/release-checks.ts') : undefined;
+  const soleInstances = (await checks?.checkBeforeRestart(context, ids, before)) ?? [];
   const begun = await changeConfiguration(
     withoutWaiting(context),
     `resource restart ${ids.join(' ')}`,
@@ -190,6 +192,7 @@ export async function restart(context: Context, ids: readonly string[]): Promise
     const unmet = left.map(({ id, node }) => `${id} was not stopped on ${node}`);
     throw await unreached(context, [...stallsOfRestart(begun.cib.configuration, after, present()), ...unmet]);
   }
+  if (!context.options.isForced) for (const one of soleInstances) await checks?.needReachable(context, one);
   const { shutdownsAbortedSince } = await import('@systole/diagnostics/findings/postgresql');
   const [aborted] = shutdownsAbortedSince(begun.cib, after);
   if (aborted !== undefined)

@@ -2,11 +2,9 @@
 import type { ServiceParts } from '@systole/cib';
 import { defined, indented, sh, SystoleError } from '@systole/kernel';
 import type { Failure } from '@systole/procedures/driven-record';
-import { stateOf } from '@systole/procedures/services';
 import { serviceNamed } from '@systole/services/parts';
 import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
 import { awaitNeededServices } from '@systole/services/steps/needed-services';
-import { releaseProblems } from '@systole/services/steps/release-problems';
 import { present } from '../../host/time-zone.ts';
 import { deployOptions } from '../../options/service.ts';
 import { durationArgument } from '../../shell/arguments.ts';
@@ -16,6 +14,7 @@ import type { Context } from '../../shell/context.ts';
 import { hasEarlierMembers } from '../../shell/driven.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { execute, startRun } from '../../shell/procedure.ts';
+import { checkStandbys } from '../../shell/release-checks.ts';
 import { serviceRow } from './list.ts';
 import { inTurn, runService } from './procedure.ts';
 import { announce, logOf } from './report.ts';
@@ -66,19 +65,6 @@ export async function deploy(context: Context, args: readonly string[]): Promise
       restarted.length === 0 ? 'nothing to restart' : `${name} was restarted on ${restarted.toSorted().join(', ')}.`,
     );
   });
-}
-
-async function checkStandbys(context: Context, service: ServiceParts): Promise<void> {
-  const { standbyProblems = [], recentDifferences = [] } = await context.client.getResilience({ wait: true });
-  const { failures } = await context.client.status();
-  const state = stateOf(await liveCib(context), present());
-  const { all, blocking } = releaseProblems(service, [...standbyProblems, ...recentDifferences], failures, state);
-  if (blocking.length > 0 && !context.options.isForced)
-    throw new SystoleError(
-      'refused',
-      `${service.name} was not restarted:${indented(blocking.map(({ text }) => text))}\nFix the release, or use --force.`,
-    );
-  for (const { text } of all) context.remark(`warning: ${text}`);
 }
 
 async function explained(
