@@ -80,9 +80,9 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
     for (const node of nodes.filter((one) => one !== last))
       await lab.systole('n1', '--wait=60', 'node', 'standby', node);
     await lab.file('invalid', '');
-    const pid = await lab.machine(String(last)).run('cat', '/run/flaky.pid');
+    const pid = await lab.machine(last).run('cat', '/run/flaky.pid');
     const refusal = await lab.trySystole('n1', ['resource', 'restart', 'web']);
     expect(refusal.stderr).toContain('web was not restarted');
-    expect(await lab.machine(String(last)).run('cat', '/run/flaky.pid')).toBe(pid);
+    expect(await lab.machine(last).run('cat', '/run/flaky.pid')).toBe(pid);
   }, 600_000);
 });

@@ -63,7 +63,7 @@ export { namedResources } from './configuration/named-resources.ts';
 export * from './configuration/pending-operations.ts';
 export { isTemporary, temporaryConstraint } from './configuration/temporary-constraints.ts';
 export * from './configuration/primitives.ts';
-export * from './configuration/restart-checks.ts';
+export * from './changes/restart-checks.ts';
 export * from './configuration/rolling-restart.ts';
 export * from './acl/secrets.ts';
 export { withoutCredentials, withoutLoggedSecrets, withoutSecrets } from './acl/redaction.ts';

@@ -1,7 +1,7 @@
 /** Lets the DC correct failures that are dated in the future, so that they expire. */
 import { futureFailures } from '@systole/crm';
 import type { Backend } from '../http/request/backend.ts';
-import type { PeriodicCheck } from './periodic-check.ts';
+import type { PeriodicCheck } from './runtime/periodic-check.ts';
 
 const checkEveryMs = 5000;
 

@@ -3,7 +3,7 @@ import { nodeState, procedureAttribute, transientAttributes } from '@systole/crm
 import { procedureFindings } from '@systole/diagnostics/findings/procedure';
 import { defined } from '@systole/kernel';
 import type { Backend } from '../http/request/backend.ts';
-import type { PeriodicCheck } from './periodic-check.ts';
+import type { PeriodicCheck } from './runtime/periodic-check.ts';
 
 const checkEveryMs = 3000;
 

@@ -5,7 +5,7 @@
 import { nodeState, resilienceAttribute, transientAttributes } from '@systole/crm';
 import type { ClusterNode } from '@systole/node';
 import type { ResilienceMonitor } from '@systole/status/resilience-monitor';
-import type { PeriodicCheck } from './periodic-check.ts';
+import type { PeriodicCheck } from './runtime/periodic-check.ts';
 
 /** A weak point is reported when two checks in a row find it, so a rolling restart sends no alert. */
 const checkIntervalMs = 15_000;

@@ -6,7 +6,7 @@ import { exposedPasswordAttribute, isExposedPassword } from '@systole/diagnostic
 import type { Logger } from '@systole/linux/system/log';
 import type { TaskRunner } from '@systole/machine/task-runner';
 import { readReplicationLogin } from '../host/cluster-query/replication-login.ts';
-import type { PeriodicCheck } from '../host/periodic-check.ts';
+import type { PeriodicCheck } from '../host/runtime/periodic-check.ts';
 import type { Backend } from '../http/request/backend.ts';
 
 const tickMs = 2000;

@@ -6,7 +6,7 @@ import { isDriven, isForced, progressOf } from '@systole/procedures/driven-recor
 import { Driver, isRefusal, stepOrigin } from '@systole/procedures/driven/driver';
 import { kinds } from '@systole/services/steps/kinds';
 import { nodeAddresses } from '@systole/status/membership';
-import type { PeriodicCheck } from '../host/periodic-check.ts';
+import type { PeriodicCheck } from '../host/runtime/periodic-check.ts';
 import type { Backend } from '../http/request/backend.ts';
 import { fulfil } from './procedure-requests.ts';
 

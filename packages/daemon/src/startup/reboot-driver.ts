@@ -2,14 +2,14 @@
 import { existsSync } from 'node:fs';
 import type { StandbyProblem, StandbyReport } from '@systole/api';
 import { diff, type Procedure, withQuorum } from '@systole/cib';
+import { bootId } from '@systole/linux/system/boot';
+import type { Logger } from '@systole/linux/system/log';
 import type { ClusterFacts } from '@systole/procedures/obstacles';
 import { phaseOf } from '@systole/procedures/reboot/phases';
 import { advanceReboot, factsNeeded } from '@systole/procedures/reboot/reboot';
-import { bootId } from '@systole/linux/system/boot';
-import type { Logger } from '@systole/linux/system/log';
-import { compareReports } from '@systole/status/standby/compare-reports';
 import { isOnlyRetrying } from '@systole/procedures/retries';
-import type { PeriodicCheck } from '../host/periodic-check.ts';
+import { compareReports } from '@systole/status/standby/compare-reports';
+import type { PeriodicCheck } from '../host/runtime/periodic-check.ts';
 import type { Backend } from '../http/request/backend.ts';
 import { checkStandbys, problemsAhead } from '../http/request/standby-checks.ts';
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { runWhileNeeded } from '../../src/host/periodic-check.ts';
+import { runWhileNeeded } from '../../src/host/runtime/periodic-check.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

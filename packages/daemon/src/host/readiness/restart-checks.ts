@@ -18,7 +18,7 @@ import { defined } from '@systole/kernel';
 import { runningSince } from '@systole/node';
 import { isHotStandby } from '@systole/services/steps/begin-deploy';
 import { hasStandbyChecks } from '@systole/status/standby/configured-checks';
-import type { PeriodicCheck } from '../periodic-check.ts';
+import type { PeriodicCheck } from '../runtime/periodic-check.ts';
 
 /** A rolling restart is waiting for the result. */
 const dueIntervalMs = 200;

@@ -1,5 +1,5 @@
 /** Periodic checks that are needed only in some states of the cluster, and do not wake an idle daemon in the others. */
-import type { Daemon } from './daemon.ts';
+import type { Daemon } from '../daemon.ts';
 
 export interface PeriodicCheck {
   readonly intervalMs: number;
