@@ -128,6 +128,7 @@ export function serviceRows(
       instances: [...active, ...(isShort ? stopped : [])].toSorted(byNode),
       ...defined({ clients: clientsOf(verdicts), failover: service.failover, data: service.data }),
     };
+    const expectsReplica = Math.min(service.instancesMax ?? Infinity, report.nodes.length) > 1;
     const verdict: Verdict = isStopped
       ? { state: 'stopped' }
       : (outage([...new Set([...(volume ? [volume] : []), ...servers.primitives, ...own])], report) ??
@@ -135,6 +136,7 @@ export function serviceRows(
         lostClients(verdicts) ??
         impairment(row, about(own), missingOn(row.instances, impaired, report), [
           ...lostRedundancy(service, volume),
+          ...(expectsReplica && programs.some(isLonePrimary) ? ['no redundancy (no replica is running)'] : []),
           ...about(volume ? [volume] : []).degraded.map(({ reason }) => reason),
         ]));
     const isInterrupted = !isStopped && own.some((one) => isUnavailable(one) && wasInService(one.name));
@@ -205,6 +207,12 @@ const lostRedundancy = ({ volume }: ServiceParts, primitive: Primitive | undefin
     const cause = replication === undefined ? 'not running' : (replication.cause ?? replicationLabel(replication));
     return `no redundancy (${node}: ${cause})`;
   });
+
+const databaseAgents: ReadonlySet<string | undefined> = new Set(['ocf:systole:pgsql', 'ocf:systole:redis']);
+
+const isLonePrimary = ({ rows }: Primitive): boolean =>
+  rows.some(({ role, agent }) => role === 'Promoted' && databaseAgents.has(agent)) &&
+  rows.every(({ role }) => role === 'Promoted' || role === 'Stopped');
 
 /** For a service that is available. */
 function impairment(

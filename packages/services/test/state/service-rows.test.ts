@@ -5,6 +5,7 @@ import { degradedResources } from '@systole/crm';
 import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { Draft } from '@systole/language/draft/draft';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { banUnreachable } from '@systole/language/edits/placement';
 import { inject } from '@systole/pe';
 import { readCib } from '@systole/status/status-report';
@@ -140,6 +141,24 @@ test('a broken replica degrades its service', () => {
       { role: 'replica', state: 'healthy', detail: 'in sync' },
       { role: 'replica', state: 'degraded', detail: 'replication broken' },
     ],
+  });
+});
+
+test('a database whose primary runs alone is degraded', () => {
+  const pair = (...more: readonly string[]): Cib => {
+    let cib = cluster([
+      fence,
+      'primitive db ocf:systole:redis',
+      'clone dbs db meta promotable=true clone-max=2',
+      ...more,
+    ]);
+    for (const node of ['n1', 'n2', 'n3']) cib = withAttributeUpdate(cib, { node, values: { 'master-db': '10' } });
+    return settled(cib, present);
+  };
+  expect(serviceIn(pair(), 'dbs')).toMatchObject({ state: 'healthy' });
+  expect(serviceIn(pair('location alone dbs rule -inf: #uname ne n1'), 'dbs')).toMatchObject({
+    state: 'degraded',
+    reason: 'no redundancy (no replica is running)',
   });
 });
 
