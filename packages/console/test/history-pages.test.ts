@@ -53,7 +53,7 @@ describe('the history pages', { ...skipIf(unmet), timeout }, () => {
     const page = await fixture.signedIn({ acceptDownloads: true }, '/availability');
     await page.getByText('None missed 99.9%, but data is incomplete').waitFor();
     await page.getByRole('textbox', { name: 'Target' }).fill('99.999');
-    await page.getByText('2 of 12 missed 99.999%').waitFor();
+    await page.getByText('2 of 15 missed 99.999%').waitFor();
     const nginx = page.getByRole('listitem').filter({ hasText: 'nginx' }).first();
     expect(await nginx.locator('.strip > .error').count()).toBeGreaterThanOrEqual(2);
     await nginx.getByRole('button', { name: /^2 outages, 4 min/ }).click();

@@ -15,7 +15,7 @@ const tools = needs('root', '/dev/loop-control', 'busybox', 'drbdmeta', 'mkfs.ex
 /** Like DRBD, this `change_state` refuses while the device is mounted anywhere, or is open. */
 const prelude = String.raw`
   agent_directory=${agent}
-  for file in ../ocf settings drbd disk promotion file-system mounts release; do . $agent_directory/$file.sh; done
+  for file in ../ocf settings drbd disk promotion file-system mounts kernel-users release; do . $agent_directory/$file.sh; done
   mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /var/lib && mkdir /run/lock /var/lib/drbd && mkdir -p $runtime
   device=$LOOP drbd_major=7 minor=$(($(stat -c 0x%T $LOOP)))
   change_state() { wipefs --all --no-act $device >/dev/null && ! ls -l /proc/[0-9]*/fd 2>/dev/null | grep "$device$"; }

@@ -1,5 +1,9 @@
 /** Periodic checks that are needed only in some states of the cluster, and do not wake an idle daemon in the others. */
-import type { Daemon } from '../daemon.ts';
+
+interface Turns {
+  /** Returns a function that removes the listener. */
+  readonly afterTurn: (listener: () => void) => () => void;
+}
 
 export interface PeriodicCheck {
   readonly intervalMs: number;
@@ -9,7 +13,7 @@ export interface PeriodicCheck {
 }
 
 /** Returns a function that stops the checks. */
-export function runWhileNeeded(daemon: Pick<Daemon, 'afterTurn'>, checks: readonly PeriodicCheck[]): () => void {
+export function runWhileNeeded(daemon: Turns, checks: readonly PeriodicCheck[]): () => void {
   const timers = new Map<PeriodicCheck, NodeJS.Timeout>();
   const run = (check: PeriodicCheck): void => {
     if (check.isNeeded()) return check.run();
