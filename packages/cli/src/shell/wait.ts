@@ -30,10 +30,16 @@ export async function waitIfAsked(context: Context, wanted?: WantedState, before
   } else if (wanted !== undefined) await printObstacles(context, wanted);
 }
 
-/** @throws SystoleError `failed` if the change has not reached all instances of a hot standby. */
+/** Loaded only for a cluster that has hot standbys, and a user who may read all of it. */
+export const releaseChecks = async ({ hotStandbys = [], isPartial }: StatusReport) =>
+  hotStandbys.length === 0 || isPartial === true ? undefined : await import('./release-checks.ts');
+
+/** @throws SystoleError `failed` if the change has not reached all instances of a hot standby, or has made the last one unreachable. */
 async function requireFinishedRolls(context: Context, before: Cib): Promise<void> {
   const report = await statusNow(context);
-  if (report?.rollingRestarts?.[0] === undefined) return;
+  if (report === undefined) return;
+  if (report.rollingRestarts?.[0] === undefined)
+    return await (await releaseChecks(report))?.needReachable(context, before);
   const { unfinishedRolls } = await import('./unfinished-rolls.ts');
   const unmet = unfinishedRolls(report, before, await context.client.cib()).map(
     ({ resource, outdated, stall }) =>

@@ -23,7 +23,7 @@ import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { operationFacts, untilFinished, withoutWaiting } from '../../shell/operations.ts';
-import { unreached, waitIfAsked } from '../../shell/wait.ts';
+import { releaseChecks, unreached, waitIfAsked } from '../../shell/wait.ts';
 import {
   promoted,
   started,
@@ -171,8 +171,8 @@ async function statusBeforeRestart(context: Context, ids: readonly string[]): Pr
 
 export async function restart(context: Context, ids: readonly string[]): Promise<void> {
   const before = await statusBeforeRestart(context, ids);
-  const checks = before.hotStandbys?.length ? await import('../../shell/release-checks.ts') : undefined;
-  const soleInstances = (await checks?.checkBeforeRestart(context, ids, before)) ?? [];
+  const checks = await releaseChecks(before);
+  await checks?.checkBeforeRestart(context, ids, before);
   const begun = await changeConfiguration(
     withoutWaiting(context),
     `resource restart ${ids.join(' ')}`,
@@ -192,7 +192,7 @@ export async function restart(context: Context, ids: readonly string[]): Promise
     const unmet = left.map(({ id, node }) => `${id} was not stopped on ${node}`);
     throw await unreached(context, [...stallsOfRestart(begun.cib.configuration, after, present()), ...unmet]);
   }
-  if (!context.options.isForced) for (const one of soleInstances) await checks?.needReachable(context, one);
+  if (!context.options.isForced) await checks?.needReachable(context, begun.cib);
   const { shutdownsAbortedSince } = await import('@systole/diagnostics/findings/postgresql');
   const [aborted] = shutdownsAbortedSince(begun.cib, after);
   if (aborted !== undefined)

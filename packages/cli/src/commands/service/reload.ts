@@ -12,6 +12,7 @@ import { reloadOptions } from '../../options/service-reload.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { UsageError } from '../../shell/failure.ts';
+import { noteIfNotProbed } from '../../shell/release-checks.ts';
 import { until } from '../../shell/until.ts';
 import { markLog } from './report.ts';
 
@@ -23,10 +24,8 @@ export async function reload(context: Context, args: readonly string[]): Promise
   const [name, extra] = positionals;
   if (name === undefined) throw new UsageError('service reload: missing argument NAME');
   if (extra !== undefined) throw new UsageError(`service reload: unexpected argument "${extra}"`);
-  const [{ configuration }, { nodes, reachability = [] }] = await Promise.all([
-    context.client.cib(),
-    context.client.status(),
-  ]);
+  const [{ configuration }, report] = await Promise.all([context.client.cib(), context.client.status()]);
+  const { nodes, reachability = [] } = report;
   const service = serviceNamed(configuration, name);
   const names = nodes.map((one) => one.name);
   if (values.node !== undefined && !names.includes(values.node)) throw noNode(values.node, names);
@@ -48,6 +47,7 @@ export async function reload(context: Context, args: readonly string[]): Promise
   const online = nodes.filter((one) => one.state === 'online' && isWanted(one.name)).map((one) => one.name);
   await checkConfiguration(context, name, online, order);
   await warnOfDifferences(context, service);
+  noteIfNotProbed(context, service, report);
   if (context.options.isDryRun)
     return context.answer({ service: name, order }, `${name} would be reloaded on ${order.join(', then on ')}.`);
 
