@@ -89,7 +89,7 @@ export const targets: readonly Target[] = [
   },
   {
     name: 'agent-pgsql',
-    files: ['packages/ra/agents/pgsql/{decisions,keep,rebuild}.sh'],
+    files: ['packages/ra/agents/pgsql/{decisions,directories,eligibility,keep,positions,rebuild}.sh'],
     tests: ['packages/ra/test/pgsql/*.test.ts'],
   },
   {
