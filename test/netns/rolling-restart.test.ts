@@ -48,15 +48,6 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
       await lab.systole('n1', '--wait=120', 'configure', 'undo');
     });
     expect(undone).toBe(1);
-    // This is how `pcs --wait` waits.
-    await withoutOutage(async () => {
-      const script =
-        'crm_resource -r app -p faults -v /absent; crm_resource --wait; echo $?; crm_resource --wait; echo $?';
-      const { stdout, stderr } = await lab.machine('n1').tryRun(['sh', '-c', script]);
-      expect(stdout).toMatch(/\b1\n0\n$/u);
-      expect(stderr).toContain('warning: the rolling restart of web has not reached');
-      await lab.systole('n1', '--wait=120', 'configure', 'undo');
-    });
     expect(await withoutOutage(() => lab.systole('n2', 'resource', 'restart', 'web'))).toBe(3);
 
     /** Restarts the service while a fault is installed, and returns the number of instances that it has reached. */
@@ -74,6 +65,17 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
     expect(await stalling('local', /web is unreachable on n\d: .*connection refused/u)).toBe(1);
     expect(await cluster.runsOn('address')).toBe(holder);
     expect(await withoutOutage(() => lab.systole('n2', 'service', 'deploy', 'web', '--min-uptime=1s'))).toBe(3);
+
+    // This is how `pcs --wait` waits.
+    await lab.file('local', '');
+    await withoutOutage(async () => {
+      const script = `crm_resource -r app -p faults -v ${lab.folder}/./.; crm_resource --wait; echo $?; crm_resource --wait; echo $?`;
+      const { stdout, stderr } = await lab.machine('n1').tryRun(['sh', '-c', script]);
+      expect(stdout).toMatch(/\b1\n0\n$/u);
+      expect(stderr).toContain('warning: the rolling restart of web has not reached');
+    });
+    await rm(join(lab.folder, 'local'));
+    await lab.systole('n1', '--wait=120', 'configure', 'undo');
 
     // The only instance restarts in place, and is tested too.
     const last = await cluster.runsOn('address');

@@ -40,7 +40,7 @@ export interface CommandContext {
   /** Derived from the CIB by the policy engine, which takes a few milliseconds. */
   readonly status: () => StatusReport;
   readonly clusterState: () => ClusterState;
-  /** The time of the call, in milliseconds since the Unix epoch. */
+  /** The current time, in milliseconds since the Unix epoch. */
   readonly wall: number;
   /** For Corosync's tools. Absent for a CIB file. */
   readonly membership?: () => Membership;

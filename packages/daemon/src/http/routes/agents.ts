@@ -55,7 +55,6 @@ async function answered(
   const call = readCall(body);
   if (!call.ok) return call;
   const isQuorate = node.controller.state.quorum === 'held';
-  const options = { now: wall(), timeZone };
   const { instance } = call.value;
   // A restricted user's roles apply only to the current configuration. Agents run as root.
   const old = access.isBound
@@ -65,7 +64,8 @@ async function answered(
         earlier: () => earlierConfigurations(node.controller.replica.state),
       });
   const cib = (): Cib => (old === undefined ? access.cib() : visible(withDefinition(node.cib, instance, old)));
-  const clusterState = (): ClusterState => readClusterState(policyInput(cib(), isQuorate), options);
+  // A command may wait for minutes, so the time is read again like the CIB.
+  const clusterState = (): ClusterState => readClusterState(policyInput(cib(), isQuorate), { now: wall(), timeZone });
   const status = (): StatusReport => {
     const report = access.status();
     return old === undefined ? report : { ...report, resources: resourceRows(clusterState(), { isComplete: true }) };
@@ -84,7 +84,9 @@ async function answered(
     status,
     clusterState,
     lastChange: () => (access.isBound ? undefined : node.controller.replica.state.records.at(-1)),
-    wall: options.now,
+    get wall() {
+      return wall();
+    },
     membership: () => membershipOf(backend),
     untilIdle: (timeoutMs, resource) => untilIdle(backend, timeoutMs, signal, resource),
     planningCib,
