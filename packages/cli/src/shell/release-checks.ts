@@ -4,6 +4,7 @@
  */
 import type { StatusReport } from '@systole/api';
 import { type Cib, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
+import { affectedBy } from '@systole/diagnostics/decision/remaining-actions';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { rowsNamed } from '@systole/language/edits/find';
 import { stateOf } from '@systole/procedures/services';
@@ -11,6 +12,7 @@ import { testRestarted } from '@systole/services/state/restarted-instances';
 import { releaseProblems } from '@systole/services/steps/release-problems';
 import { present } from '../host/time-zone.ts';
 import type { Context } from './context.ts';
+import { mayRestart } from './unfinished-rolls.ts';
 import { until } from './until.ts';
 
 /** Longer than the policy engine waits for a verdict. */
@@ -56,11 +58,19 @@ export async function checkBeforeRestart(
   }
 }
 
-/** @throws SystoleError `failed` if the client probes find an instance unreachable that was restarted since `before`. */
-export async function needReachable(context: Context, before: Cib): Promise<void> {
+/**
+ * @param restarted The resources that the command has restarted. Without them, those count that it has changed.
+ * @throws SystoleError `failed` if the client probes find an instance of them unreachable that was restarted since `before`.
+ */
+export async function needReachable(context: Context, before: Cib, restarted?: readonly string[]): Promise<void> {
   const wait = { what: 'the client probes', timeoutMs: verdictTimeoutMs, terminal: context.terminal };
+  const isAffected = restarted && affectedBy(before.configuration, restarted);
+  const isOwn =
+    isAffected === undefined
+      ? mayRestart(before, await context.client.cib())
+      : (resource: string): boolean => isAffected({ operation: 'restart', resource });
   await until(wait, async () => {
-    const { isPending, problems } = testRestarted(before, await context.client.cib(), present());
+    const { isPending, problems } = testRestarted(before, await context.client.cib(), present(), isOwn);
     if (problems.length > 0) throw new SystoleError('failed', `the restart has finished, but ${problems.join('; ')}`);
     return !isPending;
   });

@@ -20,7 +20,7 @@ const withVerdict = (verdict: Reachability, callId: number): Cib =>
   });
 
 test('a restart that has made an instance unreachable is a problem', () => {
-  expect(testRestarted(withVerdict(reachable, 1000), withVerdict(closed, 1001), later).problems).toEqual([
+  expect(testRestarted(withVerdict(reachable, 1000), withVerdict(closed, 1001), later, () => true).problems).toEqual([
     'web is unreachable on n1: loopback only',
   ]);
 });
@@ -30,8 +30,14 @@ test.for([
   ['was unreachable before', closed, closed, 1001],
   ['was not restarted', reachable, closed, 1000],
 ] as const)('an instance that %s is not', ([, before, after, callId]) => {
-  expect(testRestarted(withVerdict(before, 1000), withVerdict(after, callId), later)).toEqual({
+  expect(testRestarted(withVerdict(before, 1000), withVerdict(after, callId), later, () => true)).toEqual({
     isPending: false,
     problems: [],
   });
+});
+
+test("another command's restart is not", () => {
+  expect(testRestarted(withVerdict(reachable, 1000), withVerdict(closed, 1001), later, () => false).problems).toEqual(
+    [],
+  );
 });

@@ -192,7 +192,7 @@ export async function restart(context: Context, ids: readonly string[]): Promise
     const unmet = left.map(({ id, node }) => `${id} was not stopped on ${node}`);
     throw await unreached(context, [...stallsOfRestart(begun.cib.configuration, after, present()), ...unmet]);
   }
-  if (!context.options.isForced) await checks?.needReachable(context, begun.cib);
+  if (!context.options.isForced) await checks?.needReachable(context, begun.cib, resources);
   const { shutdownsAbortedSince } = await import('@systole/diagnostics/findings/postgresql');
   const [aborted] = shutdownsAbortedSince(begun.cib, after);
   if (aborted !== undefined)
