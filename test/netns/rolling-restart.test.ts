@@ -1,7 +1,9 @@
 /** Edits and restarts of a hot standby on real daemons, while a client opens 100 connections a second. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import process from 'node:process';
 import { describe, expect, test } from 'vitest';
+import { labPrograms } from '../lab/programs.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { root } from '../support/repository.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -67,10 +69,13 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
     expect(await withoutOutage(() => lab.systole('n2', 'service', 'deploy', 'web', '--min-uptime=1s'))).toBe(3);
 
     // This is how `pcs --wait` waits.
+    const path = `${join(root, 'packages', 'ra', 'helpers')}:${labPrograms()}:${process.env['PATH'] ?? ''}`;
     await lab.file('local', '');
     await withoutOutage(async () => {
       const script = `crm_resource -r app -p faults -v ${lab.folder}/./.; crm_resource --wait; echo $?; crm_resource --wait; echo $?`;
-      const { stdout, stderr } = await lab.machine('n1').tryRun(['sh', '-c', script]);
+      const { stdout, stderr } = await lab
+        .machine('n1')
+        .tryRun(['sh', '-c', script], { environment: { ...process.env, PATH: path } });
       expect(stdout).toMatch(/\b1\n0\n$/u);
       expect(stderr).toContain('warning: the rolling restart of web has not reached');
     });

@@ -130,7 +130,11 @@ async function reportOn(cluster: SystemdCluster, node: string) {
       .filter(({ agent }) => agent?.startsWith('stonith:') !== true)
       .map(({ id, role, nodes, flags }) => [id, role, ...nodes, ...flags].join(' '))
       .toSorted(),
-    services: await json<readonly object[]>(cluster, node, 'service list'),
+    // The description of a service's data is text for people, which a release may reword.
+    services: (await json<readonly { data?: object }[]>(cluster, node, 'service list')).map(({ data, ...row }) => ({
+      ...row,
+      data: data && { ...data, description: undefined },
+    })),
   };
 }
 
