@@ -377,3 +377,33 @@ describe('directories', () => {
     expect(machine.report).toMatch(/^broken: the disk of .* is full/u);
   });
 });
+
+describe('a standby that cannot vouch for its data', () => {
+  const tablespace = 'ssd/PG_15_1/5/16386';
+
+  function withTablespace(): Machine {
+    const machine = standby();
+    machine.write(tablespace, 'rows');
+    machine.link('data/pg_tblspc/16385', machine.path('ssd'));
+    expect(machine.act('start').code).toBe(0);
+    return machine;
+  }
+
+  test('is promoted while its tablespace is intact', () => {
+    expect(withTablespace().act('promote').code).toBe(0);
+  });
+
+  test('is not promoted without its tablespace', () => {
+    const machine = withTablespace();
+    machine.remove('ssd');
+    const { code, stderr, calls } = machine.act('promote');
+    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('is missing or empty') });
+    expect(calls).not.toContain('pg_ctl promote');
+  });
+
+  test('is not promoted with a corrupt control file', () => {
+    const machine = withTablespace();
+    machine.setControl('echo "WARNING: Calculated CRC checksum does not match"');
+    expect(machine.act('promote').calls).not.toContain('pg_ctl promote');
+  });
+});
