@@ -242,8 +242,8 @@ export class Lab {
     const command = [this.#program('systole', node), '--config', join(this.folder, node, 'systole.yaml'), ...words];
     return this.machine(node).tryRun(command, {
       environment: this.#environment(),
-      // A takeover may rehearse, switch, watch and roll back in one command.
-      ...(words.includes('takeover') ? { timeoutMs: 180_000 } : {}),
+      // A takeover may rehearse, switch, watch and roll back in one command. A restart may wait for client probes that pause.
+      ...(words.includes('takeover') || words.includes('restart') ? { timeoutMs: 180_000 } : {}),
       ...(input === undefined ? {} : { input }),
     });
   }

@@ -75,7 +75,7 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
       const script = `crm_resource -r app -p faults -v ${lab.folder}/./.; crm_resource --wait; echo $?; crm_resource --wait; echo $?`;
       const { stdout, stderr } = await lab
         .machine('n1')
-        .tryRun(['sh', '-c', script], { environment: { ...process.env, PATH: path } });
+        .tryRun(['sh', '-c', script], { environment: { ...process.env, PATH: path }, timeoutMs: 180_000 });
       expect(stdout).toMatch(/\b1\n0\n$/u);
       expect(stderr).toContain('warning: the rolling restart of web has not reached');
     });
@@ -91,5 +91,5 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
     const refusal = await lab.trySystole('n1', ['resource', 'restart', 'web']);
     expect(refusal.stderr).toContain('web was not restarted');
     expect(await lab.machine(last).run('cat', '/run/flaky.pid')).toBe(pid);
-  }, 600_000);
+  }, 900_000);
 });

@@ -96,6 +96,13 @@ export const reachabilityIn = ({ status }: Cib): readonly InstanceReachability[]
 export const isPendingVerdict = (verdict: Reachability | undefined): boolean =>
   verdict?.state === 'unverified' && (verdict.reason === 'pending' || verdict.reason === 'paused');
 
+/** Longer than a node takes to decide, if the probes have failed and then pause to rule out a rate limit. */
+export const verdictWaitMaxMs = 120_000;
+
+/** How long a pending verdict is awaited. The shorter time is enough even for an instance that opens no socket. */
+export const verdictWaitMs = (verdict: Reachability | undefined): number =>
+  verdict?.state === 'unverified' && verdict.reason === 'paused' ? verdictWaitMaxMs : 45_000;
+
 /** Whether the instance would serve no client, or fewer than another one. Losing only a secondary port to a firewall does not count. */
 export const failsClients = (verdict: Reachability | undefined): verdict is Unreachable =>
   verdict?.state === 'unreachable' && (verdict.isAvoided === true || verdict.isOutage === true);

@@ -3,7 +3,7 @@
  * last instance, and the only one.
  */
 import type { StatusReport } from '@systole/api';
-import { type Cib, type ServiceParts, servicesOfConfiguration } from '@systole/cib';
+import { type Cib, type ServiceParts, servicesOfConfiguration, verdictWaitMaxMs } from '@systole/cib';
 import { affectedBy } from '@systole/diagnostics/decision/remaining-actions';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { rowsNamed } from '@systole/language/edits/find';
@@ -14,9 +14,6 @@ import { present } from '../host/time-zone.ts';
 import type { Context } from './context.ts';
 import { mayRestart } from './unfinished-rolls.ts';
 import { until } from './until.ts';
-
-/** Longer than the policy engine waits for a verdict. */
-const verdictTimeoutMs = 60_000;
 
 /** With `node`, only its own result counts. @throws SystoleError `refused` if the release would not start, unless the command is forced. */
 export async function checkStandbys(context: Context, service: ServiceParts, node?: string): Promise<void> {
@@ -63,7 +60,7 @@ export async function checkBeforeRestart(
  * @throws SystoleError `failed` if the client probes find an instance of them unreachable that was restarted since `before`.
  */
 export async function needReachable(context: Context, before: Cib, restarted?: readonly string[]): Promise<void> {
-  const wait = { what: 'the client probes', timeoutMs: verdictTimeoutMs, terminal: context.terminal };
+  const wait = { what: 'the client probes', timeoutMs: verdictWaitMaxMs, terminal: context.terminal };
   const isAffected = restarted && affectedBy(before.configuration, restarted);
   const isOwn =
     isAffected === undefined

@@ -1,13 +1,14 @@
 /** Reads the verdict that a node has published on whether clients can reach its instance of a hot standby. */
-import { isPendingVerdict, parseReachability, reachabilityPrefix, type ReachabilityVerdict } from '@systole/cib';
+import {
+  isPendingVerdict,
+  parseReachability,
+  reachabilityPrefix,
+  type ReachabilityVerdict,
+  verdictWaitMs,
+} from '@systole/cib';
 import type { CloneInstance, ClusterState, Node } from './cluster-state.ts';
 import { historiesOn, isHotStandby, servingSince } from './hot-standby.ts';
 import { originOf } from './standby-revisions.ts';
-
-/** Longer than a node takes to decide, even if the instance opens no socket. It matters only if the node stays silent. */
-const verdictTimeoutSeconds = 45;
-/** The probes pause for over a minute if they may have tripped a rate limit. */
-const pausedTimeoutSeconds = 120;
 
 /** Undefined unless it is about the instance that is running now. */
 export function verdictOn(clone: CloneInstance, node: Node): ReachabilityVerdict | undefined {
@@ -26,8 +27,7 @@ export function verdictAwaitedUntil(clone: CloneInstance, node: Node): number {
   if (!isProbed || node.kind !== 'member') return 0;
   const [verdict, since] = [verdictOn(clone, node), servingSince(clone, node)];
   const isPending = verdict === undefined || isPendingVerdict(verdict);
-  const isPaused = verdict?.state === 'unverified' && verdict.reason === 'paused';
-  return isPending && since < Infinity ? since + (isPaused ? pausedTimeoutSeconds : verdictTimeoutSeconds) : 0;
+  return isPending && since < Infinity ? since + verdictWaitMs(verdict) / 1000 : 0;
 }
 
 export const verdictTimeouts = ({ instances }: Pick<ClusterState, 'instances'>): readonly number[] =>

@@ -2,7 +2,7 @@
  * Requests the rolling restart of a hot standby, and watches it. The policy engine decides the order, tests each instance before it
  * stops the next, and stalls at the first failure.
  */
-import { type Cib, type ServiceParts, unreachableNodes } from '@systole/cib';
+import { type Cib, type ServiceParts, unreachableNodes, verdictWaitMaxMs } from '@systole/cib';
 import { callsOf, endRestarts, requestRoll } from '@systole/language/edits/restart';
 import { reportRolls, type RollReport } from '@systole/pe';
 import { type Failure, isForced } from '@systole/procedures/driven-record';
@@ -27,14 +27,12 @@ import {
   withoutDeployBans,
 } from './restart-plan.ts';
 
-/** The longest that the policy engine waits for the client probes of one instance. */
-const probesMs = 45_000;
 /** The cluster drops a request whenever it pauses. This limits the repetitions for one instance. */
 const attemptsMax = 3;
 /** An idle cluster may not have seen the previous settings yet. */
 const noticeMs = 1000;
 
-const instanceTimeoutMs = ({ timeoutMs, minUptimeMs }: RollPlan): number => timeoutMs + minUptimeMs + probesMs;
+const instanceTimeoutMs = ({ timeoutMs, minUptimeMs }: RollPlan): number => timeoutMs + minUptimeMs + verdictWaitMaxMs;
 
 /** Release 0.7.0 restarted the instances itself, and left no record of which starts precede the change. */
 const interrupted: Failure = {

@@ -9,6 +9,7 @@ import {
   isPendingVerdict,
   type Reachability,
   secretsIn,
+  verdictWaitMs,
   withoutCredentials,
   withoutSecrets,
 } from '@systole/cib';
@@ -34,8 +35,6 @@ const reloadTimeoutMs = 120_000;
 const settleMs = 2000;
 /** How long a reloaded service may take to pass its health check. */
 const recoveryMs = 5000;
-/** As long as a rolling restart waits for the client probes. */
-const verdictTimeoutMs = 45_000;
 const pollMs = 100;
 /** How long a result is kept for the command to fetch. */
 const resultKeptMs = 60_000;
@@ -110,9 +109,9 @@ export class ServiceReloader {
     const { retest, verdictOf } = this.#parts;
     if (verdictOf(service) === undefined) return undefined;
     retest(service);
-    const end = performance.now() + verdictTimeoutMs;
+    const began = performance.now();
     do await sleep(pollMs);
-    while (isPendingVerdict(verdictOf(service)) && performance.now() < end);
+    while (isPendingVerdict(verdictOf(service)) && performance.now() - began < verdictWaitMs(verdictOf(service)));
     return verdictOf(service);
   }
 
