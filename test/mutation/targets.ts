@@ -34,6 +34,22 @@ export const targets: readonly Target[] = [
     tests: ['packages/node/test/quorum/watchdog-feeder.test.ts', 'packages/stonith/test/disk/!(procedures).test.ts'],
   },
   {
+    name: 'leases',
+    files: [
+      'packages/cib/src/{configuration/fast-failover,model/leases}.ts',
+      'packages/crm/src/{dc/lease-expiry,status/leases}.ts',
+      'packages/node/src/{leases/lease-rules,routing/lease-router}.ts',
+      'packages/daemon/src/host/leases/*.ts',
+      'packages/ra/drivers/lease-guard',
+    ],
+    tests: [
+      'packages/cib/test/fast-failover.test.ts',
+      'packages/crm/test/leases.test.ts',
+      'packages/node/test/routing/lease-router.test.ts',
+      'packages/daemon/test/host/lease-guards.test.ts',
+    ],
+  },
+  {
     name: 'secrets',
     files: [
       'packages/cib/src/acl/{redaction,secrets}.ts',

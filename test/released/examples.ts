@@ -231,6 +231,7 @@ const controller = {
     ],
   },
   maintained: { type: 'maintained', nodes: { r1: true } },
+  leaseExpired: { type: 'leaseExpired', node: 'n1', service: 'wiki', view: 7 },
   newRemotes: { type: 'newRemotes', nodes: ['r1'] },
   waiting: {
     type: 'waiting',

@@ -77,7 +77,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'host/sites',
     'host/corosync host/quorum-device http/request',
     'http/sessions',
-    'host/answers host/disk host/locks host/names',
+    'host/answers host/disk host/leases host/locks host/names',
     'host/resources host/takeover',
     'host/announcer',
     'configuration',
@@ -99,7 +99,7 @@ export const directories: Readonly<Record<string, readonly string[]>> = {
     'wire',
     'view',
   ],
-  node: ['.', 'routing', 'network', 'messaging names quorum sites', 'storage', 'context', 'addresses probes'],
+  node: ['.', 'routing', 'network', 'messaging names quorum sites', 'storage', 'context', 'addresses leases probes'],
   pe: [
     'simulate',
     'explain report',

@@ -71,6 +71,10 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'grace.ended': "A lost node's grace period ended before it returned.",
   'grace.returned': 'A lost node returned within its grace period.',
   'grace.started': "A lost node's grace period began.",
+  'lease.enforced':
+    'This node killed a service with fast failover, because it was paused or without quorum for too long.',
+  'lease.expired': 'A service with fast failover may start elsewhere before its lost node is fenced.',
+  'lease.failed': 'The process that enforces the lease of a fast failover has exited, or could not be started.',
   'input.lost': 'The input of a transition could not be saved.',
   'input.rejected': 'A component rejected an invalid internal request.',
   'availability.failed': 'The availability record could not be read or updated.',

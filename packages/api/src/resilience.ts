@@ -21,6 +21,8 @@ export interface Resilience {
   readonly otherWeakPoints?: readonly WeakPoint[];
   /** For `resilient`: the standbys that are assumed to be reachable, and the services that are assumed to have no data. It does not affect the state. */
   readonly assumption?: WeakPoint;
+  /** For `resilient`: the services that would fail over without waiting for fencing, because of `fast-failover`. */
+  readonly fastFailovers?: readonly string[];
   /** Present if the cluster has not decided whether to use self-healing. It does not affect the state. */
   readonly suggestion?: WeakPoint;
   /** The failed standby checks, which are also among the weak points. Present whatever the state. */

@@ -106,6 +106,8 @@ export interface FailoverRequirements {
   /** Absent if the failover waits for nothing. */
   readonly waitsFor?: string;
   readonly reason: string;
+  /** For a service with `fast-failover`: whether its next failover would begin before its node is fenced. */
+  readonly isFast?: boolean;
 }
 
 export const isRunning = ({ state, isUnmonitored }: ServiceInstance): boolean =>

@@ -167,12 +167,17 @@ export { copiedMachineAttribute } from './configuration/copied-machine.ts';
 export { unmetChecks } from './configuration/check-results.ts';
 export {
   clusterRecoveryClass,
+  fastFailoversOf,
+  mustRunOnce,
   type Recovery,
   type RecoveryClass,
   recoveryClass,
   recoveryClasses,
   recoveryOf,
 } from './configuration/recovery-class.ts';
+export { type FastFailover, fastFailoverMinMs } from './configuration/fast-failover.ts';
+export * from './model/leases.ts';
+export { isServiceManaged, serviceFlags } from './configuration/service-flags.ts';
 export { fromDefaults } from './configuration/duplicates.ts';
 export * from './configuration/floating-addresses.ts';
 export * from './configuration/local-data.ts';

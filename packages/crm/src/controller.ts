@@ -33,9 +33,8 @@ import {
   checksStandbys,
   derivesVolumeSecrets,
   holdsAddresses,
-  testsProbes,
-  testsRestarts,
   knowsBundles,
+  knowsLeases,
   knowsStatelessChecks,
   knowsStatelessOnly,
   reloadsServices,
@@ -49,13 +48,16 @@ import {
   sharesAlerts,
   sharesFencingRecords,
   supportsFencingGrace,
+  testsProbes,
+  testsRestarts,
   tracksLinks,
 } from './contract/feature-set.ts';
-import type { ControllerMessage, WaitingActions } from './contract/messages.ts';
+import type { ControllerMessage, Join, WaitingActions } from './contract/messages.ts';
 import type { Rank } from './contract/rank.ts';
 import { memberDeparted, report } from './contract/reports.ts';
 import { DcLoop, type PlanningWait } from './dc/dc-loop.ts';
 import { DcTransitions } from './dc/dc-transitions.ts';
+import { LeaseExpiry } from './dc/lease-expiry.ts';
 import { OutageWatch } from './dc/outage-watch.ts';
 import { PlanningReadiness } from './dc/planning-readiness.ts';
 import { TicketExpiry } from './dc/ticket-expiry.ts';
@@ -72,6 +74,7 @@ import { Agreement } from './replication/agreement.ts';
 import { MessageQueue, queuedMessagesMax } from './replication/message-queue.ts';
 import type { View } from './replication/view.ts';
 import { departureEvents } from './status/alert-events.ts';
+import { takenOverService } from './status/leases.ts';
 import { isJoined } from './status/node-state.ts';
 import { owesReset } from './status/outlived-fencing.ts';
 import { describeQuorumEnding, type QuorumEnding, quorumEnding } from './status/quorum-ending.ts';
@@ -108,7 +111,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   readonly #grace: FencingGrace;
   /** Quorum has been lost, and `no-quorum-policy=fence` has not been evaluated yet. */
   #isResetDue = false;
-  /** This node was declared fenced while it kept running resources. It must be reset, and never joins again. */
+  /** Other nodes have taken over resources that this node kept running. It must be reset, and never joins again. */
   #isResetOverdue = false;
   /** Whether the log already says that shutdowns are waiting for resources on other members. */
   #hasReportedWait = false;
@@ -120,6 +123,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   readonly #remotes: RemoteConnections;
   readonly #migrations: UnfencedMigrations;
   readonly #tickets: TicketExpiry;
+  readonly #leases: LeaseExpiry;
   readonly #outages: OutageWatch;
 
   constructor(options: CrmOptions) {
@@ -149,6 +153,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     this.#migrations = new UnfencedMigrations(options, this.#context);
     this.#dc = new DcTransitions(options, this.#context, this.#grace, this.#migrations);
     this.#tickets = new TicketExpiry(this.#context, options.wallClock);
+    this.#leases = new LeaseExpiry(this.#context);
     this.#outages = new OutageWatch(
       options,
       this.#context,
@@ -217,6 +222,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
       gracefulLeave: this.#gracefulLeave,
       executor: this.#executor,
       remotes: this.#remotes,
+      resetIfTakenOver: (join) => this.#resetIfTakenOver(join),
     });
   }
 
@@ -322,6 +328,15 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     return this.#agreement.commonFeatureSet >= knowsBundles;
   }
 
+  /** Whether the view is agreed, and its CIB lists this run of the daemon as a member. */
+  get hasJoined(): boolean {
+    return this.#agreement.isReached && this.#localState.isMember(this.cib);
+  }
+
+  get knowsLeases(): boolean {
+    return this.#agreement.commonFeatureSet >= knowsLeases;
+  }
+
   get tracksLinks(): boolean {
     return this.#agreement.commonFeatureSet >= tracksLinks;
   }
@@ -386,6 +401,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     const effects = this.#context.begin(now);
     this.#handle(input);
     this.#tickets.watch();
+    if (this.#loop.dcName === this.#options.self) this.#leases.watch(this.#agreement.view, this.#quorum.exclusiveAt);
     this.#migrations.watch();
     this.#outages.watch(this.#applier.isSettled);
     for (const reason of this.#grace.takeEnded()) this.#loop.statusChanged(reason);
@@ -531,12 +547,8 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
   }
 
   #agreed(view: View): void {
-    if (this.#isResetOverdue) {
-      const reason = 'the other nodes declared it down while it was still running services, as after a suspension';
-      this.#report('error', 'node.resets', `${this.#options.self} resets itself, because ${reason}`);
-      this.#context.emit({ type: 'resetSelf', reason, isOverdue: true });
-      return;
-    }
+    if (this.#isResetOverdue)
+      return this.#reset('the other nodes declared it down while it was still running services, as after a suspension');
     const dc = this.#agreement.reached(view);
     this.#context.emit({ type: 'integrated', number: view.number, dc });
     this.#agreement.confirm();
@@ -551,6 +563,7 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     // The join must precede the queued results. It carries older history, and would otherwise overwrite a failure that
     // is never reported again.
     this.#joinIfNeeded();
+    if (this.#isResetOverdue) return;
     this.#messageQueue.open();
     this.#gracefulLeave.ask();
     for (const waiting of this.#agreement.takeHeld()) this.#applier.apply(waiting);
@@ -579,7 +592,21 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     const { view } = this.#agreement;
     if (view?.agreedAt === undefined) return;
     const join = this.#localState.join(this.cib, view.number);
-    if (join !== undefined) this.#messageQueue.post(join, true);
+    if (join === undefined) return;
+    this.#resetIfTakenOver(join);
+    if (!this.#isResetOverdue) this.#messageQueue.post(join, true);
+  }
+
+  #resetIfTakenOver({ history }: Join): void {
+    const service = takenOverService(this.cib, this.#options.self, history);
+    if (service !== undefined)
+      this.#reset(`${service} has failed over to another node (fast failover), and its volume is still in use here`);
+  }
+
+  #reset(reason: string): void {
+    this.#isResetOverdue = true;
+    this.#report('error', 'node.resets', `${this.#options.self} resets itself, because ${reason}`);
+    this.#context.emit({ type: 'resetSelf', reason, isOverdue: true });
   }
 
   // ---- quorum -----------------------------------------------------------------------------------------------------

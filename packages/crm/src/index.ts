@@ -25,6 +25,7 @@ export { absenceCause, notedCause } from './status/fencing-causes.ts';
 export {
   attributeChanges,
   hasHistory,
+  isInMaintenance,
   isJoined,
   isLost,
   knownIncarnation,
@@ -48,3 +49,4 @@ export { resilienceAttribute } from './status/resilience-attribute.ts';
 export { procedureAttribute } from './status/procedure-attribute.ts';
 export { compareRanks, type Rank, rankIn } from './contract/rank.ts';
 export { runsWithoutQuorum } from './status/watchdogs.ts';
+export { leasesOf } from './status/leases.ts';

@@ -12,11 +12,12 @@ import type { CrmContext } from './contract/crm-context.ts';
 import { holdsRemoteNodes } from './contract/feature-set.ts';
 import {
   type Attributes,
+  authorOf,
   checkMessage,
   clusterAuthor,
   type ControllerMessage,
+  type Join,
   type Position,
-  authorOf,
 } from './contract/messages.ts';
 import {
   configurationChanged,
@@ -54,6 +55,7 @@ import { alertEvents } from './status/alert-events.ts';
 import { clusterStopTime } from './status/cluster-stop.ts';
 import { isConflictFree } from './status/conflicting-starts.ts';
 import { fencingWithheld } from './status/fencing-failures.ts';
+import { takenOverService } from './status/leases.ts';
 import { attributeKey, isOutlived, nodeState } from './status/node-state.ts';
 import type { Arrival } from './status/open-migrations.ts';
 import { withNewRemoteNodes } from './status/remote-nodes.ts';
@@ -74,6 +76,7 @@ interface Dependencies {
   readonly gracefulLeave: GracefulLeave;
   readonly executor: LocalExecutor;
   readonly remotes: RemoteConnections;
+  readonly resetIfTakenOver: (join: Join) => void;
 }
 
 export class MessageApplier {
@@ -153,6 +156,11 @@ export class MessageApplier {
     const before = this.#cib;
     if (message.type === 'change' && message.change.edits.length > 0) {
       this.#applyChange(delivered);
+      return;
+    }
+    // The takeover may have been ordered while the join was on its way.
+    if (message.type === 'join' && takenOverService(before, from, message.history) !== undefined) {
+      if (from === this.#deps.options.self) this.#deps.resetIfTakenOver(message);
       return;
     }
     if (message.type === 'gaveWay') {
@@ -261,6 +269,17 @@ export class MessageApplier {
         this.#deps.loop.statusChanged(`${from} joined`);
         this.#deps.loop.checkReadiness();
         break;
+      case 'leaseExpired': {
+        if (!hasChanged) break;
+        const { node, service: resource } = message;
+        const text = `the lease of ${resource} on ${node} has expired`;
+        this.#report('warn', 'lease.expired', `${text}, so it may fail over before ${node} is fenced`, {
+          node,
+          resource,
+        });
+        this.#deps.loop.statusChanged(text);
+        break;
+      }
       case 'perform':
         this.#deps.executor.perform(message);
         break;

@@ -26,6 +26,7 @@ import {
   unreachable,
 } from '@systole/kernel';
 import {
+  type AgentCommand,
   type AgentDescription,
   executionStatus,
   exitCode,
@@ -34,6 +35,7 @@ import {
   unitName,
   unitOfScript,
 } from '@systole/ra';
+import { killCommand } from './kill-command.ts';
 import { LrmContext } from './lrm-context.ts';
 import type { Execute, Forget, LrmEffect, LrmInput, LrmOptions, Restore, StraySuspected } from './contract.ts';
 import { Descriptions, readsDescription } from './descriptions.ts';
@@ -198,6 +200,12 @@ export class LocalResourceManager implements Subsystem<LrmInput, LrmEffect> {
       .toSorted((a, b) => byCodeUnit(a.name, b.name))
       .map(historyOf)
       .filter(({ operations }) => operations.length > 0);
+  }
+
+  /** How to kill the resource with the parameters that it was started with. Undefined unless it may be running. */
+  killCommandOf(resource: string): AgentCommand | undefined {
+    const started = this.#context.resources.get(resource)?.startedWith;
+    return started && killCommand(started, this.#context.options);
   }
 
   /** The length of the longest resource queue. */

@@ -47,3 +47,4 @@ export {
 export { canWait, headerBytes, deferrablePrefix, tagBytes } from './wire/packet.ts';
 export type { ClusterKey, Seal } from './wire/seal.ts';
 export { checksWitness } from './context/engine-context.ts';
+export { deviceWaitMs } from './quorum/quorum-tracker.ts';

@@ -44,6 +44,7 @@ import { RemoteLinks } from '@systole/remote/remote-links';
 import { Fencer, type FencingAssessment, type FencingEvent, historyLengthMax, targetOf } from '@systole/stonith';
 import { cibFormat, type NodeEffect, type NodeInput, type ProcessOwner } from './context/contract.ts';
 import type { NodeConfiguration, NodeStart, MessagingPort, SavedLocks } from './context/node-start.ts';
+import type { LeaseFacts } from './leases/lease-rules.ts';
 import { localMessaging } from './messaging/local-messaging.ts';
 import { allNames, messagingSetup } from './messaging/messaging-setup.ts';
 import { Network, type NetworkSettings } from './network/network.ts';
@@ -54,6 +55,7 @@ import { routeAlertsEffect } from './routing/alerts-router.ts';
 import { ChangeGate } from './routing/change-gate.ts';
 import { CrmRouter } from './routing/crm-router.ts';
 import { FencerRouter } from './routing/fencer-router.ts';
+import { LeaseRouter, leaseRouterId } from './routing/lease-router.ts';
 import { routeLinksEffect } from './routing/links-router.ts';
 import { type LockspaceReport, LocksRouter } from './routing/locks-router.ts';
 import { routeLrmEffect } from './routing/lrm-router.ts';
@@ -98,6 +100,7 @@ export class ClusterNode {
   readonly #locks: LocksRouter;
   readonly #addresses: AddressRouter;
   readonly #probes: ProbeRouter;
+  readonly #leases: LeaseRouter;
   readonly #gate: ChangeGate;
   readonly #operations: OperationFinisher;
   readonly #supervisor: ProcedureSupervisor;
@@ -298,6 +301,7 @@ export class ClusterNode {
       this.#context,
     );
     this.#probes = new ProbeRouter(self, this.#crm, Math.floor(wallClock()), this.#context);
+    this.#leases = new LeaseRouter(this.#crm, () => this.#leaseFacts(), this.#context);
     const present = () => ({ now: wallClock(), timeZone });
     this.#supervisor = new ProcedureSupervisor(self, this.#crm, present, this.#context);
     this.#gate = new ChangeGate(
@@ -513,6 +517,17 @@ export class ClusterNode {
     return this.#fencer.isTarget;
   }
 
+  #leaseFacts(): LeaseFacts {
+    const { self, outdatedQuorumMs = 0 } = this.#start.configuration;
+    return {
+      cib: this.cib,
+      self,
+      isSupported: this.#crm.knowsLeases && !this.isTwoNodeMode && outdatedQuorumMs === 0,
+      device: this.quorumSettings.device?.kind,
+      killCommandOf: (resource) => this.#lrm.killCommandOf(resource),
+    };
+  }
+
   // ---- stepping ----
 
   /** The latest time at which `step({ type: 'tick' })` must be called. */
@@ -545,6 +560,7 @@ export class ClusterNode {
       this.#supervisor.check();
       this.#addresses.check();
       this.#probes.check();
+      this.#leases.check();
     } while (this.#work.length > 0);
     return this.#effects;
   }
@@ -607,6 +623,9 @@ export class ClusterNode {
       case 'serviceProbed':
       case 'serviceReloaded':
         this.#probes.take(input);
+        break;
+      case 'leasesGuarded':
+        this.#leases.take(input);
         break;
       case 'arbiters':
         this.#work.push({ for: 'keys', input });
@@ -692,6 +711,7 @@ export class ClusterNode {
     if (requestId === supervisorId) return;
     if (requestId === addressRouterId) return this.#addresses.answered(answer.ok);
     if (requestId === probeRouterId) return this.#probes.answered();
+    if (requestId === leaseRouterId) return this.#leases.answered();
     if (this.#requests.barrierEnded(requestId, answer) || this.#operations.answered(requestId, answer)) return;
     const final = this.#gate.answered(requestId, answer);
     if (final !== undefined) this.#effects.push({ ...effect, answer: final });

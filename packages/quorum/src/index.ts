@@ -46,7 +46,7 @@ export { type TicketLease, TicketVoter } from './tickets/voter.ts';
 export type { UnreleasedLease, WitnessView } from './witness/claim.ts';
 export { type DiskEffect, type DiskInput, DiskWitness } from './witness/disk.ts';
 export { checkNewWitness } from './witness/http-check.ts';
-export { type HttpEffect, type HttpInput, HttpWitness } from './witness/http.ts';
+export { CLAIM_WAIT_MS, type HttpEffect, type HttpInput, HttpWitness } from './witness/http.ts';
 export {
   AREA_BYTES,
   AREA_OFFSET,

@@ -151,3 +151,11 @@ test('a forking command fails to start if it exits with an error, or leaves no d
   for (const command of ['sleep 60 & exit 3', 'true'])
     expect(await act('start', { command, forking: 'true' })).toMatchObject({ exitCode: 1 });
 });
+
+test('kill ends the command and its detached descendants, without a graceful shutdown', async () => {
+  await act('start', { command: `setsid -f sleep 60; trap 'echo graceful' TERM; echo up; sleep 60 & wait` });
+  await expect.poll(log, patiently).toBe('up\n');
+  expect((await act('kill')).exitCode).toBe(0);
+  await expect.poll(async () => (await act('monitor')).exitCode, patiently).toBe(7);
+  expect(log()).not.toContain('graceful');
+});

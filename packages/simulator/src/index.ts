@@ -25,3 +25,4 @@ export { localDataSettings, volumePlan, volumeSettings } from './plan/volumes.ts
 export type { ProofFacts } from './world/volumes/volume-proof.ts';
 export { type VolumeFacts, VolumeRules } from './world/volumes/volume-rules.ts';
 export { clientProbePlan, probedResources } from './plan/client-probes.ts';
+export { fastFailoverPlan, fastFailoverSettings } from './plan/fast-failover.ts';

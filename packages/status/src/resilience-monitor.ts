@@ -31,7 +31,7 @@ import { missingSoftware } from './resilience/missing-software.ts';
 import { withQuorumSettings } from './resilience/planned-settings.ts';
 import { readinessIn } from './resilience/readiness.ts';
 import { risksOf, suggestionFor } from './resilience/risks.ts';
-import { summarizeLosses, unknownResilience, withDifferingFiles } from './resilience/summary.ts';
+import { summarizeLosses, unknownResilience, withDifferingFiles, withFastFailovers } from './resilience/summary.ts';
 import { publishedProblems, standbyProblems } from './standby/published-problems.ts';
 import type { StatusSources } from './status-sources.ts';
 
@@ -97,7 +97,8 @@ export class ResilienceMonitor {
     const fencing = fencingEvidence(this.#factsOf(cib, report), this.#parts.sources.node.fencingAssessment.proofs);
     const analysis = withCurrentOutages(await this.#analyze(report, mode), report, this.#parts.sources.wall());
     // The status omits this during a deployment, but an explicitly requested analysis includes it.
-    const result = withDifferingFiles(analysis, mode === 'wait' ? [...problems, ...recent] : problems);
+    const compared = withDifferingFiles(analysis, mode === 'wait' ? [...problems, ...recent] : problems);
+    const result = withFastFailovers(compared, report.services);
     const unchecked = pending && `fence device ${pending.device.id} is still being queried about ${pending.target}`;
     return {
       ...(result.state === 'resilient' && unchecked !== undefined

@@ -2,7 +2,7 @@
 import { lint } from '@systole/admission/lint/lint';
 import type { StatusReport } from '@systole/api';
 import { replicationLabel } from '@systole/api/resource-rows';
-import { type Cib, soleCopyRecord } from '@systole/cib';
+import { type Cib, leasesAttribute, soleCopyRecord } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import {
   repairedCopyNotes,
@@ -17,9 +17,10 @@ import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inject } from '@systole/pe';
 import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
 import { expect, test } from 'vitest';
+import { servicesWithData } from '../src/resilience/local-data.ts';
 import { analyzeLosses } from '../src/resilience/losses.ts';
 import { risksOf } from '../src/resilience/risks.ts';
-import { summarizeLosses } from '../src/resilience/summary.ts';
+import { summarizeLosses, withFastFailovers } from '../src/resilience/summary.ts';
 import { cluster, edited, factsOf, fence, present, volume } from './resilience-support.ts';
 
 const base = cluster([fence, 'primitive wiki systemd:wiki op monitor interval=5s', ...volume]);
@@ -262,4 +263,21 @@ test('during maintenance, neither the copies nor the service are known to be hea
   ]);
   expect(servicesOf(cib)).toMatchObject([{ state: 'unknown', isUnmonitored: true }]);
   expect(replicaFindings(statusOf(cib))).toEqual([]);
+});
+
+test.for([
+  ['in-sync', 'wiki,1000', true, 'fast failover'],
+  ['in-sync', null, false, 'no node has a lease for it'],
+  [resync, 'wiki,1000', false, 'its other copy is not in sync'],
+] as const)('a fast failover needs a current copy (%s) and a lease (%s)', ([report, lease, isFast, reason]) => {
+  const configured = edited(copies('in-sync', report), [
+    'configure primitive wiki systemd:wiki meta fast-failover=1s op monitor interval=5s',
+  ]);
+  const cib = withAttributeUpdate(configured, { node: 'n1', values: { [leasesAttribute]: lease } });
+  const rows = serviceRows(servicesWithData(cib, statusOf(cib).resources), statusOf(cib), present.now);
+  const waitsFor = isFast ? 'quorum and a lease of 1s' : 'quorum and fencing';
+  expect(rows[0]?.failover).toEqual({ recoveryClass: 'leased', waitsFor, reason, isFast });
+  const { summary, fastFailovers } = withFastFailovers(summarizeLosses([], []), rows);
+  expect(fastFailovers).toEqual(isFast ? ['wiki'] : undefined);
+  expect(summary.includes('wiki would not fail over fast')).toBe(lease === null);
 });

@@ -221,7 +221,7 @@ export const variants: readonly Variant[] = [
   {
     name: 'grace period: a start needs a stop in the same plan',
     file: 'crm/src/dc/grace-plan.ts',
-    find: '!isPermitted(keyOf(action))',
+    find: '!isPermitted(action)',
     replace: 'true',
     ...inMixedSeeds(4),
   },
@@ -270,14 +270,14 @@ export const variants: readonly Variant[] = [
   {
     name: 'allow-duplicates: one such resource ends the wait for all others',
     file: 'cib/src/configuration/recovery-class.ts',
-    find: "classes.size === 0 || classes.has('exclusive')",
+    find: 'classes.size === 0 || classes.values().some(mustRunOnce)',
     replace: "classes.size === 0 || (classes.size === 1 && classes.has('exclusive'))",
     ...inMixedSeeds(30),
   },
   {
     name: 'allow-duplicates: a node without quorum refuses the start',
     file: 'crm/src/member/local-executor.ts',
-    find: "if (recoveryClass(cib.configuration, resource) !== 'exclusive') return undefined;",
+    find: 'if (!mustRunOnce(recoveryClass(cib.configuration, resource))) return undefined;',
     replace: '',
     ...inMixedSeeds(30),
   },
@@ -605,7 +605,7 @@ export const variants: readonly Variant[] = [
   {
     name: 'a lost node is not fenced',
     file: 'crm/src/status/node-state.ts',
-    find: "down('member', () => true)(state)",
+    find: "down('member', () => true)(keepingLeases(state))",
     replace: "down('down', () => false)(state)",
     seeds: 300,
     took: 1,
@@ -719,8 +719,8 @@ export const variants: readonly Variant[] = [
   {
     name: 'a join erases a failure that was reported before it',
     file: 'crm/src/controller.ts',
-    find: 'if (join !== undefined) this.#messageQueue.post(join, true);',
-    replace: 'if (join !== undefined) this.#messageQueue.post(join);',
+    find: 'if (!this.#isResetOverdue) this.#messageQueue.post(join, true);',
+    replace: 'if (!this.#isResetOverdue) this.#messageQueue.post(join);',
     scenario: 'L1-service-dies-while-rejoining.json',
     seeds: 1,
     took: 1,

@@ -3,6 +3,8 @@ import {
   clusterWait,
   type Configuration,
   constraintPurpose,
+  fastFailoversOf,
+  mustRunOnce,
   type Recovery,
   recoveryClass,
   recoveryOf,
@@ -54,6 +56,17 @@ function orderedStarts(configuration: Configuration, { id }: Resource): readonly
   });
 }
 
+const ineffectiveFastFailovers = (configuration: Configuration): readonly Finding[] =>
+  fastFailoversOf(configuration).flatMap(({ service: { name }, obstacle }) =>
+    obstacle === undefined
+      ? []
+      : warning(
+          name,
+          `${name} does not fail over fast, because ${obstacle}`,
+          'see docs/how-to/fast-failover.md#requirements',
+        ),
+  );
+
 export function recoveryWaits(configuration: Configuration): readonly Finding[] {
   const { resources } = configuration;
   // Fence devices and connections only inherit the attribute, and are never stateless.
@@ -61,7 +74,11 @@ export function recoveryWaits(configuration: Configuration): readonly Finding[] 
     const { class: name, obstacle } = recoveryOf(configuration, id);
     return name === 'dependent' && obstacle?.type !== 'agent';
   });
-  return [...slowFailovers(configuration, held), ...resources.flatMap((one) => orderedStarts(configuration, one))];
+  return [
+    ...slowFailovers(configuration, held),
+    ...ineffectiveFastFailovers(configuration),
+    ...resources.flatMap((one) => orderedStarts(configuration, one)),
+  ];
 }
 
 /** The stateless resources that a change makes exclusive. That is no problem by itself, so `verify` does not report it. */
@@ -69,6 +86,6 @@ export const noLongerStateless = (before: Configuration, after: Configuration): 
   slowFailovers(
     after,
     after.resources.filter(
-      ({ id }) => recoveryClass(before, id) === 'stateless' && recoveryClass(after, id) === 'exclusive',
+      ({ id }) => recoveryClass(before, id) === 'stateless' && mustRunOnce(recoveryClass(after, id)),
     ),
   );

@@ -6,14 +6,14 @@ import type { Configuration } from '../model/configuration.ts';
 import { resourceIdOf } from '../model/instance-name.ts';
 import type { AgentName } from '../model/resources.ts';
 import { allPrimitives } from './primitives.ts';
-import { recoveryClass } from './recovery-class.ts';
+import { mustRunOnce, recoveryClass } from './recovery-class.ts';
 
 export const isAddressAgent = (agent: AgentName | undefined): boolean =>
   agent?.type === 'vip' && agent.provider === 'systole' && agent.class.toLowerCase() === 'ocf';
 
 /** Whether two copies of the resource cannot have corrupted anything: it stores no data, or allows duplicates. */
 export function isHarmlessTwice(configuration: Configuration, id: string): boolean {
-  if (recoveryClass(configuration, id) !== 'exclusive') return true;
+  if (!mustRunOnce(recoveryClass(configuration, id))) return true;
   const { resources } = configuration;
   const primitive = allPrimitives(resources).find((one) => one.id === resourceIdOf(id));
   const template = resources.find((one) => one.id === primitive?.template);

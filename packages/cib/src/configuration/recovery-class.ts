@@ -10,6 +10,7 @@ import { unconditionalValues } from '../options/read.ts';
 import { references } from '../rules/references.ts';
 import { isRemoteAgent } from './connections.ts';
 import { type Allowance, allowancesIn, hasOnlyNotifyAgents, isNodeCheckAgent } from './duplicates.ts';
+import { type FastFailover, findFastFailovers } from './fast-failover.ts';
 import { makesPromotable, type Pair, possiblePairs } from './possible-meta.ts';
 import { allPrimitives, membersOf, templatesIn } from './primitives.ts';
 import { tiesOf } from './recovery-ties.ts';
@@ -17,9 +18,12 @@ import { tiesOf } from './recovery-ties.ts';
 /**
  * - `stateless`: waits for nothing: no quorum, no fencing and no grace period.
  * - `dependent`: a second copy does no harm, but the resource is recovered together with those that need fencing.
+ * - `leased`: must not run twice, but its volume protects its data. It waits for quorum, and for a lost node's lease to expire.
  * - `exclusive`: must not run twice, so it waits for quorum and fencing.
  */
-export type RecoveryClass = 'stateless' | 'dependent' | 'exclusive';
+export type RecoveryClass = 'stateless' | 'dependent' | 'leased' | 'exclusive';
+
+export const mustRunOnce = (name: RecoveryClass): boolean => name === 'exclusive' || name === 'leased';
 
 /** What keeps a resource from being stateless. */
 type RecoveryObstacle =
@@ -39,7 +43,7 @@ interface Prerequisite {
 
 export interface Recovery {
   readonly class: RecoveryClass;
-  /** Why a second copy is harmless. Undefined if the class is `exclusive`. */
+  /** Why a second copy is harmless. Undefined if the resource must not run twice. */
   readonly allowance?: Allowance;
   /** Undefined if the class is `stateless`. */
   readonly obstacle?: RecoveryObstacle;
@@ -90,7 +94,7 @@ function obstacleFinder(configuration: Configuration): (tree: readonly Resource[
   return (tree) => tree.map(inPart).find((cause) => cause !== undefined) ?? inDefaults;
 }
 
-function classify(configuration: Configuration): ReadonlyMap<string, Recovery> {
+function classifyDuplicates(configuration: Configuration): Map<string, Recovery> {
   const allowances = allowancesIn(configuration);
   const classes = new Map<string, Recovery>();
   if (allowances.size === 0) return classes;
@@ -154,13 +158,31 @@ function applyTies(
       }));
 }
 
-const cache = new WeakMap<Configuration, ReadonlyMap<string, Recovery>>();
+interface Classification {
+  readonly classes: ReadonlyMap<string, Recovery>;
+  readonly fastFailovers: readonly FastFailover[];
+}
+
+const cache = new WeakMap<Configuration, Classification>();
+
+function classify(configuration: Configuration): Classification {
+  const known = cache.get(configuration);
+  if (known !== undefined) return known;
+  const classes = classifyDuplicates(configuration);
+  const fastFailovers = findFastFailovers(configuration, (id) => classes.get(id)?.class === 'stateless');
+  for (const { service } of fastFailovers.filter(({ obstacle }) => obstacle === undefined))
+    for (const id of service.ids) classes.set(id, { ...exclusive, class: 'leased' });
+  cache.set(configuration, { classes, fastFailovers });
+  return { classes, fastFailovers };
+}
+
+/** The services that have `fast-failover`. Those without an obstacle are `leased`. */
+export const fastFailoversOf = (configuration: Configuration): readonly FastFailover[] =>
+  classify(configuration).fastFailovers;
 
 /** `id` names a primitive, group, clone or bundle, and may have an instance number. An unknown resource is exclusive. */
 export function recoveryOf(configuration: Configuration, id: string): Recovery {
-  let classes = cache.get(configuration);
-  if (classes === undefined) cache.set(configuration, (classes = classify(configuration)));
-  return classes.get(resourceIdOf(id)) ?? exclusive;
+  return classify(configuration).classes.get(resourceIdOf(id)) ?? exclusive;
 }
 
 export const recoveryClass = (configuration: Configuration, id: string): RecoveryClass =>
@@ -172,9 +194,12 @@ export const recoveryClasses = (configuration: Configuration): ReadonlySet<Recov
     configuration.resources.filter(({ kind }) => kind !== 'template').map(({ id }) => recoveryClass(configuration, id)),
   );
 
-/** The strictest class in the cluster. A cluster without resources is exclusive, because its first one may be. */
-export function clusterRecoveryClass(configuration: Configuration): RecoveryClass {
+/**
+ * The strictest class in the cluster. A cluster without resources is exclusive, because its first one may be. So is one with leased
+ * resources, which need fencing whenever there is no lease.
+ */
+export function clusterRecoveryClass(configuration: Configuration): Exclude<RecoveryClass, 'leased'> {
   const classes = recoveryClasses(configuration);
-  if (classes.size === 0 || classes.has('exclusive')) return 'exclusive';
+  if (classes.size === 0 || classes.values().some(mustRunOnce)) return 'exclusive';
   return classes.has('dependent') ? 'dependent' : 'stateless';
 }

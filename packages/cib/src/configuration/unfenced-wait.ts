@@ -6,7 +6,7 @@ import { readDuration } from '@systole/kernel';
 import type { Configuration } from '../model/configuration.ts';
 import type { Primitive, Resource } from '../model/resources.ts';
 import { allPrimitives } from './primitives.ts';
-import { recoveryClass } from './recovery-class.ts';
+import { mustRunOnce, recoveryClass } from './recovery-class.ts';
 import { clusterOption } from '../options/read.ts';
 
 /** The time allowed for a partition without quorum to plan its stops. */
@@ -25,7 +25,7 @@ export function unfencedWaitMs(
   const policy = clusterOption(configuration, 'no-quorum-policy');
   if (policy === 'ignore' || policy === 'freeze') return 0;
   const stopsMs = allPrimitives([resource])
-    .filter(({ id }) => isRunning(id) && recoveryClass(configuration, id) === 'exclusive')
+    .filter(({ id }) => isRunning(id) && mustRunOnce(recoveryClass(configuration, id)))
     .reduce((sum, primitive) => sum + stopTimeoutMs(configuration, primitive), 0);
   const maxMs = clusterOption(configuration, 'unfenced-wait-max') ?? Infinity;
   return stopsMs === 0 ? 0 : Math.min(stopsMs + planningMs, maxMs);

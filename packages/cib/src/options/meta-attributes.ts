@@ -125,6 +125,11 @@ export const resourceMeta = {
     default: 'auto',
     help: 'Where the service keeps its data. With auto, the nodes look for data on local disks, which a failover would leave behind. The other values declare that it has none, or that it is shared or replicated outside the cluster',
   },
+  'fast-failover': {
+    type: duration,
+    default: '0',
+    help: 'For a service on a replicated volume: how long its node may be without quorum before the service is killed there, and fails over without waiting for fencing. 0 disables this, and shorter values than 500ms count as 500ms. It is not inherited',
+  },
   'systole-service': {
     type: text,
     help: 'The service to which the resource belongs. The service commands set it. It is not inherited, and does not affect placement',

@@ -9,9 +9,12 @@ export async function resilience(context: Context): Promise<void> {
   const result = await context.client.getResilience({ wait: true });
   context.answer(result, () => {
     const shown = printableValues(result);
-    const { fencing, suggestion } = shown;
+    const { fencing, suggestion, fastFailovers } = shown;
     return [
       render(shown),
+      ...(fastFailovers === undefined
+        ? []
+        : [`Fast failover, without waiting for fencing: ${fastFailovers.join(', ')}`]),
       ...(fencing === undefined ? [] : [renderFencing(fencing)]),
       ...(suggestion === undefined ? [] : [`Note: ${suggestion.text}.\n  → ${suggestion.fix}`]),
     ].join('\n\n');

@@ -21,6 +21,10 @@ export const addOptions = [
     'repeatable',
   ],
   ['--data-from NODE', 'the node whose data is replicated, if several nodes have some'],
+  [
+    '--fast-failover DELAY',
+    'with a replicated volume: kill the service on a node that is paused or cut off for this long (at least 500ms), and fail over without waiting for fencing',
+  ],
   ['--no-data', 'declare that the service needs none of its local files after a failover'],
   ['--needs SERVICE', 'another service that must be running before this one starts; may be repeated', 'repeatable'],
   [

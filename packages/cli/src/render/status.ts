@@ -155,7 +155,7 @@ function serviceLines({ services = [] }: StatusReport, view: StatusView, paint: 
   const rows = services
     .filter(({ state }) => view.showsInactive === true || (state === 'healthy' ? listsHealthy : state !== 'stopped'))
     .map((service) => {
-      const { name, state, instances } = service;
+      const { name, state, instances, failover } = service;
       const nodes = instances
         .filter(isRunning)
         .map(({ node, role }) => (role === 'primary' ? `${node} (primary)` : node));
@@ -163,6 +163,9 @@ function serviceLines({ services = [] }: StatusReport, view: StatusView, paint: 
         nodes.length > 0 && `runs on ${listed(nodes)}`,
         describeAddresses(service),
         serviceRemark(service),
+        nodes.length > 0 &&
+          failover?.isFast !== undefined &&
+          (failover.isFast ? 'fast failover' : 'a failover waits for fencing'),
       ];
       return [name, paint(serviceStyles[state], state), notes.filter(Boolean).join('; ')];
     });

@@ -151,3 +151,6 @@ export const testsProbes = 15;
 
 /** Members store the origin of a change in its history record. */
 export const storesOrigins = 15;
+
+/** Members keep a lost node's leases, and recover their services when they have expired (`status/leases.ts`). */
+export const knowsLeases = 15;

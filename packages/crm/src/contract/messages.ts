@@ -22,6 +22,7 @@
  * | `relayed` | the holder of a remote node | one of the messages above, on that node's behalf |
  * | `maintained` | the DC | the remote nodes that are in maintenance |
  * | `newRemotes` | the DC | new remote nodes, on which nothing has run yet |
+ * | `leaseExpired` | the DC | a lost node has had enough time to kill a service |
  * | `waiting` | the DC | what its actions are waiting for, for `status` |
  * | `outages` | the DC | resources that should be running but are not, for alerts |
  * | `settled` | the DC | nothing is left to do as of a given position |
@@ -259,6 +260,14 @@ interface NewRemotes {
   readonly nodes: readonly string[];
 }
 
+export interface LeaseExpired {
+  readonly type: 'leaseExpired';
+  readonly node: string;
+  readonly service: string;
+  /** The message has no effect in a later view, because the node may have renewed its lease in between. */
+  readonly view: number;
+}
+
 /** An operation on a resource or, if `resource` is absent, the fencing or shutdown of a node. */
 export interface NamedOperation {
   readonly operation: string;
@@ -329,6 +338,7 @@ export type ControllerMessage =
   | Relayed
   | Maintained
   | NewRemotes
+  | LeaseExpired
   | Waiting
   | Outages
   | Settled;
@@ -464,6 +474,7 @@ const shapes: Readonly<Record<ControllerMessage['type'], ReturnType<typeof Type.
   }),
   maintained: Type.Object({ nodes: Type.Record(text, Type.Boolean()) }),
   newRemotes: Type.Object({ nodes: Type.Array(text) }),
+  leaseExpired: Type.Object({ node: text, service: text, view: Type.Integer() }),
   waiting: Type.Object({
     actions: Type.Array(
       Type.Object({

@@ -4,29 +4,32 @@
  * The policy engine is given a CIB in which those nodes are still present, so its plan contains nothing that follows from
  * their loss: no fencing, no stop of a dependent resource, no promotion. Work that is independent of the loss goes ahead.
  * The actions that need an absent node are then removed from the plan, together with those that are unsafe while it has not
- * been fenced. Stateless resources are the exception: they leave an absent node immediately.
+ * been fenced. Stateless resources are the exception: they leave an absent node immediately. Leased ones follow when
+ * their lease has expired.
  */
 import {
   allPrimitives,
   type Cib,
   clusterOption,
   type Configuration,
+  expiredLeases,
   fencingFailuresAttribute,
+  hasLeaseExpired,
   INFINITY,
   type Location,
   metaAttribute,
+  mustRunOnce,
   type NodeState,
   presumedOnline,
   recoveryClass,
   type Resource,
-  type ResourceHistory,
   unconditionalValues,
 } from '@systole/cib';
 import type { Transition, TransitionAction } from '@systole/pe';
 import { agentName, historyName } from '../contract/transition-action.ts';
 import { type GracePeriod, type PlannedAbsence, unreachableMark } from '../member/fencing-grace.ts';
 import { permitKey, rolesOf } from '../member/start-permits.ts';
-import { isPending, mayRun, newestOf, runsNothing } from '../status/may-run.ts';
+import { asStopped, isPending, mayRun, newestOf, runsNothing } from '../status/may-run.ts';
 import { editNodeState, nodeState, transientAttributes, withAttributes } from '../status/node-state.ts';
 import { mayActivate } from '../status/operations.ts';
 import { isEnding, roleKey, withoutPremature } from './premature-actions.ts';
@@ -46,11 +49,9 @@ function withoutStateless(state: NodeState, { configuration }: Cib): NodeState {
   const movable = new Set(
     allPrimitives([...singles(configuration), ...statelessRoles(configuration)]).map(({ id }) => id),
   );
-  const history = state.history.map((one): ResourceHistory => {
-    if (!movable.has(one.id) || recoveryClass(configuration, one.id) !== 'stateless') return one;
-    const stop = { id: `${one.id}_last_0`, key: `${one.id}_stop_0`, operation: 'stop', intervalMs: 0 };
-    return { ...one, operations: [{ ...stop, callId: 1, exitCode: 0, status: 0 }] };
-  });
+  const history = state.history.map((one) =>
+    movable.has(one.id) && recoveryClass(configuration, one.id) === 'stateless' ? asStopped(one) : one,
+  );
   return { ...state, history };
 }
 
@@ -116,7 +117,8 @@ const statelessRoles = (configuration: Configuration): readonly Resource[] =>
  * Bans for `asIfPresent(cib)`. A resource that has gone down during the wait is recovered on a node that is really present,
  * even if it would prefer an absent one.
  */
-export function recoveryBans({ configuration, status }: Cib, periods: readonly PlannedAbsence[]): readonly Location[] {
+export function recoveryBans(cib: Cib, periods: readonly PlannedAbsence[]): readonly Location[] {
+  const { configuration, status } = cib;
   const members = periods.filter(({ isRemote }) => !isRemote);
   if (members.length === 0) return [];
   const online = status.nodes.filter(({ inCluster }) => inCluster === 'true');
@@ -126,8 +128,15 @@ export function recoveryBans({ configuration, status }: Cib, periods: readonly P
   const down = [...allPrimitives(singles(configuration)), ...statelessRoles(configuration)]
     .map(({ id }) => id)
     .filter((id) => recoveryClass(configuration, id) === 'stateless' || (!active.has(id) && isPermitted(id)));
+  const expiredOn = (node: string): readonly string[] => {
+    const ended = new Set(expiredLeases(nodeState(cib, node)).flatMap(({ resources }) => resources));
+    if (ended.size === 0) return [];
+    return configuration.resources
+      .filter((one) => allPrimitives([one]).some(({ id }) => ended.has(id)))
+      .map(({ id }) => id);
+  };
   return members.flatMap(({ node }) =>
-    down.map((resource): Location => ({
+    [...new Set([...down, ...expiredOn(node)])].map((resource): Location => ({
       kind: 'location',
       id: `fencing-grace-${node}-bans-${resource}`,
       resource,
@@ -157,15 +166,20 @@ export function withoutAbsent(transition: Transition, cib: Cib, periods: readonl
   const endings = here.filter((action) => isEnding(action) && endsActiveRole(action, cib));
   const moved = new Set(endings.map(roleKey));
   const counts = countsAfter(here.filter(activates), endings, cib);
-  const isPermitted = (key: string): boolean =>
-    members.every(({ permits }) => permits.isUnrestricted || (permits.counts.get(key) ?? 0) >= (counts.get(key) ?? 1));
+  const isPermitted = (action: TransitionAction, key = keyOf(action)): boolean =>
+    members.every(
+      ({ node, permits }) =>
+        permits.isUnrestricted ||
+        (permits.counts.get(key) ?? 0) >= (counts.get(key) ?? 1) ||
+        hasLeaseExpired(nodeState(cib, node), historyName(action)),
+    );
   // An absent node may have started resources that this partition does not know of: it was the DC, or it has quorum too.
-  // A resource cannot be among them if it is active here, or if it has a permit.
+  // A resource cannot be among them if it is active here, if it has a permit, or if its lease there has expired.
   const isUnsafe = (action: TransitionAction): boolean =>
     activates(action) &&
-    recoveryClass(cib.configuration, historyName(action)) === 'exclusive' &&
+    mustRunOnce(recoveryClass(cib.configuration, historyName(action))) &&
     !moved.has(roleKey(action)) &&
-    !isPermitted(keyOf(action));
+    !isPermitted(action);
   const allowed = withoutActions(transition, (one) => !isFencing(one) && (needsAbsent(one) || isUnsafe(one)));
   return withoutPremature(allowed, transition, cib);
 }

@@ -5,7 +5,7 @@
  * resource if it finds it and has no quorum. The quorate partition treats the migration as in flight until that must
  * have happened, which delays no unrelated recovery. Every member keeps these deadlines, because it may become the DC.
  */
-import { type Cib, clusterOption, policyInput, resourceIdOf } from '@systole/cib';
+import { type Cib, clusterOption, mustRunOnce, policyInput, resourceIdOf } from '@systole/cib';
 import { elapsed, type Instant, later } from '@systole/kernel';
 import { operationTimeoutMs, readClusterState } from '@systole/pe';
 import type { CrmOptions } from '../contract/contract.ts';
@@ -90,7 +90,7 @@ export class UnfencedMigrations {
     const { wallClock, timeZone = 'UTC' } = this.#options;
     const state = readClusterState(policyInput(cib, true), { now: wallClock(), timeZone });
     const instance = state.primitives.find(({ configId }) => configId === resourceIdOf(resource));
-    if (instance === undefined || instance.recoveryClass !== 'exclusive') return 0;
+    if (instance === undefined || !mustRunOnce(instance.recoveryClass)) return 0;
     const operations = [...(isOver ? [] : ['migrate_to']), 'monitor', 'stop'];
     const timeoutsMs = operations.reduce((sum, name) => sum + operationTimeoutMs(state, instance, name, 0), 0);
     const maxMs = clusterOption(cib.configuration, 'unfenced-wait-max') ?? Infinity;

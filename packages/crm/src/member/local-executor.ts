@@ -4,7 +4,7 @@
  * A node that was paused may still believe that it has quorum after another partition has taken over. An operation that
  * can activate a resource therefore starts only if quorum is held at that instant, and is refused otherwise.
  */
-import { recoveryClass } from '@systole/cib';
+import { mustRunOnce, recoveryClass } from '@systole/cib';
 import type { CrmOptions, RemoteCommand } from '../contract/contract.ts';
 import type { CrmContext } from '../contract/crm-context.ts';
 import { repeatsMigrations } from '../contract/feature-set.ts';
@@ -45,7 +45,7 @@ export class LocalExecutor {
   refusalOf(operation: string, resource: string): string | undefined {
     const cib = this.#context.cib();
     if (!mayActivate(operation) || this.#deps.quorum.mayStart(cib, operation)) return undefined;
-    if (recoveryClass(cib.configuration, resource) !== 'exclusive') return undefined;
+    if (!mustRunOnce(recoveryClass(cib.configuration, resource))) return undefined;
     return this.#deps.quorum.state === 'held'
       ? 'the membership is changing'
       : `quorum is ${this.#deps.quorum.state} on this node`;

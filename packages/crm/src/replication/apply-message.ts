@@ -21,6 +21,7 @@ import {
 } from '../contract/feature-set.ts';
 import { clusterStopTime, withAllShuttingDown } from '../status/cluster-stop.ts';
 import { withFencingFailure, withJoinedFailures } from '../status/fencing-failures.ts';
+import { withLeaseExpired } from '../status/leases.ts';
 import { mayRun } from '../status/may-run.ts';
 import { notesOn } from '../status/second-copies.ts';
 import {
@@ -151,6 +152,8 @@ function effectOf(cib: Cib, from: string, message: ControllerMessage, features: 
       return status(cib, withMaintenance(cib, message.nodes));
     case 'newRemotes':
       return status(cib, withNeverConnected(cib, message.nodes));
+    case 'leaseExpired':
+      return status(cib, message.view === position.view ? withLeaseExpired(cib, message) : cib);
     case 'cancelled':
       return status(cib, withoutRecords(cib, from, message.resource, message.removed));
     case 'forgotten':

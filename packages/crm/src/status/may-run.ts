@@ -33,3 +33,9 @@ export function isActive({ operations }: Pick<ResourceHistory, 'operations'>): b
   if (last.operation === 'stop') return last.exitCode !== okCode;
   return !(last.operation === 'monitor' && absentCodes.has(last.exitCode));
 }
+
+/** The history of a resource that has ended without a stop operation. */
+export function asStopped(history: ResourceHistory): ResourceHistory {
+  const stop = { id: `${history.id}_last_0`, key: `${history.id}_stop_0`, operation: 'stop', intervalMs: 0 };
+  return { ...history, operations: [{ ...stop, callId: 1, exitCode: okCode, status: 0 }] };
+}

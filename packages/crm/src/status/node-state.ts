@@ -18,8 +18,12 @@ import {
   type Cib,
   clusterOption,
   incarnationKey,
+  leasesAttribute,
+  leasesKey,
   type NodeState,
+  parseBoolean,
   type ResourceHistory,
+  unconditionalValues,
   watchdogKey,
 } from '@systole/cib';
 import { sortedEntries } from '@systole/kernel';
@@ -135,8 +139,13 @@ export const leftCleanly = (cib: Cib, name: string): Cib => editNodeState(cib, n
  */
 export const lost = (cib: Cib, name: string): Cib =>
   editNodeState(cib, name, (state) =>
-    state.expected === 'down' && state.inCluster === 'false' ? state : down('member', () => true)(state),
+    state.expected === 'down' && state.inCluster === 'false' ? state : down('member', () => true)(keepingLeases(state)),
   );
+
+function keepingLeases(state: NodeState): NodeState {
+  const leases = transientAttributes(state).get(leasesAttribute);
+  return leases === undefined ? state : { ...state, other: { ...state.other, [leasesKey]: leases } };
+}
 
 export const fenced = (cib: Cib, name: string): Cib =>
   editNodeState(cib, name, (state) => ({
@@ -182,6 +191,12 @@ export function transientAttributes(state: NodeState | undefined): ReadonlyMap<s
     }
   }
   return values;
+}
+
+export function isInMaintenance(cib: Cib, node: string): boolean {
+  const settings = unconditionalValues(cib.configuration.nodes.find(({ name }) => name === node)?.attributes ?? []);
+  const value = settings.get('maintenance') ?? transientAttributes(nodeState(cib, node)).get('maintenance');
+  return parseBoolean(value ?? '') === true;
 }
 
 /** The update after which `wanted` are a node's only attributes with these prefixes. Undefined if they already are. */

@@ -2,7 +2,14 @@
  * What a node does when it finds that the cluster declared it fenced while it kept running. That happens when its
  * watchdog stood still in a suspended virtual machine, or when a fence device or an operator wrongly confirmed the fencing.
  */
-import { asFencedCopy, type Cib, recoveryClass, type ResourceHistory, watchdogTimeoutMs } from '@systole/cib';
+import {
+  asFencedCopy,
+  type Cib,
+  mustRunOnce,
+  recoveryClass,
+  type ResourceHistory,
+  watchdogTimeoutMs,
+} from '@systole/cib';
 import { mayRun } from './may-run.ts';
 import { hasHistory, isKnownRun, nodeState } from './node-state.ts';
 import { isSingle } from './second-copies.ts';
@@ -41,7 +48,7 @@ export function withFencedCopies(
   if (!isDeclaredDown(cib, node)) return found;
   const hasSuccessor = (id: string): boolean =>
     isSingle(cib, id) &&
-    recoveryClass(cib.configuration, id) === 'exclusive' &&
+    mustRunOnce(recoveryClass(cib.configuration, id)) &&
     cib.status.nodes.some(({ history }) => history.some((other) => other.id === id && mayRun(other)));
   return found.map((history) => (mayRun(history) && hasSuccessor(history.id) ? asFencedCopy(history) : history));
 }

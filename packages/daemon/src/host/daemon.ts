@@ -30,6 +30,7 @@ import {
 } from '@systole/node';
 import { Alarm, type HostClock } from '@systole/linux/system/clock';
 import { freeMemory } from '@systole/linux/system/free-memory';
+import { type LeaseGuardParts, LeaseGuards } from './leases/lease-guards.ts';
 import type { EventLog } from './storage/event-log.ts';
 import type { MemberNoteFile } from './storage/member-note-file.ts';
 import type { RecordStore } from './storage/record-store.ts';
@@ -84,6 +85,7 @@ interface DaemonParts extends AgentHostParts {
   readonly answers: Pick<Answers, 'ask'>;
   /** Undefined if the DLM is unavailable on this machine. */
   readonly kernelLocks: KernelLocks | undefined;
+  readonly leases: Pick<LeaseGuardParts, 'directory' | 'program'>;
   readonly clientProber: { readonly do: (effect: ProbeEffect) => void };
   /** Absent without packet sockets. The node is then given no addresses to guard. */
   readonly addressProber?: { readonly do: (effect: AddressEffect) => void } | undefined;
@@ -103,6 +105,7 @@ export class Daemon {
   readonly #alarm: Alarm;
   readonly #policy: Policy;
   readonly #agents: AgentHost;
+  readonly #leases: LeaseGuards;
   #inbox: NodeInput[] = [];
   #isScheduled = false;
   #nextRequest = 1;
@@ -145,6 +148,13 @@ export class Daemon {
       this.give(event);
     };
     this.#agents = new AgentHost(parts, onAgentEvent, this.counters);
+    this.#leases = new LeaseGuards({
+      ...parts.leases,
+      renewIn: (descriptor) => parts.messaging.renewLeasesIn(descriptor),
+      give: (input) => this.give(input),
+      record: (level, event, text, fields) =>
+        this.#do({ type: 'report', subsystem: 'node', level, event, text, fields }),
+    });
   }
 
   get node(): ClusterNode {
@@ -166,7 +176,10 @@ export class Daemon {
   /** Starts the node. Resolves with the exit code once it has stopped. */
   run(): Promise<DaemonEnd> {
     const done = new Promise<DaemonEnd>((resolve) => {
-      this.#stopped = resolve;
+      this.#stopped = (end) => {
+        this.#leases.close(end.exitCode === 0 && !end.needsWatchdog);
+        resolve(end);
+      };
     });
     this.#schedule();
     this.#parts.messaging.begin();
@@ -330,6 +343,9 @@ export class Daemon {
       case 'readSockets':
       case 'probeService':
         this.#parts.clientProber.do(effect);
+        break;
+      case 'guardLeases':
+        this.#leases.replace(effect);
         break;
       case 'schedule':
         this.counters.transitionsPlanned += 1;

@@ -1,5 +1,6 @@
 /** Second phase of startup: starts the messaging thread, creates the node and connects it to the host. No traffic flows yet. */
 import { readlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { emptyCib } from '@systole/cib';
@@ -20,13 +21,13 @@ import { SocketFinder } from '@systole/machine/survey/socket-finder';
 import { TaskRunner } from '@systole/machine/task-runner';
 import { type ClusterKey, cryptoSeal } from '@systole/messaging';
 import { allNames, createNode, messagingSetup, restored } from '@systole/node';
-import { formatAgentName } from '@systole/ra';
+import { driverPath, formatAgentName } from '@systole/ra';
 import { agentsIn } from '@systole/ra/installed';
 import { quorumOn } from '@systole/status/disk-problems';
 import { nodeAddresses } from '@systole/status/membership';
 import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { readKeys, writeKeyRing } from '../configuration/key-file.ts';
-import { agentPlaces, replicaPlaces, startAnnouncer } from '../host/agent-places.ts';
+import { agentPlaces, agentStateDirectory, replicaPlaces, startAnnouncer } from '../host/agent-places.ts';
 import { Answers } from '../host/answers/answers.ts';
 import { AvailabilityRecorder } from '../host/availability-recorder.ts';
 import { collect } from '../host/cluster-query/collector.ts';
@@ -298,6 +299,7 @@ export async function startNode(
     dialer,
     readSecrets,
     resetSelf: (reason, isOverdue) => (isOverdue ? resetOverdue(reason) : resetSelf(reason, log)),
+    leases: { directory: join(agentStateDirectory(), `leases-${self}`), program: driverPath(places, 'lease-guard') },
     helpers: places.helpers,
     policy: {
       node: self,

@@ -35,7 +35,7 @@ const exclusiveAfter = (leaseMs: number): number => Math.ceil(1.01 * leaseMs) + 
  * with an arbiter would stop and restart resources. `withoutQuorumMs` in package `stonith` must be longer. An HTTP
  * witness extends the wait while its vote is free, because a claim takes several slow requests.
  */
-const deviceWaitMs = 2000;
+export const deviceWaitMs = 2000;
 
 const supersededReason = 'the cluster was restored from a backup without this machine';
 

@@ -28,6 +28,7 @@ import type { QuorumSettings } from '@systole/quorum';
 import type { RemoteLinkEffect, RemoteLinkInput } from '@systole/remote/remote-link';
 import type { FencingEvent, FencingRecords } from '@systole/stonith';
 import type { AddressEffect, AddressInput } from '../addresses/contract.ts';
+import type { GuardLeases, LeasesGuarded } from '../leases/contract.ts';
 import type { ProbeEffect, ProbeInput, ServiceReloaded } from '../probes/contract.ts';
 
 export type NodeInput =
@@ -66,6 +67,7 @@ export type NodeInput =
   | RemoteLinkInput
   | AddressInput
   | ProbeInput
+  | LeasesGuarded
   | ServiceReloaded
   /** Requests and confirmations from the kernel's lock manager. */
   | Extract<LocksInput, { type: 'wanted' | 'locksStopped' | 'fileLock' }>
@@ -191,6 +193,7 @@ export type NodeEffect =
   | KernelLocksEffect
   | AddressEffect
   | ProbeEffect
+  | GuardLeases
   /** A member's query about this machine. Reply with `collected`. */
   | Collect
   | RemoteLinkEffect

@@ -4,6 +4,7 @@ import {
   type Cib,
   describeAddressHold,
   formatAddressHold,
+  mustRunOnce,
   type NodeState,
   type OperationRecord,
   portChecks,
@@ -184,7 +185,7 @@ export class AddressRouter {
 
   #mayYield({ resource, canProbe }: GuardedAddress): boolean {
     const { crm } = this.#parts;
-    return canProbe && crm.holdsAddresses && recoveryClass(crm.cib.configuration, resource) !== 'exclusive';
+    return canProbe && crm.holdsAddresses && !mustRunOnce(recoveryClass(crm.cib.configuration, resource));
   }
 
   /** If several nodes do not receive this one's heartbeats, the fault is probably its own. */

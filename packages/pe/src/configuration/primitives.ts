@@ -5,13 +5,14 @@ import {
   isAddressAgent,
   isRemoteAgent,
   mergeSets,
+  mustRunOnce,
   type Operation,
   operationAttributes,
   type Operations,
   optionValue,
   type Primitive,
-  type RecoveryClass,
   recoveryClass,
+  type RecoveryClass,
   type RuleContext,
   type Template,
   valuesOf,
@@ -105,7 +106,7 @@ export function definePrimitive(
     isConnection,
     isAddress,
     migratesByDefault:
-      isRemoteConnection || (isAddress && recovery !== 'exclusive' && parameters.every(({ rule }) => !rule)),
+      isRemoteConnection || (isAddress && !mustRunOnce(recovery) && parameters.every(({ rule }) => !rule)),
   };
   const definition: PrimitiveDefinition = {
     kind: 'primitive',

@@ -1,5 +1,5 @@
 /** Interprets meta attributes, including the defaults that depend on the kind of resource and on cluster options. */
-import { metaAttribute, optionValue, type RecoveryClass, resourceMeta } from '@systole/cib';
+import { metaAttribute, mustRunOnce, optionValue, type RecoveryClass, resourceMeta } from '@systole/cib';
 import type { CloneSettings, Settings } from './definition.ts';
 import type { Options } from './options.ts';
 
@@ -22,7 +22,7 @@ export function readSettings(meta: Meta, traits: Traits, options: Options): Sett
   const role = get('target-role');
   const isMaintenance = options.isMaintenance || get('maintenance');
   // Two copies that cannot have corrupted anything are no reason to interrupt the service.
-  const isHarmlessTwice = recoveryClass !== 'exclusive' || traits.isAddress === true;
+  const isHarmlessTwice = !mustRunOnce(recoveryClass) || traits.isAddress === true;
   return {
     meta,
     targetRole: role === 'Stopped' || (role === 'Unpromoted' && isPromotable) ? role : undefined,
@@ -55,7 +55,7 @@ function requirement(configured: Requirement | undefined, traits: Traits, option
 }
 
 function defaultRequirement(traits: Traits, { hasUnfencing }: Options): Requirement {
-  if (traits.recoveryClass !== 'exclusive') return 'nothing';
+  if (!mustRunOnce(traits.recoveryClass)) return 'nothing';
   // These hold no data, and recovery depends on them.
   if (traits.isFenceDevice === true || traits.isConnection === true) return 'quorum';
   return hasUnfencing ? 'unfencing' : 'fencing';

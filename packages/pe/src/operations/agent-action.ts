@@ -2,11 +2,13 @@
 import {
   type AgentName,
   formatStandbyRevision,
-  standbyRevisionMeta,
+  hasLeaseExpired,
   healthCheckMeta,
   INFINITY,
+  mustRunOnce,
   parseDateTime,
   replicaMeta,
+  standbyRevisionMeta,
   statelessName,
 } from '@systole/cib';
 import { containerHost } from '../configuration/bundles.ts';
@@ -96,6 +98,9 @@ export function agentAction(
   };
   addResourceMeta(instance, action.meta);
   if (intervalMs === 0 && instance.recoveryClass === 'stateless') action.meta[statelessName] = 'true';
+  const expired =
+    name === 'promote' ? state.nodes.filter(({ status }) => hasLeaseExpired(status, instance.configId)) : [];
+  if (expired.length > 0) action.meta['lease_expired_on'] = expired.map((one) => one.name).join(' ');
   const revision = intervalMs === 0 && name !== 'stop' ? currentRevision(cloneOf(instance)?.definition) : undefined;
   if (revision !== undefined) action.meta[standbyRevisionMeta] = formatStandbyRevision(revision);
   if (checked.has(name)) Object.assign(action.meta, instance.definition.healthCheck);
@@ -176,7 +181,7 @@ function addResourceMeta(instance: PrimitiveInstance, meta: Record<string, strin
   if (instance.isSelfHealing) meta['self_healing'] = 'true';
   if (launcher !== undefined) meta['container'] = launcher.id;
   if (agent.provider === 'systole' && agent.type === 'notify')
-    meta['allow_duplicates'] = String(instance.recoveryClass !== 'exclusive');
+    meta['allow_duplicates'] = String(!mustRunOnce(instance.recoveryClass));
   if (replica?.node !== undefined && (instance === replica.container || instance === replica.remote))
     meta[replicaMeta] = replica.node.name;
   const clone = cloneOf(instance);

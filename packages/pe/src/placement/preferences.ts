@@ -7,6 +7,7 @@ import {
   isAddressAgent,
   linkProblemPrefix,
   localDataPrefix,
+  mustRunOnce,
   parseAddressHold,
   parseLinkProblem,
   type StatelessOnlyCause,
@@ -216,7 +217,7 @@ function localData(scores: ScoreSheet, instance: PrimitiveInstance, { state }: I
 
 /** After a split brain, the duplicate that has run longest is the one that most clients are using. */
 function longestServing(instance: PrimitiveInstance): Node | undefined {
-  if (instance.recoveryClass === 'exclusive' || instance.migration !== undefined || cloneOf(instance) !== undefined)
+  if (mustRunOnce(instance.recoveryClass) || instance.migration !== undefined || cloneOf(instance) !== undefined)
     return undefined;
   const starts = instance.histories.flatMap(({ node, source }) => {
     if (!node.isOnline || node.isUnclean || !instance.activeNodes.includes(node)) return [];
@@ -274,7 +275,7 @@ function shutdownLock(scores: ScoreSheet, { lock }: PrimitiveInstance): ScoreShe
 
 /** An address that its holder yields to another partition must not simply move to the next member. */
 function addressHolds(given: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
-  if (instance.recoveryClass === 'exclusive' || !instance.isManaged) return given;
+  if (mustRunOnce(instance.recoveryClass) || !instance.isManaged) return given;
   let scores = given;
   for (const node of state.nodes) {
     const hold = parseAddressHold(node.attributes.get(addressHoldPrefix + instance.configId));
@@ -301,7 +302,7 @@ function linkProblems(
   const service = address.parent?.kind === 'group' ? address.parent.children : [address];
   const canServe = (node: Node): boolean =>
     problems[node.index] === undefined && service.every((member) => scoresOf(member).on(node) >= 0);
-  const mustLeave = address.isFailed || address.recoveryClass !== 'exclusive' || board.available.some(canServe);
+  const mustLeave = address.isFailed || !mustRunOnce(address.recoveryClass) || board.available.some(canServe);
   let scores = scoresOf(address);
   for (const node of state.nodes) {
     const problem = problems[node.index];

@@ -7,6 +7,7 @@ import {
   isCrashLooping,
   isLapsed,
   isTicketHeld,
+  mustRunOnce,
   parseReplication,
   recoveryClass,
   type Replication,
@@ -93,7 +94,7 @@ function replicationOf({ nodeByName }: ClusterState, row: ResourceStatusRow, nam
 
 /** A resource that allows duplicates starts elsewhere before its lost node is fenced. That is a failover, not a second copy. */
 function withoutLostCopies(state: ClusterState, row: ResourceStatusRow): ResourceStatusRow {
-  if (row.nodes.length < 2 || recoveryClass(state.cib.configuration, row.id) === 'exclusive') return row;
+  if (row.nodes.length < 2 || mustRunOnce(recoveryClass(state.cib.configuration, row.id))) return row;
   const nodes = row.nodes.filter((node) => state.nodes.some(({ name, isOnline }) => name === node && isOnline));
   return nodes.length === 0 ? row : { ...row, nodes };
 }

@@ -68,7 +68,7 @@ const HTTP_INTERVAL_MS = 3000;
  * How long a new view may wait for a vote that is free: the tie-breaker's head start, and two claims of three slow
  * requests each. It leaves time to stop resources before a watchdog of 5 s expires.
  */
-const CLAIM_WAIT_MS = 4000;
+export const CLAIM_WAIT_MS = 4000;
 /** The delay after a failed request during that wait. */
 const CLAIM_RETRY_MS = 100;
 

@@ -222,3 +222,30 @@ describe('a secondary that stops gracefully', () => {
     expect([node.run('stop').code, node.drbd.up]).toEqual([0, '']);
   });
 });
+
+describe('a promotion after an expired lease', () => {
+  const afterLease = { CRM_meta_lease_expired_on: 'n2' };
+  const besidePrimary = (): Machine =>
+    secondary()
+      .set({ drbd: { peerRole: 'Primary' } })
+      .hurry();
+
+  test('breaks the link to a running primary, and claims the record', () => {
+    const node = besidePrimary();
+    expect(node.run('promote', afterLease).code).toBe(0);
+    expect([node.drbd.role, node.drbd.connection, node.cluster.holder]).toEqual(['Primary', 'StandAlone', 'n1']);
+  });
+
+  test.for([recordFor('n2'), { quorum: '' }])('fails without the record', (cluster) => {
+    const node = besidePrimary().after('drbdadm disconnect *', { cluster });
+    expect([node.run('promote', afterLease).code, node.drbd.role]).toEqual([1, 'Secondary']);
+  });
+
+  test('is the only one that displaces a running primary', () => {
+    const node = besidePrimary();
+    expect([node.run('promote', { CRM_meta_lease_expired_on: 'n22' }).code, node.drbd.connection]).toEqual([
+      1,
+      'Connected',
+    ]);
+  });
+});

@@ -37,6 +37,7 @@ const derived: readonly string[] = [
   'standbyFiles',
   'needs',
   'hasNoData',
+  'fastFailoverMs',
 ];
 
 /** The recipe defines the last program and the first address. The rest is added as `service set` would add it. */
@@ -57,7 +58,8 @@ export function withNewService(
   const plain = fitted(before, name, text);
   const base =
     settings.hasNoData === true ? edited(plain, (draft) => assign(draft, name, 'meta', 'data-storage', 'none')) : plain;
-  if (programs.length === 1 && settings.addresses.length <= 1 && settings.needs.length === 0 && base === plain)
+  const hasOnePart = programs.length === 1 && settings.addresses.length <= 1;
+  if (hasOnePart && settings.needs.length === 0 && settings.fastFailoverMs === undefined && base === plain)
     return { configuration: withMarks(base, name), text };
   const configuration = withMarks(withSettings(base, request, programs), name);
   const items = fromConfiguration(configuration);

@@ -50,6 +50,7 @@ export function describeSteps({
     ...volumeSteps,
     ...(shown.needs.length === 0 ? [] : [`start the service only after ${shown.needs.join(' and ')}`]),
     ...describePlacement(shown, nodes),
+    ...(shown.fastFailoverMs === undefined ? [] : ['let it fail over without waiting for fencing']),
     ...(shown.check === undefined ? [] : [`check its health with ${shown.check}`]),
   ];
   return disablesFirst ? [...disable, ...start] : [...start, ...disable];

@@ -161,6 +161,10 @@ function withValues(
     if (isChanged('hasNoData'))
       for (const id of new Set([name, ...[...containers, ...own].map((one) => one.id)]))
         assign(draft, id, 'meta', 'data-storage', id === name && settings.hasNoData === true ? 'none' : undefined);
+    if (isChanged('fastFailoverMs')) {
+      const { fastFailoverMs: ms } = settings;
+      assign(draft, name, 'meta', 'fast-failover', ms === undefined ? undefined : `${ms}ms`);
+    }
     if (named.has('nic')) for (const { id } of addresses) assign(draft, id, 'parameters', 'nic', settings.nic);
     for (const primitive of own) {
       const { id } = primitive;

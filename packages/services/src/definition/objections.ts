@@ -6,6 +6,7 @@ import { formatDiagnostic } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
 import { comparisonWarnings } from './comparison-warnings.ts';
+import { fastFailoverWarnings } from './fast-failover.ts';
 import { preflight, type Surveys } from './preflight.ts';
 import { allowingReplicatedFiles } from './replicated-files.ts';
 import type { ServiceRequest } from './request.ts';
@@ -59,7 +60,7 @@ export function objectionsTo(
   const expected = allowingReplicatedFiles(surveys, volume?.directories ?? [], holders);
   const found = preflight(settings, expected, existing?.activeNodes);
   const problems = [...surveys.unchecked, ...found.problems];
-  const warnings = [...found.warnings];
+  const warnings = [...found.warnings, ...fastFailoverWarnings(request, after)];
   if (fencing !== undefined) {
     const stateless =
       settings.addresses.length === 0 ? '' : 'If a second copy of the service does no harm, add --stateless.\n    → ';

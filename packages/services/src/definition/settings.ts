@@ -3,6 +3,7 @@ import type { ServiceSurveyRequest } from '@systole/api';
 import {
   allPrimitives,
   type Configuration,
+  fastFailoversOf,
   healthChecks,
   maskValue,
   operationAttributes,
@@ -31,6 +32,7 @@ export interface Settings {
   readonly check?: string | undefined;
   readonly isStateless: boolean;
   readonly hasNoData?: boolean | undefined;
+  readonly fastFailoverMs?: number | undefined;
   readonly needs: readonly string[];
   readonly startTimeoutMs?: number | undefined;
   readonly stopTimeoutMs?: number | undefined;
@@ -63,6 +65,7 @@ export const singleOptions = {
   isForking: 'forking',
   engine: 'engine',
   hasNoData: 'no-data',
+  fastFailoverMs: 'fast-failover',
 } as const satisfies Partial<Record<Setting, string>>;
 
 /** The cluster's stop timeout must expire after the unit's own. */
@@ -145,6 +148,7 @@ export function readSettings(configuration: Configuration, service: ServiceParts
     check,
     isStateless: service.isCloned && !isPromotable,
     hasNoData: [...containers, ...own].some((one) => metaOf(one, 'data-storage') === 'none') || undefined,
+    fastFailoverMs: fastFailoversOf(configuration).find((one) => one.service.name === service.name)?.delayMs,
     needs: [...new Set(service.needs.flatMap((one) => (one.isSetting ? one.service : [])))],
     startTimeoutMs: longest(own.map((one) => timeoutOf(one, 'start'))),
     stopTimeoutMs: longest(own.map(stopTimeOf)),

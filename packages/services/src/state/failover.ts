@@ -1,9 +1,26 @@
 /** What the failover of a service waits for. */
 import type { FailoverRequirements } from '@systole/api';
-import { clusterWait, type Configuration, type RecoveryClass, recoveryOf, whyNotStateless } from '@systole/cib';
+import {
+  clusterWait,
+  type Configuration,
+  fastFailoversOf,
+  type Lease,
+  type RecoveryClass,
+  recoveryOf,
+  whyNotStateless,
+} from '@systole/cib';
+import { defined, formatDuration } from '@systole/kernel';
 
 /** The failover of a service that consists of these top-level resources. */
 export function describeFailover(configuration: Configuration, ids: readonly string[]): FailoverRequirements {
+  const fast = fastFailoversOf(configuration).find(({ service }) => ids.includes(service.name));
+  if (fast?.service.volume !== undefined)
+    return {
+      recoveryClass: recoveryOf(configuration, fast.service.name).class,
+      ...defined({ waitsFor: clusterWait(configuration) }),
+      reason: fast.obstacle ?? 'no node has a lease for it',
+      isFast: false,
+    };
   const withClass = (wanted: RecoveryClass): string | undefined =>
     ids.find((id) => recoveryOf(configuration, id).class === wanted);
   const slowest = withClass('exclusive') ?? withClass('dependent');
@@ -19,4 +36,16 @@ export function describeFailover(configuration: Configuration, ids: readonly str
     .flatMap((id) => recoveryOf(configuration, id).startsAfter ?? [])
     .map(({ order, other }) => `the order ${order} starts it after ${other}`);
   return { recoveryClass: 'stateless', reason: ['stateless', ...new Set(starts)].join('; ') };
+}
+
+/** The configuration only allows a fast failover. It also takes a lease from the active node, and a current copy on the other one. */
+export function observedFailover(
+  configured: FailoverRequirements,
+  lease: Lease | undefined,
+  isRedundant: boolean,
+): FailoverRequirements {
+  if (configured.recoveryClass !== 'leased' || lease === undefined) return configured;
+  if (!isRedundant) return { ...configured, reason: 'its other copy is not in sync' };
+  const waitsFor = `quorum and a lease of ${formatDuration(lease.durationMs)}`;
+  return { ...configured, waitsFor, reason: 'fast failover', isFast: true };
 }

@@ -4,6 +4,7 @@ import {
   allPrimitives,
   type Configuration,
   metaAttribute,
+  mustRunOnce,
   recoveryClass,
   type Resource,
   resourcesWithin,
@@ -106,7 +107,7 @@ function configure(configuration: Configuration): ReadonlyMap<string, Configured
   };
   return new Map(
     [...services.values()]
-      .filter(({ name }) => recoveryClass(configuration, name) === 'exclusive')
+      .filter(({ name }) => mustRunOnce(recoveryClass(configuration, name)))
       .map((service) => [service.name, { service, ...classify(service) }]),
   );
 }

@@ -14,6 +14,7 @@ import { replicationLabel } from '@systole/api/resource-rows';
 import { isRunning } from '@systole/api/service-rows';
 import {
   type Configuration,
+  type Lease,
   metaAttribute,
   resourceIdOf,
   type ServiceParts,
@@ -32,7 +33,7 @@ import {
   type ServiceState,
 } from '@systole/pe/services';
 import { clientsOf, withReachability } from './clients.ts';
-import { describeFailover } from './failover.ts';
+import { describeFailover, observedFailover } from './failover.ts';
 import { activeInstances, byNode, type Servers, stoppedInstance } from './instances.ts';
 
 /** What the configuration specifies about a service. */
@@ -41,6 +42,8 @@ export interface ServiceDefinition extends ServiceParts {
   readonly instancesMax?: number;
   /** Also depends on what the nodes have found. */
   readonly data?: ServiceData;
+  /** What the node that runs it has published for a fast failover. */
+  readonly lease?: Lease;
 }
 
 type Report = Pick<
@@ -116,6 +119,8 @@ export function serviceRows(
     const isShort = service.isCloned && !isStopped && active.length < (service.instancesMax ?? Infinity);
     const impaired = report.impairedStandbys?.find(({ resource }) => resource === service.name);
     const stopped = vacant.flatMap((node) => stoppedInstance(servers, node, impaired) ?? []);
+    const missingCopies = lostRedundancy(service, volume);
+    const failover = service.failover && observedFailover(service.failover, service.lease, missingCopies.length === 0);
     const row = {
       name: service.name,
       isCloned: service.isCloned,
@@ -126,7 +131,7 @@ export function serviceRows(
         ...defined({ node: primitives.get(id)?.servers[0] }),
       })),
       instances: [...active, ...(isShort ? stopped : [])].toSorted(byNode),
-      ...defined({ clients: clientsOf(verdicts), failover: service.failover, data: service.data }),
+      ...defined({ clients: clientsOf(verdicts), failover, data: service.data }),
     };
     const expectsReplica = Math.min(service.instancesMax ?? Infinity, report.nodes.length) > 1;
     const verdict: Verdict = isStopped
@@ -135,7 +140,7 @@ export function serviceRows(
         failingCheck(servers, now) ??
         lostClients(verdicts) ??
         impairment(row, about(own), missingOn(row.instances, impaired, report), [
-          ...lostRedundancy(service, volume),
+          ...missingCopies,
           ...(expectsReplica && programs.some(isLonePrimary) ? ['no redundancy (no replica is running)'] : []),
           ...about(volume ? [volume] : []).degraded.map(({ reason }) => reason),
         ]));

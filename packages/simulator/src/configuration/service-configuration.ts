@@ -7,6 +7,7 @@ import type { SurveyedProgram } from '@systole/services/definition/preflight';
 import type { ServiceRequest } from '@systole/services/definition/request';
 import { noSettings, type Settings } from '@systole/services/definition/settings';
 import type { ClusterSettings, ResourceSettings, ServiceSettings } from '../plan/settings.ts';
+import { volumeIds } from '../plan/volumes.ts';
 import { servicePort } from '../world/network/service-ports.ts';
 import { releaseVariable, unitOf } from '../world/services/definitions.ts';
 
@@ -23,7 +24,7 @@ export const programSettings = (
     : { programs: [{ kind: 'command', value: `/usr/bin/${name}` }], environment: [`${releaseVariable}=${release}`] };
 
 export function additionRequest(
-  { resources }: ClusterSettings,
+  { resources, fastFailoverMs }: ClusterSettings,
   { id: name, kind, warmUpMs, service }: ResourceSettings,
   release = '0',
 ): ServiceRequest {
@@ -35,6 +36,7 @@ export function additionRequest(
     isStateless: kind === 'clone',
     needs: service?.needs ?? [],
     startTimeoutMs: (warmUpMs ?? 0) + START_TIMEOUT_MS,
+    ...(name === volumeIds.name && defined({ fastFailoverMs })),
     ...defined({ check: warmUpMs === undefined ? undefined : `http://localhost:${servicePort}/warm-up/${warmUpMs}` }),
   };
   return { name, settings, named: new Set(Object.keys(settings) as (keyof Settings)[]) };

@@ -42,6 +42,7 @@ import { joinKeepsQuorum } from './procedures/s80-joins.ts';
 import { oldMachinesStayOut } from './procedures/s81-restore.ts';
 import { serviceChangesAreAtomic } from './procedures/s87-service-changes.ts';
 import { exclusive } from './resources/s1-exclusive.ts';
+import { allowingLeases } from './resources/s1-with-leases.ts';
 import { exclusiveWithoutFencing } from './resources/s1-without-fencing.ts';
 import { asStarted } from './resources/s15-as-started.ts';
 import { acceptsNewestTerm, sparesReachable, staysOnItsNode, stopsWhenOrdered } from './resources/s18-remote-nodes.ts';
@@ -78,7 +79,9 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   noException(),
   withoutDuplicates(
     settings,
-    settings.fencing ? allowingSuspensions(exclusive(settings)) : exclusiveWithoutFencing(settings),
+    settings.fencing
+      ? allowingLeases(settings, allowingSuspensions(exclusive(settings)))
+      : exclusiveWithoutFencing(settings),
   ),
   withoutDuplicates(settings, quorumToStart()),
   withoutDuplicates(settings, oneQuorum(settings)),

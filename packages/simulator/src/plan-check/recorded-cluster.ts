@@ -8,6 +8,7 @@ import {
   factOf,
   isRemoteAgent,
   membersOf,
+  mustRunOnce,
   type NodeState,
   type OperationRecord,
   parseBoolean,
@@ -81,7 +82,7 @@ export function readCluster(cib: Cib): RecordedCluster {
     const isHarmless =
       agent?.class === 'stonith' ||
       isRemoteAgent(agent ?? {}) ||
-      recoveryClass(configuration, resource.id) !== 'exclusive';
+      !mustRunOnce(recoveryClass(configuration, resource.id));
     const isNumbered =
       numbered.has(resource.id) || isSet(meta.get('globally-unique')) || Number(meta.get('clone-node-max')) > 1;
     services.set(resource.id, { primitive: resource, top, meta, isExclusive: !isHarmless, isNumbered });

@@ -291,6 +291,8 @@ const settingsShape = Type.Object({
   alerts: flag,
   locks: flag,
   volume: Type.Optional(oneOf('replicated', 'local')),
+  replicationNetwork: Type.Optional(Type.Boolean()),
+  fastFailoverMs: Type.Optional(ms),
   loadMs: ms,
   isSealed: Type.Boolean(),
 } satisfies Readonly<Record<keyof ClusterSettings, TSchema>>);

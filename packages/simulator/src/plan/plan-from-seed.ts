@@ -12,6 +12,7 @@ import { withDegradedPrelude } from './degraded-machines.ts';
 import { deployPlan } from './deploys.ts';
 import { failingApplicationsPlan, failingChecksPlan } from './failing-applications.ts';
 import { failoverPlan } from './failovers.ts';
+import { fastFailoverPlan } from './fast-failover.ts';
 import type { AgentFault, Fault, FaultKind, NetworkConditions } from './fault.ts';
 import type { FaultPlan, PlanEntry } from './fault-plan.ts';
 import { withGrace } from './grace.ts';
@@ -65,6 +66,7 @@ export function planFor(seed: number, limits: PlanLimits = quickLimits): FaultPl
   if (limits.hasDeploys === true) return deployPlan(seed);
   if (limits.hasRolls === true) return rollingRestartPlan(seed);
   if (limits.hasVolume === true) return volumePlan(seed);
+  if (limits.hasFastFailover === true) return fastFailoverPlan(seed);
   if (limits.hasClients === true) return clientProbePlan(seed);
   if (limits.hasHotStandby === true) return hotStandbyPlan(seed);
   if (limits.hasWatchdogFaults === true) return watchdogFaultPlan(seed);

@@ -113,6 +113,10 @@ export interface ClusterSettings {
   readonly locks?: boolean;
   /** The resource `wiki` has data: on a replicated volume, or at first only in a directory on the first node. */
   readonly volume?: VolumeStart;
+  /** The volume has a network of its own, which a partition of the cluster does not affect. */
+  readonly replicationNetwork?: boolean;
+  /** `--fast-failover` of the service with the volume. */
+  readonly fastFailoverMs?: number;
   /** Average interval between the background client's configuration changes; 0 disables the client. */
   readonly loadMs: number;
   /** Use real datagram encryption instead of a faster stand-in. */

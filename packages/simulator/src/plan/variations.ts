@@ -60,6 +60,11 @@ export const variations = [
   },
   { flag: 'volumes', limit: 'hasVolume', text: 'a service writes to a replicated volume' },
   {
+    flag: 'fast-failover',
+    limit: 'hasFastFailover',
+    text: 'a service on a volume fails over before its node is fenced',
+  },
+  {
     flag: 'hot-standby',
     limit: 'hasHotStandby',
     text: 'an address follows a stateless service that runs on every node',
@@ -82,7 +87,7 @@ export const variations = [
 
 /**
  * Each variation is enabled by its `limit`. `careless` excludes all other variations. The plans of `power-faults`,
- * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `clients`, `deploys`, `rolls`, `volumes`, `watchdog-faults` and `failovers`
+ * `quorum-changes`, `reboots`, `self-healing`, `health-checks`, `hot-standby`, `clients`, `deploys`, `rolls`, `volumes`, `fast-failover`, `watchdog-faults` and `failovers`
  * ignore all other limits, and those of `services` all but `grace` and `alerts`. `copies` and `devices` need several
  * nodes, and `situations` a cluster of a fixed size.
  */
@@ -114,6 +119,7 @@ const otherShares: Readonly<Partial<Record<(typeof variations)[number]['flag'], 
   deploys: 0,
   rolls: 0,
   volumes: 0,
+  'fast-failover': 0,
   services: 0,
   'watchdog-faults': 0,
   'stop-all': 0.08,

@@ -49,7 +49,7 @@ function faultFor(seed: number, nodes: number, key: string): Fault {
   return pick(faults, seed, 'volumeFault', key);
 }
 
-function burst(seed: number, nodes: number, start: number): readonly PlanEntry[] {
+export function burst(seed: number, nodes: number, start: number): readonly PlanEntry[] {
   return Array.from({ length: between(1, 4, seed, 'volumeBurst', start) }, (_, index) => ({
     at: start + between(0, 12_000, seed, 'volumeFaultAt', start, index),
     fault: faultFor(seed, nodes, `${start} ${index}`),

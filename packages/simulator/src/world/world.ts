@@ -32,6 +32,7 @@ import type { WorldEvent } from '../reporting/world-event.ts';
 import { AimedFaults } from './aimed-faults.ts';
 import type { MakeNode, SimNode } from './daemons/daemon-run.ts';
 import { Daemons } from './daemons/daemons.ts';
+import { LeaseGuards } from './daemons/lease-guards.ts';
 import { type MakeRemote, RemoteExecutors } from './daemons/remote-executors.ts';
 import { serviceRowsOf } from './daemons/service-rows.ts';
 import { FenceDevices } from './fencing/fence-devices.ts';
@@ -211,6 +212,7 @@ export class World {
       makeNode,
       schedule,
       hints: new Hints(seed, settings.hints),
+      leases: new LeaseGuards({ events, services, hasQuorum: (id): boolean => daemons.of(id)?.quorum === 'held' }),
       remotes: () => remotes,
       see,
       configurationOf: (machine, file) => nodeConfigurationFor(settings, machine, file),
@@ -243,7 +245,7 @@ export class World {
         services,
         daemons,
         machines: () => machines,
-        isOpen: (from, to) => network.isOpen(from, to, settings.links),
+        isOpen: (from, to) => settings.replicationNetwork === true || network.isOpen(from, to, settings.links),
         see,
       });
     const machines = new MachineControl({

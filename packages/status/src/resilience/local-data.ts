@@ -2,6 +2,7 @@
 import type { Loss, LossProblem, ServiceData, ServiceRow, WeakPoint } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
 import { type Cib, resourceIdOf } from '@systole/cib';
+import { leasesOf } from '@systole/crm';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { defined, sh } from '@systole/kernel';
 import { declarationAdvice, hasLocalData, isUnknown, serviceData } from '@systole/services/state/service-data';
@@ -16,11 +17,12 @@ interface LocatedService extends ServiceDefinition {
   readonly hosts: readonly string[];
 }
 
-/** The configured services, each with the place of its data. */
+/** The configured services, each with the place of its data and its lease. */
 export function servicesWithData(cib: Cib, rows: Rows): readonly LocatedService[] {
   const observed = [...readinessIn(cib)].flatMap(([node, { data = [] }]) => data.map((one) => ({ ...one, node })));
   const observations = Map.groupBy(observed, ({ resource }) => resource);
   const rowsOf = Map.groupBy(rows, ({ rsc }) => resourceIdOf(rsc));
+  const leases = cib.status.nodes.flatMap(leasesOf);
   return serviceDefinitions(cib.configuration).map((service) => {
     const hosts = [...new Set(service.servers.flatMap((id) => rowsOf.get(id) ?? []).flatMap(({ nodes }) => nodes))];
     // Until the node that runs it has looked, what the previous one has found is the best that is known.
@@ -28,7 +30,8 @@ export function servicesWithData(cib: Cib, rows: Rows): readonly LocatedService[
       const all = observations.get(id) ?? [];
       return all.find(({ node }) => hosts.includes(node)) ?? all;
     });
-    return { ...service, hosts, ...defined({ data: serviceData(cib.configuration, service.name, current) }) };
+    const lease = leases.find((one) => one.service === service.name);
+    return { ...service, hosts, ...defined({ data: serviceData(cib.configuration, service.name, current), lease }) };
   });
 }
 

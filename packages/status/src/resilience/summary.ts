@@ -1,6 +1,6 @@
 /** Condenses the predicted losses into the lines that `status` shows. */
-import type { Loss, LossProblem, Resilience, StandbyProblem, WeakPoint } from '@systole/api';
-import { counted } from '@systole/kernel';
+import type { Loss, LossProblem, Resilience, ServiceRow, StandbyProblem, WeakPoint } from '@systole/api';
+import { counted, sh } from '@systole/kernel';
 
 const format = 'systole-resilience/1';
 
@@ -52,6 +52,25 @@ export function withDifferingFiles(result: Resilience, problems: readonly Standb
   if (result.state !== 'resilient' || difference === undefined) return result;
   const { text, fix } = result.risk ?? difference;
   return { ...result, summary: `Probably survives the loss of any one node, but ${text}`, risk: { text, fix }, fix };
+}
+
+/** Says which of the services with `fast-failover` would get one. One that would not is the least serious weak point. */
+export function withFastFailovers(result: Resilience, services: readonly ServiceRow[] = []): Resilience {
+  const fast = services.filter(({ failover }) => failover?.isFast === true).map(({ name }) => name);
+  const slow = services
+    .filter(({ state, failover }) => state === 'healthy' && failover?.isFast === false)
+    .map(({ name, failover }) => ({
+      text: `${name} would not fail over fast, because ${failover?.reason}`,
+      fix: `see docs/how-to/fast-failover.md#requirements, or run: ${sh`systole service set ${name} --unset fast-failover`}`,
+    }));
+  if (result.state !== 'resilient') return result;
+  const risk = result.risk === undefined ? slow.shift() : undefined;
+  return {
+    ...result,
+    ...(fast.length > 0 && { fastFailovers: fast }),
+    ...(risk && { summary: `${result.summary}, but ${risk.text}`, risk, fix: risk.fix }),
+    ...(slow.length > 0 && { otherWeakPoints: [...(result.otherWeakPoints ?? []), ...slow] }),
+  };
 }
 
 /** The losses of `after` that have become worse, each with only its new problems. */

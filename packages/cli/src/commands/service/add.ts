@@ -1,6 +1,6 @@
 /** `systole service add`: checks the nodes, creates a service from a recipe, and rolls back if it does not start. */
 import type { ServiceSurvey } from '@systole/api';
-import { recoveryClass, resourceIdOf } from '@systole/cib';
+import { mustRunOnce, recoveryClass, resourceIdOf } from '@systole/cib';
 import { indented, sh, SystoleError } from '@systole/kernel';
 import { progressOf } from '@systole/procedures/driven-record';
 import { refused } from '@systole/procedures/run';
@@ -56,7 +56,7 @@ async function addService(
         );
       await needSameVolume(context, volume, given.storage);
     }
-    if (!settings.isStateless && recoveryClass(cib.configuration, name) !== 'exclusive')
+    if (!settings.isStateless && !mustRunOnce(recoveryClass(cib.configuration, name)))
       context.remark(
         `warning: ${name} has or inherits allow-duplicates=true, so it can run twice; to prevent that, run: ${sh`systole resource meta ${name} set allow-duplicates false`}`,
       );

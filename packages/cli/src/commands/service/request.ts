@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, resolve } from 'node:path';
-import { isLoopback } from '@systole/cib';
-import { defined, sh, SystoleError } from '@systole/kernel';
+import { fastFailoverMinMs, isLoopback } from '@systole/cib';
+import { defined, formatDuration, sh, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import { unitName } from '@systole/ra';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
@@ -95,9 +95,9 @@ function givenSettings(options: OptionValues<typeof addOptions>, args: readonly 
   const { engine } = options;
   if (engine !== undefined && engine !== 'docker' && engine !== 'podman')
     throw new UsageError(`--engine: expected docker or podman, not "${engine}"`);
-  const duration = (option: 'start-timeout' | 'stop-timeout'): number | undefined => {
+  const duration = (option: 'start-timeout' | 'stop-timeout' | 'fast-failover', minMs = 1000): number | undefined => {
     const ms = options[option] === undefined ? undefined : durationArgument(options[option], `--${option}`);
-    if (ms !== undefined && ms < 1000) throw new UsageError(`--${option} must be at least 1s`);
+    if (ms !== undefined && ms < minMs) throw new UsageError(`--${option} must be at least ${formatDuration(minMs)}`);
     return ms;
   };
   return defined({
@@ -109,6 +109,7 @@ function givenSettings(options: OptionValues<typeof addOptions>, args: readonly 
     check: options.check?.trim(),
     isStateless: options.stateless,
     hasNoData: options['no-data'],
+    fastFailoverMs: duration('fast-failover', fastFailoverMinMs),
     needs: options.needs && [...new Set(options.needs)],
     startTimeoutMs: duration('start-timeout'),
     stopTimeoutMs: duration('stop-timeout'),

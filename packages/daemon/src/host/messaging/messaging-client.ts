@@ -7,7 +7,7 @@ import { defined, type Instant, SystoleError } from '@systole/kernel';
 import type { EngineEffect, EngineInput, EngineStatus } from '@systole/messaging';
 import type { AddressTable, MessagingPort, MessagingSetup } from '@systole/node';
 import type { QuorumDeviceOptions } from '../quorum-device/open-device.ts';
-import { aliveWord, holdsQuorum, makeShared, type Shared } from './shared-state.ts';
+import { aliveWord, holdsQuorum, makeShared, renewalWord, type Shared } from './shared-state.ts';
 import type {
   FromThread,
   MessagingCounters,
@@ -165,6 +165,11 @@ export class MessagingClient implements MessagingPort {
 
   isQuorumHeldNow(): boolean {
     return holdsQuorum(this.#shared);
+  }
+
+  renewLeasesIn(descriptor: number | undefined): void {
+    Atomics.store(this.#shared.words, renewalWord, descriptor ?? 0);
+    if (descriptor !== undefined) this.#post({ type: 'inputs', inputs: [] }); // wakes the thread
   }
 
   /** Writes the flight recorder to a file and returns its path. @throws SystoleError if it cannot be written. */

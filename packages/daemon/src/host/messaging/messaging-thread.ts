@@ -17,9 +17,18 @@ import { cryptoSeal, type Departure, type EngineEffect, type EngineInput } from 
 import { FlightRecorder } from '@systole/node';
 import { Alarm, SleepWatch, systemClock } from '@systole/linux/system/clock';
 import { strongRandom } from '@systole/linux/system/random';
+import { uptimeMs, writeRenewal } from '../leases/renewal.ts';
 import type { QuorumDeviceTransport } from '../quorum-device/device-transport.ts';
 import { isSameDevice, openDevice, type QuorumDeviceOptions } from '../quorum-device/open-device.ts';
-import { aliveWord, readClocks, recordTurn, quorumWord, type Shared } from './shared-state.ts';
+import {
+  aliveWord,
+  holdsQuorum,
+  quorumWord,
+  readClocks,
+  recordTurn,
+  renewalWord,
+  type Shared,
+} from './shared-state.ts';
 import type {
   FromThread,
   MessagingCounters,
@@ -62,6 +71,9 @@ const recordingsInProgressMax = 2;
 /** Garbage collection interval. In this time an idle node discards about 2 MB of recorder pages. */
 const collectEveryMs = 240_000;
 
+/** The interval between renewals of the services' leases, during a burst of messages and with slow heartbeats. */
+const renewEveryMs = { min: 25, max: 100 };
+
 const tick = { type: 'tick' } as const;
 
 const port = parentPort;
@@ -97,6 +109,7 @@ class MessagingLoop {
   readonly #sleep = new SleepWatch(systemClock);
   #statusSentAt = -Infinity;
   #slowChecksAt = -Infinity;
+  #renewedAt = -Infinity;
   /** The last value of the main thread's liveness counter. */
   #alive = -1;
   #outgoing: EngineEffect[] = [];
@@ -233,14 +246,28 @@ class MessagingLoop {
     }
     recordTurn(this.#shared, Math.min(this.#engine.wakeAt() - begin, statusEveryMs + statusWaitsMs), clocks);
     this.#execute();
+    const renewBy = this.#renewLeases(begin);
     this.#device?.update(this.#engine.status(systemClock.now()));
     const end = systemClock.now();
     this.#lastTurn = end;
     this.counters.turns += 1;
     this.counters.longestTurnMs = Math.max(this.counters.longestTurnMs, end - begin);
     if (end - this.#statusSentAt >= statusEveryMs) this.sendStatus();
-    this.#wakeAt = Math.min(this.#engine.wakeAt(), this.#statusSentAt + statusEveryMs + statusWaitsMs);
+    this.#wakeAt = Math.min(this.#engine.wakeAt(), renewBy, this.#statusSentAt + statusEveryMs + statusWaitsMs);
     this.#alarm.set(this.#wakeAt - systemClock.now());
+  }
+
+  /** Returns when the next renewal is due. */
+  #renewLeases(now: Instant): number {
+    const descriptor = Atomics.load(this.#shared.words, renewalWord);
+    if (descriptor === 0) return Infinity;
+    if (now - this.#renewedAt >= renewEveryMs.min) {
+      const atMs = uptimeMs(); // before the check, so that a pause in between cannot extend a lease
+      if (!holdsQuorum(this.#shared)) return now + renewEveryMs.max;
+      writeRenewal(descriptor, atMs);
+      this.#renewedAt = now;
+    }
+    return this.#renewedAt + renewEveryMs.max;
   }
 
   /** Polls the sources that do not wake this thread. */

@@ -7,6 +7,7 @@ import process from 'node:process';
 export interface Shared {
   /**
    * The main thread increments [aliveWord] to show that it is alive. [quorumWord] is 1 while messaging holds quorum.
+   * [renewalWord] is the descriptor of the file in which messaging renews the services' leases, or 0.
    */
   readonly words: Int32Array;
   /** When the messaging thread's next turn is due, in milliseconds on each of the two clocks. */
@@ -15,6 +16,7 @@ export interface Shared {
 
 export const aliveWord = 0;
 export const quorumWord = 1;
+export const renewalWord = 2;
 
 /**
  * The monotonic clock that both threads share, and the wall clock, which keeps running while the machine is suspended.
@@ -27,7 +29,7 @@ export const readClocks = (): Clocks => [process.hrtime.bigint() / 1_000_000n, B
 const lateMs = 150n;
 
 export const makeShared = (): Shared => ({
-  words: new Int32Array(new SharedArrayBuffer(8)),
+  words: new Int32Array(new SharedArrayBuffer(12)),
   due: new BigInt64Array(new SharedArrayBuffer(16)),
 });
 

@@ -1,5 +1,5 @@
 /** What prevents an operation of an instance, regardless of other resources. */
-import type { Action } from '@systole/cib';
+import { type Action, mustRunOnce } from '@systole/cib';
 import { cloneOf, type Node, type PrimitiveInstance, primitivesOf } from '../../observe/cluster-state.ts';
 import { definitionChange } from '../../operations/changes.ts';
 import type { Cause } from './cause.ts';
@@ -95,7 +95,7 @@ function whyNoStop(survey: Survey, instance: PrimitiveInstance): Cause | undefin
   // The operator has accepted a second copy, so one that cannot be reached is left behind.
   const mayRemain = instance.isPromotable
     ? instance.recoveryClass === 'stateless'
-    : instance.recoveryClass !== 'exclusive';
+    : !mustRunOnce(instance.recoveryClass);
   if (mayRemain && instance.requires === 'nothing') return undefined;
   const node = instance.activeNodes.find((one) => accessOf(one).type === 'unreachable');
   return node === undefined ? undefined : { type: 'unreachable', node };

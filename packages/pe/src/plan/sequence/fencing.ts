@@ -1,4 +1,5 @@
 /** The order of fencing, unfencing and shutdown, among themselves and relative to resources. */
+import { hasLeaseExpired } from '@systole/cib';
 import { type Instance, lineage, primitivesOf, topOf } from '../../observe/cluster-state.ts';
 import { awaitsFencingOf, requiresFencing } from '../decide/node-access.ts';
 import { followsState, isStateless, providersOf } from '../decide/stateless-orders.ts';
@@ -66,7 +67,7 @@ export const serveUntilFenced: Rule = (sequencer, steps, { dependencies, outcome
   }
 };
 
-/** An unclean node could be running anything. */
+/** An unclean node could be running anything, except what its expired leases cover. */
 export const fenceBeforeActivating: Rule = (sequencer, steps, decisions) => {
   const fencing = stepsFor(steps, 'fence');
   if (fencing.length === 0) return;
@@ -74,7 +75,10 @@ export const fenceBeforeActivating: Rule = (sequencer, steps, decisions) => {
   for (const step of steps.ofResources) {
     const { task, instance } = step;
     if (task !== 'start' && task !== 'promote' && task !== 'migrate_to' && task !== 'migrate_from') continue;
-    if (requiresFencing(instance)) sequencer.order(allFenced, [step]);
+    if (instance.recoveryClass === 'leased') {
+      const suspects = fencing.filter(({ node }) => !hasLeaseExpired(node.status, instance.configId));
+      sequencer.order(suspects, [step]);
+    } else if (requiresFencing(instance)) sequencer.order(allFenced, [step]);
     else if (task === 'start') {
       const suspects = fencing.filter(({ node }) => awaitsFencingOf(decisions, instance, node));
       sequencer.order(suspects, [step], 'advisory');

@@ -83,9 +83,10 @@ function waitsForLostNodes({ watchdog, graceMs: configuredMs = 0 }: ClusterSetti
   };
 }
 
-/** A watchdog keeps running during a pause, and resets the machine. */
+/** A watchdog keeps running during a pause, and resets the machine. `fast-failover` gives up the pauses that outlast it. */
 function fitsIntoGrace(fault: Fault, settings: ClusterSettings): boolean {
   if (fault.kind !== 'pause' && fault.kind !== 'remotePause') return false;
+  if (fault.forMs + rejoinMs > (settings.fastFailoverMs ?? Infinity)) return false;
   return fault.forMs + rejoinMs <= (hasWatchdogs(settings) ? WATCHDOG_MS / 2 : (settings.graceMs ?? 0));
 }
 

@@ -32,6 +32,7 @@ import { promotionScore } from '../services/promotion-scores.ts';
 import { between, draw } from '../../determinism/random-choices.ts';
 import type { WorldEvent } from '../../reporting/world-event.ts';
 import { type DaemonHost, DaemonRun, type MakeNode } from './daemon-run.ts';
+import type { LeaseGuards } from './lease-guards.ts';
 import type { RemoteExecutors } from './remote-executors.ts';
 import { MembershipSaves } from './membership-saves.ts';
 import { frozen } from './frozen.ts';
@@ -79,6 +80,7 @@ export interface DaemonsParts {
   /** Set if the cluster has a quorum device. */
   readonly device: QuorumDevice | undefined;
   readonly hints: Hints;
+  readonly leases: LeaseGuards;
   readonly replicas: Replicas;
   readonly remotes: () => RemoteExecutors;
   readonly see: (event: WorldEvent) => void;
@@ -279,6 +281,7 @@ export class Daemons {
 
   /** Discards the state that does not survive a reboot. */
   poweredOff(machine: Machine): void {
+    this.#parts.leases.replace(machine, []);
     this.#parts.locks?.poweredOff(machine);
     this.#parts.corosync?.poweredOff(machine.id);
   }
@@ -485,6 +488,10 @@ export class Daemons {
       case 'probeService':
         this.#parts.ports.execute(machine.id, effect, (input) => machine.whenAwake(() => daemon.give(input)));
         break;
+      case 'guardLeases':
+        this.#parts.leases.replace(machine, effect.guards);
+        if (effect.leases !== '') daemon.give({ type: 'leasesGuarded', leases: effect.leases });
+        break;
       case 'killProcess':
         machine.kill(effect.id, effect.signal);
         break;
@@ -591,6 +598,7 @@ export class Daemons {
       selfFencing?.stop();
       exit();
     } else {
+      this.#parts.leases.replace(machine, []);
       this.#disarmed.set(machine.id, selfFencing);
       selfFencing.end(exit);
     }

@@ -109,9 +109,10 @@ export class VolumeAgent {
     return disk === 'UpToDate' || peerDisk === 'UpToDate' ? exitCode.promoted : exitCode.failedPromoted;
   }
 
-  *promote(): Procedure<boolean> {
+  *promote(leaseExpiredOn: readonly string[]): Procedure<boolean> {
     const { drbd, rules, sleep } = this.#parts;
     if (this.#device?.role === 'Primary') return true;
+    if (leaseExpiredOn.includes(this.#parts.peer) && this.#device !== undefined) drbd.disconnect(this.#device);
     yield* this.#waitWhile(
       SETTLE_WAIT_MS,
       ({ peerRole, replication }) => peerRole === 'Primary' || replication.startsWith('WF'),

@@ -16,7 +16,7 @@ import type { Machine, Program } from '../machines/machine.ts';
 import type { MachineControl } from '../machines/machine-control.ts';
 import { machineName } from '../machines/machine-names.ts';
 import { definitionIn } from '../services/definitions.ts';
-import type { Definition, Services } from '../services/services.ts';
+import type { Services } from '../services/services.ts';
 import { type BackingDisk, blankDisk, diskWith, intactUpTo } from './backing-disk.ts';
 import { Drbd, type Handler } from './drbd.ts';
 import { VolumeAgent } from './volume-agent.ts';
@@ -209,7 +209,7 @@ export class Volumes {
     const agent = this.#agentOn(machine.id);
     const copies = environment['OCF_RESKEY_copies']?.split(' ').map((copy) => copy.split(','));
     agent.copyId = copies?.find(([node]) => node === machine.name)?.[2] ?? '';
-    const steps = this.#operation(machine.id, definitionIn({ argv, environment }), argv[1] ?? '');
+    const steps = this.#operation(machine.id, { argv, environment });
     return {
       ignoresTerm: false,
       interrupt: () => void steps.return(exitCode.generic),
@@ -217,7 +217,8 @@ export class Volumes {
     };
   }
 
-  *#operation(machine: number, definition: Definition, operation: string): Procedure<number> {
+  *#operation(machine: number, process: Pick<StartProcess, 'argv' | 'environment'>): Procedure<number> {
+    const [definition, operation = ''] = [definitionIn(process), process.argv[1]];
     const { services, events } = this.#parts;
     const agent = this.#agentOn(machine);
     const set = (state: Parameters<Services['set']>[2], why: string): void =>
@@ -234,7 +235,9 @@ export class Volumes {
         break;
       case 'promote': {
         set('promoting', 'promote begins');
-        const isPromoted = yield* agent.promote();
+        const isPromoted = yield* agent.promote(
+          process.environment['OCF_RESKEY_CRM_meta_lease_expired_on']?.split(' ') ?? [],
+        );
         set(isPromoted ? 'promoted' : 'started', isPromoted ? 'promoted' : 'promote refused');
         return isPromoted ? exitCode.ok : exitCode.generic;
       }

@@ -1,0 +1,125 @@
+/** Runs a `lease-guard` process for each leased service. Each has a file with its commands, and exits when that is deleted. */
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { constants, existsSync, mkdirSync, openSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import process from 'node:process';
+import { formatDuration, sh } from '@systole/kernel';
+import type { GuardLeases, LeaseGuard, LeasesGuarded } from '@systole/node';
+import type { AgentCommand } from '@systole/ra';
+import { uptimeMs, writeRenewal } from './renewal.ts';
+
+/** The delay before guards that have failed are started again. */
+const restartMs = 1000;
+const renewalFile = 'renewed';
+
+export interface LeaseGuardParts {
+  readonly directory: string;
+  /** The path of `lease-guard`. */
+  readonly program: string;
+  /** Makes the messaging thread renew the leases in this file, or stop doing so. */
+  readonly renewIn: (descriptor: number | undefined) => void;
+  readonly give: (input: LeasesGuarded) => void;
+  readonly record: (level: 'warn' | 'error', event: string, text: string, fields: Record<string, string>) => void;
+}
+
+/** The variables are exported, because any user could read them in a command line. A shell ignores those with other names. */
+function inBackground({ argv, environment }: AgentCommand): string {
+  const variables = Object.entries(environment).filter(([name]) => /^[A-Za-z_]\w*$/u.test(name));
+  const exported = variables.map(([name, value]) => sh`export ${`${name}=${value}`}; `).join('');
+  return `(${exported}exec ${argv.map((word) => sh`${word}`).join(' ')}) >/dev/null &\n`;
+}
+
+const scriptOf = ({ service, durationMs, addresses, programs }: LeaseGuard): string =>
+  `service=${sh`${service}`} duration_ms=${durationMs}\n` +
+  `kill_addresses() {\n${addresses.map(inBackground).join('')}:\n}\n` +
+  `kill_programs() {\n${programs.map(inBackground).join('')}:\n}\n`;
+
+export class LeaseGuards {
+  readonly #parts: LeaseGuardParts;
+  /** It is never closed, because the messaging thread may be about to use it. */
+  #descriptor: number | undefined;
+  #current: GuardLeases | undefined;
+  #restart: NodeJS.Timeout | undefined;
+  #problem: string | undefined;
+
+  /** Continues to renew the leases of the daemon's previous run. */
+  constructor(parts: LeaseGuardParts) {
+    this.#parts = parts;
+    if (this.#files().length > 0) parts.renewIn(this.#open());
+  }
+
+  /** The new guards start before the old ones end. */
+  replace(wanted: GuardLeases): void {
+    const { renewIn, give } = this.#parts;
+    clearTimeout(this.#restart);
+    this.#current = wanted;
+    let old: readonly string[] = [];
+    try {
+      old = this.#files();
+      if (wanted.guards.length > 0) {
+        if (old.length === 0) writeRenewal(this.#open(), uptimeMs());
+        renewIn(this.#open());
+      }
+      for (const guard of wanted.guards) this.#start(guard, wanted);
+      this.#problem = undefined;
+      give({ type: 'leasesGuarded', leases: wanted.leases });
+    } catch (error) {
+      this.#failed(wanted, (error as Error).message);
+    }
+    for (const file of old) rmSync(file, { force: true });
+    if (wanted.guards.length === 0) renewIn(undefined);
+  }
+
+  /** After a graceful departure, no other node takes over what is still running here. */
+  close(hasLeftGracefully: boolean): void {
+    clearTimeout(this.#restart);
+    this.#current = undefined;
+    if (hasLeftGracefully) for (const file of this.#files()) rmSync(file, { force: true });
+    this.#parts.renewIn(undefined);
+  }
+
+  #files(): readonly string[] {
+    const { directory } = this.#parts;
+    const names = existsSync(directory) ? readdirSync(directory) : [];
+    return names.filter((name) => name !== renewalFile).map((name) => join(directory, name));
+  }
+
+  #open(): number {
+    const { directory } = this.#parts;
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    return (this.#descriptor ??= openSync(join(directory, renewalFile), constants.O_WRONLY | constants.O_CREAT));
+  }
+
+  #start(guard: LeaseGuard, wanted: GuardLeases): void {
+    const { directory, program, record } = this.#parts;
+    const { service, durationMs } = guard;
+    const file = join(directory, `${service}.${randomUUID()}`);
+    writeFileSync(file, scriptOf(guard), { mode: 0o600 });
+    const child = spawn(program, [file], {
+      cwd: '/',
+      env: { PATH: process.env['PATH'] },
+      detached: true,
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+    child.on('error', ({ message }) => this.#failed(wanted, message));
+    if (child.pid === undefined) throw new Error(`cannot start ${program}`);
+    child.on('exit', (code, signal) => this.#failed(wanted, `the guard of ${service} has exited (${signal ?? code})`));
+    child.stdout.on('data', () => {
+      const cause = `this node was paused or without quorum for ${formatDuration(durationMs)}`;
+      record('warn', 'lease.enforced', `killed ${service}, because ${cause} (fast failover)`, { resource: service });
+    });
+    child.unref();
+  }
+
+  #failed(wanted: GuardLeases, problem: string): void {
+    if (wanted !== this.#current) return;
+    const { give, record } = this.#parts;
+    this.#current = undefined;
+    give({ type: 'leasesGuarded', leases: '' });
+    if (problem !== this.#problem)
+      record('error', 'lease.failed', `a failover waits for fencing until the lease guards run again: ${problem}`, {});
+    this.#problem = problem;
+    this.#restart = setTimeout(() => this.replace({ ...wanted }), restartMs);
+  }
+}

@@ -1,0 +1,50 @@
+/** Decides which leases this node holds, and in which order it guards and publishes them. */
+import { type Cib, fastFailoversOf, formatLeases, isServiceManaged, type Lease } from '@systole/cib';
+import { isInMaintenance } from '@systole/crm';
+import { deviceWaitMs } from '@systole/messaging';
+import { CLAIM_WAIT_MS } from '@systole/quorum';
+import type { AgentCommand } from '@systole/ra';
+import type { GuardLeases, LeaseGuard } from './contract.ts';
+
+/** How long a node may be without quorum after it has lost its peer, while it waits for a quorum device's vote. */
+const voteWaitMs = { arbiter: deviceWaitMs, disk: deviceWaitMs, http: CLAIM_WAIT_MS } as const;
+
+export interface LeaseFacts {
+  readonly cib: Cib;
+  readonly self: string;
+  /** All members know leases, and no other partition can have quorum together with this one. */
+  readonly isSupported: boolean;
+  readonly device: keyof typeof voteWaitMs | undefined;
+  readonly killCommandOf: (resource: string) => AgentCommand | undefined;
+}
+
+/** A service has a lease while any of its addresses or programs may be running here, unless the operator has taken control of it. */
+export function wantedGuards({ cib, self, isSupported, device, killCommandOf }: LeaseFacts): GuardLeases {
+  const { configuration } = cib;
+  const candidates = isSupported && !isInMaintenance(cib, self) ? fastFailoversOf(configuration) : [];
+  const guards = candidates.flatMap(({ service, delayMs, obstacle }): readonly (LeaseGuard & Lease)[] => {
+    const { name, servers, volume } = service;
+    const addressIds = service.addresses.map(({ id }) => id);
+    const addresses = addressIds.flatMap((id) => killCommandOf(id) ?? []);
+    const programs = servers.flatMap((id) => killCommandOf(id) ?? []);
+    if (obstacle !== undefined || volume === undefined || addresses.length + programs.length === 0) return [];
+    if (!isServiceManaged(configuration, service)) return [];
+    const resources = [volume.primitive, ...addressIds, ...servers];
+    const durationMs = delayMs + (device === undefined ? 0 : voteWaitMs[device]);
+    return [{ service: name, durationMs, resources, addresses, programs }];
+  });
+  return { type: 'guardLeases', guards, leases: formatLeases(guards) };
+}
+
+export interface LeaseState {
+  readonly wanted: string;
+  /** What the host has confirmed since it was last asked for other leases. */
+  readonly guarded: string;
+  readonly published: string;
+}
+
+/** The other nodes rely on what is published, so a lease is published after its guard has started, and withdrawn before that changes. */
+export const leaseSteps = ({ wanted, guarded, published }: LeaseState): { mayReplace: boolean; publishes: string } => ({
+  mayReplace: published === '' || published === wanted,
+  publishes: guarded === wanted ? wanted : '',
+});

@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { fastWiki } from '../../../../test/support/fast-failover.ts';
+import { readChange } from '../../../cli/src/commands/service/request.ts';
+import { configured } from '../../../diagnostics/test/support.ts';
+import { withSettings } from '../../src/definition/edit.ts';
+import { fastFailoverWarnings } from '../../src/definition/fast-failover.ts';
+import { readSettings } from '../../src/definition/settings.ts';
+import { serviceNamed } from '../../src/parts.ts';
+
+function set(options: string, text = fastWiki) {
+  const before = configured(text);
+  const request = readChange(['wiki', ...options.split(' ')])[1](readSettings(before, serviceNamed(before, 'wiki')));
+  const after = withSettings(before, request, []);
+  return [
+    readSettings(after, serviceNamed(after, 'wiki')).fastFailoverMs,
+    fastFailoverWarnings(request, after).join('\n'),
+  ];
+}
+
+test('setting the option says what it gives up, and other changes keep it', () => {
+  expect(set('--fast-failover 2s')).toEqual([2000, expect.stringMatching(/pause.*2s kills wiki[^]*suspended machine/)]);
+  expect(set('--no-data')).toEqual([1000, '']);
+  expect(set('--unset fast-failover')).toEqual([undefined, '']);
+});
+
+test('a change that takes its effect away says so', () => {
+  expect(set('--needs db', `${fastWiki}primitive db systemd:db`)[1]).toMatch(/has no effect, because .* requires db/);
+});
+
+test('it needs a volume, and a delay that outlasts a change of the membership', () => {
+  expect(() => set('--fast-failover 1s', 'primitive wiki systemd:wiki')).toThrow('requires a replicated volume');
+  expect(() => set('--fast-failover 100ms')).toThrow('at least 500ms');
+});
