@@ -170,6 +170,7 @@ const alone = [
   'examples-storage',
   'examples-virtual-machines',
   'director-pair',
+  'fast-failover',
   'first-cluster',
   'ipvs',
   'pacemaker-parity',

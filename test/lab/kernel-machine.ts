@@ -216,6 +216,18 @@ export class KernelMachine extends Machine {
     await rm(join(this.#options.folder, 'uml'), { recursive: true, force: true });
   }
 
+  /** Suspends or resumes the kernel with its watchdog, as a hypervisor does. Its clock catches up afterwards. */
+  async setSuspended(isSuspended: boolean): Promise<void> {
+    await run(['pkill', isSuspended ? '-STOP' : '-CONT', '-P', String(this.#power?.process.pid)]);
+  }
+
+  /** Lets a machine that has booted from an image run ahead of the host's other processes, until its next boot. */
+  async raisePriority(): Promise<void> {
+    // The kernel starts a session of its own.
+    const kernel = (await run(['pgrep', '-P', String(this.#power?.process.pid)])).trim();
+    await run(['sh', '-c', '[ ! -w "$0" ] || echo -15 >"$0"', `/proc/${kernel}/autogroup`]);
+  }
+
   #disconnect(): void {
     this.#connections.abort();
     for (const { process: one } of [...this.#relays, ...this.#started]) one.kill('SIGKILL');

@@ -91,6 +91,11 @@ export class Network {
     await this.#filter(`iifname "${this.port(from)}" oifname "${this.port(to)}" drop`);
   }
 
+  /** Drops a machine's UDP datagrams in both directions, until `unblock` is called. */
+  async blockDatagrams(name: string): Promise<void> {
+    for (const side of ['iifname', 'oifname']) await this.#filter(`${side} "${this.port(name)}" meta l4proto udp drop`);
+  }
+
   /** Drops a fraction (0 to 1) of all UDP datagrams, independently on each path, until `unblock` is called. */
   async lose(share: number): Promise<void> {
     await this.#filter(`ether type ip meta l4proto udp numgen random mod 1000 < ${Math.round(share * 1000)} drop`);

@@ -139,3 +139,13 @@ export const volumeSoak: Soak = {
   setup: (seed) => ({ ...volume, configure: (cluster) => interruptSetup(cluster, new Choices(seed)) }),
   kinds,
 };
+
+/** The same faults with fast failover. The grace period keeps the BMCs from fencing a node that has power before its lease expires. */
+export const fastFailoverSoak: Soak = {
+  setup: () => ({
+    ...volume,
+    name: 'fast-failover',
+    configure: `systole configure property fencing-grace=50s\n${addAsCommand} --fast-failover 3s`,
+  }),
+  kinds,
+};

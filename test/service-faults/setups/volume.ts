@@ -9,7 +9,7 @@ import { kernelState, publishKernelState } from './kernel-state.ts';
 const existingPages = 200;
 
 /** It acknowledges a page when SQLite has synced it. It lists none if the database is damaged, or has lost its existing pages. */
-const server = String.raw`
+export const server = String.raw`
 import http.server, os, sqlite3, threading
 port = int(open('/etc/wiki.conf').read())
 db = sqlite3.connect('/var/lib/wiki/wiki.db', isolation_level=None, check_same_thread=False)
@@ -41,7 +41,7 @@ class Wiki(http.server.BaseHTTPRequestHandler):
 http.server.ThreadingHTTPServer(('', port), Wiki).serve_forever()
 `;
 
-const createDatabase = `python3 - <<'END'
+export const createDatabase = `python3 - <<'END'
 import os, sqlite3
 with sqlite3.connect('/var/lib/wiki/wiki.db') as db:
     db.executescript('CREATE TABLE pages (name TEXT); CREATE TABLE existing (body BLOB)')
