@@ -20,19 +20,25 @@ export interface RunOptions {
 /** Runs a program to completion, whatever its exit status. */
 export function tryRun(argv: readonly string[], options: RunOptions = {}): Promise<Finished> {
   const [program = '', ...rest] = argv;
+  const timeout = options.timeoutMs ?? 60_000;
   return new Promise((resolve) => {
     const child = execFile(
       program,
       rest,
       {
-        timeout: options.timeoutMs ?? 60_000,
+        timeout,
         maxBuffer: 64 * 1024 * 1024,
         env: options.environment ?? process.env,
         signal: options.signal,
       },
       (error, stdout, stderr) => {
         const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 255;
-        resolve({ code, stdout, stderr: error !== null && stderr === '' ? error.message : stderr });
+        const text = error !== null && stderr === '' ? error.message : stderr;
+        resolve({
+          code,
+          stdout,
+          stderr: error?.killed === true ? `${text}\ntimed out after ${timeout / 1000} s` : text,
+        });
       },
     );
     child.stdin?.on('error', () => undefined); // a program that reads no input may exit before it is written

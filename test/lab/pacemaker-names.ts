@@ -2,15 +2,15 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { root } from '../support/repository.ts';
 import { programs } from './pacemaker.ts';
+import { labHelpers } from './programs.ts';
 
 /** `prepare` is shell text to run when a machine boots. */
 export function pacemakerNames(): Disposable & { readonly prepare: string } {
   const names = mkdtempSync(join(tmpdir(), 'systole-names-'));
   const offer = (name: string, path: string): void =>
     writeFileSync(join(names, name), `#!/bin/sh\nexec ${path} "$@"\n`, { mode: 0o755 });
-  const helpers = join(root, 'packages', 'ra', 'helpers');
+  const helpers = labHelpers();
   for (const name of readdirSync(helpers))
     if (/^(?:crm|cib|corosync|stonith|attrd|iso8601|pacemaker)/.test(name)) offer(name, join(helpers, name));
   offer('crm', join(programs, 'crm'));

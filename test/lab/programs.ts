@@ -1,4 +1,5 @@
 /** Which of Systole's programs a lab runs. */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../support/repository.ts';
 
@@ -6,3 +7,9 @@ import { root } from '../support/repository.ts';
 export const labPrograms = (): string => process.env['LAB_PROGRAMS'] ?? join(root, 'node_modules', '.bin');
 
 export const labProgram = (name: string): string => join(labPrograms(), name);
+
+/** The Pacemaker-compatible commands of the same build. Those of the checkout load the sources for every operation on a file. */
+export function labHelpers(): string {
+  const built = join(labPrograms(), '..', 'packages', 'ra', 'helpers');
+  return existsSync(built) ? built : join(root, 'packages', 'ra', 'helpers');
+}
