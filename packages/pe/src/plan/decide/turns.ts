@@ -66,7 +66,9 @@ function isNextDue({ targetOf }: Situation, roll: Roll, placed: Placed): boolean
   if (update !== 'restart') return true;
   const stays = ({ node, running }: Seat): boolean =>
     running.every((one) => one.parent === undefined || targetOf(one) === node);
-  const isLeaving = (one: PrimitiveInstance): boolean => one.activeNodes.includes(next) && targetOf(one) !== next;
+  // After an interrupted migration, the address stays on the source node until it is stopped there.
+  const isLeaving = (one: PrimitiveInstance): boolean =>
+    (one.activeNodes.includes(next) || (one.isManaged && one.leftovers.includes(next))) && targetOf(one) !== next;
   return (peers.length === 0 || peers.some(stays)) && !followers.some(isLeaving);
 }
 
