@@ -19,7 +19,7 @@ export async function refuseBrokenPromotion(context: Context, before: Cib, after
   if (warning !== undefined && !context.remarks.includes(warning)) context.remark(warning);
 }
 
-/** The cluster would keep the primary where it is, so a temporary move could never finish. A lasting one may take effect later. */
+/** The cluster keeps the primary where it is until the replica is ready. A lasting move may take effect later. */
 export async function refuseBrokenTarget(
   context: Context,
   cib: Cib,
@@ -31,8 +31,11 @@ export async function refuseBrokenTarget(
     await import('@systole/diagnostics/questions/broken-promotions');
   const replica = unfitTarget(cib, ids, node, present());
   if (replica === undefined) return;
-  if (isTemporary || !mayBeDeferred(replica)) throw new SystoleError('refused', brokenPromotionRefusal(replica));
-  context.remark(`${replica.resource} will be promoted on ${node} when its replica there is in sync`);
+  const refusal = brokenPromotionRefusal(replica);
+  if (!mayBeDeferred(replica)) throw new SystoleError('refused', refusal);
+  if (!isTemporary) context.remark(`${replica.resource} will be promoted on ${node} when its replica there is in sync`);
+  else if (context.options.isForced) context.remark(`warning: ${refusal}`);
+  else throw new SystoleError('refused', `${refusal}, or try anyway with --force`);
 }
 
 /** Waits for the replicas that have to take over from these nodes. The procedures are loaded only if there is something to wait for. */
