@@ -13,9 +13,10 @@ export function needsAreMet({ resources }: ClusterSettings): readonly Law[] {
   /** What the operator has asked for. A need is unknown while a procedure may remove it, and stays so after a rollback. */
   const needs = new Map(resources.map(({ id, service }) => [id, service?.needs ?? []]));
   const stoppedAt = new Map<string, number>();
-  // A hot standby counts as running once its address is, as the manual says, although that may start without an instance.
-  const awaitedPart = (name: string): string =>
-    resources.find(({ follows }) => follows === name)?.id ?? serverOf(resources, name);
+  const partsOf = (name: string): readonly string[] => [
+    serverOf(resources, name),
+    ...resources.flatMap(({ id, follows }) => (follows === name ? id : [])),
+  ];
   const see: Law['see'] = (event, world) => {
     const { command, result } = procedures.see(event) ?? {};
     if (command?.type === 'service' && command.needs !== undefined)
@@ -33,7 +34,7 @@ export function needsAreMet({ resources }: ClusterSettings): readonly Law[] {
       world.now - (stoppedAt.get(server) ?? -Infinity) > NOTICE_MS &&
       !servicesOnMembers(world).some(({ instance, state }) => resourceIdOf(instance) === server && state === 'started');
     const name = resources.find(({ id }) => serverOf(resources, id) === event.resource)?.id ?? '';
-    const missing = needs.get(name)?.find((other) => isDown(awaitedPart(other)));
+    const missing = needs.get(name)?.find((other) => partsOf(other).some(isDown));
     return missing && `${name} starts on ${world.nameOf(event.machine)}, although it needs ${missing}, which is down`;
   };
   return [{ id: 'S98', statement: 'a service never starts while a service that it needs is down', see }];
