@@ -32,13 +32,20 @@ const others: Readonly<Record<string, Test>> = {
     after.clusterState.nodes.some(({ attributes }) =>
       attributes.keys().some((name) => name.startsWith(unclaimedAddress.prefix)),
     ),
-  'A hot standby waits for the tests of its instances': ({ after: { clusterState, constraints } }) =>
+  'A hot standby waits for the tests of its instances': ({ after: { clusterState, constraints, transition } }) =>
     clusterState.roots.filter(isHotStandby).some((clone) => {
       const has = (prefix: string): boolean =>
         clone.activeNodes.some(({ attributes }) => attributes.has(prefix + clone.id));
       if (constraints.rolls.has(clone)) return has(reachabilityPrefix) || has(restartCheckPrefix);
+      if (transition.watches?.some(({ resource }) => resource === clone.id) === true) return true;
       return has(reachabilityPrefix) && clone.activeNodes.some((node) => verdictOn(clone, node)?.state !== 'reachable');
     }),
+  'A service that needs a hot standby waits for an instance': ({ before, after }) =>
+    after.clusterState.roots.some(isHotStandby) && after.constraints.orders.length > before.constraints.orders.length,
+  'A rolling restart waits for the end of an address migration': ({ after }) =>
+    after.constraints.rolls
+      .values()
+      .some(({ followers, outdated: [next] }) => followers.some(({ leftovers }) => leftovers.includes(next.node))),
   'A procedure does not hold back a rolling restart': ({ after }) =>
     after.clusterState.cib.status.procedure?.data?.['rolls'] !== undefined,
   'Redis receives the number of servers that can start': ({ aspect, details }) =>

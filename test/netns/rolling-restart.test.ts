@@ -70,12 +70,14 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
 
     // This is how `pcs --wait` waits.
     const path = `${join(root, 'packages', 'ra', 'helpers')}:${labPrograms()}:${process.env['PATH'] ?? ''}`;
+    const shell = (script: string) =>
+      lab
+        .machine('n1')
+        .tryRun(['sh', '-c', script], { environment: { ...process.env, PATH: path }, timeoutMs: 180_000 });
     await lab.file('local', '');
     await withoutOutage(async () => {
       const script = `crm_resource -r app -p faults -v ${lab.folder}/./.; crm_resource --wait; echo $?; crm_resource --wait; echo $?`;
-      const { stdout, stderr } = await lab
-        .machine('n1')
-        .tryRun(['sh', '-c', script], { environment: { ...process.env, PATH: path }, timeoutMs: 180_000 });
+      const { stdout, stderr } = await shell(script);
       expect(stdout).toMatch(/\b1\n0\n$/u);
       expect(stderr).toContain('warning: the rolling restart of web has not reached');
     });
@@ -88,8 +90,15 @@ describe('a rolling restart', skipIf(tooSlow, notHere, needs('python3').unmet), 
       await lab.systole('n1', '--wait=60', 'node', 'standby', node);
     await lab.file('invalid', '');
     const pid = await lab.machine(last).run('cat', '/run/flaky.pid');
-    const refusal = await lab.trySystole('n1', ['resource', 'restart', 'web']);
-    expect(refusal.stderr).toContain('web was not restarted');
-    expect(await lab.machine(last).run('cat', '/run/flaky.pid')).toBe(pid);
+    const warned = await lab.trySystole('n1', ['resource', 'restart', 'web']);
+    expect([warned.code, warned.stderr]).toEqual([0, expect.stringMatching(/warning: .*check/u)]);
+    expect(await lab.machine(last).run('cat', '/run/flaky.pid')).not.toBe(pid);
+    await rm(join(lab.folder, 'invalid'));
+    await lab.file('local', '');
+    const { code, stderr } = await shell('crm_resource --restart -r web');
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringContaining('the restart has finished, but clients cannot connect'),
+    ]);
   }, 900_000);
 });

@@ -4,7 +4,7 @@ import { defined } from '@systole/kernel';
 import type { Options } from './configuration/options.ts';
 import type { Constraints } from './constraints/relations.ts';
 import type { Roll } from './constraints/roll.ts';
-import type { Transition, TransitionSettings, Watch } from './graph/transition.ts';
+import type { Transition, TransitionSettings } from './graph/transition.ts';
 import { planWithHealing } from './healing/heal.ts';
 import { cloneOf, type ClusterState, type Instance, type Message, type Recheck } from './observe/cluster-state.ts';
 import { changesMachine } from './observe/links.ts';
@@ -12,6 +12,7 @@ import { readClusterState, type ReadOptions } from './observe/read-cluster-state
 import type { Placement } from './placement/placement.ts';
 import type { Plan } from './plan/plan.ts';
 import { readConstraints } from './rolling/read-constraints.ts';
+import { watchesIn } from './rolling/watches.ts';
 
 export interface ScheduleOptions extends ReadOptions {
   /** For predictions, which must not count on a node where a self-healing resource has recently failed. */
@@ -43,8 +44,9 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
     recheck: retry,
   } = planWithHealing({ state, constraints, mayBeMasked }, options.omitsRetries !== true);
   const other = earliestRecheck(state, constraints);
-  const recheck = [retry, ...rolls.map(resumptionOf)].reduce(earlier, other);
-  const watches = rolls.flatMap(watchesOf);
+  const watches = watchesIn(state, constraints);
+  const timeouts = watches.map(({ until }) => ({ at: until, reason: 'the test of a new instance times out' }));
+  const recheck = [retry, ...rolls.map(resumptionOf), ...timeouts].reduce(earlier, other);
   const isProvisional = state.primitives.some(changesMachine);
   const needsFollowUp = plan.steps.some(
     ({ instance }) => rolls.length > 0 || (instance && cloneOf(instance)?.isHotStandby),
@@ -55,7 +57,7 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
       ...plan.graph,
       ...(isProvisional && { isProvisional }),
       ...(needsFollowUp && { needsFollowUp }),
-      ...(watches.length > 0 && { watches }),
+      ...(watches.length > 0 && { watches: watches.map(({ until: _until, ...watch }) => watch) }),
       ...(unfinished.length > 0 && { unfinished: unfinished.map(({ id }) => id) }),
     },
     clusterState: state,
@@ -73,11 +75,6 @@ const earlier = (one: Recheck | undefined, other: Recheck | undefined): Recheck 
 
 const resumptionOf = ({ state }: Roll): Recheck | undefined =>
   'until' in state ? { at: state.until, reason: 'a rolling restart continues' } : undefined;
-
-const watchesOf = ({ state, standbys, outdated: [next] }: Roll): readonly Watch[] =>
-  state.type === 'watching'
-    ? standbys.map(({ id }) => ({ awaits: state.awaits, resource: id, node: state.node.name, next: next.node.name }))
-    : [];
 
 const namesMax = 5;
 

@@ -6,6 +6,7 @@ import {
   reachabilityPrefix,
   restartCheckPrefix,
 } from '@systole/cib';
+import { checkNeededServices } from '@systole/diagnostics/questions/blocked-restart';
 import { Draft } from '@systole/language/draft/draft';
 import { beyondOperating } from '@systole/language/edits/operating';
 import { callsOf, requestRoll, restartResources } from '@systole/language/edits/restart';
@@ -160,6 +161,14 @@ describe('a changed definition', () => {
     expect(cluster.decide().transition.needsFollowUp).toBe(true);
   });
 
+  test('waits for the stop of an address whose migration was interrupted', () => {
+    const cluster = established().configure('set app.v 2').settle();
+    later(later(cluster, 60).settle(), 60);
+    for (const action of cluster.nextActions()) if (action.operation.startsWith('migrate_')) cluster.complete(action);
+    expect(new Set(cluster.nextActions().map(({ resource }) => resource))).toEqual(new Set(['ip']));
+    expect(run(cluster)).toBe(restart('n1'));
+  });
+
   test('reaches an instance that has never been healthy even during a stall', () => {
     const cluster = stalled().editRecords('n3', 'app', () => ({ other: { [healthName]: 'unhealthy' } }));
     expect(cluster.decide().constraints.rolls.size).toBe(1);
@@ -175,7 +184,7 @@ describe('a changed definition', () => {
 
   test('restarts the only instance that there can be', () => {
     const cluster = established(`${service}\nlocation a web -inf: n2\nlocation b web -inf: n3`);
-    expect(run(cluster.configure('set app.v 2'))).toBe(restart('n1'));
+    expect(run(cluster.configure('set app.v 2'))).toBe(`${restart('n1')}, |`);
   });
 
   test('skips a node in maintenance', () => {
@@ -258,6 +267,25 @@ describe('a needed service', () => {
     const resources = resourceRows(state, { isComplete: true });
     const facts = { now: cluster.now, resources, impairedStandbys: impairedStandbysIn(state) };
     expect(() => restartResources(new Draft(cluster.cib.configuration), [id], facts)).toThrow('while db is down');
+  });
+
+  test('that is down prevents the restart of any other resource, unless it is forced', () => {
+    const script = `${['db', 'a', 'b'].map(server).join('\n')}\ngroup wiki a b\norder o Mandatory: db a symmetrical=false`;
+    const state = stopped(script).decide().clusterState;
+    expect(() => checkNeededServices(state, ['wiki'], false)).toThrow('start db first, or use --force');
+    expect(checkNeededServices(state, ['wiki'], true)).toEqual(['warning: wiki cannot start again while db is down']);
+    expect(checkNeededServices(state, ['b'], false)).toEqual([]);
+    expect(checkNeededServices(established(script).decide().clusterState, ['wiki'], false)).toEqual([]);
+  });
+
+  test('that is stateless delays a start until one of its instances is running', () => {
+    const script = `${service}\n${server('shop')}\norder shop-after-web Mandatory: ip shop symmetrical=false`;
+    const failing = (...nodes: readonly string[]): string =>
+      run(established('').replace(basics + script), Object.fromEntries(nodes.map((node) => [`start app ${node}`, 1])));
+    expect(failing('n1', 'n2', 'n3')).not.toContain('start shop');
+    expect(failing('n1', 'n2')).toContain('start shop');
+    const rejoining = established(script).erase('n3');
+    expect(rejoining.decide().constraints.orders).toHaveLength(1);
   });
 });
 
@@ -475,7 +503,27 @@ describe('the verdict of the client probes', () => {
   });
 
   test('is not awaited indefinitely from a silent node', () => {
-    expect(run(afterFirst())).toBe(`|, ${restart('n3')}, |, |, move ip n2, ${restart('n1')}`);
+    expect(run(afterFirst())).toBe(`|, ${restart('n3')}, |, |, move ip n2, ${restart('n1')}, |`);
+  });
+
+  test('is awaited for the last instance too', () => {
+    const cluster = later(publish(afterFirst(), 'n2', reachable).settle(), 10);
+    publish(cluster, 'n3', reachable).settle();
+    expect([rollOf(cluster), awaited(cluster)]).toEqual([undefined, [['client probes', 'n1']]]);
+    expect(run(publish(cluster, 'n1', unreachable))).toBe('|');
+    expect(awaited(publish(cluster, 'n1', reachable))).toBeUndefined();
+  });
+
+  test('is awaited for the only instance, unless its restart is forced', () => {
+    const cluster = established(`${service}\nlocation a web -inf: n2\nlocation b web -inf: n3`)
+      .configure('set app.v 2')
+      .settle();
+    expect(awaited(cluster)).toEqual([['client probes', 'n1']]);
+    expect(awaited(later(cluster, 10))).toBeUndefined();
+    expect(awaited(publish(cluster, 'n1', { state: 'unverified', reason: 'pending' }))).toHaveLength(1);
+    const draft = new Draft(cluster.cib.configuration);
+    requestRoll(draft, 'web', { calls: [], isForced: true }, cluster);
+    expect(awaited(cluster.load(draft.finish()))).toBeUndefined();
   });
 
   test('stalls a roll at an unreachable instance, which is restarted first by the next change', () => {

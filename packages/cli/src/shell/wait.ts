@@ -25,34 +25,32 @@ export async function waitIfAsked(context: Context, wanted?: WantedState, before
   const { waitMs } = context.options;
   if (waitMs !== undefined) {
     await waitForResult(context, waitMs, { wanted, before });
-    if (before !== undefined) await requireFinishedRolls(context, before);
-    await printErrors(context, wanted);
+    const report = await statusNow(context);
+    if (report === undefined) return;
+    if (before !== undefined) await requireFinishedRolls(context, before, report);
+    await printErrors(context, wanted, report);
   } else if (wanted !== undefined) await printObstacles(context, wanted);
 }
 
-/** Loaded only for a cluster that has hot standbys, and a user who may read all of it. */
-export const releaseChecks = async ({ hotStandbys = [], isPartial }: StatusReport) =>
-  hotStandbys.length === 0 || isPartial === true ? undefined : await import('./release-checks.ts');
-
 /** @throws SystoleError `failed` if the change has not reached all instances of a hot standby, or has made the last one unreachable. */
-async function requireFinishedRolls(context: Context, before: Cib): Promise<void> {
-  const report = await statusNow(context);
-  if (report === undefined) return;
-  if (report.rollingRestarts?.[0] === undefined)
-    return await (await releaseChecks(report))?.needReachable(context, before);
-  const { unfinishedRolls } = await import('./unfinished-rolls.ts');
-  const unmet = unfinishedRolls(report, before, await context.client.cib()).map(
-    ({ resource, outdated, stall }) =>
-      `${resource} still has the old definition on ${outdated.join(', ')}${stall === undefined ? '' : `, because ${stall.text}`}`,
-  );
+async function requireFinishedRolls(context: Context, before: Cib, report: StatusReport): Promise<void> {
+  const { rollingRestarts = [], reachability = [] } = report;
+  if (rollingRestarts.length === 0 && reachability.every(({ state }) => state !== 'unreachable')) return;
+  const { mayRestart, needReachable } = await import('./restart-results.ts');
+  const isOwn = mayRestart(before, await context.client.cib());
+  const unmet = rollingRestarts
+    .filter(({ resource }) => isOwn(resource))
+    .map(
+      ({ resource, outdated, stall }) =>
+        `${resource} still has the old definition on ${outdated.join(', ')}${stall === undefined ? '' : `, because ${stall.text}`}`,
+    );
   if (unmet.length > 0)
     throw await failure(report, 'failed', 'the change was saved, but not applied everywhere', unmet);
+  needReachable(context, before, report, isOwn);
 }
 
 /** Prints the cluster's errors after a wait. The change was applied, but it may have caused resources to fail. */
-async function printErrors(context: Context, wanted: WantedState | undefined): Promise<void> {
-  const report = await statusNow(context);
-  if (report === undefined) return;
+async function printErrors(context: Context, wanted: WantedState | undefined, report: StatusReport): Promise<void> {
   const { statusFindings } = await import('@systole/diagnostics/findings/findings');
   // A start succeeds without a primary, because many agents set their promotion score only in a later monitor.
   const clones = wanted?.concerns(report).map(({ within }) => within);

@@ -1,5 +1,9 @@
 /** `crm_resource --wait` and `--restart`. */
+import type { Cib } from '@systole/cib';
+import { affectedBy } from '@systole/diagnostics/decision/remaining-actions';
 import { stallsOfRestart } from '@systole/diagnostics/decision/stalled-restart';
+import { unreachableSince } from '@systole/diagnostics/decision/unreachable-instances';
+import { checkNeededServices } from '@systole/diagnostics/questions/blocked-restart';
 import { factsOf } from '@systole/language/edits/operation';
 import { notRestarted, restartInstance, restartResources } from '@systole/language/edits/restart';
 import { type ClusterState, primitivesOf, reportRolls, startBlockers, topOf } from '@systole/pe';
@@ -14,14 +18,25 @@ const defaultTimeoutMs = 3_600_000;
 const stillBusy = (timeoutMs: number): CommandOutput =>
   failure(exitCodes.timeout, `the cluster still has pending actions after ${timeoutMs / 1000} s; see systole status`);
 
+/** With `id`, only the instances that restart with that resource count. */
+function unreachableTexts({ context }: ResourceCall, before: Cib, id?: string): readonly string[] {
+  if (context.cib === before) return [];
+  return unreachableSince(before, context.status())
+    .filter(
+      ({ resource }) => id === undefined || affectedBy(before.configuration, [id])({ operation: 'restart', resource }),
+    )
+    .map(({ text }) => `the restart has finished, but ${text}`);
+}
+
 /**
- * Fails if a rolling restart stalls during the wait. Scripts also use this to wait for an idle cluster before they repair something,
+ * Fails if a rolling restart stalls during the wait, or leaves its last instance unreachable. Scripts also use this to wait for an idle cluster before they repair something,
  * so one that had stalled before, or that is only paused, is a warning.
  */
 export async function wait(call: ResourceCall): Promise<CommandOutput> {
   const { context } = call;
   const timeoutMs = timeoutOf(call) ?? defaultTimeoutMs;
   if (typeof timeoutMs !== 'number') return timeoutMs;
+  const before = context.cib;
   const running = reportRolls(context.clusterState()).flatMap(({ resource, state }) =>
     state === 'running' ? resource : [],
   );
@@ -32,8 +47,9 @@ export async function wait(call: ResourceCall): Promise<CommandOutput> {
     ({ resource, outdated, stall }) =>
       `the rolling restart of ${resource} has not reached ${outdated.join(', ')}${stall === undefined ? '' : `, because ${stall.text}`}; see systole status`,
   );
-  return hasStalled
-    ? failure(exitCodes.error, ...texts)
+  const errors = hasStalled ? texts : unreachableTexts(call, before);
+  return errors.length > 0
+    ? failure(exitCodes.error, ...errors)
     : { ...success(), errors: texts.map((text) => `warning: ${text}`) };
 }
 
@@ -60,10 +76,14 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
 
   // A needed service that is failing over is running again when the cluster is idle.
   if (startBlockers(call.state, id).length > 0 && !(await context.untilIdle(timeoutMs))) return stillBusy(timeoutMs);
-  const { status } = context.cib;
-  const facts = { ...factsOf(context.status(), context.wall), timeoutMs: given, status };
+  const before = context.cib;
+  const { status } = before;
+  const isForced = call.args.has('force');
+  const facts = { ...factsOf(context.status(), context.wall), timeoutMs: given, status, isForced };
+  let warnings: readonly string[] = [];
   let requested = context.cib.configuration;
   const begun = await changeDraft(context, changeOptions(call, `restart ${id}${where}`), (draft) => {
+    warnings = checkNeededServices(context.clusterState(), placement.role === 'Promoted' ? [] : [id], isForced);
     if (isOneInstance) restartInstance(draft, top.configId, node.name, placement.role ?? 'Started', facts);
     else restartResources(draft, [id], facts);
     requested = draft.finish();
@@ -81,6 +101,15 @@ export async function restart(call: CallAbout): Promise<CommandOutput> {
     const cause = stall === undefined ? `; see systole explain ${id}` : `, because ${stall}`;
     return failure(exitCodes.error, `${id} is still running on ${remaining[0].node}${cause}`);
   }
-  if (nodesIn(context.clusterState()).length > 0) return success();
-  return failure(exitCodes.error, `${id} was stopped, but is not running${where} again; see systole explain ${id}`);
+  if (nodesIn(context.clusterState()).length === 0)
+    return failure(
+      exitCodes.error,
+      ...warnings,
+      `${id} was stopped, but is not running${where} again; see systole explain ${id}`,
+    );
+  const unreachable = unreachableTexts(call, before, id);
+  if (unreachable.length === 0) return success();
+  return isForced
+    ? { ...success(), errors: unreachable.map((text) => `warning: ${text}`) }
+    : failure(exitCodes.error, ...unreachable);
 }

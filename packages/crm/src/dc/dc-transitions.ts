@@ -109,7 +109,7 @@ export class DcTransitions {
     return this.#needsFollowUp;
   }
 
-  /** The rolling restarts that continue after a pause. */
+  /** The tests of hot standby instances that are in progress. */
   get watches(): NonNullable<Transition['watches']> {
     return this.#planned?.watches ?? [];
   }

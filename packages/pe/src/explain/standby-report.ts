@@ -16,11 +16,7 @@ interface ImpairedStandby {
 
 /** The services that are down, and without which the resource cannot start. */
 export const startBlockers = (state: ClusterState, id: string): readonly string[] =>
-  neededServicesDown(
-    state,
-    relationsOf(state),
-    (state.instancesByConfigId.get(id) ?? []).map((one) => topOf(one, true)),
-  );
+  neededServicesDown(state, relationsOf(state), state.instancesByConfigId.get(id) ?? []);
 
 /** The nodes that have no instance of a running clone, although its constraints and `clone-max` allow one. */
 function vacantNodes(state: ClusterState, relations: Relations, clone: CloneInstance): readonly Node[] {

@@ -15,13 +15,13 @@ export interface Transition {
   readonly isProvisional?: true;
   /** The results of this transition decide which hot standby instances are serving, which calls for another plan. */
   readonly needsFollowUp?: true;
-  /** The rolling restarts that continue at `recheckBy`. The cluster is not idle until then. */
+  /** The tests of hot standby instances, which time out at `recheckBy`. The cluster is not idle during them. */
   readonly watches?: readonly Watch[];
   /** The resources for which the recovery search reached its work limit. `recheckBy` asks for another run. */
   readonly unfinished?: readonly string[];
 }
 
-/** The instance of a hot standby on `next` is updated when a test of the one on `node` has ended. */
+/** The instance of a hot standby on `next` is updated when a test of the one on `node` has ended. For the last instance, both are the same. */
 export interface Watch {
   /** The name of the test. */
   readonly awaits: string;

@@ -4,7 +4,7 @@
  */
 import { servicesOfConfiguration } from '@systole/cib';
 import type { OrderRelation, Relations } from '../constraints/relations.ts';
-import { type ClusterState, type Instance, topOf } from '../observe/cluster-state.ts';
+import { type ClusterState, type Instance, primitivesOf, topOf } from '../observe/cluster-state.ts';
 
 function isUp(instance: Instance, mustBePromoted: boolean): boolean {
   const isChildUp = (child: Instance): boolean => isUp(child, mustBePromoted);
@@ -28,16 +28,18 @@ function awaitedBy({ first, firstAction, quorum = first.length }: OrderRelation)
   return first.length - down.length < quorum ? down : [];
 }
 
-/** Returns the names of the services. `tops` are top-level resources. */
+/** Returns the names of the services. An order on another member of a resource's group does not count. */
 export function neededServicesDown(
   { cib }: ClusterState,
   { orders }: Relations,
-  tops: readonly Instance[],
+  resources: readonly Instance[],
 ): readonly string[] {
+  const tops = resources.map((one) => topOf(one, true));
+  const primitives = new Set(resources.flatMap(primitivesOf));
   const isOwn = (one: Instance): boolean => tops.includes(topOf(one, true));
   const awaited = orders
     .filter(({ kind, isSymmetric, thenAction }) => kind === 'mandatory' && !isSymmetric && thenAction === 'start')
-    .filter((order) => order.then.some(isOwn))
+    .filter((order) => order.then.flatMap(primitivesOf).some((one) => primitives.has(one)))
     .flatMap(awaitedBy)
     .filter((one) => !isOwn(one))
     .map((one) => topOf(one, true).configId);

@@ -5,7 +5,7 @@ import { stateOf } from '@systole/procedures/services';
 import { expect, test } from 'vitest';
 import { cluster, present } from '../../../status/test/resilience-support.ts';
 import { serviceNamed } from '../../src/parts.ts';
-import { releaseProblems } from '../../src/steps/release-problems.ts';
+import { hasConfigurationTest, releaseProblems } from '../../src/steps/release-problems.ts';
 
 const cib = cluster(['primitive web ocf:heartbeat:Dummy']);
 const web = serviceNamed(cib.configuration, 'web');
@@ -20,4 +20,12 @@ test.for([
   const problem: StandbyProblem = { kind, resource: 'web', primitives: ['web'], node: 'n2', text: '', fix: '' };
   const found = releaseProblems(web, [problem], [], stateOf(seen, present));
   expect(found).toEqual({ all: [problem], blocking: blocks ? [problem] : [] });
+});
+
+test.for([
+  ['nginx -t', true],
+  ['test -e /etc/app/license', false],
+] as const)('a failure of "%s" proves that the server cannot start: %s', ([command, expected]) => {
+  const { configuration } = cluster([`primitive app ocf:heartbeat:Dummy meta standby-check="${command}"`]);
+  expect(hasConfigurationTest(configuration, 'app')).toBe(expected);
 });

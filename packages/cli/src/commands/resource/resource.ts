@@ -23,7 +23,7 @@ import { changeConfiguration, liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus, UsageError } from '../../shell/failure.ts';
 import { operationFacts, untilFinished, withoutWaiting } from '../../shell/operations.ts';
-import { releaseChecks, unreached, waitIfAsked } from '../../shell/wait.ts';
+import { unreached, waitIfAsked } from '../../shell/wait.ts';
 import {
   promoted,
   started,
@@ -159,20 +159,9 @@ export async function safeStop(context: Context, ids: readonly string[]): Promis
   await stop(context, ids);
 }
 
-/** The status, once no failover of a needed service stands in the way of a restart. */
-async function statusBeforeRestart(context: Context, ids: readonly string[]): Promise<StatusReport> {
-  const report = await context.client.status();
-  if (report.impairedStandbys?.some(({ waitsFor }) => waitsFor.length > 0) !== true) return report;
-  const { execute, startRun } = await import('../../shell/procedure.ts');
-  const { awaitNeededServices } = await import('@systole/services/steps/needed-services');
-  await execute(context, awaitNeededServices(startRun(context), ids));
-  return await context.client.status();
-}
-
 export async function restart(context: Context, ids: readonly string[]): Promise<void> {
-  const before = await statusBeforeRestart(context, ids);
-  const checks = await releaseChecks(before);
-  await checks?.checkBeforeRestart(context, ids, before);
+  const { checkBeforeRestart } = await import('../../shell/release-checks.ts');
+  const before = await checkBeforeRestart(context, ids);
   const begun = await changeConfiguration(
     withoutWaiting(context),
     `resource restart ${ids.join(' ')}`,
@@ -192,7 +181,8 @@ export async function restart(context: Context, ids: readonly string[]): Promise
     const unmet = left.map(({ id, node }) => `${id} was not stopped on ${node}`);
     throw await unreached(context, [...stallsOfRestart(begun.cib.configuration, after, present()), ...unmet]);
   }
-  if (!context.options.isForced) await checks?.needReachable(context, begun.cib, resources);
+  const { needReachable, restartsWith } = await import('../../shell/restart-results.ts');
+  needReachable(context, begun.cib, await context.client.status(), restartsWith(after.configuration, resources));
   const { shutdownsAbortedSince } = await import('@systole/diagnostics/findings/postgresql');
   const [aborted] = shutdownsAbortedSince(begun.cib, after);
   if (aborted !== undefined)

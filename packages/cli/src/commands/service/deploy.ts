@@ -36,7 +36,7 @@ export async function deploy(context: Context, args: readonly string[]): Promise
       hasEarlierMembers: await hasEarlierMembers(context),
     });
     const service = serviceNamed(cib.configuration, name);
-    await checkStandbys(context, service);
+    await checkStandbys(context, cib, service);
     if (!service.isCloned) context.remark(`${name} runs on one node at a time, so it is unavailable while it restarts`);
     if (context.options.isDryRun)
       return context.answer(
