@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import process from 'node:process';
 import { programs } from './pacemaker.ts';
 import { labHelpers } from './programs.ts';
 
@@ -9,7 +10,9 @@ import { labHelpers } from './programs.ts';
 export function pacemakerNames(): Disposable & { readonly prepare: string } {
   const names = mkdtempSync(join(tmpdir(), 'systole-names-'));
   const offer = (name: string, path: string): void =>
-    writeFileSync(join(names, name), `#!/bin/sh\nexec ${path} "$@"\n`, { mode: 0o755 });
+    writeFileSync(join(names, name), `#!/bin/sh\nSYSTOLE_NODE=${process.execPath} exec ${path} "$@"\n`, {
+      mode: 0o755,
+    });
   const helpers = labHelpers();
   for (const name of readdirSync(helpers))
     if (/^(?:crm|cib|corosync|stonith|attrd|iso8601|pacemaker)/.test(name)) offer(name, join(helpers, name));
