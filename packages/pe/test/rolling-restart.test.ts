@@ -519,7 +519,9 @@ describe('the verdict of the client probes', () => {
       .configure('set app.v 2')
       .settle();
     expect(awaited(cluster)).toEqual([['client probes', 'n1']]);
-    expect(awaited(later(cluster, 10))).toBeUndefined();
+    // The node's clock is ahead of the DC's.
+    expect(awaited(later(cluster, -600))).toBeUndefined();
+    expect(awaited(later(cluster, 610))).toBeUndefined();
     expect(awaited(publish(cluster, 'n1', { state: 'unverified', reason: 'pending' }))).toHaveLength(1);
     const draft = new Draft(cluster.cib.configuration);
     requestRoll(draft, 'web', { calls: [], isForced: true }, cluster);

@@ -27,8 +27,9 @@ export function watchesIn(state: ClusterState, { rolls }: Constraints): readonly
 function finalTests(state: ClusterState, clone: CloneInstance): readonly Wait[] {
   const isForced = primitivesOf(clone).some(({ definition }) => restartRequestOf(definition)?.isForced === true);
   if (isForced || !clone.isManaged) return [];
+  // A node whose clock is ahead must not keep the cluster busy.
   return clone.activeNodes
-    .filter(isAvailable)
+    .filter((node) => isAvailable(node) && servingSince(clone, node) < state.now + firstVerdictSeconds)
     .flatMap((node) => testReachability(state, clone, node) ?? firstVerdict(state, clone, node) ?? [])
     .filter((result) => 'awaits' in result);
 }
@@ -37,5 +38,5 @@ function finalTests(state: ClusterState, clone: CloneInstance): readonly Wait[] 
 function firstVerdict({ now }: ClusterState, clone: CloneInstance, node: Node): Wait | undefined {
   if (clone.activeNodes.length > 1 || verdictOn(clone, node) !== undefined) return undefined;
   const until = servingSince(clone, node) + firstVerdictSeconds;
-  return now < until && until < Infinity ? { awaits: 'client probes', node, until } : undefined;
+  return now < until ? { awaits: 'client probes', node, until } : undefined;
 }
