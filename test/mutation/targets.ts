@@ -70,6 +70,21 @@ export const targets: readonly Target[] = [
     tests: ['packages/services/test/steps/{advance,lost-node,service-steps}.test.ts'],
   },
   {
+    name: 'procedure-takeover',
+    files: ['packages/procedures/src/driven/driver.ts'],
+    tests: ['packages/{procedures,services}/test/**/lost-node.test.ts', 'packages/services/test/steps/advance.test.ts'],
+  },
+  {
+    name: 'service-marks',
+    files: ['packages/cib/src/configuration/service-{marks,members}.ts', 'packages/services/src/definition/marks.ts'],
+    tests: ['packages/services/test/definition/marks.test.ts'],
+  },
+  {
+    name: 'rolling-verdicts',
+    files: ['packages/pe/src/rolling/{instance-tests,watches}.ts', 'packages/pe/src/observe/verdicts.ts'],
+    tests: ['packages/pe/test/rolling-restart.test.ts'],
+  },
+  {
     name: 'undo',
     files: ['packages/diagnostics/src/history/undo-candidates.ts', 'packages/language/src/draft/agent-state.ts'],
     tests: [
