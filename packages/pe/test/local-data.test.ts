@@ -30,3 +30,13 @@ test('a running service is not moved back to older data', () => {
   const cluster = running('primitive wiki ocf:test:wiki meta resource-stickiness=0');
   expect(next(cluster.setAttribute('n3', `${localDataPrefix}wiki`, '1000')).changes).toEqual([]);
 });
+
+test('an address that failed attempts have left on another node does not keep the service there', () => {
+  const cluster = running(`${site}\nlocation l wiki rule -inf: not_defined repaired`);
+  expect(next(cluster).changes).toEqual([]);
+  for (const node of ['n1', 'n2', 'n3']) cluster.setAttribute(node, 'repaired', '1');
+  expect(next(cluster.setAttribute('n3', `${localDataPrefix}wiki`, '1000')).changes).toEqual([
+    ...startsOn('n3'),
+    'stop ip n1',
+  ]);
+});

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { localDataPrefix } from '@systole/cib';
 import { nextAttempt, selfHealingGroup, type TransitionAction } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
 import { configured } from '../../diagnostics/test/support.ts';
@@ -22,7 +23,7 @@ const failing =
     action.resource === 'app' && action.operation === operation && nodes.includes(action.node ?? '') ? code : undefined;
 
 /** Acts as a DC that replans after every action, and otherwise only when asked to. Returns the changes of state. */
-function run(cluster: Scenario, seconds: number, fault?: Fault): readonly string[] {
+function run(cluster: Scenario, seconds: number, fault?: Fault, actionsPerSecond = 4): readonly string[] {
   const log: string[] = [];
   let executed = 0;
   for (const end = cluster.now + seconds * 1000; cluster.now < end;) {
@@ -31,8 +32,7 @@ function run(cluster: Scenario, seconds: number, fault?: Fault): readonly string
       cluster.now = Math.min(end, (cluster.decide().recheck?.at ?? Infinity) * 1000);
       continue;
     }
-    // Four actions take a second.
-    if (++executed % 4 > 0) cluster.now -= 1000;
+    if (++executed % actionsPerSecond > 0) cluster.now -= 1000;
     cluster.complete(action, fault?.(action));
     if (/^(?:start|stop|promote|demote)$/.test(action.operation))
       log.push(`${action.operation} ${action.resource} ${action.node}`);
@@ -127,6 +127,32 @@ describe('retrying', () => {
     run(cluster, 15, failing('start', 1));
     expect(others([...run(cluster, seconds, failing('start', 1)), ...run(cluster, 1000)])).toEqual([]);
     expect(where(cluster)).not.toBe('');
+  });
+
+  describe.each(['primitive', 'after its address'] as const)('with local data: %s', (shape) => {
+    /** It has failed to start on every node for this long. */
+    function failedEverywhere(seconds: number): Scenario {
+      const cluster = crash(healing(shapes[shape]).setAttribute('n1', `${localDataPrefix}app`, '1000'), 'n1');
+      // Simulated results are dated a second apart, so faster actions would fail in the future.
+      run(cluster, seconds, failing('start', 1), 1);
+      while (next(cluster).actions.length > 0) run(cluster, 1, failing('start', 1), 1);
+      return cluster;
+    }
+
+    test.each([25, 100])('a service that is repaired after %i s returns to its data', (seconds) => {
+      const cluster = failedEverywhere(seconds);
+      expect(starts(run(cluster, 100))).toEqual(['n1']);
+    });
+
+    test.each(['n2', 'n3'])('it still starts on %s if only that node is repaired', (node) => {
+      const cluster = failedEverywhere(25);
+      run(cluster, 70, failing('start', 1, 'n1 n2 n3'.replace(node, '')));
+      expect(where(cluster)).toBe(node);
+    });
+
+    test('the attempts still slow down', () => {
+      expect(starts(run(failedEverywhere(200), 120, failing('start', 1))).length).toBeLessThanOrEqual(10);
+    });
   });
 
   test('a group eventually leaves the only node that stays broken', () => {

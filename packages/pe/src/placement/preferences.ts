@@ -6,7 +6,6 @@ import {
   INFINITY,
   isAddressAgent,
   linkProblemPrefix,
-  localDataPrefix,
   mustRunOnce,
   parseAddressHold,
   parseLinkProblem,
@@ -23,6 +22,7 @@ import {
   type FailureBackoff,
   topOf,
 } from '../observe/cluster-state.ts';
+import { localDataNode } from '../observe/local-data.ts';
 import { servingNode } from '../observe/serving-copy.ts';
 import type { Board } from './board.ts';
 import { isWrittenOff, promotionPreference } from './promotion-score.ts';
@@ -204,15 +204,19 @@ function stickiness(scores: ScoreSheet, instance: PrimitiveInstance, { board, up
   return senior === undefined ? scores : scores.plusOn(senior, { type: 'stickiness' }, Math.max(1, score));
 }
 
-/** A stopped resource keeps its stickiness on the node that has its newest local data. */
+/**
+ * A stopped resource keeps its stickiness on the node that has its newest local data. It also offsets that of the members of its
+ * group, such as an address, which a failed attempt has left running elsewhere.
+ */
 function localData(scores: ScoreSheet, instance: PrimitiveInstance, { state }: Inputs): ScoreSheet {
-  const { copies, targetRole, configId, stickiness: score } = instance;
-  if (copies.length > 0 || targetRole === 'Stopped' || cloneOf(instance) !== undefined) return scores;
-  const attribute = localDataPrefix + configId;
-  const startedAt = (node: Node): number => Number(node.attributes.get(attribute));
-  const [home] = state.nodes.filter((node) => startedAt(node) > 0).sort((a, b) => startedAt(b) - startedAt(a));
+  if (instance.copies.length > 0 || instance.targetRole === 'Stopped') return scores;
+  const home = localDataNode(state, instance);
+  if (home === undefined) return scores;
+  const score = primitivesOf(topOf(instance, false))
+    .filter((one) => one === instance || one.activeNodes.some((node) => node !== home))
+    .reduce((sum, one) => sum + Math.max(1, one.stickiness), 0);
   const reason = 'it has left data on the local disk there';
-  return home === undefined ? scores : scores.plusOn(home, { type: 'status', reason }, Math.max(1, score));
+  return scores.plusOn(home, { type: 'status', reason }, Math.min(score, INFINITY));
 }
 
 /** After a split brain, the duplicate that has run longest is the one that most clients are using. */
