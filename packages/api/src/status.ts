@@ -225,8 +225,8 @@ export interface AlertFailureRow {
 }
 
 export interface SelfFencingReport {
-  /** `countdownS` is the watchdog's timeout in seconds, if the driver reports it. */
-  readonly watchdog?: { readonly device: string; readonly countdownS?: number };
+  /** `countdownS` is the watchdog's timeout in seconds, if the driver reports it. With `hasNoWayOut`, it cannot be disarmed. */
+  readonly watchdog?: { readonly device: string; readonly countdownS?: number; readonly hasNoWayOut?: true };
   /** Why the configured watchdog device is missing. The node then runs only stateless resources. */
   readonly watchdogProblem?: string;
   readonly disks: readonly DiskRow[];

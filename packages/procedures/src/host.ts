@@ -12,7 +12,10 @@ export type ClusterSettings = NetworkReport & Required<Pick<NetworkReport, 'memb
 
 export interface Observation {
   readonly cib: Cib;
-  readonly status: Pick<StatusReport, 'node' | 'quorate' | 'nodes' | 'resources' | 'lockspaces' | 'timeZone'> & {
+  readonly status: Pick<
+    StatusReport,
+    'node' | 'quorate' | 'nodes' | 'resources' | 'lockspaces' | 'timeZone' | 'selfFencing'
+  > & {
     readonly quorum: Pick<StatusReport['quorum'], 'state'>;
   };
   /** The cluster has nothing to do, apart from the retries that `isOnlyRetrying` accepts. */

@@ -19,6 +19,7 @@ import {
   waitForTurn,
   watching,
 } from './take-out.ts';
+import { noWayOutWarning } from './watchdog.ts';
 
 /** How long the restarted daemon may take to rejoin. */
 const rejoinTimeoutMs = 60_000;
@@ -64,6 +65,8 @@ function* takeTurn(run: Run): Steps<string | undefined> {
 function* prepare(run: Run, node: string): Steps {
   yield* awaitReplicas(run, [node]);
   let found = yield* check(run, node);
+  const reset = noWayOutWarning(found.seen.status);
+  if (reset !== undefined) yield* call('remark', reset);
   if (run.procedure !== undefined && canMove(found, node)) {
     yield* checkDrain(run, found, node);
     const stranded = firstOf(found.obstacles, 'soleCopy', 'placement');

@@ -1,9 +1,10 @@
-/** The quorum check of `node fence` and `cluster stop` around their prompt. The daemon is a fake. */
+/** The checks of `node fence` and `cluster stop` around their prompt. The daemon is a fake. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { SelfFencingReport } from '@systole/api';
 import { routes } from '@systole/api/client';
 import { emptyCib } from '@systole/cib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -28,6 +29,7 @@ const status = {
   transition: { state: 'idle' },
 };
 let isNeededForQuorum = false;
+let selfFencing: SelfFencingReport | undefined;
 let posted: string[] = [];
 const daemon = createServer(({ method, url = '' }, response) => {
   if (method === 'POST') posted.push(url);
@@ -37,7 +39,7 @@ const daemon = createServer(({ method, url = '' }, response) => {
     [routes.getNetwork.path]: network,
     [routes.fence.path]: { target: 'n2', reason: '', devices: ['power'] },
   };
-  response.end(JSON.stringify(bodies[url] ?? status));
+  response.end(JSON.stringify(bodies[url] ?? { ...status, selfFencing }));
 });
 
 beforeAll(() => once(daemon.listen(socket), 'listening'));
@@ -62,4 +64,19 @@ test.for([
   await runWords(new Context(options, { ...quietTerminal, isInteractive: true, ask }, socket), topOf(root), words);
 
   expect([prompts, posted]).toEqual([expectedPrompts, expectedPosts]);
+});
+
+test.for([
+  ['stops an idle node without a prompt', {}, true, false, true],
+  ['warns and asks if the watchdog cannot be disarmed', { hasNoWayOut: true }, true, true, false],
+  ['only warns about such a watchdog in a script', { hasNoWayOut: true }, false, true, true],
+] as const)('cluster stop %s', async ([, flags, isInteractive, warns, stops]) => {
+  [isNeededForQuorum, posted] = [false, []];
+  selfFencing = { watchdog: { device: '/dev/watchdog', countdownS: 5, ...flags }, disks: [] };
+  const { options, words } = readOptions(['cluster', 'stop']);
+  const context = new Context(options, { ...quietTerminal, isInteractive, ask: () => Promise.resolve('no') }, socket);
+  await runWords(context, topOf(root), words);
+
+  expect(context.remarks.join().includes('it resets n1 if the daemon is stopped for 5 s')).toBe(warns);
+  expect(posted.includes(routes.shutDown.path)).toBe(stops);
 });

@@ -3,6 +3,7 @@ import type { StatusReport } from '@systole/api';
 import { ignoreCodes, SystoleError } from '@systole/kernel';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
+import { noWayOutWarning } from '@systole/procedures/watchdog';
 import { durationArgument } from '../../shell/arguments.ts';
 import type { Context } from '../../shell/context.ts';
 import { until } from '../../shell/until.ts';
@@ -31,6 +32,8 @@ export async function stop(context: Context): Promise<void> {
   const { confirmDeparture, warnOfQuorumLoss } = await import('../../shell/procedure.ts');
   if (report.messages.length > 0) await (await import('../../shell/ticket-warnings.ts')).warnOfTickets(context);
   await warnOfLowerResilience(context, { stoppedNode: report.node });
+  const reset = noWayOutWarning(report);
+  if (reset !== undefined) context.remark(reset);
   if (context.options.isDryRun) {
     await warnOfQuorumLoss(context, report.node, 'stop');
     const resources = here.length === 0 ? '' : `move or stop ${here.join(', ')}, and `;
@@ -38,7 +41,10 @@ export async function stop(context: Context): Promise<void> {
     return context.answer(facts, `would ${resources}stop the daemon on ${report.node}`);
   }
   const moved = here.length === 0 ? '' : `${here.join(', ')} will be moved or stopped. `;
-  const prompt = { question: `${moved}Stop the daemon on ${report.node}?`, isAlwaysAsked: here.length > 0 };
+  const prompt = {
+    question: `${moved}Stop the daemon on ${report.node}?`,
+    isAlwaysAsked: here.length > 0 || reset !== undefined,
+  };
   if (!(await confirmDeparture(context, report.node, 'stop', prompt))) return;
   await context.client.shutDown();
   const { waitMs } = context.options;

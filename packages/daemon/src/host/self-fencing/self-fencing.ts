@@ -247,7 +247,9 @@ export class SelfFencing {
     return {
       ...(watchdog === undefined
         ? {}
-        : { watchdog: { device: watchdog, ...(countdownS === undefined ? {} : { countdownS }) } }),
+        : {
+            watchdog: { device: watchdog, ...defined({ countdownS }), ...(this.#hasNoWayOut && { hasNoWayOut: true }) },
+          }),
       ...defined({ watchdogProblem }),
       disks: this.#disks?.report() ?? [],
     };
