@@ -12,6 +12,7 @@ import type {
 } from '@systole/api';
 import { allPrimitives, applyChange, type Cib, clusterRecoveryClass, reachabilityIn, withQuorum } from '@systole/cib';
 import { noneStranded, type Predicted, type Prediction } from '@systole/diagnostics/decision/prediction';
+import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
 import { isSteady } from '@systole/diagnostics/findings/running';
 import { defined, epoch, SystoleError } from '@systole/kernel';
 import { inject } from '@systole/pe';
@@ -153,6 +154,7 @@ export class ResilienceMonitor {
         facts.membersByAge,
         [...facts.readiness],
         publishedProblems(node.cib),
+        promotionRisks(node.cib),
         reachabilityIn(node.cib).filter(({ state }) => state === 'unreachable'),
       ],
       withoutLag,

@@ -15,6 +15,7 @@ import {
   watchdogTimeoutMs,
 } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
+import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { describeHazards, isInformational } from '@systole/diagnostics/findings/unit-hazards';
 import { sh } from '@systole/kernel';
@@ -30,7 +31,10 @@ export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
   ...splitBrainWeakPoints(facts),
   ...riskyFenceDevices(facts),
   ...rejectedReleases(facts),
-  ...standbyProblems(facts.cib, facts.report.nodes).map(({ text, fix }) => ({ text, fix })),
+  ...[...standbyProblems(facts.cib, facts.report.nodes), ...promotionRisks(facts.cib)].map(({ text, fix }) => ({
+    text,
+    fix,
+  })),
   ...unfenceableOfflineNodes(facts),
   ...unitRisks(facts),
   ...deviceWeakPoints(facts),
