@@ -2,6 +2,7 @@
 import type { StoredInput } from '@systole/api';
 import { type Cib, policyInput } from '@systole/cib';
 import type { KeepInput } from '@systole/crm';
+import { isLost } from '@systole/crm/node-state';
 import { predict } from '@systole/diagnostics/decision/stranded-services';
 import { schedule, type Transition, transitionDigest } from '@systole/pe';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -95,8 +96,7 @@ function outcomeOf(question: Question): Extract<PolicyOutput, { type: 'answer' }
 }
 
 const isFailover = ({ status }: Cib, { actions }: Transition): boolean =>
-  status.nodes.some(({ inCluster, expected }) => inCluster === 'false' && expected === 'member') &&
-  actions.some(({ kind, operation }) => kind === 'fence' || operation === 'start');
+  status.nodes.some(isLost) && actions.some(({ kind, operation }) => kind === 'fence' || operation === 'start');
 
 async function keep({ scheduleId, transitionId, number, cause }: KeepInput): Promise<void> {
   try {
