@@ -55,7 +55,6 @@ function remaining(situation: Situation): readonly Incident[] {
   ].map((alike) => {
     const [{ code, level, text, cause, advice, output, cures, since }] = alike as [StatusFinding];
     const summary = summaryOf(alike);
-    const [, ...others] = summary.nodes;
     const steps = [
       ...(advice === undefined ? [] : [instruction(advice)]),
       ...(advice?.includes('systole ') === true ? [] : cures.slice(0, 1).map(remedyStep)),
@@ -70,7 +69,8 @@ function remaining(situation: Situation): readonly Incident[] {
       ...(pastEvents.test(code) ? { isPast: true } : {}),
       details: [
         ...(cause === undefined ? [] : [cause]),
-        ...(others.length === 0 ? [] : [`The same applies to ${inWords(others)}.`]),
+        // The title may name no node, or several, so the list includes the first.
+        ...(summary.nodes.length > 1 ? [`Affected nodes: ${inWords(summary.nodes)}.`] : []),
       ],
       ...(output === undefined ? {} : { output }),
       ...(steps.length === 0 ? {} : { next: steps.join('. ') }),

@@ -265,7 +265,7 @@ describe('a lost node', () => {
 
 test('a finding that several nodes share is shown once', () => {
   const nodes = ['n1', 'n2'].map((name) => node(name, { dnsProblem: 'bmc (timeout)' }));
-  expect(incidents({ nodes })).toMatchObject([{ nodes: ['n1', 'n2'], details: ['The same applies to n2.'] }]);
+  expect(incidents({ nodes })).toMatchObject([{ nodes: ['n1', 'n2'], details: ['Affected nodes: n1 and n2.'] }]);
 });
 
 test.for([
