@@ -90,6 +90,7 @@ export const targets: readonly Target[] = [
     tests: [
       'packages/diagnostics/test/history/undo-candidates.test.ts',
       'packages/language/test/agent-state.test.ts',
+      'packages/admission/test/volumes.test.ts',
       'test/transcripts/undo.test.ts',
     ],
   },
