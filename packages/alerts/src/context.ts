@@ -3,6 +3,7 @@
  * result for each recipient.
  */
 import type { Incident } from '@systole/api';
+import type { ResourceNames } from '@systole/api/resource-names';
 import type { Cib } from '@systole/cib';
 import type { CrmEffect, CrmInput } from '@systole/crm';
 import type { Epoch, Instant, Report, StartProcess, StartTimer } from '@systole/kernel';
@@ -28,6 +29,8 @@ export interface AlertsOptions {
   readonly cib: () => Cib;
   /** The incident that explains why a resource is down, as the status shows it. */
   readonly incidentOf?: (resource: string) => Incident | undefined;
+  /** The names that the status uses for the parts of services. Without them, notifications use resource IDs. */
+  readonly resourceNames?: () => ResourceNames | undefined;
   readonly isDc: () => boolean;
   readonly hasQuorum: () => boolean;
   /** Whether this node is leaving the cluster. */

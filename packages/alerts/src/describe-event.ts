@@ -1,4 +1,5 @@
 /** Describes an event in one short line, for logs and notifications. */
+import { ResourceNames } from '@systole/api/resource-names';
 import {
   diskHealthAttribute,
   parseDiskHealth,
@@ -10,9 +11,13 @@ import { declaredDown, describeOutcome, isOnlyByWatchdog } from '@systole/kernel
 import { maskValue, parseReplication, unreachableAlertPrefix } from '@systole/cib';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
+/** Names every resource by its ID. */
+export const plainIds = new ResourceNames([]);
+
 /** Defined if the event reports that a replica is broken, or in sync again. */
 export function replicaChange(
   event: NotifiableEvent,
+  names: ResourceNames = plainIds,
 ): { readonly resource: string; readonly text: string; readonly isOver: boolean } | undefined {
   if (event.kind !== 'attribute') return undefined;
   const resource = replicaOfAlert(event.name);
@@ -23,7 +28,7 @@ export function replicaChange(
   return {
     resource,
     isOver,
-    text: `the replica of ${resource} on ${event.node} ${isOver ? 'is in sync again' : problem}`,
+    text: `the replica of ${names.of(resource)} on ${event.node} ${isOver ? 'is in sync again' : problem}`,
   };
 }
 
@@ -37,7 +42,7 @@ export function reachabilityChange(
   return { resource, text, isOver: event.value === null };
 }
 
-export function describeEvent(event: NotifiableEvent): string {
+export function describeEvent(event: NotifiableEvent, names: ResourceNames = plainIds): string {
   const { node } = event;
   switch (event.kind) {
     case 'node':
@@ -54,10 +59,12 @@ export function describeEvent(event: NotifiableEvent): string {
       const every = intervalMs > 0 ? ` (every ${intervalMs / 1000} s)` : '';
       return `${operation}${every} of ${event.resource} on ${node}: ${describeOutcome(event.record)}`;
     }
-    case 'outage':
-      return event.isOver
-        ? `${event.resource} is running again`
-        : `${event.resource} should be running but is not available on any node`;
+    case 'outage': {
+      const name = names.of(event.resource);
+      if (names.partOf(event.resource)?.kind === 'data')
+        return event.isOver ? `${name} is mounted again` : `${name} is not available on any node`;
+      return event.isOver ? `${name} is running again` : `${name} should be running but is not available on any node`;
+    }
     case 'attribute':
       if (event.name === procedureAttribute) return event.value ?? 'the stopped procedure was resumed or cancelled';
       if (event.name === resilienceAttribute)
@@ -67,7 +74,7 @@ export function describeEvent(event: NotifiableEvent): string {
         return health === undefined ? `the state disk of ${node} has recovered` : `${node}: ${health.description}`;
       }
       return (
-        (replicaChange(event) ?? reachabilityChange(event))?.text ??
+        (replicaChange(event, names) ?? reachabilityChange(event))?.text ??
         (event.value === null
           ? `attribute ${event.name} of ${node} was removed`
           : `attribute ${event.name} of ${node} is ${maskValue(event.name, event.value)}`)

@@ -196,6 +196,7 @@ export class MessageSender {
       omittedCount,
       cib: options.cib(),
       incidentOf: options.incidentOf,
+      names: options.resourceNames?.(),
     });
     outbox.sending = { process, events };
     this.#context.emit(messageProgram(process, recipient, message, options));

@@ -2,6 +2,7 @@
  * Composes a notification from the events since the previous one: what happened, why, and what to do. Successful
  * operations are grouped into one line per node, so that a failover of many resources stays readable.
  */
+import type { ResourceNames } from '@systole/api/resource-names';
 import { diskHealthAttribute, leadsToFencing, notedCause, procedureAttribute, resilienceAttribute } from '@systole/crm';
 import { type Cib, fencingFailures, reachabilityIn, whyNotFenced } from '@systole/cib';
 import {
@@ -15,7 +16,7 @@ import {
   withAdvice,
 } from '@systole/kernel';
 import type { AlertsOptions } from './context.ts';
-import { describeEvent, reachabilityChange, replicaChange } from './describe-event.ts';
+import { describeEvent, plainIds, reachabilityChange, replicaChange } from './describe-event.ts';
 import type { NotifiableEvent } from './notifiable-event.ts';
 
 /** A notification. JSON webhooks receive this object unchanged, so fields may be added but never removed. */
@@ -61,6 +62,7 @@ export interface MessageContext {
   readonly omittedCount: number;
   readonly cib: Cib;
   readonly incidentOf?: AlertsOptions['incidentOf'] | undefined;
+  readonly names?: ResourceNames | undefined;
 }
 
 /** Maximum number of lines in the text. The most severe are kept. */
@@ -73,9 +75,9 @@ const eventsMax = 200;
 const urgency: Readonly<Record<Level, number>> = { error: 0, warning: 1, info: 2 };
 
 export function composeMessage(events: readonly NotifiableEvent[], context: MessageContext): AlertMessage {
-  const { cluster, node, hasQuorum, omittedCount } = context;
+  const { cluster, node, hasQuorum, omittedCount, names = plainIds } = context;
   const described = events.map((event) => describe(event, context));
-  const lines = [...(hasQuorum ? [] : [noQuorum(node)]), ...inLines(events, described)];
+  const lines = [...(hasQuorum ? [] : [noQuorum(node)]), ...inLines(events, described, names)];
   const worst = lines.toSorted((a, b) => urgency[a.level] - urgency[b.level]);
   const shown = new Set(worst.slice(0, linesMax));
   const hidden = lines.length - shown.size;
@@ -113,9 +115,29 @@ const done: Readonly<Record<string, string>> = {
   migrate_from: 'arrived on',
 };
 
+const doneToData: Readonly<Record<string, string>> = {
+  start: 'replication started on',
+  stop: 'replication stopped on',
+  promote: 'mounted on',
+  demote: 'unmounted on',
+};
+
+/** `started on n1`. */
+function successOf(
+  { resource, node, record: { operation } }: Extract<NotifiableEvent, { kind: 'resource' }>,
+  names: ResourceNames,
+): string {
+  const phrases = names.partOf(resource)?.kind === 'data' ? doneToData : done;
+  return `${phrases[operation] ?? operation} ${node}`;
+}
+
 /** Builds the lines in chronological order. A group of successful operations takes the position of its first member. */
-function inLines(events: readonly NotifiableEvent[], described: readonly AlertMessageEvent[]): readonly Line[] {
-  const lines: (Line | { readonly title: string; readonly names: Set<string> })[] = [];
+function inLines(
+  events: readonly NotifiableEvent[],
+  described: readonly AlertMessageEvent[],
+  names: ResourceNames,
+): readonly Line[] {
+  const lines: (Line | { readonly title: string; readonly ids: Set<string> })[] = [];
   const groups = new Map<string, Set<string>>();
   for (const [index, event] of events.entries()) {
     const line = described[index];
@@ -125,13 +147,13 @@ function inLines(events: readonly NotifiableEvent[], described: readonly AlertMe
       if (!lines.some((earlier) => 'text' in earlier && earlier.text === line.text)) lines.push(line);
       continue;
     }
-    const title = `${done[event.record.operation] ?? event.record.operation} ${event.node}`;
-    const names = groups.get(title) ?? new Set<string>();
-    if (names.size === 0) lines.push({ title, names });
-    groups.set(title, names.add(event.resource));
+    const title = successOf(event, names);
+    const ids = groups.get(title) ?? new Set<string>();
+    if (ids.size === 0) lines.push({ title, ids });
+    groups.set(title, ids.add(event.resource));
   }
   return lines.map((line) =>
-    'text' in line ? line : { level: 'info', text: `${line.title}: ${listed([...line.names])}` },
+    'text' in line ? line : { level: 'info', text: `${line.title}: ${listed(names.all([...line.ids]))}` },
   );
 }
 
@@ -174,7 +196,7 @@ function problemsOf(event: NotifiableEvent): Pick<AlertMessageEvent, 'problem' |
   }
 }
 
-function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf }: MessageContext): Line {
+function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf, names = plainIds }: MessageContext): Line {
   const { node } = event;
   const access = reachabilityChange(event);
   if (access?.isOver === false) {
@@ -214,25 +236,27 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf }: MessageC
     }
     case 'resource': {
       const { resource, record, hasSucceeded } = event;
-      if (hasSucceeded)
-        return { level: 'info', text: `${resource} ${done[record.operation] ?? record.operation} ${node}` };
+      const name = names.of(resource);
+      if (hasSucceeded) return { level: 'info', text: `${name} ${successOf(event, names)}` };
+      const operation = names.operation(resource, record.operation);
+      const cleanUp = sh`systole resource cleanup ${names.serviceOf(resource)} ${node}`;
       const withheld = whyNotFenced(fencingFailures(cib), resource, node);
       if (withheld !== undefined && leadsToFencing(record)) {
         return {
           level: 'error',
-          text: `${resource} is blocked on ${node}: its ${record.operation} failed: ${describeOutcome(record)}; ${node} is not fenced, because ${withheld}`,
-          advice: `fix its configuration or stop it manually, then run: ${sh`systole resource cleanup ${resource} ${node}`}`,
+          text: `${name} is blocked on ${node}: its ${operation} failed: ${describeOutcome(record)}; ${node} is not fenced, because ${withheld}`,
+          advice: `fix its configuration or stop it manually, then run: ${cleanUp}`,
         };
       }
       const isFatal = record.operation === 'stop';
       return {
         level: isFatal ? 'error' : 'warning',
-        text: `${record.operation} of ${resource} on ${node} failed: ${describeOutcome(record)}`,
-        advice: `for details: ${sh`systole explain ${resource}`}; after fixing the cause: ${sh`systole resource cleanup ${resource} ${node}`}`,
+        text: `${operation} of ${name} on ${node} failed: ${describeOutcome(record)}`,
+        advice: `for details: ${sh`systole explain ${resource}`}; after fixing the cause: ${cleanUp}`,
       };
     }
     case 'outage': {
-      const text = describeEvent(event);
+      const text = describeEvent(event, names);
       if (event.isOver) return { level: 'info', text };
       const incident = incidentOf?.(event.resource);
       if (incident === undefined)
@@ -253,7 +277,7 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf }: MessageC
       if (event.name === resilienceAttribute && event.value !== null)
         return { level: 'warning', text: describeEvent(event), advice: 'for details: systole resilience' };
       if ((event.name === diskHealthAttribute && event.value !== null) || replicaChange(event)?.isOver === false)
-        return { level: 'warning', text: describeEvent(event), advice: 'for details: systole status' };
-      return { level: 'info', text: describeEvent(event) };
+        return { level: 'warning', text: describeEvent(event, names), advice: 'for details: systole status' };
+      return { level: 'info', text: describeEvent(event, names) };
   }
 }

@@ -6,6 +6,13 @@ type Rows = readonly Pick<ResourceRow, 'id' | 'within' | 'partOf'>[];
 /** `wiki`, `site's php8.2-fpm`, `wiki's data`. */
 const nameOf = ({ service, name }: ServicePart): string => (name === undefined ? service : `${service}'s ${name}`);
 
+/** Of the parts of a service, only its volume is promoted. */
+const partOperations: Readonly<Record<string, string>> = {
+  monitor: 'check',
+  promote: 'mounting',
+  demote: 'unmounting',
+};
+
 const withoutInstance = (id: string): string => id.replace(/:\d+$/, '');
 
 /** Any other resource keeps its ID. Commands need IDs, so never put these names into one. */
@@ -36,6 +43,11 @@ export class ResourceNames {
 
   serviceOf(id: string): string {
     return this.partOf(id)?.service ?? id;
+  }
+
+  /** What an agent's operation means to a service. For any other resource, it is `fallback`. */
+  operation(id: string, operation: string, fallback: string = operation): string {
+    return (this.partOf(id) && partOperations[operation]) ?? fallback;
   }
 
   /** For a sentence that has already named the service: `it`, `php8.2-fpm`, `its data`. */

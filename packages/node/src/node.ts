@@ -91,6 +91,7 @@ export class ClusterNode {
   readonly #network: Network;
   /** Set by the host once it can compute a status, so that an alert explains an outage as the status does. */
   incidentOf: AlertsOptions['incidentOf'];
+  resourceNames: AlertsOptions['resourceNames'];
   readonly #alerts: Alerts;
   readonly #links: RemoteLinks;
   // The routers that connect them.
@@ -219,6 +220,7 @@ export class ClusterNode {
       wallClock,
       cib: () => this.#crm.cib,
       incidentOf: (resource) => this.incidentOf?.(resource),
+      resourceNames: () => this.resourceNames?.(),
       isDc: () => this.#crm.state.dc === self,
       hasQuorum: () => this.#crm.state.quorum === 'held',
       isLeaving: () => this.#crm.state.isLeaving,

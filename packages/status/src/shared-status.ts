@@ -16,6 +16,7 @@ import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { rolledBackCopyFindings } from '@systole/diagnostics/findings/volume-copies';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { defined } from '@systole/kernel';
+import { configuredNames } from '@systole/services/part-names';
 import { type ServiceDefinition, serviceRows } from '@systole/services/state/service-rows';
 import { ChangeTimes, type EventSource } from './change-times.ts';
 import { withoutEmptyProbes } from './empty-probes.ts';
@@ -61,6 +62,7 @@ export class SharedStatus {
     this.#changeTimes = new ChangeTimes(events);
     sources.node.incidentOf = (resource) =>
       this.report().incidents?.find(({ level, resources }) => level === 'down' && resources.includes(resource));
+    sources.node.resourceNames = () => configuredNames(sources.node.cib.configuration);
   }
 
   /**

@@ -1,11 +1,16 @@
 /** The status names the service, the program and the node, and not the IDs that `service add` has chosen. */
+import { composeMessage } from '@systole/alerts/message-text';
+import type { NotifiableEvent } from '@systole/alerts/notifiable-event';
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { noFacts } from '@systole/diagnostics/findings/facts';
+import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
+import { epoch } from '@systole/kernel';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
+import { configuredNames } from '@systole/services/part-names';
 import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
 import { expect, test } from 'vitest';
 import { analyzeLosses } from '../src/resilience/losses.ts';
@@ -75,8 +80,10 @@ function screenOf(report: StatusReport, output?: string): readonly string[] {
     ]),
     ...services.map(({ name, state, reason }) => (reason === undefined ? [] : `${name} ${state}: ${reason}`)),
   ].flat();
+  // `status full` and `status simple` list the findings instead.
+  const findings = statusFindings(report, present.now).flatMap(({ text, cause = '' }) => [text, cause]);
   // A command may need an ID.
-  expect(lines.join('\n').replaceAll(/systole .*/g, '')).not.toMatch(
+  expect([...lines, ...findings].join('\n').replaceAll(/systole .*/g, '')).not.toMatch(
     /-(?:server|ip|volume|data)|promot|monitor|primary/,
   );
   return lines;
@@ -200,4 +207,41 @@ test("the suggested cleanup of a service includes its volume and its address, bu
   expect(targets('wiki')).toEqual(['wiki-ip', 'wiki-server', 'wiki-volume']);
   expect(targets('site')).toContain('site-ip');
   expect(targets('wiki', 'resource')).toEqual(['wiki-ip', 'wiki-server']);
+});
+
+test('an alert names services in its text, and keeps the IDs in its fields', () => {
+  const common = { id: '1', at: epoch(present.now), node: 'n1' };
+  const result = (resource: string, operation: string, exitCode = 0): NotifiableEvent => ({
+    ...common,
+    kind: 'resource',
+    resource,
+    hasSucceeded: exitCode === 0,
+    expectedExitCode: 0,
+    record: { id: `${resource}_last_0`, operation, intervalMs: 0, callId: 1, exitCode, status: 0 },
+  });
+  const { text, events } = composeMessage(
+    [
+      { ...common, kind: 'outage', resource: 'wiki-server', isOver: false },
+      { ...common, kind: 'attribute', name: '#replication-wiki-volume', value: 'broken: no route' },
+      result('site-server2', 'monitor', 7),
+      result('wiki-volume', 'promote'),
+      ...['wiki-ip', 'wiki-server', 'site-ip', 'spool'].map((id) => result(id, 'start')),
+    ],
+    { cluster: 'shop', node: 'n1', hasQuorum: true, omittedCount: 0, cib, names: configuredNames(cib.configuration) },
+  );
+  expect(text).toMatchInlineSnapshot(`
+    "wiki should be running but is not available on any node
+      → for details: systole explain wiki-server
+    the replica of wiki's data on n1 is broken: no route
+      → for details: systole status
+    check of site's php8.2-fpm on n1 failed: not running
+      → for details: systole explain site-server2; after fixing the cause: systole resource cleanup site n1
+    mounted on n1: wiki's data
+    started on n1: wiki, site's address, spool"
+  `);
+  expect(events.slice(0, 3)).toMatchObject([
+    { resource: 'wiki-server', problem: 'outage/wiki-server' },
+    { resource: 'wiki-volume', problem: 'replica/wiki-volume/n1' },
+    { resource: 'site-server2' },
+  ]);
 });

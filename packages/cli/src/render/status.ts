@@ -4,6 +4,7 @@
  */
 import { styleText } from 'node:util';
 import type { Incident, NodeRow, Resilience, ResourceRow, ServiceRow, StatusReport, StatusFinding } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { isFenceDevice, replicationLabel } from '@systole/api/resource-rows';
 import { describeAddresses, describeUnhealthy, isRunning, serviceRemark } from '@systole/api/service-rows';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
@@ -215,7 +216,7 @@ function resourceLines(report: StatusReport, view: StatusView, paint: Paint): st
       `${indent}${resource.id}`,
       roleText(resource, paint),
       resource.nodes.join(', '),
-      notes(resource, paint),
+      notes(resource, view, paint),
     ]);
   }
   const more = hidden === 0 ? '' : `\n  ${paint('dim', `${hidden} disabled; use "status full" to show them`)}`;
@@ -232,7 +233,7 @@ function roleText(resource: ResourceRow, paint: Paint): string {
   return resource.role.endsWith('ing') ? paint('yellow', resource.role) : paint('green', resource.role);
 }
 
-const notes = (resource: ResourceRow, paint: Paint): string =>
+const notes = (resource: ResourceRow, view: StatusView, paint: Paint): string =>
   [
     ...resource.flags.map((flag) => paint(flag === 'failed' || flag === 'blocked' ? 'red' : 'yellow', flag)),
     ...(resource.replication === undefined
@@ -241,11 +242,14 @@ const notes = (resource: ResourceRow, paint: Paint): string =>
     ...(isFenceDevice(resource) && resource.nodes.length > 1
       ? [paint('dim', 'a fence device may be on several nodes')]
       : []),
+    ...(view.showsFindings === true && resource.partOf?.kind === 'program' && resource.partOf.name !== undefined
+      ? [paint('dim', resource.partOf.name)]
+      : []),
   ].join(', ');
 
 function byNode(report: StatusReport, view: StatusView, paint: Paint): string {
   const block = (title: string, resources: readonly ResourceRow[]): string => {
-    const rows = resources.map((resource) => [resource.id, roleText(resource, paint), notes(resource, paint)]);
+    const rows = resources.map((resource) => [resource.id, roleText(resource, paint), notes(resource, view, paint)]);
     return rows.length === 0 ? title : `${title}\n${table(rows, '  ')}`;
   };
   const blocks = report.nodes.map((node) => {
@@ -259,12 +263,14 @@ function byNode(report: StatusReport, view: StatusView, paint: Paint): string {
 
 function failureLines(report: StatusReport, view: StatusView): string {
   if (report.failures.length === 0) return 'Failures\n  none';
+  const names = namesIn(report);
   const rows = report.failures.map(({ resource, node, operation, intervalMs, count, last }) => [
     resource,
     node,
     `${operation}${intervalMs > 0 ? ` every ${formatSpan(intervalMs)}` : ''}`,
     count >= failCountInfinity ? 'INFINITY' : String(count),
     last > 0 ? `${formatSpan(view.now - last * 1000)} ago` : '',
+    names.partOf(resource) === undefined ? '' : names.of(resource),
   ]);
   return `Failures\n${table(rows, '  ')}`;
 }

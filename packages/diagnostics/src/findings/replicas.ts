@@ -50,12 +50,15 @@ export interface SoleCopy {
 const isSource = (row: ResourceRow): boolean =>
   row.replication?.volume === undefined ? row.role === 'Promoted' : !isOutOfSync(row);
 
+const dataName = (resource: string, replication: Replication | undefined): string =>
+  replication?.volume === undefined ? resource : `${replication.volume.service}'s data`;
+
 /** The services that have their current data on one of these nodes, and only stale replicas on the others. */
 export function soleCopiesOn(rows: readonly ResourceRow[], nodes: readonly string[]): readonly SoleCopy[] {
   const primaries = rows.filter((row) => isSource(row) && row.nodes.some((node) => nodes.includes(node)));
   return [...Map.groupBy(primaries, serviceNameOf)].flatMap(([resource, [primary]]) => {
     const replicas = staleReplicas(rows, resource, nodes);
-    const text = `${primary?.nodes.join()} has the only current copy of ${resource}: ${describeReplicas(replicas)}`;
+    const text = `${primary?.nodes.join()} has the only current copy of ${dataName(resource, primary?.replication)}: ${describeReplicas(replicas)}`;
     return replicas.length === 0 ? [] : [{ resource, replicas, text }];
   });
 }
@@ -118,8 +121,8 @@ const phrases: Readonly<Record<Replication['state'], string>> = {
   unknown: 'is not monitored',
 };
 
-export const replicaTitle = ({ resource, node, replication: { state, volume } }: Replica): string =>
-  `the replica of ${volume === undefined ? resource : `${volume.service}'s data`} on ${node} ${phrases[state]}`;
+export const replicaTitle = ({ resource, node, replication }: Replica): string =>
+  `the replica of ${dataName(resource, replication)} on ${node} ${phrases[replication.state]}`;
 
 /** Without the lag and the progress, so that the text stays the same while the problem lasts. */
 export const describeReplicas = (replicas: readonly Replica[]): string =>

@@ -1,6 +1,6 @@
 /** Findings about resources: failures, and temporary states such as unmanaged that should not be forgotten. */
 import type { FailureRow, ResourceRow, StatusReport, StatusFinding } from '@systole/api';
-import { namesIn } from '@systole/api/resource-names';
+import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { resourceIdOf } from '@systole/cib';
 import { listed, sh, unavailableCause } from '@systole/kernel';
@@ -19,6 +19,7 @@ export const failCountInfinity = 1_000_000;
 export function resourceFindings(report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
   const failures = Map.groupBy(report.failures, ({ resource }) => resource);
   const instances = Map.groupBy(report.resources, ({ id }) => resourceIdOf(id));
+  const names = namesIn(report);
   const seen = new Set<string>();
   return [
     ...report.resources.flatMap((resource) => {
@@ -30,11 +31,11 @@ export function resourceFindings(report: StatusReport, facts: FindingFacts): rea
       ];
       if (withheld !== undefined && withheld.length > 0)
         return withheld.map((row) => ({
-          ...withheldFinding(row, own),
+          ...withheldFinding(row, own, names),
           ...outputOf(own.filter(({ node }) => node === row.node).toSorted((a, b) => b.last - a.last)[0], facts),
         }));
       // Anonymous clone instances share their failures, so remove duplicates. The text names the node.
-      const found = findingsForResource(resource, own, instances.get(resourceIdOf(id)) ?? [], facts).filter(
+      const found = findingsForResource(resource, own, instances.get(resourceIdOf(id)) ?? [], facts, names).filter(
         ({ text }) => !seen.has(text),
       );
       for (const { text } of found) seen.add(text);
@@ -55,14 +56,16 @@ function outputOf(failure: FailureRow | undefined, facts: FindingFacts): Pick<St
 function withheldFinding(
   { resource, node, reason }: NonNullable<StatusReport['withheldFencing']>[number],
   failures: readonly FailureRow[],
+  names: ResourceNames,
 ): StatusFinding {
   const name = resourceIdOf(resource);
   const failure = failures.filter((one) => one.node === node).toSorted((a, b) => b.last - a.last)[0];
-  const failed = failure?.reason === undefined ? '' : `${failure.operation} failed: ${failure.reason}; `;
+  const failed =
+    failure?.reason === undefined ? '' : `${names.operation(name, failure.operation)} failed: ${failure.reason}; `;
   return {
     code: 'resource.blocked',
     level: 'error',
-    text: `${name} is blocked on ${node} and may still be running there; ${node} was not fenced`,
+    text: `${names.of(name)} is blocked on ${node} and may still be running there; ${node} was not fenced`,
     cause: `${failed}fencing would not help: ${reason}`,
     ...sinceOf(failure),
     advice: `fix its configuration or stop it manually on ${node}, then clean it up; to fence the node anyway: ${commandOf({ act: 'fence', node, action: 'reboot' })}`,
@@ -77,15 +80,17 @@ function findingsForResource(
   failures: readonly FailureRow[],
   instances: readonly ResourceRow[],
   facts: FindingFacts,
+  names: ResourceNames,
 ): readonly StatusFinding[] {
   const { id, flags, nodes, role } = resource;
   const name = resourceIdOf(id);
+  const subject = names.of(id);
   const at = nodes.length === 0 ? '' : ` on ${nodes.join(', ')}`;
   // A fence device is only monitored, not run, so being active on two nodes is harmless.
   const isDevice = isFenceDevice(resource);
   const isSeveral = nodes.length > 1 && !flags.includes('migrating') && role !== 'Stopped';
   if (isSeveral && !isDevice && !isCopy(resource, instances)) {
-    const text = `${id} is active on multiple nodes: ${nodes.join(', ')}`;
+    const text = `${subject} is active on multiple nodes: ${nodes.join(', ')}`;
     const advice = sh`systole explain ${id}`;
     return [{ code: 'resource.several', level: 'error', text, advice, about: { resource: name }, cures: [] }];
   }
@@ -96,7 +101,9 @@ function findingsForResource(
   const node = latest?.node ?? nodes[0];
   const rest = {
     level: 'error' as const,
-    ...(latest?.reason === undefined ? {} : { cause: `${latest.operation} failed: ${latest.reason}` }),
+    ...(latest?.reason === undefined
+      ? {}
+      : { cause: `${names.operation(id, latest.operation)} failed: ${latest.reason}` }),
     ...sinceOf(latest),
     ...outputOf(latest, facts),
     about: { resource: name, ...(node === undefined ? {} : { node }) },
@@ -107,7 +114,7 @@ function findingsForResource(
     ],
   };
   if (flags.includes('blocked')) {
-    const text = `${id} is blocked${at}, because the cluster cannot recover it safely`;
+    const text = `${subject} is blocked${at}, because the cluster cannot recover it safely`;
     return [
       {
         ...rest,
@@ -118,16 +125,21 @@ function findingsForResource(
     ];
   }
   if (isFailureIgnored(resource)) {
-    const text = `${id} has failed${at} and is not being recovered because of on-fail=ignore`;
+    const text = `${subject} has failed${at} and is not being recovered because of on-fail=ignore`;
     return [{ ...rest, code: 'resource.failed', text, advice: logAdvice(resource, node) }];
   }
   if (flags.includes('crash-loop')) {
-    const text = `${id} is in a crash loop${at}`;
+    const text = `${subject} is in a crash loop${at}`;
     return [{ ...rest, code: 'resource.crashLoop', text, advice: logAdvice(resource, node) }];
   }
   if (resource.failed)
-    return [{ ...rest, code: 'resource.failed', text: `${id} has failed${at}`, advice: logAdvice(resource, node) }];
-  return failures.map((failure) => ({ ...failureFinding(resource, failure, instances), ...outputOf(failure, facts) }));
+    return [
+      { ...rest, code: 'resource.failed', text: `${subject} has failed${at}`, advice: logAdvice(resource, node) },
+    ];
+  return failures.map((failure) => ({
+    ...failureFinding(resource, failure, instances, names),
+    ...outputOf(failure, facts),
+  }));
 }
 
 const sinceOf = (failure: FailureRow | undefined): Pick<StatusFinding, 'since'> =>
@@ -152,7 +164,12 @@ const executorAdvice =
 const isCopy = (resource: ResourceRow, instances: readonly ResourceRow[]): boolean =>
   resource.within !== undefined && instances.filter(({ id }) => id === resource.id).length <= resource.nodes.length;
 
-function failureFinding(resource: ResourceRow, failure: FailureRow, instances: readonly ResourceRow[]): StatusFinding {
+function failureFinding(
+  resource: ResourceRow,
+  failure: FailureRow,
+  instances: readonly ResourceRow[],
+  names: ResourceNames,
+): StatusFinding {
   // For a bundle replica, name the component that failed.
   const id = resource.parts === undefined ? resource.id : failure.resource;
   const { node, operation, count, reason } = failure;
@@ -161,7 +178,10 @@ function failureFinding(resource: ResourceRow, failure: FailureRow, instances: r
     failure.isSelfHealing === true ? 'and will be retried there if needed' : 'and will not be retried there';
   const times = isOver ? outlook : count === 1 ? 'once' : `${count} times`;
   // `asyncmon` comes from `crm_resource --fail`; no operation actually failed.
-  const what = operation === 'asyncmon' ? `${id} was marked as failed` : `${operation} of ${id} failed`;
+  const what =
+    operation === 'asyncmon'
+      ? `${names.of(id)} was marked as failed`
+      : `${names.operation(id, operation)} of ${names.of(id)} failed`;
   const others = instances.filter(isKnownToRun).flatMap(({ nodes }) => nodes);
   const now =
     others.length === 0 || others.includes(node) || id === resource.inside

@@ -14,9 +14,6 @@ const nouns: Readonly<Record<string, string>> = {
   on: 'unfencing',
 };
 
-/** A service's only promotable part is its volume. */
-const partNouns: Readonly<Record<string, string>> = { promote: 'mounting', demote: 'unmounting', monitor: 'check' };
-
 /** `start of db on n1`, `mounting of wiki's data on n2`, `fencing of n3`. */
 export function describeAction({ operation, resource, node }: Action, names: ResourceNames): string {
   const noun = nouns[operation] ?? operation;
@@ -25,7 +22,7 @@ export function describeAction({ operation, resource, node }: Action, names: Res
   const at = (preposition: string): string => (node === undefined ? '' : ` ${preposition} ${node}`);
   if (operation === 'migrate_to') return `migration of ${name}${at('from')}`;
   if (operation === 'migrate_from') return `migration of ${name}${at('to')}`;
-  return `${(names.partOf(resource) && partNouns[operation]) ?? noun} of ${name}${at('on')}`;
+  return `${names.operation(resource, operation, noun)} of ${name}${at('on')}`;
 }
 
 /** If a service's programs are about to start, that stands for all the steps that lead there. */
