@@ -105,7 +105,7 @@ export function report(context: LrmContext, details: Report): void {
   }
   reportResult(context, { ...request, agent: current.run.agent }, result, {
     record,
-    alsoChanged: [...alsoKept, ...uncovered.changed],
+    alsoChanged: [...(isKept ? alsoKept : []), ...uncovered.changed],
     removed: settled === undefined ? uncovered.removed : [...uncovered.removed, settled],
     output: outcome.output,
   });

@@ -189,6 +189,13 @@ describe('the order of operations', () => {
     expect(host.lrm.history()[0]?.operations.some(({ operation }) => operation === 'start')).toBe(false);
   });
 
+  test('a refused start publishes no record that would make the resource look active', () => {
+    const host = new VirtualHost();
+    host.refusal = 'another host has the address';
+    const ended = endedOf(host.give(execute('start', { resource: 'web' })));
+    expect(ended).toMatchObject([{ record: { operation: 'start', status: 1 }, alsoChanged: [] }]);
+  });
+
   test('a one-time operation cannot be cancelled once it has started', () => {
     const host = new VirtualHost();
     host.give(execute('start'));
