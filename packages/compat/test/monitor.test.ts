@@ -1,6 +1,6 @@
 /** The parts of `crm_mon`'s output that agents, monitoring and scripts rely on. */
 import type { Cib } from '@systole/cib';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { CommandOutput } from '../src/call/command-context.ts';
 import { runAgentCommand } from '../src/run.ts';
 import { VirtualContext } from './virtual-context.ts';
@@ -31,6 +31,13 @@ describe('XML', () => {
     expect(xml).toMatch(/<node name="beta" .* online="true"/);
     expect(xml.startsWith('<pacemaker-result ')).toBe(true);
     expect(await out('-1X')).toContain('<crm_mon version="2.1.5">');
+  });
+
+  test('lists the nodes and the DC without building the status report', async () => {
+    const status = vi.spyOn(context, 'status');
+    const xml = await out('--output-as=xml', '--exclude=all', '--include=nodes');
+    expect(xml).toMatch(/<node name="beta" .* pending="false" unclean="false" .* is_dc="true"/);
+    expect(status).not.toHaveBeenCalled();
   });
 
   test('contains what exporters read: counts, options, the last change, and clones with their instances', async () => {

@@ -119,13 +119,13 @@ ask_daemon() {
 		case $user in *[!A-Za-z0-9_.@-]*) user= ;; esac
 		answer=$(printf 'POST /v1/agent-command HTTP/1.0\r\nHost: local\r\nX-Systole-User: %s\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s' "$user" ${#body} "$body" | "${0%/*}/socket-ask" "$socket" 2>/dev/null)
 	fi
-	cr=$(printf '\r')
 	# The last line has the exit status. If it is missing, the connection was lost.
 	code=
 	in_body= has_cib= wanted=
 	while IFS= read -r line; do
 		if [ -z "$in_body" ]; then
-			[ "$line" != "$cr" ] || in_body=yes
+			# The header ends with a line that has only a carriage return.
+			[ ${#line} != 1 ] || in_body=yes
 			continue
 		fi
 		case $line in

@@ -50,7 +50,8 @@ export function displayName(facts: MonitorFacts, node: Node, isDetailed: boolean
 
 export function monitorFacts(context: CommandContext, isFile = isOffline(context)): MonitorFacts {
   const state = context.clusterState();
-  const { dc, fencing } = context.status();
+  // The status report is expensive, and agents ask for the nodes during a promotion.
+  const dc = isFile ? context.status().dc : context.dc;
   const { lastWritten = '', updateUser = '', updateClient = '', updateOrigin = '' } = state.cib.header;
   const change = context.lastChange?.();
   return {
@@ -66,7 +67,9 @@ export function monitorFacts(context: CommandContext, isFile = isOffline(context
             client: change.command ?? '',
             origin: '',
           },
-    fencing,
+    get fencing() {
+      return context.status().fencing;
+    },
     timeZone: context.timeZone,
     isFile,
   };

@@ -245,7 +245,7 @@ agent_notify() {
 		post-promote) ! read_statuses || { check_directories; tend_standby; } ;;
 		pre-promote)
 			# The primary may have been restored while this standby kept running.
-			! is_listed "$peer" "${OCF_RESKEY_CRM_meta_notify_promote_uname:-}" || ! read_statuses ||
+			! is_listed "$peer" "${OCF_RESKEY_CRM_meta_notify_promote_uname:-}" || ! read_own_status ||
 				[ "$own_status" != 'STREAMING|SYNC' ] || publish_shared_wal
 			;;
 		esac

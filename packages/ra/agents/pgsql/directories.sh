@@ -182,7 +182,7 @@ stamp_directories() {
 	for_each_directory stamp_directory
 	if [ "${new_record%?}" != "$(cat "$directory_record" 2>/dev/null)" ]; then
 		remove_unused_stamps
-		mkdir -p "$disk_dir" && printf %s "$new_record" >"$directory_record.$action" && sync "$directory_record.$action" &&
+		make_disk_dir && printf %s "$new_record" >"$directory_record.$action" && sync "$directory_record.$action" &&
 			mv "$directory_record.$action" "$directory_record" || return
 	fi
 	echo "$checkpoint_position $links" >"$run_dir/stamped"

@@ -19,9 +19,13 @@ for listed in ${OCF_RESKEY_node_list:-}; do
 	[ "$listed" = "$self" ] || peer=$listed
 done
 
+read_own_status() {
+	own_status=$(attribute "$self" forever "$name-data-status")
+}
+
 # Sets `own_status` and `peer_status`. Fails if the cluster does not answer.
 read_statuses() {
-	own_status=$(attribute "$self" forever "$name-data-status") && peer_status=$(attribute "$peer" forever "$name-data-status")
+	read_own_status && peer_status=$(attribute "$peer" forever "$name-data-status")
 }
 
 # set_status NODE STATUS: returns when the change is durable.
@@ -63,7 +67,7 @@ read_record() {
 }
 
 store_record() {
-	mkdir -p "$disk_dir" && ln -sfn "$system_id:$1" "$disk_dir/record"
+	make_disk_dir && ln -sfn "$system_id:$1" "$disk_dir/record"
 }
 
 # Accepts the present data as this node's copy.

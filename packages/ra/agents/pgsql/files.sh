@@ -60,7 +60,7 @@ missing_tablespace() {
 remember_tablespaces() {
 	locations=$(tablespace_locations)
 	[ -z "$locations" ] || [ "$locations" = "$(cat "$disk_dir/tablespaces" 2>/dev/null)" ] ||
-		{ mkdir -p "$disk_dir" && printf '%s\n' "$locations" >"$disk_dir/tablespaces"; }
+		{ make_disk_dir && printf '%s\n' "$locations" >"$disk_dir/tablespaces"; }
 }
 
 is_own_location() {

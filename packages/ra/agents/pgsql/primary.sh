@@ -44,7 +44,8 @@ create_slot() {
 # Whether the other node is bound by this partition's changes. In a split brain of two nodes, both sides have quorum and accept them.
 is_peer_bound() {
 	# It is a member, and so receives every change before it is acknowledged; or it has been fenced or has shut down.
-	crm_mon --output-as=xml | tr '\n' ' ' | grep -o "<node name=\"$peer\"[^>]*>" | grep 'pending="false"' | grep -q 'unclean="false"' && return
+	crm_mon --output-as=xml --exclude=all --include=nodes | tr '\n' ' ' | grep -o "<node name=\"$peer\"[^>]*>" |
+		grep 'pending="false"' | grep -q 'unclean="false"' && return
 	! is_two_node_mode && policy=$(crm_attribute -t crm_config -n no-quorum-policy -G -q -d stop) && [ "$policy" != ignore ]
 }
 

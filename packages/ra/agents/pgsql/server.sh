@@ -84,7 +84,8 @@ has_exited() {
 }
 
 quoted() {
-	printf "'%s'" "$(printf %s "$1" | sed "s/[\\']/&&/g")"
+	case $1 in *\\* | *\'* | *[[:cntrl:]]) set -- "$(printf %s "$1" | sed "s/[\\']/&&/g")" ;; esac
+	printf "'%s'" "$1"
 }
 
 # Recovery follows the newest timeline that it finds in the archive, even if its own WAL has diverged from that. A promotion needs the

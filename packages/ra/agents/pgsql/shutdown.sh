@@ -44,7 +44,8 @@ await_shutdown() {
 	clear_flag shutdown-phase
 	# The monitor has recorded the process that serves the standby.
 	read -r _ standby_sender _ 2>/dev/null <"$run_dir/reply"
-	until wait_until 1 is_stopped; do
+	# In a switchover, clients are waiting.
+	until poll 0.02 1 is_stopped; do
 		if is_checkpoint_complete; then
 			phase=complete
 		elif [ -n "$(processes_titled 'checkpointer performing')" ]; then

@@ -31,8 +31,12 @@ is_marked() {
 	[ -e "$disk_dir/$1" ]
 }
 
+make_disk_dir() {
+	[ -d "$disk_dir" ] || mkdir -p "$disk_dir"
+}
+
 mark() {
-	is_marked "$1" || { mkdir -p "$disk_dir" && touch "$disk_dir/$1"; } || return
+	is_marked "$1" || { make_disk_dir && true >"$disk_dir/$1"; } || return
 	sync "$disk_dir/$1" "$disk_dir" "${disk_dir%/*}"
 }
 
@@ -47,7 +51,7 @@ has_flag() {
 }
 
 set_flag() {
-	touch "$run_dir/$1"
+	true >"$run_dir/$1"
 }
 
 clear_flag() {
@@ -69,20 +73,25 @@ is_unchanged() {
 
 # wait_until SECONDS COMMAND...: fails if the command has not succeeded by then.
 wait_until() {
+	poll 0.1 "$@"
+}
+
+# poll INTERVAL SECONDS COMMAND...
+poll() {
 	read_clock
-	wait_end_ms=$((now_ms + $1 * 1000))
-	shift
-	# The deadline is an argument, because the command may call this function too.
-	set -- "$wait_end_ms" "$@"
-	until run_after_first "$@"; do
+	poll_interval=$1 poll_end_ms=$((now_ms + $2 * 1000))
+	shift 2
+	# These are arguments, because the command may call this function too.
+	set -- "$poll_interval" "$poll_end_ms" "$@"
+	until run_after_second "$@"; do
 		read_clock
-		[ "$now_ms" -lt "$1" ] || return 1
-		sleep 0.1
+		[ "$now_ms" -lt "$2" ] || return 1
+		sleep "$1"
 	done
 }
 
-run_after_first() {
-	shift
+run_after_second() {
+	shift 2
 	"$@"
 }
 
