@@ -3,17 +3,23 @@
  * connections a second, and a request fails after 250 ms. nginx takes 60 s to start in the case `killed`.
  *
  *   npm run bench -- hot-standby [--trials N] [--only power,power-fast,move,deploy,bad-deploy,killed]
+ *     [--release COMMIT,…] [--steps]
+ *
+ * `--release` adds earlier commits. The contenders take turns, so all see the same host load. `--steps` prints the
+ * machines' journals and the failed requests of each trial.
  *
  * Requires root, nginx and keepalived.
  */
+import os from 'node:os';
 import { parseArgs } from 'node:util';
 import { sleep, until } from '../lab/command.ts';
-import { chosen, sideBySide } from '../lab/figures.ts';
+import { chosen, positiveInteger, sideBySide } from '../lab/figures.ts';
 import { openInstalledMachines } from '../lab/installed-machines.ts';
 import { missingKeepalived } from '../lab/keepalived-pair.ts';
 import { longestOutage } from '../lab/outage.ts';
+import type { Answer } from '../lab/probe.ts';
 import { processesOfMachine, sendSignal } from '../lab/processes.ts';
-import { buildDebianPackage } from '../support/build.ts';
+import { buildVersion, type Version } from '../support/build.ts';
 import { keepalived, type Manager, Site, systole } from './hot-standby/managers.ts';
 
 interface Case {
@@ -39,6 +45,7 @@ const powerCut: Pick<Case, 'fault' | 'repair'> = {
 };
 
 const dropIn = '/etc/systemd/system/nginx.service.d/warm-up.conf';
+const warmedUp = '/run/warmed-up';
 const badRelease = '/etc/nginx/conf.d/release.conf';
 
 const cases: Readonly<Record<string, Case>> = {
@@ -50,35 +57,67 @@ const cases: Readonly<Record<string, Case>> = {
     conclude: (_site, manager) => manager.tune(false),
   },
   move: { title: 'Planned move', countsRequests: true, fault: (_site, manager, holder) => manager.moveFrom(holder) },
-  deploy: { title: 'Deploy of a good release', countsRequests: true, fault: (_site, manager) => manager.deploy() },
+  deploy: {
+    title: 'Deploy of a good release',
+    countsRequests: true,
+    fault: (_site, manager, holder) => manager.deploy(holder),
+  },
   'bad-deploy': {
     title: 'Deploy of a bad release',
     countsRequests: true,
-    fault: async (site, manager) => {
+    fault: async (site, manager, holder) => {
       await site.onAll(`echo typo >${badRelease}`);
-      if (await manager.deploy()) throw new Error('the bad release was deployed');
+      if (await manager.deploy(holder)) throw new Error('the bad release was deployed');
     },
-    repair: async (site, manager) => {
+    repair: async (site, manager, holder) => {
       await site.onAll(`rm ${badRelease}`);
-      await manager.deploy();
+      await manager.deploy(holder);
     },
   },
   killed: {
     title: 'nginx is killed, and takes 60 s to start',
     prepare: (site) =>
       site.onAll(`mkdir -p "$(dirname ${dropIn})"
-        printf '[Service]\\nExecStartPre=sleep 60\\n' >${dropIn}
+        printf '[Service]\\nExecStartPre=-timeout 60 sh -c "until [ -e ${warmedUp} ]; do sleep 1; done"\\n' >${dropIn}
         systemctl daemon-reload`),
     fault: (site, _manager, holder) => site.sh(holder, 'systemctl kill --signal=KILL nginx'),
-    repair: (_site, manager, holder) => manager.restart(holder),
+    // The outage is over, so the next trial need not wait for the rest of the warm-up.
+    repair: async (site, manager, holder) => {
+      await Promise.all([manager.restart(holder), site.until(holder, `touch ${warmedUp}; systemctl is-active nginx`)]);
+      await site.sh(holder, `rm ${warmedUp}`);
+    },
+    conclude: (site) => site.onAll(`rm ${dropIn}; systemctl daemon-reload`),
   },
 };
 
 /** A pause around each trial, so that the announcements of one move do not overlap the next. */
 const quietMs = 2000;
 
-async function trial(site: Site, manager: Manager, one: Case): Promise<number> {
+interface Contender {
+  readonly name: string;
+  readonly site: Site;
+  readonly manager: Manager;
+}
+
+async function printSteps(site: Site, since: number, failed: readonly Answer[]): Promise<void> {
+  const lines = [
+    `${(since / 1000).toFixed(3)} the trial begins`,
+    ...failed.map(
+      ({ asked, answered, isRefused }) =>
+        `${(asked / 1000).toFixed(3)} a request ${isRefused === true ? 'is refused' : 'fails'} after ${answered - asked} ms`,
+    ),
+  ];
+  for (const node of site.lab.nodes.filter((one) => site.lab.machine(one).isOn))
+    lines.push(
+      ...(await site.sh(node, `journalctl -q -o short-unix --since @${Math.floor(since / 1000)}`)).split('\n'),
+    );
+  console.error(lines.toSorted().join('\n'));
+}
+
+async function trial({ site, manager }: Contender, one: Case, showsSteps: boolean): Promise<number> {
   await manager.ready();
+  await using _client = site.startClient();
+  await site.answeringNode();
   await sleep(quietMs);
   const holder = await site.answeringNode();
   const since = Date.now();
@@ -92,51 +131,55 @@ async function trial(site: Site, manager: Manager, one: Case): Promise<number> {
   await sleep(quietMs);
   const answers = site.answersSince(since - quietMs);
   const failed = answers.filter(({ asked, from }) => asked >= since && from === undefined);
+  if (showsSteps) await printSteps(site, since, failed);
   await one.repair?.(site, manager, holder);
   return one.countsRequests === true ? failed.length : (longestOutage(answers, since)?.durationMs ?? 0);
 }
 
-async function measure(
-  debianPackage: string,
-  managerOf: (site: Site) => Manager,
-  selected: readonly Case[],
+async function compare(
+  contenders: readonly Contender[],
+  one: Case,
   trials: number,
-): Promise<readonly (readonly number[])[]> {
-  await using machines = await openInstalledMachines(debianPackage, ['n1', 'n2', 'n3']);
-  const site = new Site(machines);
-  const manager = managerOf(site);
-  await manager.install();
-  const results: number[][] = [];
-  for (const one of selected) {
-    const figures: number[] = [];
-    await one.prepare?.(site, manager);
-    while (figures.length < trials) figures.push(await trial(site, manager, one));
-    await one.conclude?.(site, manager);
-    console.error(`${managerOf.name}: ${one.title}: ${figures.join(', ')}`);
-    results.push(figures);
+  showsSteps: boolean,
+): Promise<void> {
+  const results = contenders.map((contender) => ({ contender, figures: [] as number[] }));
+  for (const { site, manager } of contenders) await one.prepare?.(site, manager);
+  for (let round = 0; round < trials; round++) {
+    for (const { contender, figures } of results) {
+      figures.push(await trial(contender, one, showsSteps));
+      console.error(`  ${contender.name}: ${figures.at(-1)}, load ${os.loadavg()[0]?.toFixed(1)}`);
+    }
   }
-  return results;
+  for (const { site, manager } of contenders) await one.conclude?.(site, manager);
+  const sides = sideBySide(results.map(({ contender, figures }) => [contender.name, figures]));
+  console.log(`${one.title}, ${one.countsRequests === true ? 'failed requests' : 'outage in ms'}: ${sides}`);
 }
 
 export async function run(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
-    options: { trials: { type: 'string', default: '3' }, only: { type: 'string' } },
+    options: {
+      trials: { type: 'string', default: '3' },
+      only: { type: 'string' },
+      release: { type: 'string' },
+      steps: { type: 'boolean', default: false },
+    },
   });
-  const trials = Number(values.trials);
-  if (!Number.isInteger(trials) || trials < 1)
-    throw new Error(`--trials must be a positive integer, not ${values.trials}`);
+  const trials = positiveInteger('--trials', values.trials);
   if (missingKeepalived !== undefined) throw new Error(missingKeepalived);
-  const selected = chosen(cases, values.only).map(([, one]) => one);
-  const debianPackage = await buildDebianPackage();
-  const own = await measure(debianPackage, systole, selected, trials);
-  const peer = await measure(debianPackage, keepalived, selected, trials);
+  const selected = chosen(cases, values.only);
+  await using stack = new AsyncDisposableStack();
+  const contenders: Contender[] = [];
+  const add = async (name: string, version: Version, managerOf: typeof systole): Promise<void> => {
+    const site = new Site(stack.use(await openInstalledMachines(version.debianPackage, ['n1', 'n2', 'n3'])));
+    const manager = managerOf(site, version.checkout);
+    await manager.install();
+    contenders.push({ name, site, manager });
+  };
+  const current = await buildVersion();
+  await add('Systole', current, systole);
+  await add('keepalived', current, keepalived);
+  for (const commit of values.release?.split(',') ?? []) await add(commit, await buildVersion(commit), systole);
   console.log(`Median (range) of ${trials} trials.`);
-  for (const [index, { title, countsRequests }] of selected.entries()) {
-    const figures = sideBySide([
-      ['Systole', own[index] ?? []],
-      ['keepalived', peer[index] ?? []],
-    ]);
-    console.log(`${title}, ${countsRequests === true ? 'failed requests' : 'outage in ms'}: ${figures}`);
-  }
+  for (const [, one] of selected) await compare(contenders, one, trials, values.steps);
 }

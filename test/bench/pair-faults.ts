@@ -2,7 +2,9 @@
  * Applies single faults to a stateless pair, and measures for how long a client's requests fail. keepalived runs on the
  * same machines at the same time, with its own address. An earlier release runs separately.
  *
- *   npm run bench -- pair-faults [--release COMMIT] [--only NAME,…] [--seconds 15]
+ *   npm run bench -- pair-faults [--release COMMIT] [--only NAME,…] [--seconds 15] [--steps]
+ *
+ * `--steps` prints Systole's log for each fault.
  *
  * Requires root, nft, curl and keepalived.
  */
@@ -14,6 +16,7 @@ import { sleep } from '../lab/command.ts';
 import { chosen } from '../lab/figures.ts';
 import { missingKeepalived } from '../lab/keepalived-pair.ts';
 import type { Answer } from '../lab/probe.ts';
+import { stepsBetween } from '../lab/steps.ts';
 import { address } from '../netns/cluster.ts';
 import {
   addGateway,
@@ -117,12 +120,20 @@ vrrp_instance web {
   lab.machine(node).start(['/usr/sbin/keepalived', '--dont-fork', '--vrrp', '--use-file', file], () => undefined);
 }
 
+/** Returns whether the node's peer was offline. */
+async function readmitPeer(lab: Lab, node: string): Promise<boolean> {
+  const peer = (await lab.status(node))?.nodes.find(({ name }) => name !== node);
+  if (peer?.state === 'online') return false;
+  if (peer !== undefined) await lab.trySystole(node, ['node', 'readmit', peer.name]);
+  return true;
+}
+
 /** Waits until only n1 has both addresses, the client uses it, and n2 could take over. */
 async function restored(lab: Lab): Promise<void> {
   const isRestored = async (): Promise<boolean> => {
-    // Repeated failures of one node trigger flap damping.
-    for (const { name, state } of (await lab.status('n2'))?.nodes ?? [])
-      if (state !== 'online') await lab.trySystole(name === 'n1' ? 'n2' : 'n1', ['node', 'readmit', name]);
+    // Repeated faults trigger flap damping, on either node.
+    const offline = await Promise.all(pairNodes.map((node) => readmitPeer(lab, node)));
+    if (offline.includes(true)) return false;
     const listed = await lab.machine('n2').run('ip', '-o', 'address');
     if (addresses.some((one) => listed.includes(` ${one}/`))) return false;
     await lab.client.run('ip', 'neighbour', 'flush', 'dev', 'eth0');
@@ -159,7 +170,12 @@ function outage(answers: readonly Answer[], since: number, until: number): strin
 export async function run(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
-    options: { release: { type: 'string' }, only: { type: 'string' }, seconds: { type: 'string', default: '15' } },
+    options: {
+      release: { type: 'string' },
+      only: { type: 'string' },
+      seconds: { type: 'string', default: '15' },
+      steps: { type: 'boolean', default: false },
+    },
   });
   const watchMs = 1000 * Number(values.seconds);
   if (!(watchMs >= 5000)) throw new Error(`--seconds must be at least 5, not ${values.seconds}`);
@@ -179,6 +195,7 @@ export async function run(args: readonly string[]): Promise<void> {
     await inject(lab, node);
     await sleep(since + watchMs + request.timeoutMs - Date.now());
     console.log(`| ${name} | ${clients.map((answers) => outage(answers, since, since + watchMs)).join(' | ')} |`);
+    if (values.steps) console.error(stepsBetween(lab, since, Date.now()).join('\n'));
     await repair?.(lab, node);
   }
 }

@@ -27,3 +27,9 @@ export const chosen = <T>(cases: Readonly<Record<string, T>>, only: string | und
     if (one === undefined) throw new Error(`unknown case ${name}; choose from ${Object.keys(cases).join(', ')}`);
     return [name, one];
   });
+
+export function positiveInteger(option: string, text: string): number {
+  const value = Number(text);
+  if (!Number.isInteger(value) || value < 1) throw new Error(`${option} must be a positive integer, not ${text}`);
+  return value;
+}

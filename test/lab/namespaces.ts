@@ -133,4 +133,18 @@ export class Machine {
     void background.ended.finally(() => this.#entered.delete(background));
     return background;
   }
+
+  /** Like `start`, but passes on only the standard output, and kills the program when the result is disposed. */
+  startScoped(command: readonly string[], onLine: (line: string) => void): AsyncDisposable {
+    const { process: entered, ended } = this.start(command, (line, stream) => {
+      if (stream === 'stdout') onLine(line);
+    });
+    return {
+      [Symbol.asyncDispose]: async () => {
+        if (entered.exitCode !== null || entered.signalCode !== null) return; // its PID may have been reused
+        for (const child of childrenOf(entered.pid)) sendSignal(child, 'SIGKILL');
+        await ended;
+      },
+    };
+  }
 }

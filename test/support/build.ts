@@ -88,6 +88,20 @@ export async function buildReleased(commit = released): Promise<Release> {
   return { programs: join(directory, 'dist', 'bin'), debianPackage: join(directory, 'released.deb') };
 }
 
+export interface Version extends Release {
+  /** The directory with its sources and documentation. */
+  readonly checkout: string;
+}
+
+let workingTree: Version | undefined;
+
+/** Builds a commit, or by default the working tree, which a process builds only once. */
+export async function buildVersion(commit?: string): Promise<Version> {
+  if (commit !== undefined) return { ...(await buildReleased(commit)), checkout: join(labCache, commit) };
+  workingTree ??= { programs: await buildPrograms(), debianPackage: await buildDebianPackage(), checkout: root };
+  return workingTree;
+}
+
 /** Builds a copy of the sources. @returns the directory of its programs. */
 export async function buildCopy(folder: string): Promise<string> {
   await run(['sh', '-c', 'cd "$0" && exec node_modules/.bin/rolldown -c', folder], { timeoutMs: timeoutMs });

@@ -4,17 +4,30 @@ import { holdsWithin } from '../../service-faults/wait.ts';
 
 /** Shorter gaps also occur without a fault on a busy host. */
 const steadyGapMs = 1500;
+const numbersPerRun = 100_000;
 
 export class Attempts {
   /** `number` is the command's `$i`. */
   readonly successes: { readonly number: number; readonly at: number }[] = [];
+  readonly #lab: Lab;
+  readonly #command: string;
+  readonly #everyMs: number;
+  #runs = 0;
 
   constructor(lab: Lab, command: string, everyMs: number) {
+    this.#lab = lab;
+    this.#command = command;
+    this.#everyMs = everyMs;
+  }
+
+  /** Makes attempts until the result is disposed. No number is used twice. */
+  start(): AsyncDisposable {
     const attempt = 'timeout 3 sh -c "$0" >/dev/null 2>&1 && echo $i';
-    const loop = `export i=0; while :; do i=$((i + 1)); ( { ${attempt}; } & ); sleep ${everyMs / 1000}; done`;
-    lab.client.start(['sh', '-c', loop, command], (line, stream) => {
-      if (stream === 'stdout') this.successes.push({ number: Number(line), at: Date.now() });
-    });
+    const loop = `export i=${this.#runs++ * numbersPerRun}
+      while :; do i=$((i + 1)); ( { ${attempt}; } & ); sleep ${this.#everyMs / 1000}; done`;
+    return this.#lab.client.startScoped(['sh', '-c', loop, this.#command], (line) =>
+      this.successes.push({ number: Number(line), at: Date.now() }),
+    );
   }
 
   /** Whether attempts succeed for two seconds without a significant gap, before the timeout. */

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { until } from '../../lab/command.ts';
 import { addDataDisks } from '../../lab/data-disks.ts';
 import { SystemdCluster } from '../../lab/systemd-cluster.ts';
-import { buildDebianPackage, buildPrograms } from '../../support/build.ts';
+import { buildVersion } from '../../support/build.ts';
 import { backMs, type Contender } from './contender.ts';
 import { postgresqlClient } from './postgresql-client.ts';
 
@@ -56,11 +56,11 @@ ALTER TABLE orders OWNER TO app;
 END`;
 
 export async function patroni(): Promise<Contender> {
-  await buildPrograms();
+  const { debianPackage } = await buildVersion();
   await using stack = new AsyncDisposableStack();
   const cleanUp = stack.use(new AsyncDisposableStack());
   // Systole is installed on these machines, but never started.
-  const cluster = stack.use(await SystemdCluster.open(await buildDebianPackage(), members));
+  const cluster = stack.use(await SystemdCluster.open(debianPackage, members));
   const { lab } = cluster;
   const addressOf = (node: string): string => lab.address(node);
   await addDataDisks(cluster, '/var/lib/postgresql', '3G', cleanUp);

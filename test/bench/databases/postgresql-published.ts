@@ -1,16 +1,18 @@
 /** Systole's `postgresql` example, set up as published, with the default timing profile and IPMI fencing. */
 import { until } from '../../lab/command.ts';
 import { openSetup } from '../../service-faults/open-setup.ts';
-import { serviceAddress } from '../../service-faults/setup.ts';
-import { postgresql } from '../../service-faults/setups/postgresql.ts';
-import { buildDebianPackage, buildPrograms } from '../../support/build.ts';
+import { serviceAddress, type Setup } from '../../service-faults/setup.ts';
+import { postgresql, setUpPair } from '../../service-faults/setups/postgresql.ts';
+import { buildVersion } from '../../support/build.ts';
 import { backMs, type Contender } from './contender.ts';
 import { postgresqlClient } from './postgresql-client.ts';
 
-export async function published(): Promise<Contender> {
-  await buildPrograms();
+/** An earlier release follows its own example. */
+export async function published(commit?: string): Promise<Contender> {
+  const { checkout, debianPackage } = await buildVersion(commit);
+  const setup: Setup = { ...postgresql, configure: (machines) => setUpPair(machines, checkout) };
   await using stack = new AsyncDisposableStack();
-  const cluster = await openSetup(postgresql, await buildDebianPackage(), stack, 'lan');
+  const cluster = await openSetup(setup, debianPackage, stack, 'lan');
   const { lab, nodes } = cluster;
   const survives = async (): Promise<boolean> =>
     /^Survives/mu.test((await cluster.trySh('n1', 'systole resilience')).stdout);

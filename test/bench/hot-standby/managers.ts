@@ -1,4 +1,5 @@
 /** The two ways to run nginx on every node behind one address: the tutorial's commands, and keepalived. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import type { Lab } from '../../lab/cluster.ts';
@@ -6,12 +7,12 @@ import { sleep, until } from '../../lab/command.ts';
 import type { InstalledMachines } from '../../lab/installed-machines.ts';
 import type { Answer } from '../../lab/probe.ts';
 import { stepsOf, withLabAddresses } from '../../netns/manual-steps.ts';
-import { read, root } from '../../support/repository.ts';
+import { root } from '../../support/repository.ts';
 
 const address = '10.77.0.100';
 const waitMs = 180_000;
 
-/** The machines, and a client that keeps requesting the page. */
+/** The machines, and a client that requests the page. */
 export class Site {
   readonly lab: Lab;
   readonly #machines: InstalledMachines;
@@ -20,10 +21,12 @@ export class Site {
   constructor(machines: InstalledMachines) {
     this.lab = machines.lab;
     this.#machines = machines;
+  }
+
+  /** The client runs until the result is disposed. */
+  startClient(): AsyncDisposable {
     const probe = [process.execPath, join(root, 'test', 'lab', 'probe.ts'), `http://${address}/`, '10'];
-    machines.client.start(probe, (line, stream) => {
-      if (stream === 'stdout') this.#answers.push(JSON.parse(line) as Answer);
-    });
+    return this.#machines.client.startScoped(probe, (line) => this.#answers.push(JSON.parse(line) as Answer));
   }
 
   async succeeds(node: string, script: string): Promise<boolean> {
@@ -70,12 +73,13 @@ export interface Manager {
   restart(node: string): Promise<unknown>;
   moveFrom(holder: string): Promise<unknown>;
   /** Restarts nginx on all nodes, and stops at the first failure. Resolves to whether there was none. */
-  deploy(): Promise<boolean>;
+  deploy(holder: string): Promise<boolean>;
 }
 
-export const systole = (site: Site): Manager => ({
+/** Follows the tutorial in a checkout, which may be that of an earlier release. */
+export const systole = (site: Site, checkout: string): Manager => ({
   install: async () => {
-    const steps = stepsOf(read('docs/getting-started/tutorial.md'));
+    const steps = stepsOf(readFileSync(join(checkout, 'docs/getting-started/tutorial.md'), 'utf8'));
     let token = '';
     for (const { places, script } of steps.slice(0, steps.findIndex((one) => one.script.includes('service add')) + 1)) {
       for (const node of places.includes('every node') ? site.lab.nodes : places) {
@@ -144,8 +148,7 @@ export function keepalived(site: Site): Manager {
     booted: (node) => site.until(node, 'systemctl start nginx keepalived'),
     restart: (node) => site.sh(node, 'systemctl restart nginx'),
     moveFrom: (holder) => site.sh(holder, 'systemctl restart keepalived'),
-    deploy: async () => {
-      const holder = await site.answeringNode();
+    deploy: async (holder) => {
       for (const node of [...site.lab.nodes.filter((one) => one !== holder), holder])
         if (!(await site.succeeds(node, 'systemctl restart nginx'))) return false;
       return true;
