@@ -176,6 +176,8 @@ export interface Hint {
   readonly what: string;
   /** Skip the backoff that earlier false hints would impose. */
   readonly isUrgent?: true;
+  /** The cluster itself is ending the resource, so this is the reason for any failed monitor until the next start. */
+  readonly isCause?: true;
 }
 
 /** The host has seen signs that a stopped resource is running. It is probed, and the result is reported like any other. */

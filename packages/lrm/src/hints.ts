@@ -31,9 +31,13 @@ export class Hints {
     this.#runAgain = runAgain;
   }
 
-  take({ resource, what, isUrgent }: Hint): void {
+  take({ resource, what, isUrgent, isCause }: Hint): void {
     const state = this.#context.resources.get(resource);
     if (state === undefined) return;
+    if (isCause === true) {
+      state.killReason = what;
+      return;
+    }
     if (isUrgent === true) {
       state.hint = undefined;
       state.hints = noteTrue(state.hints);
@@ -76,6 +80,7 @@ export class Hints {
     }
     const hint = own ?? state.hint; // the hint may have arrived while the agent was running
     state.hint = undefined;
+    if (state.killReason !== undefined) return { ...result, exitReason: state.killReason };
     if (hint === undefined) return result;
     state.hints = noteTrue(state.hints);
     const waitedMs = (begunAt ?? this.#context.now) - hint.at;

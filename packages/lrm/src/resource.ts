@@ -117,6 +117,8 @@ export interface ResourceState {
   /** The oldest hint that no monitor has consumed yet. `hints` is the rate-limiting state. */
   hint: NoticedHint | undefined;
   hints: HintHistory;
+  /** Why the cluster has killed the resource since its last start. */
+  killReason: string | undefined;
   /** A request to clear the history, deferred until the operation in progress has finished. */
   forgetting: Forget | undefined;
 }
@@ -139,6 +141,7 @@ export const newResource = (name: string, agent: AgentName): ResourceState => ({
   mark: undefined,
   hint: undefined,
   hints: noHints,
+  killReason: undefined,
   forgetting: undefined,
 });
 

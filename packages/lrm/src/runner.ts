@@ -254,6 +254,7 @@ export class Runner {
       state.startedWith = startedBy(run, parameters);
       state.usualStartMs ??= checkDuration(run, 'usualStartMs');
       state.readyBy = undefined;
+      state.killReason = undefined;
       state.arriving = undefined;
       state.agent = agent;
     }

@@ -59,6 +59,18 @@ describe('a hint that part of a resource has exited', () => {
     expect(host.agents).toEqual([]);
   });
 
+  test('gives the reason for which the cluster has killed the resource, until its next start', () => {
+    const host = running();
+    host.give({ ...died, what: 'its lease has expired', isCause: true }, died);
+    expect(endedOf(host.finish('web', 7))[0]?.record.exitReason).toBe('its lease has expired');
+    for (const request of [execute('stop'), execute('start'), execute('monitor', every10s)]) {
+      host.give(request);
+      host.finish('web', 0);
+    }
+    host.give(died);
+    expect(endedOf(host.finish('web', 7))[0]?.record.exitReason).toBe(died.what);
+  });
+
   test('explains a failure that the running monitor finds', () => {
     const host = running();
     host.expire(intervalTimer);

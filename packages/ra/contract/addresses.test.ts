@@ -307,6 +307,14 @@ describe('an address', skipIf(network.unmet), () => {
     });
   });
 
+  test('is not restored after a kill, until it has been started again', () => {
+    writeFileSync(join(work, 'vip.tracked'), ' trial \n');
+    expect(['start', 'kill', 'monitor', 'start'].map((action) => act('vip', action, vip).code)).toEqual([0, 0, 7, 0]);
+    run(here, 'ip', 'address', 'flush', 'dev', 'eth0', 'to', vip.ip);
+    expect(['monitor', 'stop'].map((action) => act('vip', action, vip).code)).toEqual([0, 0]);
+    writeFileSync(join(work, 'vip.tracked'), '');
+  });
+
   test('has the configured label and lifetime', () => {
     run(here, 'ip', 'address', 'add', '10.77.7.1/24', 'dev', 'eth0');
     expect(act('vip', 'start', { ...vip, label: 'eth0:web', preferred_lft: '0' }).code).toBe(0);

@@ -23,7 +23,7 @@ function hostOf(program = driverPath(ownPlaces(), 'lease-guard')) {
       directory,
       program,
       renewIn: (descriptor) => (seen.descriptor = descriptor),
-      give: ({ leases }) => seen.leases.push(leases),
+      give: (input) => (input.type === 'hint' ? seen.events.push(input.resource) : seen.leases.push(input.leases)),
       record: (_level, event) => seen.events.push(event),
     });
     onTestFinished(() => {
@@ -38,7 +38,13 @@ function hostOf(program = driverPath(ownPlaces(), 'lease-guard')) {
     environment: { TEXT: text, 'not-a-name': '' },
     stdin: '',
   });
-  const guard = { service: 'wiki', durationMs, addresses: [command('address')], programs: [command(awkward)] };
+  const guard = {
+    service: 'wiki',
+    targets: ['wiki-server'],
+    durationMs,
+    addresses: [command('address')],
+    programs: [command(awkward)],
+  };
   return {
     open,
     seen,
@@ -62,7 +68,7 @@ test('an expired lease runs all commands repeatedly, although none exits and the
   expire(descriptor);
   await expect.poll(() => lines().filter((line) => line === awkward).length, patiently).toBeGreaterThan(1);
   expect(lines()).toContain('address');
-  expect(seen).toEqual({ descriptor: undefined, leases: ['wiki'], events: ['lease.enforced'] });
+  expect(seen).toEqual({ descriptor: undefined, leases: ['wiki'], events: ['lease.enforced', 'wiki-server'] });
 });
 
 test('a guard kills nothing while its lease lasts, is restarted if it dies, and ends with a graceful stop', async () => {

@@ -8,6 +8,8 @@ export interface LeaseGuard {
   /** They run first. */
   readonly addresses: readonly AgentCommand[];
   readonly programs: readonly AgentCommand[];
+  /** The primitives that the commands end. */
+  readonly targets: readonly string[];
 }
 
 /** Replaces all guards, including those of an earlier run of the daemon. */

@@ -29,9 +29,9 @@ export function wantedGuards({ cib, self, isSupported, device, killCommandOf }: 
     const programs = servers.flatMap((id) => killCommandOf(id) ?? []);
     if (obstacle !== undefined || volume === undefined || addresses.length + programs.length === 0) return [];
     if (!isServiceManaged(configuration, service)) return [];
-    const resources = [volume.primitive, ...addressIds, ...servers];
+    const targets = [...addressIds, ...servers];
     const durationMs = delayMs + (device === undefined ? 0 : voteWaitMs[device]);
-    return [{ service: name, durationMs, resources, addresses, programs }];
+    return [{ service: name, durationMs, resources: [volume.primitive, ...targets], targets, addresses, programs }];
   });
   return { type: 'guardLeases', guards, leases: formatLeases(guards) };
 }

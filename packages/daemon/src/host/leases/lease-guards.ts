@@ -5,6 +5,7 @@ import { constants, existsSync, mkdirSync, openSync, readdirSync, rmSync, writeF
 import { join } from 'node:path';
 import process from 'node:process';
 import { formatDuration, sh } from '@systole/kernel';
+import type { Hint } from '@systole/lrm';
 import type { GuardLeases, LeaseGuard, LeasesGuarded } from '@systole/node';
 import type { AgentCommand } from '@systole/ra';
 import { uptimeMs, writeRenewal } from './renewal.ts';
@@ -19,7 +20,7 @@ export interface LeaseGuardParts {
   readonly program: string;
   /** Makes the messaging thread renew the leases in this file, or stop doing so. */
   readonly renewIn: (descriptor: number | undefined) => void;
-  readonly give: (input: LeasesGuarded) => void;
+  readonly give: (input: LeasesGuarded | Hint) => void;
   readonly record: (level: 'warn' | 'error', event: string, text: string, fields: Record<string, string>) => void;
 }
 
@@ -92,8 +93,8 @@ export class LeaseGuards {
   }
 
   #start(guard: LeaseGuard, wanted: GuardLeases): void {
-    const { directory, program, record } = this.#parts;
-    const { service, durationMs } = guard;
+    const { directory, program, record, give } = this.#parts;
+    const { service, durationMs, targets } = guard;
     const file = join(directory, `${service}.${randomUUID()}`);
     writeFileSync(file, scriptOf(guard), { mode: 0o600 });
     const child = spawn(program, [file], {
@@ -106,8 +107,9 @@ export class LeaseGuards {
     if (child.pid === undefined) throw new Error(`cannot start ${program}`);
     child.on('exit', (code, signal) => this.#failed(wanted, `the guard of ${service} has exited (${signal ?? code})`));
     child.stdout.on('data', () => {
-      const cause = `this node was paused or without quorum for ${formatDuration(durationMs)}`;
-      record('warn', 'lease.enforced', `killed ${service}, because ${cause} (fast failover)`, { resource: service });
+      const what = `killed for a fast failover, because its node was paused or without quorum for ${formatDuration(durationMs)}`;
+      record('warn', 'lease.enforced', `${service} was ${what}`, { resource: service });
+      for (const resource of targets) give({ type: 'hint', resource, what, isCause: true });
     });
     child.unref();
   }
