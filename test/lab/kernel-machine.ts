@@ -64,6 +64,7 @@ const killGuest = ({ process: { pid = 0 } }: Background): Promise<Finished> =>
 export class KernelMachine extends Machine {
   readonly #options: KernelMachineOptions;
   #power: Background | undefined;
+  #isAhead = false;
   #relays: readonly Background[] = [];
   readonly #started = new Set<Background>();
   /** Aborted when the machine loses power, because its connections then stay open without a response. */
@@ -172,6 +173,7 @@ export class KernelMachine extends Machine {
       async () => {
         if (!this.isOn || said.some((line) => line.includes('Kernel panic')))
           throw new Error(`${this.name} did not boot: ${said.join('\n')}`);
+        if (this.#isAhead) await this.raisePriority();
         return (await this.tryRun(['true'], { timeoutMs: 2000 })).code === 0;
       },
       image === undefined ? 60_000 : 180_000,
@@ -221,11 +223,12 @@ export class KernelMachine extends Machine {
     await run(['pkill', isSuspended ? '-STOP' : '-CONT', '-P', String(this.#power?.process.pid)]);
   }
 
-  /** Lets a machine that has booted from an image run ahead of the host's other processes, until its next boot. */
+  /** Lets a machine that has booted from an image run ahead of the host's other processes, also after a reboot. */
   async raisePriority(): Promise<void> {
+    this.#isAhead = true;
     // The kernel starts a session of its own.
-    const kernel = (await run(['pgrep', '-P', String(this.#power?.process.pid)])).trim();
-    await run(['sh', '-c', '[ ! -w "$0" ] || echo -15 >"$0"', `/proc/${kernel}/autogroup`]);
+    const script = 'file=/proc/$(pgrep -P "$0")/autogroup; [ ! -w "$file" ] || echo -15 >"$file"';
+    await run(['sh', '-c', script, String(this.#power?.process.pid)]);
   }
 
   #disconnect(): void {

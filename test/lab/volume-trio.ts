@@ -83,7 +83,6 @@ export class VolumeTrio implements AsyncDisposable {
     const healthyOn = async (): Promise<string | undefined> =>
       /Survives[^]*wiki +healthy +runs on (n\d)/u.exec((await this.cluster.trySh('n3', 'systole status')).stdout)?.[1];
     const active = await until('both copies are in sync', healthyOn, recoveryMs, 3000);
-    for (const node of dataNodes) await this.guest(node).raisePriority();
     await this.nextWrite(serviceAddress, Date.now());
     return { active, standby: active === 'n1' ? 'n2' : 'n1' };
   }

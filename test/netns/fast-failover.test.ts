@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../lab/command.ts';
 import { VolumeTrio } from '../lab/volume-trio.ts';
+import { serviceAddress } from '../service-faults/setup.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -33,7 +34,9 @@ describe('fast failover', { ...skipIf(tooSlow, notHere, needs('debootstrap').unm
     await begin(active);
     const { answered } = await trio.nextWrite(lab.address(standby), since);
     await end(active);
-    await until(`${active} is reset`, () => wasReset, 120_000);
+    // It needs no reset if it has stopped the volume before the standby broke the link.
+    const isOver = async () => wasReset || (await trio.systole('status')).includes('Survives');
+    await until(`${active} is reset or has rejoined`, isOver, 240_000, 2000);
     await lab.power.turn('on', active);
     expect(await trio.untilRedundant()).toMatchObject({ active: standby });
     expect(await trio.lostWrites()).toEqual([]);
@@ -50,7 +53,17 @@ describe('fast failover', { ...skipIf(tooSlow, notHere, needs('debootstrap').unm
     ).toEqual([]);
   });
 
-  test('a suspended node completes no write when it resumes, and resets itself', async () => {
+  test('a node whose daemon hangs stops serving too, and gives up its address', async () => {
+    const signal = (node: string, name: string) =>
+      trio.cluster.trySh(node, `systemctl kill --kill-whom=main --signal=${name} systoled`);
+    const begin = async (node: string) => {
+      await signal(node, 'STOP');
+      await trio.cluster.sh(node, `while ip address | grep -q ${serviceAddress}; do sleep 0.5; done`);
+    };
+    expect(await failOver(begin, (node) => signal(node, 'CONT'))).toEqual([]);
+  });
+
+  test('a suspended node completes no write when it resumes', async () => {
     const late = await failOver(
       (node) => trio.guest(node).setSuspended(true),
       (node) => trio.guest(node).setSuspended(false),
