@@ -431,3 +431,24 @@ test.for([
     expect(failsClients(after(cluster, { holder: 'n1' }).verdict('n2'))).toBe(!binds);
   },
 );
+
+test('a holder that begins to deny the check is not verified, keeps the address, and is rarely checked again', () => {
+  const cluster = Object.assign(new Cluster(2, { ports: checked.ports }), { connect: () => 'passed' }).run(65);
+  cluster.attempts.length = 0;
+  after(cluster, { connect: (_from, { check, address }) => (check && address ? 'denied' : 'open') }, 400);
+  expect(cluster.verdict('n1')).toEqual({ state: 'unverified', reason: 'denied', callId: 1 });
+  expect(cluster.attempts.filter(({ check, address }) => check && address)).toHaveLength(2);
+  after(cluster, { connect: (_from, { check }) => (check ? 'passed' : 'open') }, 300);
+  expect(cluster.verdict('n1')?.state).toBe('reachable');
+});
+
+test('a node on which a single copy was unreachable is not verified until a cleanup, or until it answers there', () => {
+  const movedAway = (): Cluster =>
+    after(after(new Cluster(2, { isHotStandby: false }), { connect: closedOn('n1') }), { holder: 'n2' });
+  const cluster = movedAway();
+  expect(cluster.verdict('n1')).toEqual({ state: 'unverified', reason: 'failed-before', callId: 1 });
+  cluster.probes.get('n1')?.release();
+  expect(cluster.run(1).verdict('n1')).toBeUndefined();
+  const repaired = after(movedAway(), { holder: 'n1', connect: () => 'open' });
+  expect(after(repaired, { holder: 'n2' }).verdict('n1')).toBeUndefined();
+});

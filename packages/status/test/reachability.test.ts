@@ -4,6 +4,7 @@ import { serviceRemark } from '@systole/api/service-rows';
 import { addressHoldPrefix, type Cib, policyInput, type Reachability, reachabilityPrefix } from '@systole/cib';
 
 import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { uncountedDowntime } from '@systole/diagnostics/findings/unreachable-services';
 import { OutageLedger } from '@systole/diagnostics/history/outage-ledger';
 import { statusIncidents } from '@systole/diagnostics/incidents/incidents';
 import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
@@ -53,6 +54,7 @@ test.for([
   [{ n1: { state: 'unverified', reason: 'never-reached' } }, 'healthy', 'unverified', 'OK', 'note'],
   [{ n1: { state: 'reachable' }, n2: avoided }, 'degraded', 'reachable', 'WARNING', 'warning'],
   [{ n1: { state: 'reachable' }, n2: outage }, 'degraded', 'reachable', 'WARNING', 'warning'],
+  [{ n1: { state: 'unverified', reason: 'denied' } }, 'healthy', 'unverified', 'OK', 'note'],
   [{ n1: lost }, 'degraded', 'unreachable', 'WARNING', 'warning'],
   [{ n1: outage }, 'down', 'unreachable', 'CRITICAL', 'down'],
 ] as const)(
@@ -104,14 +106,16 @@ test.for([
   expect(service?.addresses[0]?.node).toBe(node);
 });
 
-test.for([neverAnswered, { state: 'unverified', reason: 'no-socket' } as const])(
-  'a standby with $reason is a stated assumption, and changes no exit code',
-  (n2) => {
-    const status = statusOf(judged({ n1: { state: 'reachable' }, n2 }));
-    expect(assumptionOf(status)?.text).toMatch(/web on n2.*not verified/u);
-    expect(simpleStatus(status, present.now)).toMatch(/^OK/u);
-  },
-);
+test.for([
+  neverAnswered,
+  { state: 'unverified', reason: 'no-socket' },
+  { state: 'unverified', reason: 'floating-only' },
+  { state: 'unverified', reason: 'failed-before' },
+] as const)('a standby with $reason is a stated assumption, and changes no exit code', (n2) => {
+  const status = statusOf(judged({ n1: { state: 'reachable' }, n2 }));
+  expect(assumptionOf(status)?.text).toMatch(/web on n2.*not verified/u);
+  expect(simpleStatus(status, present.now)).toMatch(/^OK/u);
+});
 
 test('the status claims only the ports that have answered', () => {
   const n1 = { state: 'reachable', verifiedPorts: ['53/tcp'], unverifiedPorts: ['53/udp'] } as const;
@@ -129,4 +133,20 @@ test('a lone member that yields an address cannot judge availability', () => {
     status: { ...status, nodes: status.nodes.filter(({ name }) => name === 'n2') },
   });
   expect([alone(yielding), alone(web), yielding].map(isCutOffFromServer)).toEqual([true, false, false]);
+});
+
+test.for([
+  ['configure property maintenance-mode=true', 'client access not verified'],
+  ['configure rsc_defaults is-managed=false', 'client access not verified'],
+  ['node maintenance n1', 'client access not verified'],
+  ['node maintenance n2', undefined],
+] as const)('after "%s", a service without a verdict has the remark: %s', ([line, remark]) => {
+  expect(statusOf(edited(web, [line])).services?.map(serviceRemark)).toEqual([remark]);
+});
+
+test('the availability report warns about an unreachable address that it does not count', () => {
+  expect([lost, outage].map((n1) => uncountedDowntime(statusOf(judged({ n1, n2: avoided }))))).toEqual([
+    ['web is unreachable on n1, which is not counted as downtime: connection refused'],
+    [],
+  ]);
 });

@@ -20,6 +20,8 @@ export const unreachableAlertPrefix = '#unreachable-';
  * - `only-others-reached`: a standby has never been reached on a port on which another instance has.
  * - `floating-only`: a standby listens on the floating address, but not on its node's own.
  * - `no-socket`: a standby would have to open a socket when the address arrives, which no instance has been seen to do.
+ * - `denied`: it accepts connections, but answers with a 4xx status to an HTTP check that used to pass, which may be intended.
+ * - `failed-before`: it cannot be probed on this node now, and did not answer when it last had the floating address there.
  */
 export type UnverifiedReason =
   | 'pending'
@@ -30,7 +32,9 @@ export type UnverifiedReason =
   | 'paused'
   | 'only-others-reached'
   | 'floating-only'
-  | 'no-socket';
+  | 'no-socket'
+  | 'denied'
+  | 'failed-before';
 
 export interface Unreachable {
   readonly state: 'unreachable';
@@ -80,7 +84,10 @@ export function parseReachability(value: string | undefined): ReachabilityVerdic
 
 export type InstanceReachability = ReachabilityVerdict & { readonly service: string; readonly node: string };
 
-/** The verdicts of all members. An instance has none while it is stopped or fails its health check, or on an earlier release. */
+/**
+ * The verdicts of all members. Except for `failed-before`, there is none for an instance that is stopped or fails its health check.
+ * An earlier release has none.
+ */
 export const reachabilityIn = ({ status }: Cib): readonly InstanceReachability[] =>
   status.nodes
     .filter(({ inCluster }) => inCluster === 'true')

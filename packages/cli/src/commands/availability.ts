@@ -5,6 +5,7 @@ import { mergeTimelines } from '@systole/diagnostics/history/timeline';
 import { servicesOf } from '@systole/pe/services';
 import { SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
+import { uncountedDowntime } from '@systole/diagnostics/findings/unreachable-services';
 import { measure } from '@systole/diagnostics/history/availability';
 import { table } from '../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
@@ -60,6 +61,7 @@ export async function availability(context: Context, args: readonly string[]): P
     rows.flatMap((row) => row.gaps ?? []).map(({ from, to }) => `${formatSpan(to - from)} from ${formatTime(from)}`),
   );
   if (gaps.size > 0) context.remark(`there is no data for ${[...gaps].join(', ')}`);
+  for (const text of uncountedDowntime(status)) context.remark(`warning: ${text}`);
   context.answer(rows, () =>
     table([
       [

@@ -13,6 +13,8 @@ export const unverifiedTexts: Readonly<Record<UnverifiedReason, string>> = {
   'only-others-reached': 'other nodes have never been able to connect to it there, although they can on another node',
   'floating-only': 'it listens only on the floating address, which cannot be probed on a standby',
   'no-socket': 'it has no socket for the floating address, and has not been seen to open one when the address arrives',
+  denied: 'it now answers the HTTP requests of another node with a 4xx status, although the local health check passes',
+  'failed-before': 'it did not answer when it was last probed on this node',
 };
 
 export const reachabilityFindings = ({
@@ -31,8 +33,13 @@ function findingsOf(row: ReachabilityRow): readonly StatusFinding[] {
       : [{ ...common, advice, code: 'instance.unreachable', level: 'warning' }];
   }
   if (row.state !== 'unverified' || hasAddress !== true) return [];
-  if (row.reason !== 'never-reached' && row.reason !== 'no-port') return [];
-  const fix = row.reason === 'no-port' ? 'give it a health check with a URL' : `check the firewall on ${node}`;
+  const fixes: Partial<Record<UnverifiedReason, string>> = {
+    'never-reached': `check the firewall on ${node}`,
+    'no-port': 'give it a health check with a URL',
+    denied: `check the access rules of ${service} on ${node}`,
+  };
+  const fix = fixes[row.reason];
+  if (fix === undefined) return [];
   return [
     {
       code: 'service.unverified',
@@ -60,3 +67,11 @@ export function unreachableFix({
   if (isHeld !== true) return fix;
   return `${fix}; ${node} is then still avoided for ten minutes or more, unless you run: ${sh`systole resource cleanup ${service}`}`;
 }
+
+/** For the availability report, which counts only the complete loss of an address that has worked before. */
+export const uncountedDowntime = ({ reachability = [] }: Pick<StatusReport, 'reachability'>): readonly string[] =>
+  reachability.flatMap((row) =>
+    row.state === 'unreachable' && row.hasAddress === true && row.isOutage !== true
+      ? `${describeUnreachable(row.service, row.node, row)}, which is not counted as downtime: ${row.cause}`
+      : [],
+  );

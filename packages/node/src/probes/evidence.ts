@@ -60,6 +60,13 @@ export function isKnownElsewhere(reports: Reports, node: string, addresses: read
   });
 }
 
+/** Whether the instance on `node` has begun to deny the HTTP requests of an observer. */
+export const deniesRequests = (reports: Reports, node: string, { serial }: ProbeRequest): boolean =>
+  outside(reports, node).some(([, { observations }]) => {
+    const observation = observations?.[node];
+    return observation?.serial === serial && observation.isDenied === true;
+  });
+
 /** All targets must be on `node`. */
 export function evidenceFor(reports: Reports, node: string, targets: readonly ProbeTarget[]): Evidence {
   const { request } = reports.get(node) ?? {};

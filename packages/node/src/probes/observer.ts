@@ -15,6 +15,8 @@ import { confirmations, nextAttemptAt, probeIntervalMs } from './timing.ts';
 
 /** Bounds the published report, however often addresses and ports change. */
 const knownMax = 200;
+/** Rare enough not to flood an error log, or to get this node banned. */
+const deniedRetryMs = 300_000;
 
 /** One target, for as long as its instance's request stays the same. */
 interface Watch {
@@ -30,8 +32,9 @@ interface Watch {
   triedAt: number;
   /** When the latest successful round began. */
   reachedAt: number;
-  /** The server does not let this node pass its check, and might log an error for every attempt. */
-  skipsCheck: boolean;
+  /** Until then, only the connection is tested: the server does not let this node pass its check, and might log every attempt. */
+  checkAt: number;
+  isDenied?: boolean;
 }
 
 interface Destination {
@@ -71,6 +74,7 @@ export class Observer {
           result === 'reached' && failures > 0 && hasLoss ? 'doubtful' : result,
         ]),
       ),
+      ...(watches.some(({ isDenied }) => isDenied === true) && { isDenied: true }),
     });
     const byNode = Map.groupBy(
       all.filter(({ result }) => result !== undefined),
@@ -111,7 +115,7 @@ export class Observer {
         const check = runsCheck ? service.ports.find((one) => one.port === port)?.check : undefined;
         const target = { node, port, ...defined({ address, check }) };
         const key = JSON.stringify([serial, target]);
-        const untried = { failures: 0, triedAt: -Infinity, reachedAt: -Infinity, skipsCheck: false };
+        const untried = { failures: 0, triedAt: -Infinity, reachedAt: -Infinity, checkAt: -Infinity };
         const watch = this.#watches.get(key) ?? {
           target,
           serial,
@@ -161,9 +165,9 @@ export class Observer {
     this.#dueAt = watches.length > 0 ? Infinity : this.#regularAt;
     this.#round = watches.length > 0 ? { id, watches } : undefined;
     for (const watch of watches) watch.triedAt = now;
-    return watches.map(({ target, skipsCheck }) => {
+    return watches.map(({ target, checkAt }) => {
       const { check: _check, ...connection } = target;
-      return skipsCheck ? connection : target;
+      return now < checkAt ? connection : target;
     });
   }
 
@@ -199,7 +203,8 @@ export class Observer {
   #interpret(watch: Watch, outcome: ProbeOutcome): ProbeOutcome {
     const hasPassed = this.#known.get(endpointOf(watch.target)) === watch.target.check;
     const isPrivate = outcome === 'denied' || (outcome === 'rejected' && !hasPassed);
-    watch.skipsCheck ||= isPrivate;
+    if (isPrivate) watch.checkAt = hasPassed ? watch.triedAt + deniedRetryMs : Infinity;
+    if (isPrivate || outcome === 'passed') watch.isDenied = isPrivate && hasPassed;
     return isPrivate ? 'open' : outcome;
   }
 

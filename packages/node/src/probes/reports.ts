@@ -34,6 +34,8 @@ export interface Observation {
   readonly serial: string;
   /** By endpoint. */
   readonly results: Readonly<Record<string, ProbeResult>>;
+  /** An HTTP check that used to pass now gets a 4xx status. Its endpoint still counts as reached. */
+  readonly isDenied?: true;
 }
 
 export interface ProbeReport {

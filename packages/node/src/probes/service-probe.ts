@@ -13,6 +13,7 @@ import {
 import { defined } from '@systole/kernel';
 import type { ProbeEffect, ProbeInput, ProbeTarget } from './contract.ts';
 import {
+  deniesRequests,
   describeLosses,
   type Evidence,
   evidenceFor,
@@ -75,6 +76,8 @@ export class ServiceProbe {
   /** The latest run that has had an address. */
   #heldIn: number | undefined;
   #isRetesting = false;
+  /** A firewall rule outlasts the instance, and without a hot standby nothing is left to probe. */
+  #failedBefore: ReachabilityVerdict | undefined;
 
   /** `nextId` must not repeat while the daemon runs. */
   constructor(nextId: () => number) {
@@ -86,9 +89,9 @@ export class ServiceProbe {
     return { ...defined({ request: this.#request }), ...this.#observer.report, ...arrival };
   }
 
-  /** Undefined unless this node has the floating address, or is a hot standby. */
+  /** Undefined unless this node has the floating address, has failed with it, or is a hot standby. */
   get verdict(): ReachabilityVerdict | undefined {
-    return this.#verdict;
+    return this.#placement === '' ? (this.#verdict ?? this.#failedBefore) : this.#verdict;
   }
 
   /** The verdict precedes the latest reload. */
@@ -135,6 +138,7 @@ export class ServiceProbe {
   release(): void {
     this.#holdDown = undefined;
     this.#unbound = undefined;
+    this.#failedBefore = undefined;
   }
 
   #rememberServed({ callId, addresses }: ProbeSituation, requests: readonly ProbeRequest[]): void {
@@ -240,9 +244,10 @@ export class ServiceProbe {
     const failures = losses.length > 0 ? losses : isMissed ? [...atNode.losses, ...atNode.misses] : [];
     this.#lostAt = failures.length > 0 ? (this.#lostAt ?? now) : undefined;
     this.#hasAnswered ||= isServing;
+    if (isServing) this.#failedBefore = undefined;
     if (isServing && losses.length === 0) {
       this.#holdDown = undefined;
-      return this.#verified(reached);
+      return deniesRequests(reports, self, request) ? unverified('denied') : this.#verified(reached);
     }
     const open = this.#whyUnverified(situation, request, evidence, now);
     if (!isServing && (this.#own.absence === 'suspected' || (open === 'pending' && !isTotal)))
@@ -260,6 +265,8 @@ export class ServiceProbe {
     const isAvoided = this.#hasContrast(situation, failures, isServing ? reached : [], now);
     if (losses.length === 0) return { state: 'unverified', reason: open, ...(isAvoided && { isAvoided }) };
     const [found, ports] = [noAnswer(losses), losses.map(({ target }) => target.port)];
+    if (isTotal && !service.isHotStandby)
+      this.#failedBefore = { ...unverified('failed-before'), callId: request.callId };
     if (isAvoided) this.#holdDown = new HoldDown(request.callId, found, ports, now);
     return { ...found, ...(isTotal && { isOutage: true }), ...(isAvoided && { isAvoided }) };
   }

@@ -1,5 +1,5 @@
 /** Applies the verdicts of the client probes to a service's row. */
-import type { ReachabilityRow, ServiceClients, ServiceInstance } from '@systole/api';
+import type { ReachabilityRow, ResourceRow, ServiceClients, ServiceInstance } from '@systole/api';
 import { unverifiedTexts } from '@systole/diagnostics/findings/unreachable-services';
 
 /** A verdict is withdrawn a moment after its instance has stopped or failed, so those states take precedence. */
@@ -24,4 +24,21 @@ export function clientsOf(rows: readonly ReachabilityRow[]): ServiceClients | un
   const rest = unverifiedPorts === undefined ? '' : `, but not on ${unverifiedPorts.join(', ')}${udp}`;
   const detail = `verified on ${verifiedPorts.join(', ')}${rest}`;
   return { state, detail, verifiedPorts, ...(unverifiedPorts !== undefined && { unverifiedPorts }) };
+}
+
+/** The probes stop during maintenance, which must not look as if an outage had ended. */
+export function clientsInMaintenance(
+  rows: readonly ResourceRow[],
+  holders: readonly string[],
+): ServiceClients | undefined {
+  const isSuspended = rows.some(
+    ({ nodes, flags }) =>
+      nodes.some((node) => holders.includes(node)) && (flags.includes('maintenance') || flags.includes('unmanaged')),
+  );
+  if (!isSuspended) return undefined;
+  return {
+    state: 'unverified',
+    reason: 'maintenance',
+    detail: 'it is not probed while it is in maintenance or unmanaged',
+  };
 }

@@ -32,7 +32,7 @@ import {
   servicesOf,
   type ServiceState,
 } from '@systole/pe/services';
-import { clientsOf, withReachability } from './clients.ts';
+import { clientsInMaintenance, clientsOf, withReachability } from './clients.ts';
 import { describeFailover, observedFailover } from './failover.ts';
 import { activeInstances, byNode, type Servers, stoppedInstance } from './instances.ts';
 
@@ -121,6 +121,9 @@ export function serviceRows(
     const stopped = vacant.flatMap((node) => stoppedInstance(servers, node, impaired) ?? []);
     const missingCopies = lostRedundancy(service, volume);
     const failover = service.failover && observedFailover(service.failover, service.lease, missingCopies.length === 0);
+    const holders = programs.length > 0 ? service.addresses.flatMap(({ id }) => primitives.get(id)?.servers ?? []) : [];
+    const rows = own.flatMap((one) => one.rows);
+    const clients = clientsOf(verdicts) ?? clientsInMaintenance(rows, holders);
     const row = {
       name: service.name,
       isCloned: service.isCloned,
@@ -131,7 +134,7 @@ export function serviceRows(
         ...defined({ node: primitives.get(id)?.servers[0] }),
       })),
       instances: [...active, ...(isShort ? stopped : [])].toSorted(byNode),
-      ...defined({ clients: clientsOf(verdicts), failover, data: service.data }),
+      ...defined({ clients, failover, data: service.data }),
     };
     const expectsReplica = Math.min(service.instancesMax ?? Infinity, report.nodes.length) > 1;
     const verdict: Verdict = isStopped

@@ -11,9 +11,21 @@ function standbyAssumption(row: ReachabilityRow): readonly WeakPoint[] {
     const text = `${service} on ${node} opens a socket for the floating address when it arrives (not verified)`;
     return [{ text, fix: `make ${service} listen on all addresses, or test it with: ${move}` }];
   }
-  if (reason !== 'only-others-reached') return [];
-  const text = `clients can connect to ${service} on ${node} (not verified: a port that answers on another node has never answered there)`;
-  return [{ text, fix: `check the firewall on ${node}` }];
+  const firewall = `check the firewall on ${node}`;
+  const doubts: Partial<Record<typeof reason, WeakPoint>> = {
+    'only-others-reached': { text: 'a port that answers on another node has never answered there', fix: firewall },
+    'floating-only': {
+      text: 'it listens only on the floating address',
+      fix: `make ${service} listen on all addresses`,
+    },
+    'failed-before': {
+      text: 'they could not when it last ran there',
+      fix: `${firewall}, then run: ${sh`systole resource cleanup ${service}`}`,
+    },
+  };
+  const doubt = doubts[reason];
+  if (doubt === undefined) return [];
+  return [{ text: `clients can connect to ${service} on ${node} (not verified: ${doubt.text})`, fix: doubt.fix }];
 }
 
 export function assumptionOf({

@@ -77,6 +77,10 @@ function warnIfUnreachable(context: Context, cib: Cib, name: string, node: strin
   const verdict = reachabilityIn(cib).find((one) => one.service === name && one.node === node);
   if (verdict?.state === 'unreachable')
     context.remark(`warning: ${describeUnreachable(verdict.service, node, verdict)}: ${verdict.cause}`);
+  else if (verdict?.state === 'unverified' && verdict.reason === 'failed-before')
+    context.remark(
+      `warning: clients could not connect to ${name} when it last ran on ${node}; check the firewall there`,
+    );
   else if (verdict?.state === 'unverified' && verdict.isAvoided === true)
     context.remark(
       `warning: ${verdict.service} has never answered a client probe on ${node}; check the firewall there`,
