@@ -1,16 +1,16 @@
 /** Finds the services that are probed, and what runs of them on one node. */
 import {
   allPrimitives,
-  clusterOption,
   type Configuration,
   declaresHotStandby,
   healthOf,
-  metaAttribute,
+  isServiceManaged,
   type OperationRecord,
   portChecks,
   type Primitive,
   type Resource,
   resourcesWithin,
+  serviceFlags,
   servicesOfConfiguration,
   unconditionalValues,
 } from '@systole/cib';
@@ -44,28 +44,19 @@ function agentPort({ agent, parameters }: Primitive): number | undefined {
 export function probedServices(configuration: Configuration): readonly ProbedService[] {
   const byId = new Map(configuration.resources.flatMap(resourcesWithin).map((one) => [one.id, one]));
   const cloned = new Set(allPrimitives(configuration.resources.filter(isClone)).map(({ id }) => id));
-  const defaults = unconditionalValues(configuration.resourceDefaults);
   return servicesOfConfiguration(configuration).flatMap((service) => {
-    const { name, servers, ids } = service;
+    const { name, servers } = service;
     // A cloned address is on every node, so a probe would not leave the observer.
     const addresses = service.addresses.filter(({ id }) => !cloned.has(id));
     if (addresses.length === 0 || servers.length === 0) return [];
-    const own = ids.map((id) => unconditionalValues(byId.get(id)?.meta ?? []));
-    const valuesOf = (option: 'client-probes' | 'is-managed' | 'maintenance'): readonly boolean[] => {
-      const sets = own.filter((meta) => meta.has(option));
-      return (sets.length === 0 ? [defaults] : sets).map((meta) => metaAttribute(meta, option));
-    };
-    if (valuesOf('client-probes').includes(false)) return [];
-    const [meta = defaults] = own;
+    if (serviceFlags(configuration, service, 'client-probes').includes(false)) return [];
+    const meta = unconditionalValues(byId.get(name)?.meta ?? []);
     const checks = portChecks(configuration, service);
     const primitives = allPrimitives(servers.flatMap((id) => byId.get(id) ?? []));
     return {
       name,
       isHotStandby: service.isCloned && declaresHotStandby(meta),
-      isManaged:
-        !clusterOption(configuration, 'maintenance-mode') &&
-        !valuesOf('is-managed').includes(false) &&
-        !valuesOf('maintenance').includes(true),
+      isManaged: isServiceManaged(configuration, service),
       servers,
       addresses,
       ports: checks.length > 0 ? checks : primitives.flatMap((one) => agentPort(one) ?? []).map((port) => ({ port })),

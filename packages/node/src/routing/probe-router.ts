@@ -7,15 +7,13 @@ import {
   describeUnreachable,
   linkProblemPrefix,
   type NodeState,
-  parseBoolean,
   type Reachability,
   reachabilityPrefix,
   type ReachabilityVerdict,
   resourceIdOf,
-  unconditionalValues,
   unreachableAlertPrefix,
 } from '@systole/cib';
-import { attributeChanges, type Controller, nodeState, transientAttributes } from '@systole/crm';
+import { attributeChanges, type Controller, isInMaintenance, nodeState, transientAttributes } from '@systole/crm';
 import type { ProbeInput, ServiceReloaded } from '../probes/contract.ts';
 import { type ProbedService, probedServices, runningSince } from '../probes/probed-services.ts';
 import { parseReport, probeReportPrefix } from '../probes/reports.ts';
@@ -159,11 +157,10 @@ export class ProbeRouter {
     const attributes = new Map(members.map((name) => [name, transientAttributes(nodeState(cib, name))]));
     const own = attributes.get(self) ?? new Map<string, string>();
     const running = runningOn(nodeState(cib, self));
-    const settings = unconditionalValues(configuration.nodes.find(({ name }) => name === self)?.attributes ?? []);
-    const isInMaintenance = parseBoolean(settings.get('maintenance') ?? own.get('maintenance') ?? '') === true;
+    const isSuspended = isInMaintenance(cib, self);
     const situationOf = (service: ProbedService): ProbeSituation => {
       const callIds = service.servers.flatMap((id) => running.get(id) ?? []);
-      const runs = service.isManaged && !isInMaintenance && callIds.length === service.servers.length;
+      const runs = service.isManaged && !isSuspended && callIds.length === service.servers.length;
       const hasLink = !service.addresses.some(({ id }) => own.has(linkProblemPrefix + id));
       const reportOf = (name: string) => parseReport(attributes.get(name)?.get(probeReportPrefix + service.name));
       return {
