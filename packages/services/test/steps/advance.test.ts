@@ -3,7 +3,9 @@ import { type Cib, diff, type Procedure, withProcedure } from '@systole/cib';
 import { newProcedure, type Progress, progressOf, withProgress } from '@systole/procedures/driven-record';
 import { advance, type Next, type Report } from '@systole/procedures/driven/advance';
 import { withData } from '@systole/procedures/record';
+import { stateOf } from '@systole/procedures/services';
 import { describe, expect, test } from 'vitest';
+import { without } from '../../../procedures/test/lost-node-support.ts';
 import { cluster, edited, fence, present } from '../../../status/test/resilience-support.ts';
 import { kinds } from '../../src/steps/kinds.ts';
 import type { ServiceChange, ServiceRemoval } from '../../src/steps/steps.ts';
@@ -115,4 +117,12 @@ test('a result is kept for the command, and then removed by the node of the proc
 
 test('nothing is done without a procedure, or for a kind of a later release', () => {
   expect([next(base, 'n1'), next(begun('future', {}), 'n1')]).toEqual([undefined, undefined]);
+});
+
+test('a member continues for a lost node, even if the name of a remote node comes first', () => {
+  const remote = ['primitive edge ocf:pacemaker:remote', 'location edge-home edge inf: n3'];
+  const running = cluster([fence, 'primitive wiki systemd:wiki', ...remote]);
+  const cib = without(withProcedure(running, procedureIn(begun('service-remove', removal))), 'n1');
+  expect(stateOf(cib, present).nodeByName.get('edge')?.isOnline).toBe(true);
+  expect(['n2', 'n3'].filter((self) => next(cib, self) !== undefined)).toEqual(['n2']);
 });
