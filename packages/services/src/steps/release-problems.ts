@@ -1,22 +1,7 @@
 /** What the standby checks reveal about the release that a deploy would start. */
 import type { FailureRow, StandbyProblem } from '@systole/api';
-import {
-  type Configuration,
-  resourceIdOf,
-  resourcesWithin,
-  restartCheckPrefix,
-  type ServiceParts,
-  unconditionalValues,
-} from '@systole/cib';
+import { resourceIdOf, restartCheckPrefix, type ServiceParts } from '@systole/cib';
 import type { ClusterState } from '@systole/pe';
-import { standbyChecks } from '../recipes/recipes.ts';
-
-/** Whether a resource's standby check is a server's own configuration test. A custom check may fail although the server would start. */
-export function hasConfigurationTest({ resources }: Configuration, resource: string): boolean {
-  const { meta = [] } = resources.flatMap(resourcesWithin).find(({ id }) => id === resource) ?? {};
-  const command = unconditionalValues(meta).get('standby-check');
-  return standbyChecks.values().some(({ check }) => check === command);
-}
 
 /**
  * A standby that fails its check has the same release, so the restart would probably fail too. Such problems are `blocking`, unless

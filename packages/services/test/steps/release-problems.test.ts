@@ -5,7 +5,8 @@ import { stateOf } from '@systole/procedures/services';
 import { expect, test } from 'vitest';
 import { cluster, present } from '../../../status/test/resilience-support.ts';
 import { serviceNamed } from '../../src/parts.ts';
-import { hasConfigurationTest, releaseProblems } from '../../src/steps/release-problems.ts';
+import { hasConfigurationTest } from '../../src/recipes/configuration-test.ts';
+import { releaseProblems } from '../../src/steps/release-problems.ts';
 
 const cib = cluster(['primitive web ocf:heartbeat:Dummy']);
 const web = serviceNamed(cib.configuration, 'web');
