@@ -26,8 +26,10 @@ const harmlessFaults: ReadonlySet<PortFault> = new Set([
 /** A member learns the port, and probes it. */
 const REACHED_MS = 17_000;
 
-export const clientProbeLaws = (settings: ClusterSettings): readonly Law[] =>
-  settings.resources.some(({ ip }) => ip !== undefined) ? [healthyMeansServed(settings), probesDoNoHarm(settings)] : [];
+export const clientProbeLaws = (settings: ClusterSettings): readonly Law[] => [
+  healthyMeansServed(settings),
+  ...(settings.resources.some(({ ip }) => ip !== undefined) ? [probesDoNoHarm(settings)] : []),
+];
 
 /** The members that have had a probe interval to reach a service from another node, since their daemons started. */
 class Witnesses {
