@@ -2,7 +2,7 @@
  * The steps that add, change, deploy and remove a service. Their commands check all nodes first. The steps then act, verify the
  * result as a client would, and undo everything if that fails.
  */
-import { type Change, invertChange, namedResources, resourceIdOf } from '@systole/cib';
+import { type Change, namedResources, resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft/draft';
 import { observedRows } from '@systole/pe';
 import {
@@ -40,6 +40,7 @@ import type { ServiceAction, ServiceMemory, ServiceStep } from './memory.ts';
 import { type Pin, pinned } from './pin.ts';
 import { restarting } from './restart.ts';
 import type { RollPlan } from './restart-plan.ts';
+import { restored } from './restoring.ts';
 import { preparingRoll, rolling, rollingBack, withoutRollRequest } from './roll.ts';
 import { confirmingNewest, guardingUnits, releasing, type VolumeRelease } from './volume-tasks.ts';
 
@@ -103,7 +104,7 @@ const reversible = (text: string, change: Change, recovery: readonly ServiceActi
   text,
   isAnnounced: true,
   edit: applying(change),
-  undo: [{ text: 'restoring the configuration', edit: applying(invertChange(change, change.base)) }, ...recovery],
+  undo: [{ text: 'restoring the configuration', decide: ({ cib }) => restored(cib, change) }, ...recovery],
 });
 
 /** Fails before any unit is touched if another command has made the change impossible. */
@@ -197,19 +198,18 @@ export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
 /** Undoes a change. Its new programs are stopped first, however long that takes, because their units may be started again afterwards. */
 function withdrawing({ change, stop }: ServiceChange, timeoutMs: number): readonly Action<ServiceMemory>[] {
   const text = 'restoring the configuration';
-  const undo = (one: Change) => applying(invertChange(one, one.base));
-  if (stop === undefined) return [{ text, edit: undo(change) }];
+  if (stop === undefined) return [{ text, decide: ({ cib }) => restored(cib, change) }];
   const stopText = `stopping ${stop.primitives.join(', ')}`;
   return [
     { text: stopText, edit: applying(stop.change) },
     { text: stopText, timeoutMs, decide: (round) => (areStopped(round, stop.primitives) ? done : undefined) },
-    { text, edit: (cib) => undo(change)(undo(stop.change)(cib)) },
+    { text, decide: ({ cib }) => restored(cib, stop.change, change) },
   ];
 }
 
 const restoringRolled = (name: string, change: Change): Action<ServiceMemory> => ({
   text: 'restoring the configuration',
-  edit: (cib) => applying(invertChange(change, change.base))(withoutRollRequest(name)(cib)),
+  decide: ({ cib }) => restored(withoutRollRequest(name)(cib), change),
 });
 
 const settling = (text: string, ids: readonly string[]): ServiceAction => ({
