@@ -69,6 +69,19 @@ describe(
       expect(await output('n1', 'systole node reboot --dry-run')).toMatch(/shop.socket can start.*enabled at boot/s);
     });
 
+    test('kill suspends a unit while systemd hangs, and then ends it without a graceful shutdown', async () => {
+      const kill = '/usr/lib/systole/packages/ra/drivers/systemd-unit kill';
+      const script = `systemd-run --quiet --unit=leased sleep 1003
+        mkdir /run/hung; printf '#!/bin/sh\\nuntil [ -e /run/hung/over ]; do sleep 0.1; done; exec /bin/systemctl "$@"' >/opt/systemctl
+        chmod +x /opt/systemctl; PATH=/opt:$PATH ${kill} leased.service &
+        until grep -q 'State:.T' /proc/$(systemctl show --value -p MainPID leased)/status; do sleep 0.1; done
+        touch /run/hung/over; wait`;
+      await sh('n1', script);
+      const results = 'systemctl show --value -p Result leased';
+      await expect.poll(() => sh('n1', results), polling).toBe('signal');
+      await sh('n1', 'systemctl reset-failed leased');
+    });
+
     test('node reboot only warns of a unit that another one starts at boot', async () => {
       const unit =
         '[Unit]\\nWants=store.service\\n[Service]\\nExecStart=/bin/true\\n[Install]\\nWantedBy=multi-user.target\\n';
