@@ -140,7 +140,12 @@ export class SharedStatus {
     const failures = bare.failures.map((row) => ({ ...facts.resultOf?.(row), ...row }));
     const report = { ...bare, failures, troubles: collectFindings({ ...bare, failures }, now, facts) };
     const services = serviceRows(definitions, report, now, this.#sources.wasInService);
-    return { ...report, services, failures: bare.failures, incidents: incidentsOf(report, now, facts) };
+    return {
+      ...report,
+      services,
+      failures: bare.failures,
+      incidents: incidentsOf({ ...report, services }, now, facts),
+    };
   }
 
   #bare(): StatusReport {

@@ -3,6 +3,7 @@ import { lint } from '@systole/admission/lint/lint';
 import type { StatusReport } from '@systole/api';
 import { replicationLabel } from '@systole/api/resource-rows';
 import { type Cib, leasesAttribute, soleCopyRecord } from '@systole/cib';
+import { lost as markLost } from '@systole/crm';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import {
   repairedCopyNotes,
@@ -281,3 +282,23 @@ test.for([
   expect(fastFailovers).toEqual(isFast ? ['wiki'] : undefined);
   expect(summary.includes('wiki would not fail over fast')).toBe(lease === null);
 });
+
+test.for([
+  [undefined, true],
+  ['n1', false],
+] as const)(
+  'while the lease of a lost primary runs out, the record %s decides what the status promises',
+  ([holder, isFast]) => {
+    const configured = edited(copies('in-sync', 'in-sync', holder), [
+      'configure primitive wiki systemd:wiki meta fast-failover=1s',
+    ]);
+    const cib = markLost(
+      withAttributeUpdate(configured, { node: 'n1', values: { [leasesAttribute]: 'wiki,1000' } }),
+      'n1',
+    );
+    const services = serviceRows(servicesWithData(cib, statusOf(cib).resources), statusOf(cib), present.now);
+    expect(services[0]?.failover?.isFast).toBe(isFast);
+    const incident = incidentsOf({ ...statusOf(cib), services }, present.now).find(({ key }) => key === 'node n1');
+    expect(incident?.details.join().includes('Fast failover recovers wiki')).toBe(isFast);
+  },
+);

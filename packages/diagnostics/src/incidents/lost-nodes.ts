@@ -98,6 +98,7 @@ function unfenced(
     failure === undefined && broken.length === 0 && (pending !== undefined || node.graceLeftMs !== undefined);
   const step = failure === undefined && broken.length === 0 ? remedies[0] : (confirmation ?? remedies[0]);
   const manual = step === undefined ? absence.advice && instruction(absence.advice) : remedyStep(step);
+  const fast = state === 'online' ? [] : fastAmong(impacted, report);
   const next = isAutomatic ? automaticStep(node, impacted, remedies, situation) : manual;
   return {
     ...summary,
@@ -110,6 +111,9 @@ function unfenced(
       ...(state === 'online' && pending?.cause !== undefined ? [`Cause: ${pending.cause}.`] : []),
       ...(failedStop === undefined ? [] : [`Just before, the ${failedStop}.`]),
       failure === undefined ? progressOf(node, absence, situation) : withoutRepeatedAttempts(failure.text),
+      ...(fast.length === 0
+        ? []
+        : [`Fast failover recovers ${inWords(fast)} as soon as the lease of ${name} has expired.`]),
       ...(failure === undefined && broken.length > 0
         ? [`That will probably fail, because ${are(broken)} not working.`]
         : []),
@@ -133,6 +137,9 @@ function progressOf({ name, graceLeftMs }: NodeRow, absence: StatusFinding, { re
     : `${name} is being fenced${by}.`;
 }
 
+const fastAmong = (names: readonly string[], { services = [] }: Situation['report']): readonly string[] =>
+  names.filter((name) => services.some((one) => one.name === name && one.failover?.isFast === true));
+
 function automaticStep(
   { name, graceLeftMs }: NodeRow,
   down: readonly string[],
@@ -144,6 +151,7 @@ function automaticStep(
   );
   if (stranded.length > 0)
     return `Bring ${name} back after it has been fenced: it has the only current data of ${inWords(stranded)}.`;
+  if (down.length > 0 && fastAmong(down, report).length === down.length) return 'No action is needed.';
   const fence = remedies.find(({ draft }) => 'act' in draft && draft.act === 'fence');
   if (graceLeftMs !== undefined && fence !== undefined) return `Wait, or fence it now: ${fence.command}`;
   return down.length === 0

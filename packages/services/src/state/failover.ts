@@ -42,10 +42,10 @@ export function describeFailover(configuration: Configuration, ids: readonly str
 export function observedFailover(
   configured: FailoverRequirements,
   lease: Lease | undefined,
-  isRedundant: boolean,
+  hasOtherCopy: boolean,
 ): FailoverRequirements {
   if (configured.recoveryClass !== 'leased' || lease === undefined) return configured;
-  if (!isRedundant) return { ...configured, reason: 'its other copy is not in sync' };
+  if (!hasOtherCopy) return { ...configured, reason: 'its other copy is not in sync' };
   const waitsFor = `quorum and a lease of ${formatDuration(lease.durationMs)}`;
   return { ...configured, waitsFor, reason: 'fast failover', isFast: true };
 }

@@ -120,7 +120,9 @@ export function serviceRows(
     const impaired = report.impairedStandbys?.find(({ resource }) => resource === service.name);
     const stopped = vacant.flatMap((node) => stoppedInstance(servers, node, impaired) ?? []);
     const missingCopies = lostRedundancy(service, volume);
-    const failover = service.failover && observedFailover(service.failover, service.lease, missingCopies.length === 0);
+    const failover =
+      service.failover &&
+      observedFailover(service.failover, service.lease, missingCopies.length === 0 || hasCurrentSurvivor(volume));
     const holders = programs.length > 0 ? service.addresses.flatMap(({ id }) => primitives.get(id)?.servers ?? []) : [];
     const rows = own.flatMap((one) => one.rows);
     const clients = clientsOf(verdicts) ?? clientsInMaintenance(rows, holders);
@@ -215,6 +217,14 @@ const lostRedundancy = ({ volume }: ServiceParts, primitive: Primitive | undefin
     const cause = replication === undefined ? 'not running' : (replication.cause ?? replicationLabel(replication));
     return `no redundancy (${node}: ${cause})`;
   });
+
+/** A standby that has lost its primary is disconnected, but its copy is current unless the record names that primary. */
+function hasCurrentSurvivor(volume: Primitive | undefined): boolean {
+  const rows = volume?.rows ?? [];
+  const survivor = rows.find(({ role, flags }) => role === 'Unpromoted' && !flags.includes('unclean'));
+  const isPeerLost = rows.some(({ flags }) => flags.includes('unclean'));
+  return isPeerLost && survivor !== undefined && survivor.replication?.volume?.soleCopy !== 'peer';
+}
 
 const databaseAgents: ReadonlySet<string | undefined> = new Set(['ocf:systole:pgsql', 'ocf:systole:redis']);
 
