@@ -273,10 +273,15 @@ export class MessageApplier {
         if (!hasChanged) break;
         const { node, service: resource } = message;
         const text = `the lease of ${resource} on ${node} has expired`;
-        this.#report('warn', 'lease.expired', `${text}, so it may fail over before ${node} is fenced`, {
-          node,
-          resource,
-        });
+        this.#report(
+          'warn',
+          'lease.expired',
+          `${text}, so it may fail over before ${node} is fenced; ${node} then resets itself if it returns`,
+          {
+            node,
+            resource,
+          },
+        );
         this.#deps.loop.statusChanged(text);
         break;
       }

@@ -1,5 +1,5 @@
 /** Runs the real `lease-guard`. The tests renew or expire its lease by writing a time far from the present. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -52,6 +52,9 @@ function hostOf(program = driverPath(ownPlaces(), 'lease-guard')) {
     expire: (descriptor = -1) => writeRenewal(descriptor, uptimeMs() - durationMs),
     lines: () => readFileSync(log, 'utf8').split('\n').slice(0, -1),
     files: () => readdirSync(directory),
+    /** Runs a guard whose daemon is gone. */
+    orphan: (file = '') =>
+      spawn(program, [join(directory, file)], { stdio: ['ignore', 'pipe', 'ignore'] }).stdout.destroy(),
     pids: () =>
       execFileSync('sh', ['-c', 'grep -ls "$0/wik[i]" /proc/[0-9]*/cmdline; :', directory], { encoding: 'utf8' }).match(
         /\d+/gu,
@@ -99,4 +102,17 @@ test('a guard that cannot start confirms no lease', () => {
   const { open, seen, wanted } = hostOf('/nonexistent');
   open().replace(wanted);
   expect(seen).toMatchObject({ leases: [''], events: ['lease.failed'] });
+});
+
+test('the next run of the daemon logs what a guard has killed without it', async () => {
+  const { open, seen, wanted, files, expire, orphan } = hostOf();
+  const first = open();
+  first.replace(wanted);
+  orphan(files().find((name) => name.startsWith('wiki')));
+  expire(seen.descriptor);
+  first.close(false);
+  await expect.poll(files, patiently).toContain('wiki.killed');
+  seen.events.length = 0;
+  open().replace({ type: 'guardLeases', guards: [], leases: '' });
+  expect([seen.events, files()]).toEqual([['lease.enforced'], ['renewed']]);
 });

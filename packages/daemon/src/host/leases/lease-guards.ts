@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { constants, existsSync, mkdirSync, openSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import process from 'node:process';
 import { formatDuration, sh } from '@systole/kernel';
 import type { Hint } from '@systole/lrm';
@@ -13,6 +13,8 @@ import { uptimeMs, writeRenewal } from './renewal.ts';
 /** The delay before guards that have failed are started again. */
 const restartMs = 1000;
 const renewalFile = 'renewed';
+/** A guard leaves such a file if it has killed its service while no daemon was listening. */
+const killedSuffix = '.killed';
 
 export interface LeaseGuardParts {
   readonly directory: string;
@@ -52,7 +54,7 @@ export class LeaseGuards {
 
   /** The new guards start before the old ones end. */
   replace(wanted: GuardLeases): void {
-    const { renewIn, give } = this.#parts;
+    const { renewIn, give, record } = this.#parts;
     clearTimeout(this.#restart);
     this.#current = wanted;
     let old: readonly string[] = [];
@@ -68,6 +70,15 @@ export class LeaseGuards {
     } catch (error) {
       this.#failed(wanted, (error as Error).message);
     }
+    for (const resource of old
+      .filter((file) => file.endsWith(killedSuffix))
+      .map((file) => basename(file, killedSuffix)))
+      record(
+        'warn',
+        'lease.enforced',
+        `${resource} was killed for a fast failover, because the daemon was not running`,
+        { resource },
+      );
     for (const file of old) rmSync(file, { force: true });
     if (wanted.guards.length === 0) renewIn(undefined);
   }
