@@ -57,6 +57,7 @@ test(
       expect(await act('stop')).toBe('0');
       await sh('podman start shop_web_1');
       expect(await act('monitor')).toMatch(/^0 started outside the cluster/u);
+      expect([await act('kill'), (await sh('podman wait shop_web_1')).trim()]).toEqual(['0', '137']);
     } finally {
       await machine.powerOff();
     }
