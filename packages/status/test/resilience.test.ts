@@ -1,7 +1,8 @@
 import type { Loss } from '@systole/api';
-import type { Cib, NodeState } from '@systole/cib';
+import { type Cib, type NodeState, reachabilityPrefix } from '@systole/cib';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { Draft } from '@systole/language/draft/draft';
+import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { banUnreachable } from '@systole/language/edits/placement';
 import { inject } from '@systole/pe';
 import { describe, expect, test } from 'vitest';
@@ -51,6 +52,36 @@ const notInstalled = ({ history }: NodeState): Partial<NodeState> => ({
 
 const weakestPoint = async (statements: readonly string[], fault = (cib: Cib): Cib => cib): Promise<string> =>
   (await weakPoints(factsOf(fault(cluster(statements))))).join('\n');
+
+test.for([
+  ['runs an instance', '', [], true],
+  ['can start an instance', 'clone-max=2', [], true],
+  ['is banned', '', ['location away web -inf: n3'], false],
+] as const)(
+  'the loss of the active node, if one standby is unreachable and the third node %s',
+  async ([, meta, more, isSurvived]) => {
+    const cib = cluster([
+      fence,
+      'primitive server ocf:heartbeat:Dummy op monitor interval=2s',
+      `clone web server meta hot-standby=true ${meta}`,
+      'primitive ip ocf:systole:vip params ip=10.0.0.100',
+      'colocation ip-with-web 1000: ip web',
+      'location home ip 50: n1',
+      'location spare web rule 10: #uname ne n3',
+      ...more,
+    ]);
+    const verdict = {
+      state: 'unreachable',
+      reason: 'not-listening',
+      cause: 'loopback only',
+      isAvoided: true,
+      callId: 99,
+    };
+    const values = { [`${reachabilityPrefix}web`]: JSON.stringify(verdict) };
+    const losses = await analyze(withAttributeUpdate(cib, { node: 'n2', values }));
+    expect(losses.slice(0, 3).map((one) => one.isSurvived)).toEqual([isSurvived, true, true]);
+  },
+);
 
 describe('the weakest point', () => {
   test('is absent when every node can be lost', async () => {

@@ -24,6 +24,8 @@ export interface Missing {
   readonly failedCheck?: WeakPoint;
   /** The bundle that the resource is a part of. */
   readonly bundle?: string;
+  /** For a floating address, the clone whose instance on this node is unreachable. */
+  readonly clone?: string;
 }
 
 const [exitNotInstalled, statusNotInstalled] = [5, 7];
@@ -92,8 +94,9 @@ const unreachableStandbys = (cib: Cib): readonly Missing[] =>
       text: `${describeUnreachable(service, node, verdict)}: ${cause}`,
       fix: unreachableFix(verdict),
     };
-    const { addresses = [] } = serviceDefinitions(cib.configuration).find(({ name }) => name === service) ?? {};
-    return addresses.map(({ id }) => ({ resource: id, node, failedCheck }));
+    const { addresses = [], isCloned = false } =
+      serviceDefinitions(cib.configuration).find(({ name }) => name === service) ?? {};
+    return addresses.map(({ id }) => ({ resource: id, node, failedCheck, ...(isCloned && { clone: service }) }));
   });
 
 /** A start can wait for its health check until it times out. After a failed one, a clone's other instances cannot rely on it. */

@@ -1,7 +1,16 @@
 /** Prepares the policy engine's input for a prediction, and turns the stranded services into problems with a fix each. */
 import { notSetUp } from '@systole/admission/lint/postgresql';
 import type { LossProblem } from '@systole/api';
-import { type Cib, clusterOption, temporaryConstraint, type Volume, volumeNodesOf, volumesOf } from '@systole/cib';
+import {
+  type Cib,
+  clusterOption,
+  type Colocation,
+  INFINITY,
+  temporaryConstraint,
+  type Volume,
+  volumeNodesOf,
+  volumesOf,
+} from '@systole/cib';
 import { namesIn, ResourceNames } from '@systole/api/resource-names';
 import {
   type Obstacle,
@@ -33,7 +42,22 @@ export function predictionInput({ cib, report }: LossFacts, missing: readonly Mi
     ...configuration.options.map((set) => ({ ...set, pairs: set.pairs.filter((pair) => pair.name !== name) })),
     { id: 'resilience-options', pairs: [{ name, value: 'false' }] },
   ];
-  return { ...rest, configuration: { ...configuration, options } };
+  const constraints = [...configuration.constraints, ...addressColocations(missing)];
+  return { ...rest, configuration: { ...configuration, options, constraints } };
+}
+
+/** An address that is banned from an unreachable instance must not count as recovered on a node without any instance. */
+function addressColocations(missing: readonly Missing[]): readonly Colocation[] {
+  const clones = new Map(
+    missing.flatMap(({ resource, clone }) => (clone === undefined ? [] : [[resource, clone] as const])),
+  );
+  return [...clones].map(([resource, clone]) => ({
+    kind: 'colocation',
+    id: `${resource}-requires-${clone}`,
+    score: INFINITY,
+    dependent: resource,
+    primary: clone,
+  }));
 }
 
 /** One problem for each distinct fix. Resources that are stranded only because they depend on others count towards the first. */
