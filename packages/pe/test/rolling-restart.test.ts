@@ -487,6 +487,13 @@ describe('the verdict of the client probes', () => {
   const awaited = (cluster: Scenario) => cluster.decide().transition.watches?.map(({ awaits, node }) => [awaits, node]);
   const nextStop = (cluster: Scenario) => cluster.nextActions().find(({ operation }) => operation === 'stop')?.node;
 
+  test('still protects the last instance after the unreachable one has been banned', () => {
+    const cluster = publish(afterFirst(probed().configure('location b web -inf: n3').settle()), 'n2', unreachable);
+    expect(run(cluster.configure('location a web -inf: n2'))).toBe('stop app n2');
+    expect(rollOf(cluster)?.state).toBe('lastInstance');
+    expect(run(cluster.configure('set app.v 3'))).toContain(restart('n1'));
+  });
+
   test('must be about the new start, and no longer pending', () => {
     const cluster = afterFirst();
     expect(awaited(cluster)).toEqual([['client probes', 'n2']]);

@@ -165,9 +165,14 @@ function rollOf(
       (isUp(seat) || (!isUp(next) && seat.running.length > 0)) &&
       needed.every((id) => seat.running.some(({ configId }) => configId === id)),
   );
+  // Banning the node on which new parameters have stalled must not pass them on to the last instance.
+  const hasLostPeer =
+    next.restartReasons.size === 0 &&
+    !next.hasOtherMembers &&
+    all.some(({ node, stoppedAt }) => !welcoming.has(node) && stoppedAt > next.startedAt);
   const mayGetPeer =
     standbys.some(({ max }) => max > 1) &&
-    (welcoming.values().some((node) => !isAvailable(node)) || later.length > 0 || troubled.length > 0);
+    (welcoming.values().some((node) => !isAvailable(node)) || later.length > 0 || troubled.length > 0 || hasLostPeer);
 
   const requests = clonesOf(family)
     .flatMap(primitivesOf)

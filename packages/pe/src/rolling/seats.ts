@@ -85,11 +85,20 @@ function seatOn(context: ChangeContext, node: Node, all: readonly Part[]): Seat 
     restartReasons,
     upSince: isUp ? Math.max(...running.map(({ history }) => passingSince(history))) : Infinity,
     startedAt: Math.min(...running.map(({ history }) => activeSince(history))),
+    stoppedAt: parts.length === 0 ? -Infinity : Math.min(...parts.map((part) => stopTimeOf(context, part))),
     isBusy: parts.some(isBusy),
     isFailing: running.some(({ instance, history }) => instance.isBlocked || hasWarning(history)),
     hasFailed: parts.some((part) => hasCurrentFailure(context, part)),
     absentSince: absences.length === 0 ? -Infinity : Math.min(...absences),
   };
+}
+
+function stopTimeOf(context: ChangeContext, part: Part): number {
+  const { instance, history } = part;
+  if (isRunning(part) || hasOtherAgent(instance, history)) return -Infinity;
+  const stop = history.source.operations.find(({ operation }) => operation === 'stop');
+  const isCurrent = stop !== undefined && changeOf(context, instance, history.node, stop) === undefined;
+  return isCurrent ? (stop.lastChange ?? -Infinity) : -Infinity;
 }
 
 /** A probe alone proves nothing, but it is no sign of trouble either. */
