@@ -163,8 +163,19 @@ export function awaitVerdict({ state, procedure }: ServiceRound, name: string, n
 /** The same for an instance that the client probes do not judge. */
 export function verifyInstance(round: ServiceRound, endpoints: Endpoints, node: string): ServiceDecision | true {
   const { before } = round.memory;
-  if (before === undefined || isForced(round.procedure)) return true;
+  if (endpoints.addresses.length === 0 || isForced(round.procedure)) return true;
+  if (before === undefined) return verifyWithoutBaseline(round, endpoints, node);
   return verify(round, endpoints, node, before.isOpenAtNode ? [round.addressOf(node) ?? []].flat() : []);
+}
+
+/** If the earlier sockets could not be recorded, an instance that listens only on loopback still fails. */
+function verifyWithoutBaseline(round: ServiceRound, endpoints: Endpoints, node: string): ServiceDecision | true {
+  const { surveys } = round.reply ?? {};
+  if (surveys === undefined) return ask(surveyOf(endpoints, []));
+  const own = surveys.find((one) => one.node === node);
+  if (own?.sockets?.every(({ address }) => isLoopback(address)) !== true) return true;
+  const missing = missingAtFirstStart(own, [own], endpoints.addresses);
+  return missing === undefined || awaitingSockets(round, endpoints, [], missing);
 }
 
 /** `isFirst`: the service had no address before, so there is nothing to compare with, and the address must work. */

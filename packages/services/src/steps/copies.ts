@@ -1,5 +1,13 @@
 /** The state of a service on each node, as far as its procedures need it. */
-import { healthOf, type OperationRecord, type ServiceParts, reasonCodeOf, reasonCodes } from '@systole/cib';
+import {
+  failsClients,
+  healthOf,
+  reachabilityIn,
+  type OperationRecord,
+  type ServiceParts,
+  reasonCodeOf,
+  reasonCodes,
+} from '@systole/cib';
 import { type ClusterState, isPrimitive, passesCheck, type PrimitiveInstance } from '@systole/pe';
 
 export interface Copy {
@@ -50,6 +58,24 @@ export function copiesOf(state: ClusterState, { servers }: ServiceParts): readon
     };
   });
 }
+
+/** The other nodes that could serve the clients of `node`. An unreachable instance cannot replace a reachable one. */
+export function successorsOf(state: ClusterState, service: ServiceParts, node: string): readonly string[] {
+  const unreachable = new Set(
+    reachabilityIn(state.cib).flatMap((one) => (one.service === service.name && failsClients(one) ? one.node : [])),
+  );
+  return copiesOf(state, service)
+    .flatMap((one) => (one.isServing && one.node !== node ? one.node : []))
+    .filter((other) => unreachable.has(node) || !unreachable.has(other));
+}
+
+/** The nodes whose running copy is newer than these starts. */
+export const startedSince = (
+  state: ClusterState,
+  service: ServiceParts,
+  starts: readonly string[],
+): readonly string[] =>
+  copiesOf(state, service).flatMap(({ node, start }) => (start === undefined || starts.includes(start) ? [] : node));
 
 /** The node of each running resource that follows the service, such as its address. */
 export const holdersOf = ({ instancesByConfigId }: ClusterState, { followers }: ServiceParts): readonly string[] =>

@@ -8,7 +8,7 @@ import { type Failure, isForced } from '@systole/procedures/driven-record';
 import { editing } from '@systole/procedures/driven-steps';
 import { stateOf } from '@systole/procedures/services';
 import type { Endpoints } from './clients.ts';
-import { copiesOf, type Copy, holdersOf, problemsOf } from './copies.ts';
+import { copiesOf, type Copy, holdersOf, problemsOf, successorsOf } from './copies.ts';
 import type { ServiceDecision, ServiceRound } from './memory.ts';
 
 export interface RollPlan {
@@ -42,7 +42,7 @@ export function outageWithout(round: ServiceRound, service: ServiceParts, node: 
   const { name, followers } = service;
   const serving = copiesOf(state, service).flatMap((one) => (one.isServing ? one.node : []));
   if (isForced(procedure) || !serving.includes(node)) return undefined;
-  const others = serving.filter((one) => one !== node);
+  const others = successorsOf(state, service, node);
   if (others.length === 0) return isLastInstance(name, node);
   const current = holdersOf(state, service);
   // A node that has yet to be fenced holds up the predicted move, and the restart with it.

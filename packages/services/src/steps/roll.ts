@@ -10,7 +10,7 @@ import { done, editing, isSettled } from '@systole/procedures/driven-steps';
 import { stateOf } from '@systole/procedures/services';
 import { serviceNamed } from '../parts.ts';
 import { awaitVerdict } from './clients.ts';
-import { copiesOf, type Copy, holdersOf, problemsOf } from './copies.ts';
+import { copiesOf, type Copy, holdersOf, problemsOf, successorsOf } from './copies.ts';
 import type { Roll, RollRequest, ServiceAction, ServiceDecision, ServiceRound } from './memory.ts';
 import { needRestartable } from './restart-order.ts';
 import {
@@ -50,9 +50,10 @@ function prepare(round: ServiceRound, plan: RollPlan, primitives: readonly strin
   const copies = copiesOf(state, service);
   const serving = copies.filter(({ isServing }) => isServing).map(({ node }) => node);
   const [last] = [...holdersOf(state, service), ...serving];
-  // Instances that are broken now are repaired first, and may then take over.
-  const isPredictable = serving.length > 1 || plan.nodes.length === 1;
-  const objection = last !== undefined && isPredictable ? outageWithout(round, service, last) : undefined;
+  // Instances that are broken or unreachable now are repaired first, and may then take over.
+  const isPredictable =
+    last !== undefined && (successorsOf(state, service, last).length > 0 || plan.nodes.length === 1);
+  const objection = isPredictable ? outageWithout(round, service, last) : undefined;
   if (objection !== undefined) return objection;
   const starts = copies.flatMap(({ start }) => start ?? []);
   const request = { at: present.now, calls: callsOf(cib.status, service.servers), starts, attempts: 0 };

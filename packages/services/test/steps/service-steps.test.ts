@@ -27,7 +27,7 @@ import { cluster, edited, fence, names, present } from '../../../status/test/res
 import { serviceNamed } from '../../src/parts.ts';
 import { beginDeploy, planRoll } from '../../src/steps/begin-deploy.ts';
 import { loopbackOnly } from '../../src/steps/clients.ts';
-import { activeNodeOf } from '../../src/steps/copies.ts';
+import { activeNodeOf, copiesOf, startedSince } from '../../src/steps/copies.ts';
 import { fingerprints, linesSince } from '../../src/steps/health.ts';
 import { kinds } from '../../src/steps/kinds.ts';
 import { closedPorts, socketsBefore, withdrawn } from '../../src/steps/listeners.ts';
@@ -256,6 +256,37 @@ test.for([
   expect(cib.configuration).toEqual(before.configuration);
 });
 
+describe('with only one reachable instance', () => {
+  const verdict = {
+    state: 'unreachable',
+    reason: 'not-listening',
+    cause: 'loopback only',
+    isAvoided: true,
+    callId: 99,
+  };
+  const values = { [`${reachabilityPrefix}web`]: JSON.stringify(verdict) };
+  const before = settled(
+    ['n2', 'n3'].reduce((cib, node) => withAttributeUpdate(cib, { node, values }), probed),
+    present,
+  );
+
+  test('a deploy to that node is refused', () => {
+    const { rollback } = drive(beginDeploy(before, present, { name: 'web', node: 'n1' }, author), 'n1', listening);
+    expect(rollback).toMatchObject({ code: 'refused', cause: expect.stringContaining('no other node has a healthy') });
+  });
+
+  test('a deploy to all nodes begins with the others', () => {
+    const step = 'restarting web on n2';
+    expect(drive(beginDeploy(before, present, { name: 'web' }, author), 'n1', listening, step).step).toBe(step);
+  });
+});
+
+test('an instance counts as restarted if its start is new', () => {
+  const [state, service] = [stateOf(web, present), serviceNamed(web.configuration, 'web')];
+  const starts = copiesOf(state, service).flatMap(({ node, start }) => (node === 'n2' ? [] : (start ?? [])));
+  expect(startedSince(state, service, starts)).toEqual(['n2']);
+});
+
 test('a deploy that is cancelled withdraws its request', () => {
   const holder = activeNodeOf(stateOf(web, present), serviceNamed(web.configuration, 'web'));
   const reply = (request: Request): Reply =>
@@ -276,11 +307,15 @@ describe('a deploy without client probes', () => {
   const deploying = beginDeploy(web, present, { name: 'web', minUptimeMs: 0 }, author);
 
   /** `release` says what is wrong with the instances that have been restarted. */
-  function timedDeploy(release: 'good' | 'crashes' | 'private', start: Cib) {
+  function timedDeploy(release: 'good' | 'crashes' | 'private', start: Cib, hasBaseline = true) {
     const restarted: string[] = [];
     const reply = (request: Request): Reply => {
       if (request.type === 'settle') return { settled: settled(request.cib, present) };
       const isPrivate = (node: string): boolean => release === 'private' && restarted.includes(node);
+      if (!hasBaseline) {
+        const sockets = [{ protocol: 'tcp', address: release === 'private' ? '127.0.0.1' : '*', port: 80 }] as const;
+        return { surveys: restarted.map((node) => ({ ...surveyOf(node), sockets })) };
+      }
       return { surveys: names.map((node) => surveyOf(node, isPrivate(node) ? '127.0.0.1:80' : '*:80')) };
     };
     const restart = (cib: Cib): Cib => {
@@ -316,6 +351,15 @@ describe('a deploy without client probes', () => {
 
   test('bans the first instance that other nodes cannot reach', () => {
     expect(deploy('private')).toEqual({ step: 'failed', restarted: [first], banned: [first] });
+  });
+
+  test('stops only a loopback-only release if the active node did not respond at first', () => {
+    expect(timedDeploy('private', deploying, false).result).toEqual({
+      step: 'failed',
+      restarted: [first],
+      banned: [first],
+    });
+    expect(timedDeploy('good', deploying, false).result.step).toBe('finished');
   });
 
   test('has its ban kept, and not brought back, by a return to an earlier configuration', () => {
