@@ -2,8 +2,10 @@
 import type { ServiceParts } from '@systole/cib';
 import { defined, indented, sh, SystoleError } from '@systole/kernel';
 import type { Failure } from '@systole/procedures/driven-record';
+import { stateOf } from '@systole/procedures/services';
 import { serviceNamed } from '@systole/services/parts';
 import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
+import { startedSince } from '@systole/services/steps/copies';
 import { awaitNeededServices } from '@systole/services/steps/needed-services';
 import { present } from '../../host/time-zone.ts';
 import { deployOptions } from '../../options/service.ts';
@@ -51,7 +53,14 @@ export async function deploy(context: Context, args: readonly string[]): Promise
     const restarted = Object.keys(result.memory?.roll?.restarted ?? {});
     for (const text of result.warnings ?? []) context.remark(`warning: ${text}`);
     if (result.rollback !== undefined)
-      throw await explained(context, service, result.rollback, logOf(result), restarted);
+      throw await explained(
+        context,
+        service,
+        result.rollback,
+        logOf(result),
+        restarted,
+        result.memory?.roll?.request?.starts,
+      );
     const report = await context.client.status();
     const skipped = report.nodes.filter(
       (one) => (values.node ?? one.name) === one.name && !restarted.includes(one.name),
@@ -73,14 +82,20 @@ async function explained(
   { cause, code = 'failed', node: failedNode }: Failure,
   log: string,
   restarted: readonly string[],
+  earlierStarts: readonly string[] | undefined,
 ): Promise<SystoleError> {
   const report = await context.client.status();
   const { name } = service;
   const { nodes, activeNode, addresses } = serviceRow(service, report);
+  // The policy engine may have restarted instances that the procedure has not verified yet.
+  const started =
+    earlierStarts === undefined ? [] : startedSince(stateOf(await liveCib(context), present()), service, earlierStarts);
   const states = report.nodes.flatMap(({ name: node, state, standby }) => {
     const address = node === activeNode && addresses.length > 0 ? `, and has ${addresses.join(', ')}` : '';
     if (node === failedNode) return { node, state: 'failed', text: `failed with the new release${address}` };
     if (restarted.includes(node)) return { node, state: 'restarted', text: `runs the new release${address}` };
+    if (started.includes(node) && nodes.includes(node))
+      return { node, state: 'running', text: `runs the new release, not verified${address}` };
     if (!service.isCloned && !nodes.includes(node)) return [];
     if (nodes.includes(node))
       return { node, state: 'running', text: `is running${service.isCloned ? ', not restarted' : ''}${address}` };
@@ -88,13 +103,17 @@ async function explained(
     return { node, state: 'stopped', text: standby === true ? 'is in standby' : 'is stopped, or still starting' };
   });
   const again = sh`systole service deploy ${name}`;
+  const meanwhile =
+    nodes.length > 0
+      ? `It is currently running on ${nodes.join(', ')} with the failed release.`
+      : 'Meanwhile, the cluster keeps trying to start it on all nodes.';
   const advice =
     failedNode === undefined
       ? `To ${code === 'refused' ? 'try again' : 'continue'}, run: ${again}`
       : `Install a fixed release, or the previous one, on all nodes, and run: ${again}\n` +
         (service.isCloned
           ? 'Do that soon: an instance that restarts for another reason would also load the failed release.'
-          : 'Meanwhile, the cluster keeps trying to start it on all nodes.');
+          : meanwhile);
   return new SystoleError(
     code,
     `${cause}${log}\nState of ${name}:${indented(states.map(({ node, text }) => `${node} ${text}`))}\n${advice}`,
