@@ -60,9 +60,14 @@ test.for(['pause', 'crash'] as const)('a node that returns from a %s after the t
   expect(text).not.toMatch(/n2 .*wiki-server: started → stop/);
 });
 
-test('a node with the only current copy returns without a reset, and restarts the service', () => {
+test('a node with the only current copy has no lease, so a pause interrupts nothing', () => {
   const fault: Fault = { kind: 'pause', node: 1, forMs: 3000 };
   const text = after({ ...withGrace, watchdog: false }, fault, { kind: 'volumeLink', forMs: 22_000 })(14_000);
+  expect(text).not.toMatch(/resets itself|promoting|wiki-server: started →/);
+});
+
+test('a node that returns before the takeover restarts the service, without a reset', () => {
+  const text = after(withGrace, { kind: 'pause', node: 1, forMs: 900 })(14_000);
   expect(text).not.toMatch(/resets itself|promoting/);
   expect(text).toMatch(/n1 .*wiki-server: starting → started/);
 });

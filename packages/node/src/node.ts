@@ -524,6 +524,7 @@ export class ClusterNode {
     return {
       cib: this.cib,
       self,
+      hasQuorum: this.#crm.state.quorum === 'held',
       isSupported: this.#crm.knowsLeases && !this.isTwoNodeMode && outdatedQuorumMs === 0,
       device: this.quorumSettings.device?.kind,
       killCommandOf: (resource) => this.#lrm.killCommandOf(resource),

@@ -269,7 +269,7 @@ test('during maintenance, neither the copies nor the service are known to be hea
 test.for([
   ['in-sync', 'wiki,1000', true, 'fast failover'],
   ['in-sync', null, false, 'no node has a lease for it'],
-  [resync, 'wiki,1000', false, 'its other copy is not in sync'],
+  [resync, 'wiki,1000', false, 'its other copy is not known to be in sync'],
 ] as const)('a fast failover needs a current copy (%s) and a lease (%s)', ([report, lease, isFast, reason]) => {
   const configured = edited(copies('in-sync', report), [
     'configure primitive wiki systemd:wiki meta fast-failover=1s op monitor interval=5s',

@@ -1,5 +1,5 @@
 /** Decides which leases this node holds, and in which order it guards and publishes them. */
-import { type Cib, fastFailoversOf, formatLeases, isServiceManaged, type Lease } from '@systole/cib';
+import { type Cib, fastFailoversOf, formatLeases, isServiceManaged, type Lease, soleCopyOf } from '@systole/cib';
 import { isInMaintenance } from '@systole/crm';
 import { deviceWaitMs } from '@systole/messaging';
 import { CLAIM_WAIT_MS } from '@systole/quorum';
@@ -12,13 +12,17 @@ const voteWaitMs = { arbiter: deviceWaitMs, disk: deviceWaitMs, http: CLAIM_WAIT
 export interface LeaseFacts {
   readonly cib: Cib;
   readonly self: string;
+  readonly hasQuorum: boolean;
   /** All members know leases, and no other partition can have quorum together with this one. */
   readonly isSupported: boolean;
   readonly device: keyof typeof voteWaitMs | undefined;
   readonly killCommandOf: (resource: string) => AgentCommand | undefined;
 }
 
-/** A service has a lease while any of its addresses or programs may be running here, unless the operator has taken control of it. */
+/**
+ * A service has a lease while any of its addresses or programs may be running here, unless the operator has taken control of it, or no
+ * other node has its data.
+ */
 export function wantedGuards({ cib, self, isSupported, device, killCommandOf }: LeaseFacts): GuardLeases {
   const { configuration } = cib;
   const candidates = isSupported && !isInMaintenance(cib, self) ? fastFailoversOf(configuration) : [];
@@ -28,13 +32,17 @@ export function wantedGuards({ cib, self, isSupported, device, killCommandOf }: 
     const addresses = addressIds.flatMap((id) => killCommandOf(id) ?? []);
     const programs = servers.flatMap((id) => killCommandOf(id) ?? []);
     if (obstacle !== undefined || volume === undefined || addresses.length + programs.length === 0) return [];
-    if (!isServiceManaged(configuration, service)) return [];
+    if (!isServiceManaged(configuration, service) || soleCopyOf(configuration, volume) === self) return [];
     const targets = [...addressIds, ...servers];
     const durationMs = delayMs + (device === undefined ? 0 : voteWaitMs[device]);
     return [{ service: name, durationMs, resources: [volume.primitive, ...targets], targets, addresses, programs }];
   });
   return { type: 'guardLeases', guards, leases: formatLeases(guards) };
 }
+
+/** A withdrawal without quorum would not reach the nodes that rely on the leases, so they stay until their services have stopped. */
+export const mustKeep = ({ guards }: GuardLeases, { hasQuorum, killCommandOf }: LeaseFacts): boolean =>
+  !hasQuorum && guards.some(({ targets }) => targets.some((id) => killCommandOf(id) !== undefined));
 
 export interface LeaseState {
   readonly wanted: string;

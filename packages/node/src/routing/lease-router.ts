@@ -2,7 +2,7 @@
 import { fastFailoversOf, leasesAttribute } from '@systole/cib';
 import { type Controller, nodeState, transientAttributes } from '@systole/crm';
 import type { GuardLeases, LeasesGuarded } from '../leases/contract.ts';
-import { type LeaseFacts, leaseSteps, wantedGuards } from '../leases/lease-rules.ts';
+import { type LeaseFacts, leaseSteps, mustKeep, wantedGuards } from '../leases/lease-rules.ts';
 import type { NodeContext } from './node-context.ts';
 
 /** The id of the timer and of the attribute updates. */
@@ -32,6 +32,7 @@ export class LeaseRouter {
     if (!this.#crm.hasJoined) return;
     const facts = this.#facts();
     const wanted = wantedGuards(facts);
+    if (this.#requested && this.#requested.leases !== wanted.leases && mustKeep(this.#requested, facts)) return;
     const shared = transientAttributes(nodeState(facts.cib, facts.self)).get(leasesAttribute) ?? '';
     // An update that is on its way may reach the other nodes at any time.
     const published = (this.#isPublishing && this.#sent) || shared;

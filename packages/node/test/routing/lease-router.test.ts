@@ -1,5 +1,5 @@
 /** A node publishes a lease only while a guard enforces it. */
-import { type Cib, emptyCib, leasesAttribute } from '@systole/cib';
+import { type Cib, emptyCib, leasesAttribute, soleCopyId } from '@systole/cib';
 import type { Controller } from '@systole/crm';
 import { expect, test } from 'vitest';
 import { fastWiki, wikiLease } from '../../../../test/support/fast-failover.ts';
@@ -14,6 +14,7 @@ const cibOf = (text: string): Cib => ({ ...emptyCib, configuration: configured(t
 const facts: LeaseFacts = {
   cib: cibOf(fastWiki),
   self: 'n1',
+  hasQuorum: true,
   isSupported: true,
   device: undefined,
   killCommandOf: (id) => ({ argv: [id], environment: {}, stdin: '' }),
@@ -33,6 +34,10 @@ test.for([
 test.for<readonly [string, Partial<LeaseFacts>]>([
   ['without support', { isSupported: false }],
   ['on the standby', { killCommandOf: () => undefined }],
+  [
+    'for the only current copy',
+    { cib: cibOf(`${fastWiki}location ${soleCopyId('wiki')} wiki-data rule $role=Promoted -inf: #uname ne n1`) },
+  ],
   ['with an obstacle', { cib: cibOf(`${fastWiki}property no-quorum-policy=freeze`) }],
   ['in maintenance mode', { cib: cibOf(`${fastWiki}property maintenance-mode=true`) }],
   ['on a node in maintenance', { cib: cibOf(fastWiki.replace('node n1', 'node n1 attributes maintenance=on')) }],
@@ -42,7 +47,7 @@ test.for<readonly [string, Partial<LeaseFacts>]>([
   expect(wantedGuards({ ...facts, ...other })).toMatchObject({ guards: [], leases: '' });
 });
 
-function routerOf() {
+function routerOf(changed: Partial<LeaseFacts> = {}) {
   const crm = { cib: facts.cib, hasJoined: true };
   const [actions, timers] = [[] as string[], new Map<string, () => void>()];
   let values: Record<string, string | null> = {};
@@ -57,7 +62,7 @@ function routerOf() {
   };
   const router = new LeaseRouter(
     crm as Controller,
-    () => ({ ...facts, cib: crm.cib }),
+    () => ({ ...facts, ...changed, cib: crm.cib }),
     context as unknown as NodeContext,
   );
   const step = (change: () => unknown = () => undefined): readonly string[] => {
@@ -104,4 +109,13 @@ test("the previous run's guards stay until the node has joined", () => {
   const { crm, step, configure } = routerOf();
   crm.hasJoined = false;
   expect([configure('node n1'), step(() => (crm.hasJoined = true))]).toEqual([[], ['guard ']]);
+});
+
+test('without quorum, a lease is withdrawn only when its service has stopped', () => {
+  const changed = { hasQuorum: false, killCommandOf: facts.killCommandOf };
+  const { step, guarded, delivered, configure } = routerOf(changed);
+  step();
+  guarded(wikiLease);
+  expect([delivered(), configure(`${fastWiki}property maintenance-mode=true`)]).toEqual([[], []]);
+  expect(step(() => (changed.killCommandOf = () => undefined))).toEqual(['publish null']);
 });

@@ -44,8 +44,9 @@ export function observedFailover(
   lease: Lease | undefined,
   hasOtherCopy: boolean,
 ): FailoverRequirements {
-  if (configured.recoveryClass !== 'leased' || lease === undefined) return configured;
-  if (!hasOtherCopy) return { ...configured, reason: 'its other copy is not in sync' };
+  if (configured.recoveryClass !== 'leased') return configured;
+  if (!hasOtherCopy) return { ...configured, reason: 'its other copy is not known to be in sync' };
+  if (lease === undefined) return configured;
   const waitsFor = `quorum and a lease of ${formatDuration(lease.durationMs)}`;
   return { ...configured, waitsFor, reason: 'fast failover', isFast: true };
 }
