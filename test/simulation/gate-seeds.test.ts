@@ -68,6 +68,7 @@ describe('the seeds of the gate', () => {
     'deploys',
     'rolls',
     'volumes',
+    'fast-failover',
     'watchdog-faults',
   ]);
   test.for(variations.filter(({ flag }) => !apart.has(flag)))('draw --$flag', ({ limit }) => {
