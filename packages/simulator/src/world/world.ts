@@ -149,7 +149,7 @@ export class World {
       seed,
       events,
       settings,
-      machines: ids,
+      machines: () => [...machines.all, ...this.remotes].map(({ id }) => id),
       network: serviceNetwork,
       running: (id) => services.running(id),
       isAwake: (id) => this.isPowered(id) && !machines.get(id).isPaused,

@@ -12,7 +12,7 @@ import { type ClientService, clientServices } from '../../plan/client-services.t
 import { obstacles, type PortFault } from '../../plan/fault.ts';
 import type { ClusterSettings } from '../../plan/settings.ts';
 import { unreachableRelease } from '../services/definitions.ts';
-import type { Service } from '../services/services.ts';
+import { firstNameOf, type Service } from '../services/services.ts';
 import type { ServiceNetwork } from './service-network.ts';
 
 export const servicePort = 80;
@@ -26,7 +26,8 @@ interface ServicePortsParts {
   readonly seed: number;
   readonly events: EventQueue;
   readonly settings: ClusterSettings;
-  readonly machines: readonly number[];
+  /** Remote nodes and guests included. */
+  readonly machines: () => readonly number[];
   readonly network: ServiceNetwork | undefined;
   readonly running: (machine: number) => readonly Service[];
   readonly isAwake: (machine: number) => boolean;
@@ -82,7 +83,7 @@ export class ServicePorts {
     const { sockets = [] } = this.#read(machine, service);
     const isOpen = (host: string): boolean => {
       const node = this.#parts.machineOf(host);
-      const holders = this.#parts.machines.filter((one) => this.#runsAll(one, [service.address?.id ?? '']));
+      const holders = this.#parts.machines().filter((one) => this.#runsAll(one, [service.address?.id ?? '']));
       return (node === undefined ? holders : [node]).some(
         (to) => this.#connect(machine, to, service, node === undefined) === 'open',
       );
@@ -98,10 +99,10 @@ export class ServicePorts {
   servesClients(service: ClientService): boolean {
     const { machines, network, isAwake } = this.#parts;
     const { address, isHotStandby } = service;
-    if (address === undefined) return machines.some((one) => isAwake(one) && this.#runsAll(one, service.servers));
+    if (address === undefined) return machines().some((one) => isAwake(one) && this.#runsAll(one, service.servers));
     const holders = isHotStandby
       ? (network?.destinations() ?? []).flatMap(([, machine]) => machine ?? [])
-      : machines.filter((one) => this.#runsAll(one, [address.id]));
+      : machines().filter((one) => this.#runsAll(one, [address.id]));
     return holders.some((holder) => this.#accepts(holder, service, true) === 'open');
   }
 
@@ -173,7 +174,9 @@ export class ServicePorts {
   }
 
   #runsAll(machine: number, ids: readonly string[]): boolean {
-    const working = this.#parts.running(machine).filter(({ state, isFailed }) => state === 'started' && !isFailed);
-    return ids.every((id) => working.some(({ instance }) => resourceIdOf(instance) === id));
+    const working = this.#parts
+      .running(machine)
+      .filter(({ state, isFailed }) => state !== 'starting' && state !== 'stopping' && !isFailed);
+    return ids.every((id) => working.some(({ instance }) => firstNameOf(resourceIdOf(instance)) === id));
   }
 }
