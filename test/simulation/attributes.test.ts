@@ -6,7 +6,7 @@ import { plan } from './plan.ts';
 const common = { members: [], stickiness: 1, migrationThreshold: 0 };
 const resources: FaultPlan['settings']['resources'] = [
   { ...common, id: 'web0', kind: 'group', members: ['web0a', 'web0b'], prefers: 2 },
-  { ...common, id: 'db1', kind: 'promotable', members: ['db1a'] },
+  { ...common, id: 'db1', kind: 'promotable', members: [] },
 ];
 
 const ping = (node: number, values: string, name = 'pingd'): Fault => ({
@@ -39,7 +39,7 @@ describe('a lost node is recovered during a flood of updates', () => {
   test.each([
     ['that no rule reads', 'lag', ['1', '2', '3']],
     ['that leave the plan unchanged', '#health-load', ['1', '2', '3']],
-    ['that keep changing the plan', 'master-db1a', ['1', '1000', '2']],
+    ['that keep changing the plan', 'master-db1-p', ['1', '1000', '2']],
   ])('%s', (_, name, values) => {
     const flood: Fault = { kind: 'attribute', node: 3, name, values, everyMs: 2, forMs: 11_000 };
     const faults = plan(
