@@ -1,12 +1,12 @@
 /** `systole service reload`: reloads a service's units gracefully, one node at a time. It changes nothing in the CIB. */
 import { randomUUID } from 'node:crypto';
 import type { ReloadResult, ServiceReloadRequest } from '@systole/api';
-import { failsClients, type ServiceParts } from '@systole/cib';
-import { indented, sh, SystoleError } from '@systole/kernel';
+import type { ServiceParts } from '@systole/cib';
+import { sh, SystoleError } from '@systole/kernel';
 import { noNode } from '@systole/language/edits/operation';
-import { describeStall } from '@systole/pe';
 import { isKnownToRun } from '@systole/pe/services';
 import { serviceNamed } from '@systole/services/parts';
+import { admitReload, judgeReload } from '@systole/services/steps/reload';
 import { reloadOrder } from '@systole/services/steps/restart-order';
 import { reloadOptions } from '../../options/service-reload.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
@@ -25,7 +25,7 @@ export async function reload(context: Context, args: readonly string[]): Promise
   if (name === undefined) throw new UsageError('service reload: missing argument NAME');
   if (extra !== undefined) throw new UsageError(`service reload: unexpected argument "${extra}"`);
   const [{ configuration }, report] = await Promise.all([context.client.cib(), context.client.status()]);
-  const { nodes, reachability = [] } = report;
+  const { nodes, reachability: verdicts = [] } = report;
   const service = serviceNamed(configuration, name);
   const names = nodes.map((one) => one.name);
   if (values.node !== undefined && !names.includes(values.node)) throw noNode(values.node, names);
@@ -45,7 +45,9 @@ export async function reload(context: Context, args: readonly string[]): Promise
     );
   }
   const online = nodes.filter((one) => one.state === 'online' && isWanted(one.name)).map((one) => one.name);
-  await checkConfiguration(context, name, online, order);
+  const plan = { name, order, verdicts, isForced: context.options.isForced };
+  const checks = await runStep(context, { name, step: 'check', nodes: [...new Set([...online, ...order])] });
+  for (const text of admitReload(plan, checks)) context.remark(text);
   await warnOfDifferences(context, service);
   noteIfNotProbed(context, service, report);
   if (context.options.isDryRun)
@@ -58,28 +60,14 @@ export async function reload(context: Context, args: readonly string[]): Promise
     if (node === undefined) break;
     const readLog = await markLog(context.client, name, node);
     const result = (await runStep(context, { name, step: 'reload', nodes: [node] })).get(node);
-    const wasUnreachable = failsClients(reachability.find((one) => one.service === name && one.node === node));
-    const problems =
-      result === undefined ? ['the node did not respond'] : problemsOf(context, result, { name, node, wasUnreachable });
+    const { problems, warning } = judgeReload(plan, node, result);
+    if (warning !== undefined) context.remark(`warning: ${warning}`);
     if (problems.length > 0) throw failure(name, problems, await readLog(), { node, reloaded, left });
     reloaded.push(node);
   }
   for (const node of order.filter((one) => !reloaded.includes(one)))
     context.remark(`warning: ${name} has stopped on ${node}, and was not reloaded there`);
   context.answer({ service: name, reloaded }, `${name} was reloaded on ${reloaded.join(', then on ') || 'no node'}.`);
-}
-
-/** A firewall that was already in the way must not keep a renewed certificate from the other nodes. */
-function problemsOf(
-  context: Context,
-  { problems, unreachable }: ReloadResult,
-  { name, node, wasUnreachable }: { readonly name: string; readonly node: string; readonly wasUnreachable: boolean },
-): readonly string[] {
-  if (unreachable === undefined) return problems;
-  const text = describeStall(name, { reason: 'unreachable', node: { name: node }, detail: unreachable.cause });
-  if (!context.options.isForced && !(wasUnreachable && unreachable.reason !== 'not-listening')) return [text];
-  context.remark(`warning: ${text}`);
-  return [];
 }
 
 /** Returns the results of the nodes that responded. */
@@ -99,39 +87,6 @@ async function runStep(
     return nodes.length === 0;
   });
   return results;
-}
-
-/** @throws SystoleError `refused`, unless the service can be reloaded on all the nodes that run it. */
-async function checkConfiguration(
-  context: Context,
-  name: string,
-  online: readonly string[],
-  running: readonly string[],
-): Promise<void> {
-  const results = await runStep(context, { name, step: 'check', nodes: [...new Set([...online, ...running])] });
-  const refusal = (text: string): SystoleError => new SystoleError('refused', `${name} was not reloaded${text}`);
-  const restart = sh`systole service deploy ${name}`;
-  const silent = running.filter((node) => !results.has(node));
-  if (silent.length > 0)
-    throw refusal(`: ${silent.join(', ')} did not respond, or is a remote node. To reload another node, use --node`);
-
-  const failed = [...results]
-    .flatMap(([node, { problems }]) => problems.map((text) => `on ${node}: ${text}`))
-    .toSorted();
-  if (failed.length > 0 && !context.options.isForced)
-    throw refusal(
-      `, because its configuration check fails:${indented(failed)}\nFix the configuration, or use --force.`,
-    );
-  for (const text of failed) context.remark(`warning: the configuration check of ${name} fails ${text}`);
-
-  const own = running.flatMap((node) => results.get(node) ?? []);
-  const unsupported = [...new Set(own.flatMap((one) => one.unsupported))].join(', ');
-  if (own.some(({ units }) => units.length === 0))
-    throw refusal(
-      `: ${unsupported} cannot be reloaded; that needs a systemd unit with ExecReload= on every node.\nTo restart it instead, run: ${restart}`,
-    );
-  if (unsupported !== '')
-    context.remark(`${unsupported} cannot be reloaded, and is skipped; to restart it, run: ${restart}`);
 }
 
 /** A certificate that was renewed on one node is still reloaded there, because the old one may be about to expire. */
