@@ -55,9 +55,8 @@ export async function planVolume(
     findsSpares: storage.disks.length === 0,
   };
   // A node that does not answer may be the one with the data.
-  const needed = members
-    .map((one) => one.name)
-    .filter((node) => storage.source === undefined || node === storage.source);
+  const named = [storage.source, ...storage.disks.map(({ node }) => node)];
+  const needed = members.map((one) => one.name).filter((node) => storage.source === undefined || named.includes(node));
   const found = await surveyStorage(context, name, question, needed);
   const choice = chooseSetup({ configuration, request, storage, directories, surveys, members, found, active });
   const nodes = choice.pair.map(({ node }) => node);
