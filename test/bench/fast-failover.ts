@@ -18,7 +18,10 @@ import { buildDebianPackage } from '../support/build.ts';
 const cases: Readonly<Record<string, (trio: VolumeTrio) => Promise<unknown>>> = {
   fast: (trio) => trio.systole('service set wiki --fast-failover 500ms'),
   watchdog: () => Promise.resolve(),
-  bmc: (trio) => trio.cluster.enableFencing(['n3', 'n1', 'n2']),
+  bmc: async (trio) => {
+    if (!(await trio.systole('configure show')).includes('fence_ipmilan'))
+      await trio.cluster.enableFencing(['n3', 'n1', 'n2']);
+  },
 };
 
 interface Trial {
