@@ -67,12 +67,15 @@ export const targets: readonly Target[] = [
   {
     name: 'rollback',
     files: ['packages/procedures/src/driven/advance.ts', 'packages/services/src/steps/{pin,steps}.ts'],
-    tests: ['packages/services/test/steps/{advance,lost-node,service-steps}.test.ts'],
+    tests: ['packages/services/test/steps/{advance,kinds,lost-node,service-steps}.test.ts'],
   },
   {
     name: 'procedure-takeover',
     files: ['packages/procedures/src/driven/driver.ts'],
-    tests: ['packages/{procedures,services}/test/**/lost-node.test.ts', 'packages/services/test/steps/advance.test.ts'],
+    tests: [
+      'packages/{procedures,services}/test/**/lost-node.test.ts',
+      'packages/services/test/steps/{advance,kinds}.test.ts',
+    ],
   },
   {
     name: 'service-marks',

@@ -134,3 +134,20 @@ test('the record or a promotion shows a takeover, which concerns only a node tha
   ])
     expect(takenOverService(other, 'n1', running)).toBeUndefined();
 });
+
+test('a takeover is noticed beside the volume of another service', () => {
+  const { status } = expired().cib('n3');
+  const configuration = {
+    ...configured(`${fastWiki}primitive v ocf:systole:volume params name=mail\nclone mail-data v meta promotable=true`),
+    constraints: [soleCopyRecord({ name: 'wiki', clone: 'wiki-data' }, 'n2', 'created')],
+  };
+  expect(takenOverService({ ...emptyCib, status, configuration }, 'n1', running)).toBe('wiki');
+});
+
+test('an expiry is announced once, however long its delivery takes', () => {
+  const bus = withoutN1();
+  bus.now += waitMs;
+  for (const name of [...survivors, ...survivors]) bus.give(name, { type: 'timerExpired', id: 'crm.leases' });
+  const sent = survivors.flatMap((name) => bus.effects(name, 'send'));
+  expect(sent.filter(({ message }) => JSON.stringify(message).includes('leaseExpired'))).toHaveLength(1);
+});

@@ -119,3 +119,13 @@ test('without quorum, a lease is withdrawn only when its service has stopped', (
   expect([delivered(), configure(`${fastWiki}property maintenance-mode=true`)]).toEqual([[], []]);
   expect(step(() => (changed.killCommandOf = () => undefined))).toEqual(['publish null']);
 });
+
+test('a guard gets a changed command while its lease stays published', () => {
+  const changed = { killCommandOf: facts.killCommandOf };
+  const { step, guarded, delivered } = routerOf(changed);
+  step();
+  guarded(wikiLease);
+  delivered();
+  changed.killCommandOf = (id) => ({ argv: [id, 'new'], environment: {}, stdin: '' });
+  expect([step(), step()]).toEqual([[`guard ${wikiLease}`], []]);
+});

@@ -306,3 +306,16 @@ test('a service of release 0.7.0 keeps its address if that is also colocated wit
   expect(members(tied)).toEqual(expected);
   expect(members(withMarks(tied, 'shop'))).toEqual(expected);
 });
+
+test('marking a service of release 0.7.0 marks its own constraints, and no others', () => {
+  const { constraints } = withMarks(load('colocation near 10: shop-ip backup', unmarked(all)), 'shop');
+  expect(Object.fromEntries(constraints.map((one) => [one.id, constraintPurpose(one)]))).toMatchObject({
+    'shop-ip-with-shop': 'address',
+    near: undefined,
+  });
+  expect(constraints.find(({ id }) => id === 'shop-after-wiki')?.comments).toEqual(['systole-needs']);
+});
+
+test('a template is not a service', () => {
+  expect(members(configured('rsc_template base Dummy', all))).toEqual(expected);
+});
