@@ -6,7 +6,7 @@
  * injected; the quiet phase follows.
  */
 import type { ServiceRow } from '@systole/api';
-import { type Cib, formatLinkProblem, linkProblemPrefix } from '@systole/cib';
+import { allPrimitives, type Cib, formatLinkProblem, linkProblemPrefix } from '@systole/cib';
 import { nodeState, type ScheduleOutcome, transientAttributes } from '@systole/crm';
 import { type Epoch, nodeIdOf, type QueueUsage } from '@systole/kernel';
 import { cryptoSeal, type KeyRing } from '@systole/messaging';
@@ -56,7 +56,7 @@ import { Agents } from './services/agents.ts';
 import { Hints } from './services/hints.ts';
 import { Hypervisors } from './services/hypervisors.ts';
 import { Replicas } from './services/replicas.ts';
-import { type Service, Services } from './services/services.ts';
+import { firstNameOf, type Service, Services } from './services/services.ts';
 import type { VolumeRules } from './volumes/volume-rules.ts';
 import { Volumes } from './volumes/volumes.ts';
 
@@ -377,8 +377,16 @@ export class World {
     return this.#parts.serviceNetwork?.destinations() ?? [];
   }
 
+  /** A group no longer needs a member that the operator has deleted. */
   servesClients(service: ClientService): boolean {
-    return this.#parts.ports.servesClients(service);
+    const { ports, machines } = this.#parts;
+    if (ports.servesClients(service)) return true;
+    return machines.all.some(({ id: machine }) => {
+      const group = this.cibOf(machine)?.configuration.resources.find(({ id }) => id === service.name);
+      const members = group?.kind === 'group' ? allPrimitives([group]).map(({ id }) => firstNameOf(id)) : [];
+      const servers = service.servers.filter((id) => members.includes(id));
+      return servers.length > 0 && ports.servesClients({ ...service, servers });
+    });
   }
 
   serviceRows(machine: number): readonly ServiceRow[] {
