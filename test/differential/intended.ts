@@ -28,7 +28,7 @@ const corrections: Readonly<Record<string, Test>> = {
 };
 
 const others: Readonly<Record<string, Test>> = {
-  'An unclaimed address goes to a running instance, as a last resort': ({ after }) =>
+  'An unclaimed address goes to a running or starting instance, as a last resort': ({ after }) =>
     after.clusterState.nodes.some(({ attributes }) =>
       attributes.keys().some((name) => name.startsWith(unclaimedAddress.prefix)),
     ),

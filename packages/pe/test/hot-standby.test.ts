@@ -45,6 +45,11 @@ function flap(cluster: Scenario, node: string, health?: 'failing'): Scenario {
   );
 }
 
+function findUnclaimed(cluster: Scenario, node: string): Scenario {
+  const pairs = [{ id: 'free', name: `${unclaimedAddress.prefix}ip`, value: unclaimedAddress.value }];
+  return cluster.editNode(node, (state) => ({ ...state, transientAttributes: [{ id: 'own', pairs }] }));
+}
+
 const later = (cluster: Scenario, seconds: number): Scenario =>
   Object.assign(cluster, { now: cluster.now + seconds * 1000 });
 
@@ -116,15 +121,21 @@ describe.for(['1000', 'inf'])('an address that is colocated with score %s', (sco
     expect(address(check(cluster, 'n3'))).toBe('n3');
   });
 
-  test('goes to a failing instance whose node finds it unclaimed, unless another one passes or it has crashed', () => {
+  test('goes to a failing instance whose node finds it unclaimed, unless another one passes', () => {
     const cluster = running(service(score));
     for (const node of ['n2', 'n3']) check(cluster, node, 'failing');
-    const pairs = [{ id: 'free', name: `${unclaimedAddress.prefix}ip`, value: unclaimedAddress.value }];
-    cluster.inject({ nodesFailed: ['n1'] });
-    cluster.editNode('n2', (state) => ({ ...state, transientAttributes: [{ id: 'own', pairs }] }));
-    expect(address(cluster)).toBe('n2');
+    expect(address(findUnclaimed(cluster.inject({ nodesFailed: ['n1'] }), 'n2'))).toBe('n2');
     expect(address(check(cluster, 'n3'))).toBe('n3');
-    expect(address(crash(check(cluster, 'n3', 'failing'), 'n2'))).toBeUndefined();
+  });
+
+  test('does not wait for a restart if it is unclaimed, but prefers an instance that is running', () => {
+    const cluster = crash(check(running(service(score)), 'n3', 'failing'), 'n2').inject({ nodesFailed: ['n1'] });
+    expect(address(cluster)).toBeUndefined();
+    const plan = next(findUnclaimed(cluster, 'n2'));
+    expect(plan.changes).toContain('start ip n2');
+    expect(plan.isBefore(`start ${instanceOn(cluster, 'n2')} n2`, 'start ip n2')).toBe(false);
+    expect(address(findUnclaimed(cluster, 'n3'))).toBe('n3');
+    expect(address(cluster.configure('location off web rule -inf: #uname ne n1'))).toBeUndefined();
   });
 
   test('stays while all instances restart, or while their state is unknown', () => {

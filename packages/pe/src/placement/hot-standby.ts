@@ -42,6 +42,19 @@ const isMoveTarget = (scores: ScoreSheet, node: Node): boolean =>
         score >= INFINITY && source.type === 'location' && source.constraint.startsWith('cli-prefer-'),
     );
 
+/**
+ * The nodes that find the address unclaimed. An instance that fails its check may still serve, and so may one that is starting,
+ * because its start waits for that check. Either is better than an address that nobody has.
+ */
+function lastResorts(nodes: readonly Node[], dependent: Link['dependent'], clone: CloneInstance): readonly Node[] {
+  const { prefix, value } = unclaimedAddress;
+  const free = nodes.filter(({ attributes }) =>
+    primitivesOf(dependent).some(({ configId }) => attributes.get(prefix + configId) === value),
+  );
+  const running = free.filter((node) => isRunningOn(clone, node));
+  return running.length > 0 ? running : free;
+}
+
 /** Returns undefined if no instance is serving, here or possibly elsewhere, and there is no node to stay on. */
 export function followServing(
   { state, board, constraints }: Context,
@@ -79,13 +92,8 @@ export function followServing(
   const holders = dependent.activeNodes.filter((node) => isEligible(node) && !isReplaced(node));
   const allowed = new Set([...serving, ...holders]);
   if (allowed.size === 0 && !mayBeServedElsewhere(state)) return undefined;
-  // An instance that fails its check may still serve, which is better than an address that nobody has.
-  const { prefix, value } = unclaimedAddress;
-  const findsUnclaimed = (node: Node): boolean =>
-    primitivesOf(dependent).some(({ configId }) => node.attributes.get(prefix + configId) === value);
   if (allowed.size === 0)
-    for (const node of state.nodes)
-      if (findsUnclaimed(node) && stays(node) && isRunningOn(clone, node)) allowed.add(node);
+    for (const node of lastResorts(state.nodes.filter(stays), dependent, clone)) allowed.add(node);
   const whyNot = (node: Node): string => {
     if (node === restarting) return 'is about to restart';
     if (unreachable.includes(node))
