@@ -1,6 +1,14 @@
 /** The intended differences from the latest release. `packages/pe/DIFFERENCES.md` describes them under the same names. */
-import { reachabilityPrefix, restartCheckPrefix, startCallsName, unclaimedAddress } from '@systole/cib';
+import {
+  failsClients,
+  isAddressAgent,
+  reachabilityPrefix,
+  restartCheckPrefix,
+  startCallsName,
+  unclaimedAddress,
+} from '@systole/cib';
 import { type Decision, isHotStandby } from '@systole/pe';
+import type { Node } from '../../packages/pe/src/observe/cluster-state.ts';
 import { verdictOn } from '../../packages/pe/src/observe/verdicts.ts';
 import { unreadyReplicaBar } from '../../packages/pe/src/placement/promotion.ts';
 import type { Difference } from './compare.ts';
@@ -25,6 +33,14 @@ const corrections: Readonly<Record<string, Test>> = {
         recoveryClass === 'exclusive' &&
         before.clusterState.primitives.some((one) => one.id === id && one.recoveryClass !== 'exclusive'),
     ),
+  'An address leaves an instance that clients cannot reach': ({ details, after: { clusterState } }) => {
+    const isUnreachable = (node: Node): boolean =>
+      clusterState.roots.filter(isHotStandby).some((clone) => failsClients(verdictOn(clone, node)));
+    const addresses = clusterState.primitives.filter(
+      ({ agent, activeNodes }) => isAddressAgent(agent) && activeNodes.some(isUnreachable),
+    );
+    return addresses.length > 0 && details.every((line) => addresses.some(({ id }) => line.includes(` ${id}@`)));
+  },
 };
 
 const others: Readonly<Record<string, Test>> = {
