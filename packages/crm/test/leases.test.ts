@@ -151,3 +151,10 @@ test('an expiry is announced once, however long its delivery takes', () => {
   const sent = survivors.flatMap((name) => bus.effects(name, 'send'));
   expect(sent.filter(({ message }) => JSON.stringify(message).includes('leaseExpired'))).toHaveLength(1);
 });
+
+test('a withdrawal reaches all members before its node may end the guard', () => {
+  const bus = withoutN1();
+  const request = { type: 'setAttributes', node: 'n2', values: { [leasesAttribute]: null }, isPrivate: true } as const;
+  bus.give('n2', { type: 'request', requestId: 'withdrawal', request });
+  expect(bus.effects('n2', 'send').at(-1)).toMatchObject({ service: 'safe', message: { type: 'attributes' } });
+});

@@ -5,6 +5,7 @@
  * The installation of a view is enough to know what the previous one did not deliver. Messaging runs in another thread,
  * so its rejections can arrive after the next view is already in use; nothing waits for them.
  */
+import { leasesAttribute } from '@systole/cib';
 import type { StepContext } from '@systole/kernel';
 import type { CrmEffect } from '../contract/contract.ts';
 import type { ControllerMessage } from '../contract/messages.ts';
@@ -41,12 +42,13 @@ const isOfItsView = (type: ControllerMessage['type']): boolean =>
  * because the members report it again after a restart. Traffic to and from a remote node must reach all members before
  * any acts on it, because the node keeps running if its holder is lost. So must the command for a live migration,
  * which continues if its source is cut off. What only a member knows about itself may be lost with it,
- * since it is then fenced.
+ * since it is then fenced. Its leases are the exception, because the others act on them before that.
  */
 const serviceOf = (message: ControllerMessage): Send['service'] => {
   if (message.type === 'gaveWay' || message.type === 'change') return 'durable';
   if (message.type === 'perform')
     return message.action.via !== undefined || message.action.operation === 'migrate_to' ? 'safe' : 'agreed';
+  if (message.type === 'attributes') return leasesAttribute in message.values ? 'safe' : 'agreed';
   return message.type === 'relayed' ? 'safe' : 'agreed';
 };
 
