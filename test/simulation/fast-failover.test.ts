@@ -66,6 +66,12 @@ test('a node with the only current copy has no lease, so a pause interrupts noth
   expect(text).not.toMatch(/resets itself|promoting|wiki-server: started →/);
 });
 
+test('there is no lease while the third node is down, so a pause of the standby interrupts nothing', () => {
+  const fault: Fault = { kind: 'pause', node: 2, forMs: 2000 };
+  const text = after({ ...withGrace, watchdog: false }, fault, { kind: 'power', node: 3, forMs: 22_000 })(10_000);
+  expect(text).not.toMatch(/wiki-server: started →/);
+});
+
 test('a node that returns before the takeover restarts the service, without a reset', () => {
   const text = after(withGrace, { kind: 'pause', node: 1, forMs: 900 })(14_000);
   expect(text).not.toMatch(/resets itself|promoting/);

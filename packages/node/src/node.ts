@@ -49,7 +49,7 @@ import { localMessaging } from './messaging/local-messaging.ts';
 import { allNames, messagingSetup } from './messaging/messaging-setup.ts';
 import { Network, type NetworkSettings } from './network/network.ts';
 import { CleanDepartures } from './quorum/clean-departures.ts';
-import { departureProblem, haveQuorum } from './quorum/departure.ts';
+import { departureProblem, haveQuorum, isLastVote } from './quorum/departure.ts';
 import { AddressRouter, addressRouterId } from './routing/address-router.ts';
 import { routeAlertsEffect } from './routing/alerts-router.ts';
 import { ChangeGate } from './routing/change-gate.ts';
@@ -521,10 +521,13 @@ export class ClusterNode {
 
   #leaseFacts(): LeaseFacts {
     const { self, outdatedQuorumMs = 0 } = this.#start.configuration;
+    const members = this.#crm.state.members.map(({ name }) => name);
+    const votes = { settings: this.quorumSettings, status: this.messagingStatus(this.#context.now()) };
     return {
       cib: this.cib,
       self,
       hasQuorum: this.#crm.state.quorum === 'held',
+      isLastVote: isLastVote(self, members, votes),
       isSupported: this.#crm.knowsLeases && !this.isTwoNodeMode && outdatedQuorumMs === 0,
       device: this.quorumSettings.device?.kind,
       killCommandOf: (resource) => this.#lrm.killCommandOf(resource),

@@ -13,6 +13,8 @@ export interface LeaseFacts {
   readonly cib: Cib;
   readonly self: string;
   readonly hasQuorum: boolean;
+  /** The other members would have no quorum without this one. */
+  readonly isLastVote: boolean;
   /** All members know leases, and no other partition can have quorum together with this one. */
   readonly isSupported: boolean;
   readonly device: keyof typeof voteWaitMs | undefined;
@@ -21,11 +23,11 @@ export interface LeaseFacts {
 
 /**
  * A service has a lease while any of its addresses or programs may be running here, unless the operator has taken control of it, or no
- * other node has its data.
+ * other node could take over, for lack of its data or of quorum.
  */
-export function wantedGuards({ cib, self, isSupported, device, killCommandOf }: LeaseFacts): GuardLeases {
+export function wantedGuards({ cib, self, isLastVote, isSupported, device, killCommandOf }: LeaseFacts): GuardLeases {
   const { configuration } = cib;
-  const candidates = isSupported && !isInMaintenance(cib, self) ? fastFailoversOf(configuration) : [];
+  const candidates = isSupported && !isLastVote && !isInMaintenance(cib, self) ? fastFailoversOf(configuration) : [];
   const guards = candidates.flatMap(({ service, delayMs, obstacle }): readonly (LeaseGuard & Lease)[] => {
     const { name, servers, volume } = service;
     const addressIds = service.addresses.map(({ id }) => id);
@@ -40,9 +42,13 @@ export function wantedGuards({ cib, self, isSupported, device, killCommandOf }: 
   return { type: 'guardLeases', guards, leases: formatLeases(guards) };
 }
 
-/** A withdrawal without quorum would not reach the nodes that rely on the leases, so they stay until their services have stopped. */
+/**
+ * A withdrawal without quorum would not reach the nodes that rely on the leases, so they stay until their services have stopped. A new
+ * lease would only kill its service.
+ */
 export const mustKeep = ({ guards }: GuardLeases, { hasQuorum, killCommandOf }: LeaseFacts): boolean =>
-  !hasQuorum && guards.some(({ targets }) => targets.some((id) => killCommandOf(id) !== undefined));
+  !hasQuorum &&
+  (guards.length === 0 || guards.some(({ targets }) => targets.some((id) => killCommandOf(id) !== undefined)));
 
 export interface LeaseState {
   readonly wanted: string;

@@ -46,6 +46,18 @@ export function haveQuorum(members: readonly string[], votes: Pick<Votes, 'setti
   return enoughVotes(members.map(nodeIdOf), status.memory, [], hasDeviceVote, quorumRules(settings));
 }
 
+/** Whether these members have quorum only together with `node`, whatever a quorum device votes. */
+export function isLastVote(
+  node: string,
+  members: readonly string[],
+  votes: Pick<Votes, 'settings' | 'status'>,
+): boolean {
+  const suffice = (names: readonly string[], hasDeviceVote: boolean): boolean =>
+    enoughVotes(names.map(nodeIdOf), votes.status.memory, [], hasDeviceVote, quorumRules(votes.settings));
+  const others = members.filter((name) => name !== node);
+  return suffice(members, false) && !suffice(others, true);
+}
+
 /** Whether the members that stay would have to give up their resources without this one. */
 export function isNeededForQuorum(node: string, { members, cib, fencing, settings, status }: Votes): boolean {
   if (!members.includes(node) || runsWithoutQuorum(cib, members)) return false;

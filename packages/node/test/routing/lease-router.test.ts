@@ -15,6 +15,7 @@ const facts: LeaseFacts = {
   cib: cibOf(fastWiki),
   self: 'n1',
   hasQuorum: true,
+  isLastVote: false,
   isSupported: true,
   device: undefined,
   killCommandOf: (id) => ({ argv: [id], environment: {}, stdin: '' }),
@@ -33,6 +34,7 @@ test.for([
 
 test.for<readonly [string, Partial<LeaseFacts>]>([
   ['without support', { isSupported: false }],
+  ['if the other members would have no quorum', { isLastVote: true }],
   ['on the standby', { killCommandOf: () => undefined }],
   [
     'for the only current copy',
@@ -109,6 +111,13 @@ test("the previous run's guards stay until the node has joined", () => {
   const { crm, step, configure } = routerOf();
   crm.hasJoined = false;
   expect([configure('node n1'), step(() => (crm.hasJoined = true))]).toEqual([[], ['guard ']]);
+});
+
+test('without quorum, no lease begins', () => {
+  const changed = { hasQuorum: false, isLastVote: true };
+  const { step } = routerOf(changed);
+  expect([step(), step(() => (changed.isLastVote = false))]).toEqual([['guard '], []]);
+  expect(step(() => (changed.hasQuorum = true))).toEqual([`guard ${wikiLease}`]);
 });
 
 test('without quorum, a lease is withdrawn only when its service has stopped', () => {
