@@ -87,7 +87,8 @@ function actorOf(subject: Subject, names: ResourceNames): string {
   const { ids, service } = subject;
   if (isAboutPart(subject) || subjectsOf(subject, names).length > 1 || names.partOf(service.name) === undefined)
     return they(ids);
-  return inWords(ids.map((id) => names.withinService(id)));
+  const parts = ids.map((id) => names.withinService(id));
+  return inWords(parts.map((part) => (part === 'it' && parts.length > 1 ? 'its program' : part)));
 }
 
 const verbs: Readonly<Record<string, string>> = {
