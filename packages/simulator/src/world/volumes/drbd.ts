@@ -244,11 +244,13 @@ export class Drbd {
     this.resume(device);
   }
 
-  #diverge({ backing }: Device): void {
+  #diverge(device: Device): void {
+    const { backing } = device;
     if (backing === undefined || backing.base !== undefined) return;
     backing.base = backing.generation;
     backing.baseWrite = backing.lastWrite;
     backing.generation = this.#lastGeneration += 1;
+    device.exposed = backing.generation;
   }
 
   #handshake(one: Device, other: Device): void {
