@@ -11,6 +11,7 @@ import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { remedies, sinceText } from '@systole/diagnostics/findings/format';
 import { failCountInfinity } from '@systole/diagnostics/findings/resources';
 import { isSteady } from '@systole/diagnostics/findings/running';
+import { isUntestedNote } from '@systole/diagnostics/findings/unreachable-services';
 import { incidentHeadline } from '@systole/diagnostics/incidents/format';
 import { statusIncidents } from '@systole/diagnostics/incidents/incidents';
 import { formatSpan } from '@systole/diagnostics/text/time';
@@ -38,16 +39,17 @@ export interface StatusView {
 export function renderStatus(rawReport: StatusReport, view: StatusView, resilience?: Resilience): string {
   const report = printableValues(rawReport);
   const paint = painter(view.hasColours);
+  const findings = statusFindings(report, view.now);
   const incidents = statusIncidents(report, view.now);
   const problems =
-    view.showsFindings === true
-      ? findingLines(statusFindings(report, view.now), paint, view.now)
-      : incidentLines(incidents, paint, view);
+    view.showsFindings === true ? findingLines(findings, paint, view.now) : incidentLines(incidents, paint, view);
   // During an outage, what else could go wrong is a distraction.
   const isDown = view.showsFindings !== true && incidents[0]?.level === 'down';
   const unhealthy = describeUnhealthy(report.services);
   const verdict = unhealthy === undefined ? paint('green', 'Cluster is healthy.') : paint('yellow', `${unhealthy}.`);
-  const health = [problems === '' ? verdict : problems, ...(isDown ? [] : resilienceLines(report, resilience, paint))];
+  const hasOnlyNotes = findings.length > 0 && findings.every((one) => isUntestedNote(one, report));
+  const summary = problems === '' ? [verdict] : hasOnlyNotes ? [problems, verdict] : [problems];
+  const health = [...summary, ...(isDown ? [] : resilienceLines(report, resilience, paint))];
   const parts = [
     headline(report, paint),
     health.join('\n'),

@@ -170,3 +170,14 @@ describe('a deliberate state', () => {
     );
   });
 });
+
+test.for([
+  ['no-port', true],
+  ['never-reached', true],
+  ['denied', false],
+] as const)('beside the note for %s, the cluster is called healthy: %s', ([reason, isHealthy]) => {
+  const row = { service: 'web', node: 'n1', hasAddress: true, state: 'unverified', reason, callId: 1 } as const;
+  const text = renderStatus(report({ reachability: [row] }), view);
+  expect(text).toContain('client access to web is not verified');
+  expect(text.includes('Cluster is healthy.')).toBe(isHealthy);
+});

@@ -21,6 +21,16 @@ export const reachabilityFindings = ({
   reachability = [],
 }: Pick<StatusReport, 'reachability'>): readonly StatusFinding[] => reachability.flatMap(findingsOf);
 
+/**
+ * Whether a finding only notes that a service has never been tested. That may be intended and permanent, so it does not replace "Cluster is
+ * healthy", which scripts search for.
+ */
+export const isUntestedNote = (
+  { code }: StatusFinding,
+  { reachability = [] }: Pick<StatusReport, 'reachability'>,
+): boolean =>
+  code === 'service.unverified' && !reachability.some((row) => row.state === 'unverified' && row.reason === 'denied');
+
 function findingsOf(row: ReachabilityRow): readonly StatusFinding[] {
   const { service, node, hasAddress } = row;
   const about = { resource: service, node };

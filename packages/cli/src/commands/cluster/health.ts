@@ -8,6 +8,7 @@ import { allPrimitives, type Configuration, fenceDevicesIn, isAddressAgent } fro
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { formatStatusFinding } from '@systole/diagnostics/findings/format';
 import { isInformational } from '@systole/diagnostics/findings/unit-hazards';
+import { isUntestedNote } from '@systole/diagnostics/findings/unreachable-services';
 import { formatDiagnostic, listed, printable, sh, SystoleError } from '@systole/kernel';
 import { configurationFindings } from '../../editing/verify-findings.ts';
 import { clusterHazards } from '../../host/unit-hazards.ts';
@@ -27,19 +28,23 @@ export async function health(context: Context): Promise<number> {
   const units = hazards.filter((hazard) => !isInformational(hazard)).map(({ text, advice }) => `${text}; ${advice}`);
   const machine = [...(await bootConflicts(report.resources)), ...preflight()];
   const setup = await setupChecks(context, cib.configuration);
-  const unhealthy = troubles.length === 0 ? describeUnhealthy(report.services) : undefined;
+  const { notes = [], problems = [] } = Object.groupBy(troubles, (one) =>
+    isUntestedNote(one, report) ? 'notes' : 'problems',
+  );
+  const unhealthy = problems.length === 0 ? describeUnhealthy(report.services) : undefined;
   const lines = [
-    ...troubles.map(formatStatusFinding),
+    ...problems.map(formatStatusFinding),
     ...(unhealthy === undefined ? [] : [`note: ${printable(uncapitalized(unhealthy))}`]),
     ...without(findings, troubles).map(formatDiagnostic),
     ...units.map((text) => `warning: ${text}`),
     ...without(Object.values(setup).flat(), [...troubles, ...findings, ...hazards]).map(formatDiagnostic),
   ];
-  context.answer({ troubles, findings, machine: [...units, ...machine], ...setup }, healthReport(lines, machine));
+  const output = [...notes.map(formatStatusFinding), healthReport(lines, machine)].join('\n');
+  context.answer({ troubles, findings, machine: [...units, ...machine], ...setup }, output);
   return [...troubles, ...findings].some(({ level }) => level === 'error') ? exitStatus.failed : exitStatus.done;
 }
 
-/** Scripts search for "Cluster is healthy", so it appears only if there is nothing at all to report. */
+/** Scripts search for "Cluster is healthy", so it appears only if there is no problem to report. */
 export function healthReport(clusterLines: readonly string[], machineProblems: readonly string[]): string {
   const machineLines = machineProblems.map((text) => `this machine: ${text}`);
   if (clusterLines.length > 0) return [...clusterLines, ...machineLines].join('\n');
