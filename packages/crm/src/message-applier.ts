@@ -276,7 +276,7 @@ export class MessageApplier {
         this.#report(
           'warn',
           'lease.expired',
-          `${text}, so it may fail over before ${node} is fenced; ${node} then resets itself if it returns`,
+          `${text}, so it may fail over before ${node} is fenced; ${node} then resets itself if it returns with the volume in use`,
           {
             node,
             resource,
