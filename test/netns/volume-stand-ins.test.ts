@@ -86,10 +86,13 @@ resource systole-wiki {
 END
 printf 'global { usage-count no; }\\ninclude "%s";\\n' $top/etc/drbd.d/systole-wiki.res >$top/run/drbd.conf`;
 
-/** The peer is a second device in the same kernel, with a copy of the disk. The device then grows to the size that both disks allow. */
+/** The peer is a second device in the same kernel, with a copy of the disk. */
+const startPeer = `drbdsetup new-resource peer; drbdsetup new-minor peer 101 0; drbdmeta 101 v08 $peer internal apply-al
+drbdsetup attach 101 $peer $peer internal; drbdsetup connect peer 127.0.0.2:7800 127.0.0.1:7800 --protocol=C --connect-int=1`;
+
+/** The device then grows to the size that both disks allow. */
 const peerConnects: Event = {
-  real: `drbdsetup new-resource peer; drbdsetup new-minor peer 101 0; drbdmeta 101 v08 $peer internal apply-al
-drbdsetup attach 101 $peer $peer internal; drbdsetup connect peer 127.0.0.2:7800 127.0.0.1:7800 --protocol=C --connect-int=1
+  real: `${startPeer}
 timeout 60 sh -c 'until drbdsetup dstate 100 | grep UpToDate/UpToDate; do sleep 0.2; done'`,
   standIn: `${storing('drbd', { ...inSync, peerRole: 'Secondary', sizeKib: 131_032 })}; ${storing('disks/sdb', { sectors: 262_064 })}`,
 };
@@ -202,31 +205,57 @@ const afterEnlarging: readonly Step[] = [
   findId,
 ];
 
-const storage: readonly Step[] = [
-  {
-    real: 'modprobe loop; truncate -s 128M /run/disk /run/peer; top= disk=$(losetup -f --show /run/disk) peer=$(losetup -f --show /run/peer)',
-    standIn: 'top=. disk=./dev/sdb',
-  },
-  ...setUp,
-  ...withPeer,
-  ...alone,
-  ...afterEnlarging,
-];
+const createDisks: Event = {
+  real: 'modprobe loop; truncate -s 128M /run/disk /run/peer; top= disk=$(losetup -f --show /run/disk) peer=$(losetup -f --show /run/peer)',
+  standIn: 'top=. disk=./dev/sdb',
+};
+
+const storage: readonly Step[] = [createDisks, ...setUp, ...withPeer, ...alone, ...afterEnlarging];
 
 const withoutKernel = tooSlow ?? notHere ?? needs('/usr/bin/linux.uml', '/usr/bin/socat', '/usr/sbin/drbdadm').unmet;
 
+async function realTranscript(steps: readonly Step[]): Promise<readonly string[]> {
+  const lab = await Lab.open({
+    nodes: ['n1'],
+    build: (node, { network, folder }) =>
+      new KernelMachine(node, { networks: [network], folder: join(folder, node), number: 1 }),
+  });
+  try {
+    const { stdout } = await lab.machine('n1').tryRun(['sh', '-c', scriptOf(steps, 'real')], { timeoutMs });
+    return transcriptOf(steps, stdout);
+  } finally {
+    await lab.close();
+  }
+}
+
+const onKernel = { ...skipIf(withoutKernel), timeout: timeoutMs };
+
+test("the stand-ins for DRBD's tools and for the disks behave like the real ones", onKernel, async () => {
+  expect(standInTranscript(stopped().addDisk('sdb'), storage)).toEqual(await realTranscript(storage));
+});
+
 test(
-  "the stand-ins for DRBD's tools and for the disks behave like the real ones",
-  { ...skipIf(withoutKernel), timeout: timeoutMs },
-  async ({ onTestFinished }) => {
-    const lab = await Lab.open({
-      nodes: ['n1'],
-      build: (node, { network, folder }) =>
-        new KernelMachine(node, { networks: [network], folder: join(folder, node), number: 1 }),
-    });
-    onTestFinished(() => lab.close());
-    const { stdout } = await lab.machine('n1').tryRun(['sh', '-c', scriptOf(storage, 'real')], { timeoutMs });
-    expect(standInTranscript(stopped().addDisk('sdb'), storage)).toEqual(transcriptOf(storage, stdout));
+  'as in the simulator, a primary that has lost its disk refuses a peer that missed its writes',
+  onKernel,
+  async () => {
+    const steps: readonly Step[] = [
+      createDisks,
+      ...setUp,
+      configure,
+      ...attach,
+      handlerExits(4),
+      'drbdsetup primary 100',
+      'dd if=/dev/zero of=/dev/drbd100 bs=4k count=1 oflag=direct',
+      'drbdsetup detach 100 --force',
+      drbdadm('connect'),
+      startPeer,
+      "timeout 60 sh -c 'until grep 100:.cs:StandAlone /proc/drbd; do sleep 0.2; done'",
+      ['grep 100: /proc/drbd; dmesg', /(?<=ro:)Primary|(?<=ds:)Diskless|Can only connect to data/u],
+    ];
+    expect((await realTranscript(steps)).slice(-2)).toEqual([
+      expect.stringMatching(/^0 from/u),
+      expect.stringMatching(/^0 Primary Diskless Can only connect to data/u),
+    ]);
   },
 );
 
