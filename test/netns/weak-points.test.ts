@@ -532,7 +532,7 @@ describe('on machines with systemd', skipIf(tooSlow, notHere, needs('/lib/system
         ['rm /usr/local/bin/app', /loss of n1: .*\/usr\/local\/bin\/app is not installed on n2/, installUnit],
         [
           `rm ${unit}; systemctl mask app`,
-          /loss of n1: .*app.service is not installed on n2/,
+          /loss of n1: .*app.service is masked on n2/,
           `systemctl unmask app; ${installUnit}`,
         ],
         [`rm ${unit}`, /loss of n1: .*app.service is not installed on n2/, installUnit],
