@@ -1,9 +1,11 @@
 /** The effect of each meta attribute of resources and alerts, each operation attribute and each node attribute. */
+import { recoveryClass, servicesOfConfiguration } from '@systole/cib';
 import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { inspectUnits } from '@systole/diagnostics/findings/unit-facts';
 import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
 import { serviceData } from '@systole/services/state/service-data';
 import { LocalStandbyChecks } from '../../../packages/daemon/src/host/readiness/local-standby-checks.ts';
+import { configured } from '../../../packages/diagnostics/test/support.ts';
 import { launchByFork } from '../../../packages/linux/src/processes/launch.ts';
 import { probedServices } from '../../../packages/node/src/probes/probed-services.ts';
 import { readCib } from '../../../packages/status/src/status-report.ts';
@@ -13,6 +15,7 @@ import {
   present,
   cluster as settledCluster,
 } from '../../../packages/status/test/resilience-support.ts';
+import { fastWiki } from '../../support/fast-failover.ts';
 import type { ScriptedCluster } from '../../support/scripted-cluster.ts';
 import {
   cluster,
@@ -75,6 +78,15 @@ const standbyResults: Scenario = async (setting) => {
   );
 };
 
+/** The service of an address that a hand-written constraint ties to a clone. */
+function ownerOfAddress(cloneSetting: string, addressSetting: string): string | undefined {
+  const configuration = configured(`primitive app systemd:shop
+clone shop app ${meta(cloneSetting)}
+primitive ip ocf:systole:vip params ip=10.0.0.100 ${meta(addressSetting)}
+colocation tie 1000: ip shop`);
+  return servicesOfConfiguration(configuration).find(({ ids }) => ids.includes('ip'))?.name;
+}
+
 export const resourceMetaEffects: Effects = {
   'health-check': effect('true', ['n3'], [], (setting) =>
     cluster(
@@ -112,6 +124,13 @@ export const resourceMetaEffects: Effects = {
     const { cib } = cluster(`${address}\nprimitive app systemd:shop\ngroup shop ip app ${meta(setting)}`);
     return probedServices(cib.configuration).map(({ name }) => name);
   }),
+  'fast-failover': effect('1s', 'exclusive', 'leased', (setting) =>
+    recoveryClass(configured(fastWiki.replace('meta fast-failover=1s', meta(setting))), 'wiki-server'),
+  ),
+  'systole-service': effect('shop', 'ip', 'shop', (setting) =>
+    ownerOfAddress('systole-service=shop systole-role=main', `systole-role=address ${setting}`),
+  ),
+  'systole-role': effect('main', 'shop', 'ip', (setting) => ownerOfAddress(`systole-service=shop ${setting}`, '')),
   'prevent-external-start': effect('true', ['boot'], [], async (setting) => {
     const services = unitServices(cluster(`primitive shop systemd:shop ${meta(setting)}`).cib, 'n1', present);
     const units = await inspectUnits(['shop.service'], () =>
