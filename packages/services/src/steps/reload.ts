@@ -1,16 +1,12 @@
 /** The rules of `systole service reload`: whether it may begin, and whether it continues after each node. */
 import type { ReloadResult } from '@systole/api';
-import { failsClients, type InstanceReachability } from '@systole/cib';
+import { failsClients } from '@systole/cib';
 import { indented, sh, type SystoleError } from '@systole/kernel';
 import { describeStall } from '@systole/pe';
 import { refused } from '@systole/procedures/run';
+import { lastInstanceWarning, type Selection } from './restart-order.ts';
 
-export interface Reload {
-  readonly name: string;
-  /** The nodes to reload, in order. */
-  readonly order: readonly string[];
-  /** The verdicts of the client probes before the first reload. */
-  readonly verdicts: readonly InstanceReachability[];
+export interface Reload extends Selection {
   readonly isForced: boolean;
 }
 
@@ -46,16 +42,8 @@ export function admitReload(reload: Reload, results: ReadonlyMap<string, ReloadR
     ...(unsupported === ''
       ? []
       : [`${unsupported} cannot be reloaded, and is skipped; to restart it, run: ${restart}`]),
-    ...lastInstanceWarning(reload),
+    ...lastInstanceWarning(reload, 'a failed reload'),
   ];
-}
-
-/** `--node` skips the instances that would otherwise test the configuration first. */
-function lastInstanceWarning({ name, order, verdicts }: Reload): readonly string[] {
-  const others = verdicts.filter(({ service, node }) => service === name && !order.includes(node));
-  return others.length > 0 && others.every(failsClients)
-    ? [`warning: ${name} is unreachable on every other node, so a failed reload would interrupt it`]
-    : [];
 }
 
 /** A problem ends the reload. `result` is undefined if the node did not respond. */

@@ -91,6 +91,23 @@ export function restartOrder(state: ClusterState, service: ServiceParts): readon
   );
 }
 
+/** The instances that a deploy or a reload applies to. */
+export interface Selection {
+  readonly name: string;
+  /** Their nodes, in order. */
+  readonly order: readonly string[];
+  /** The verdicts of the client probes before it begins. */
+  readonly verdicts: readonly InstanceReachability[];
+}
+
+/** `--node` skips the instances that would otherwise be repaired first, and could then take over. */
+export function lastInstanceWarning({ name, order, verdicts }: Selection, hazard: string): readonly string[] {
+  const others = verdicts.filter(({ service, node }) => service === name && !order.includes(node));
+  return order.length > 0 && others.length > 0 && others.every(failsClients)
+    ? [`warning: ${name} is unreachable on every other node, so ${hazard} would interrupt it`]
+    : [];
+}
+
 /** The nodes that a deploy would restart, in order. `node` limits it to one instance. @throws SystoleError if it cannot run. */
 export function planDeploy(state: ClusterState, name: string, node?: string): readonly string[] {
   const service = serviceNamed(state.cib.configuration, name);

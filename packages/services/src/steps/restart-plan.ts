@@ -1,5 +1,5 @@
 /** What `service deploy` and `service set` restart, and the rules that a rolling restart and a restart in place share. */
-import { type Cib, resourceIdOf, type ServiceParts, unreachableNodes } from '@systole/cib';
+import { type Cib, reachabilityIn, resourceIdOf, type ServiceParts, unreachableNodes } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { banId } from '@systole/language/edits/placement';
 import { restartInstance } from '@systole/language/edits/restart';
@@ -36,6 +36,12 @@ const interrupts = (name: string, node: string, reason: string): Failure => ({
 export const isLastInstance = (name: string, node: string): Failure =>
   interrupts(name, node, 'no other node has a healthy instance');
 
+/** Such an instance may serve clients even if it fails the probes, because a firewall may block only the other nodes. */
+const isListening = (cib: Cib, name: string, node: string): boolean =>
+  !reachabilityIn(cib).some(
+    (one) => one.service === name && one.node === node && one.state === 'unreachable' && one.reason === 'not-listening',
+  );
+
 /** Undefined if the service stays available while this node's instance restarts. */
 export function outageWithout(round: ServiceRound, service: ServiceParts, node: string): ServiceDecision {
   const { cib, state, present, procedure, reply } = round;
@@ -43,7 +49,8 @@ export function outageWithout(round: ServiceRound, service: ServiceParts, node: 
   const serving = copiesOf(state, service).flatMap((one) => (one.isServing ? one.node : []));
   if (isForced(procedure) || !serving.includes(node)) return undefined;
   const others = successorsOf(state, service, node);
-  if (others.length === 0) return isLastInstance(name, node);
+  if (others.length === 0)
+    return serving.some((one) => one !== node && isListening(cib, name, one)) ? undefined : isLastInstance(name, node);
   const current = holdersOf(state, service);
   // A node that has yet to be fenced holds up the predicted move, and the restart with it.
   if (!current.includes(node) || state.nodes.some(({ isUnclean }) => isUnclean)) return undefined;

@@ -275,6 +275,15 @@ describe('with only one reachable instance', () => {
     expect(rollback).toMatchObject({ code: 'refused', cause: expect.stringContaining('no other node has a healthy') });
   });
 
+  test.for(['no-answer', 'http-error'])('it proceeds if another instance only fails the probes: %s', (reason) => {
+    const blocked = { [`${reachabilityPrefix}web`]: JSON.stringify({ ...verdict, reason }) };
+    const cib = withAttributeUpdate(before, { node: 'n3', values: blocked });
+    const step = 'restarting web on n1';
+    expect(drive(beginDeploy(cib, present, { name: 'web', node: 'n1' }, author), 'n1', listening, step).step).toBe(
+      step,
+    );
+  });
+
   test('a deploy to all nodes begins with the others', () => {
     const step = 'restarting web on n2';
     expect(drive(beginDeploy(before, present, { name: 'web' }, author), 'n1', listening, step).step).toBe(step);

@@ -1,5 +1,5 @@
 /** `systole service deploy`: runs the procedure, and explains the state in which a failed release has left the service. */
-import type { ServiceParts } from '@systole/cib';
+import { reachabilityIn, type ServiceParts } from '@systole/cib';
 import { defined, indented, sh, SystoleError } from '@systole/kernel';
 import type { Failure } from '@systole/procedures/driven-record';
 import { stateOf } from '@systole/procedures/services';
@@ -7,6 +7,7 @@ import { serviceNamed } from '@systole/services/parts';
 import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
 import { startedSince } from '@systole/services/steps/copies';
 import { awaitNeededServices } from '@systole/services/steps/needed-services';
+import { lastInstanceWarning } from '@systole/services/steps/restart-order';
 import { present } from '../../host/time-zone.ts';
 import { deployOptions } from '../../options/service.ts';
 import { durationArgument } from '../../shell/arguments.ts';
@@ -40,6 +41,8 @@ export async function deploy(context: Context, args: readonly string[]): Promise
     const service = serviceNamed(cib.configuration, name);
     await checkStandbys(context, cib, service);
     if (!service.isCloned) context.remark(`${name} runs on one node at a time, so it is unavailable while it restarts`);
+    const selection = { name, order: plan.nodes, verdicts: reachabilityIn(cib) };
+    for (const text of lastInstanceWarning(selection, 'this restart')) context.remark(text);
     if (context.options.isDryRun)
       return context.answer(
         { service: name, order: plan.nodes },
