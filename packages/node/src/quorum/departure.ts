@@ -35,6 +35,12 @@ export interface Votes {
 const countsOnDevice = ({ settings, status }: Pick<Votes, 'settings' | 'status'>): boolean =>
   settings.device?.kind === 'arbiter' ? status.deviceLeaseMs > 0 : status.hasOldLease !== true;
 
+const suffice = (
+  members: readonly string[],
+  { settings, status }: Pick<Votes, 'settings' | 'status'>,
+  hasDeviceVote: boolean,
+): boolean => enoughVotes(members.map(nodeIdOf), status.memory, [], hasDeviceVote, quorumRules(settings));
+
 /**
  * Whether these members would have quorum by themselves. Every new view lacks the arbiter's vote for a moment, which is no
  * reason to stop services, so a pending vote counts.
@@ -43,7 +49,7 @@ export function haveQuorum(members: readonly string[], votes: Pick<Votes, 'setti
   const { settings, status } = votes;
   const hasDeviceVote =
     countsOnDevice(votes) || (settings.device?.kind === 'arbiter' && status.isGrantPending === true);
-  return enoughVotes(members.map(nodeIdOf), status.memory, [], hasDeviceVote, quorumRules(settings));
+  return suffice(members, votes, hasDeviceVote);
 }
 
 /** Whether these members have quorum only together with `node`, whatever a quorum device votes. */
@@ -52,10 +58,8 @@ export function isLastVote(
   members: readonly string[],
   votes: Pick<Votes, 'settings' | 'status'>,
 ): boolean {
-  const suffice = (names: readonly string[], hasDeviceVote: boolean): boolean =>
-    enoughVotes(names.map(nodeIdOf), votes.status.memory, [], hasDeviceVote, quorumRules(votes.settings));
   const others = members.filter((name) => name !== node);
-  return suffice(members, false) && !suffice(others, true);
+  return suffice(members, votes, false) && !suffice(others, votes, true);
 }
 
 /** Whether the members that stay would have to give up their resources without this one. */
@@ -78,8 +82,7 @@ export function isNeededForQuorum(node: string, { members, cib, fencing, setting
 export function witnessHolder({ members, cib, fencing, settings, status }: Votes, view: View): string | undefined {
   if ((settings.device?.kind ?? 'arbiter') === 'arbiter' || runsWithoutQuorum(cib, members)) return undefined;
   const staying = stayingMembers(cib, members, fencing);
-  const needsWitness = (names: readonly string[]): boolean =>
-    !enoughVotes(names.map(nodeIdOf), status.memory, [], false, quorumRules(settings));
+  const needsWitness = (names: readonly string[]): boolean => !suffice(names, { settings, status }, false);
   const [holder, ...others] = view.members.flatMap(({ node }) => staying.filter((name) => nodeIdOf(name) === node));
   return (status.deviceLeaseMs > 0 || needsWitness(staying)) && needsWitness(others) ? holder : undefined;
 }
