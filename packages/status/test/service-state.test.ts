@@ -120,6 +120,16 @@ test.for([
   }).toEqual({ incident: isDown, plugin: isDown, alert: isDown, console: isDown, service: isDown, resilience: isDown });
 });
 
+test.for([
+  ['service-add', 'the disk has failed', 'degraded'],
+  ['service-add', undefined, 'resilient'],
+  ['reboot', 'the command has failed', 'resilient'],
+] as const)('beside a procedure of the kind %s with the failure "%s", the cluster is %s', ([kind, failure, state]) => {
+  const author = { runId: 'a', user: 'root', node: 'n1', holder: 'n1' };
+  const procedure = { ...author, kind, command: kind, step: 'restoring', startedAt: now, ...(failure && { failure }) };
+  expect(withCurrentOutages(summarizeLosses([], []), report({ procedure }), now * 1000).state).toBe(state);
+});
+
 test('an unmanaged service that has failed is still down', () => {
   const failure = { ...done('start', 50), id: 'db_last_failure_0', exitCode: 1 };
   const cib = cibOf(withMeta('is-managed', 'false'), [failure, done('stop', 40, 2)]);

@@ -1,6 +1,7 @@
 /** The predictions cover only services that are running, so the summary gives no assurance while one is down. */
 import type { Resilience, StatusReport } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
+import { describeProcedure, hasEnded, isServiceProcedure } from '@systole/cib';
 import { sh, unavailableCause } from '@systole/kernel';
 import { isDown, keepsFailingCheck, type ServiceState, servicesOf } from '@systole/pe/services';
 import { listed } from './loss-facts.ts';
@@ -31,21 +32,36 @@ function outages(report: StatusReport, now: number): ReadonlyMap<string, string>
   return found;
 }
 
-export function withCurrentOutages(resilience: Resilience, report: StatusReport, now: number): Resilience {
+type Outage = Readonly<Record<'text' | 'fix', string>>;
+
+function serviceOutage(report: StatusReport, now: number): Outage | undefined {
   const found = [...outages(report, now)];
   const [first] = found;
-  if (resilience.state !== 'resilient' || first === undefined) return resilience;
+  if (first === undefined) return undefined;
   const what = [...Map.groupBy(found, ([, state]) => state)].map(([state, rows]) => {
     const names = namesIn(report).all(rows.map(([id]) => id));
     return `${listed(names)} ${names.length === 1 ? 'is' : 'are'} ${state}`;
   });
+  return { text: what.join('; '), fix: `to find the cause, run: ${sh`systole explain ${first[0]}`}` };
+}
+
+/** A rollback that is stuck may already have deleted the resources of its service. */
+function stuckProcedure({ procedure }: StatusReport): Outage | undefined {
+  if (procedure?.failure === undefined || !isServiceProcedure(procedure) || hasEnded(procedure)) return undefined;
+  return { text: `${describeProcedure(procedure)} has failed`, fix: 'fix the cause, and run: systole cluster cancel' };
+}
+
+export function withCurrentOutages(resilience: Resilience, report: StatusReport, now: number): Resilience {
+  if (resilience.state !== 'resilient') return resilience;
+  const outage = serviceOutage(report, now) ?? stuckProcedure(report);
+  if (outage === undefined) return resilience;
   const { risk, otherWeakPoints = [], ...rest } = resilience;
   const risks = [...(risk === undefined ? [] : [risk]), ...otherWeakPoints];
   return {
     ...rest,
     state: 'degraded',
-    summary: `Already degraded: ${what.join('; ')}`,
-    fix: `to find the cause, run: ${sh`systole explain ${first[0]}`}`,
+    summary: `Already degraded: ${outage.text}`,
+    fix: outage.fix,
     ...(risks.length === 0 ? {} : { otherWeakPoints: risks }),
   };
 }
