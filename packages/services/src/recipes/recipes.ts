@@ -122,7 +122,7 @@ const database: Recipe = {
     address,
     ...addressOptions,
   ],
-  text: `primitive {id}-fs ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} meta standby-files={directory} standby-check="test -b '{device}'" ${diskSpaceCheck} op start timeout=60s interval=0 op stop timeout=60s interval=0 op monitor interval=20s timeout=40s
+  text: `primitive {id}-fs ocf:heartbeat:Filesystem params device={device} directory={directory} fstype={fstype} options=dirsync meta standby-files={directory} standby-check="test -b '{device}'" ${diskSpaceCheck} op start timeout=60s interval=0 op stop timeout=60s interval=0 op monitor interval=20s timeout=40s
 primitive {id}-server systemd:{service} op start timeout={start_timeout} interval=0 op stop timeout={stop_timeout} interval=0 op monitor interval=10s timeout=100s meta prevent-external-start=true{files? meta standby-files={files}}{check? meta standby-check={check}}{url? meta health-check={url}}
 ${vipLine('{id}-ip')}
 group {id} {id}-fs {id}-server {id}-ip meta allow-duplicates=false`,
