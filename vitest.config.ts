@@ -180,6 +180,7 @@ const alone = [
   'shared-volume-group',
   'starvation',
   'upgrade-packages',
+  'upgrade-volume',
   'volume-stand-ins',
 ].map((name) => `test/netns/${name}.test.ts`);
 
