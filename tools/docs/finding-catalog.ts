@@ -140,7 +140,8 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'roll.stalled': 'A change of a hot standby has failed on one node, so the other nodes keep the old definition.',
   'run.full': "The file system for a node's runtime files, usually `/run`, is full.",
   'service.unreachable': 'A service is running, but other nodes can no longer connect to its floating address.',
-  'service.unverified': 'No other node has ever connected to a service, so client access is not verified.',
+  'service.unverified':
+    'No other node has ever connected to a service, or it denies their requests, so client access is not verified.',
   'settings.differ':
     'A cluster-wide setting is not the same on all nodes, usually after a configuration file was edited.',
   'settings.outdated': 'A node cannot save a change of the cluster settings in its configuration file.',

@@ -50,11 +50,11 @@ export class ResourceNames {
     return (this.partOf(id) && partOperations[operation]) ?? fallback;
   }
 
-  /** For a sentence that has already named the service: `it`, `php8.2-fpm`, `its data`. */
-  withinService(id: string): string {
+  /** For a sentence that has already named the service: `it`, `php8.2-fpm`, `its data`. `sole` stands for its only program. */
+  withinService(id: string, sole: string = 'it'): string {
     const part = this.partOf(id);
     if (part === undefined) return id;
-    if (part.name === undefined) return 'it';
+    if (part.name === undefined) return sole;
     return part.kind === 'program' ? part.name : `its ${part.name}`;
   }
 

@@ -152,6 +152,10 @@ export function describeUnhealthy(services: readonly ServiceRow[] = []): string 
     named(
       services.filter(({ state }) => state === 'unknown'),
       'Not monitored:',
+    ) ??
+    named(
+      services.filter(({ clients }) => clients?.reason === 'denied'),
+      'Denying requests:',
     )
   );
 }

@@ -47,7 +47,7 @@ export function renderStatus(rawReport: StatusReport, view: StatusView, resilien
   const isDown = view.showsFindings !== true && incidents[0]?.level === 'down';
   const unhealthy = describeUnhealthy(report.services);
   const verdict = unhealthy === undefined ? paint('green', 'Cluster is healthy.') : paint('yellow', `${unhealthy}.`);
-  const hasOnlyNotes = findings.length > 0 && findings.every((one) => isUntestedNote(one, report));
+  const hasOnlyNotes = findings.length > 0 && findings.every(isUntestedNote);
   const summary = problems === '' ? [verdict] : hasOnlyNotes ? [problems, verdict] : [problems];
   const health = [...summary, ...(isDown ? [] : resilienceLines(report, resilience, paint))];
   const parts = [

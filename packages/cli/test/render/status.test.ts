@@ -43,6 +43,7 @@ describe('the status', () => {
 
   test.for([
     [{ state: 'degraded' }, 'Degraded: shop.'],
+    [{ state: 'healthy', clients: { state: 'unverified', reason: 'denied' } }, 'Denying requests: shop.'],
     [{ state: 'unknown', isUnmonitored: true }, 'Not monitored: shop.'],
   ] as const)('is OK, but not healthy, beside a service that has no finding: %j', ([state, verdict]) => {
     const status = report({ services: [{ ...shop, ...state }] });
@@ -177,7 +178,9 @@ test.for([
   ['denied', false],
 ] as const)('beside the note for %s, the cluster is called healthy: %s', ([reason, isHealthy]) => {
   const row = { service: 'web', node: 'n1', hasAddress: true, state: 'unverified', reason, callId: 1 } as const;
-  const text = renderStatus(report({ reachability: [row] }), view);
+  const web = { name: 'web', isCloned: false, resources: ['web'], addresses: [], instances: [] };
+  const services = [{ ...web, state: 'healthy', clients: { state: 'unverified', reason } } as const];
+  const text = renderStatus(report({ reachability: [row], services }), view);
   expect(text).toContain('client access to web is not verified');
   expect(text.includes('Cluster is healthy.')).toBe(isHealthy);
 });

@@ -22,14 +22,10 @@ export const reachabilityFindings = ({
 }: Pick<StatusReport, 'reachability'>): readonly StatusFinding[] => reachability.flatMap(findingsOf);
 
 /**
- * Whether a finding only notes that a service has never been tested. That may be intended and permanent, so it does not replace "Cluster is
- * healthy", which scripts search for.
+ * Whether a finding only notes that client access is not verified. That may be intended and permanent, so it does not replace the
+ * verdict, such as "Cluster is healthy", which scripts search for.
  */
-export const isUntestedNote = (
-  { code }: StatusFinding,
-  { reachability = [] }: Pick<StatusReport, 'reachability'>,
-): boolean =>
-  code === 'service.unverified' && !reachability.some((row) => row.state === 'unverified' && row.reason === 'denied');
+export const isUntestedNote = ({ code }: StatusFinding): boolean => code === 'service.unverified';
 
 function findingsOf(row: ReachabilityRow): readonly StatusFinding[] {
   const { service, node, hasAddress } = row;

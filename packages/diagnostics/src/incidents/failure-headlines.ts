@@ -87,8 +87,7 @@ function actorOf(subject: Subject, names: ResourceNames): string {
   const { ids, service } = subject;
   if (isAboutPart(subject) || subjectsOf(subject, names).length > 1 || names.partOf(service.name) === undefined)
     return they(ids);
-  const parts = ids.map((id) => names.withinService(id));
-  return inWords(parts.map((part) => (part === 'it' && parts.length > 1 ? 'its program' : part)));
+  return inWords(ids.map((id) => names.withinService(id, ids.length > 1 ? 'its program' : 'it')));
 }
 
 const verbs: Readonly<Record<string, string>> = {

@@ -28,9 +28,7 @@ export async function health(context: Context): Promise<number> {
   const units = hazards.filter((hazard) => !isInformational(hazard)).map(({ text, advice }) => `${text}; ${advice}`);
   const machine = [...(await bootConflicts(report.resources)), ...preflight()];
   const setup = await setupChecks(context, cib.configuration);
-  const { notes = [], problems = [] } = Object.groupBy(troubles, (one) =>
-    isUntestedNote(one, report) ? 'notes' : 'problems',
-  );
+  const { notes = [], problems = [] } = Object.groupBy(troubles, (one) => (isUntestedNote(one) ? 'notes' : 'problems'));
   const unhealthy = problems.length === 0 ? describeUnhealthy(report.services) : undefined;
   const lines = [
     ...problems.map(formatStatusFinding),
