@@ -473,6 +473,23 @@ describe('a requested restart', () => {
   });
 });
 
+describe('a new group member, with the other nodes banned', () => {
+  const pair = (): Scenario => established(`${group('a')}\nlocation third web -inf: n3`);
+  const addition = `${server('b')}\nmodgroup servers add b`;
+  const ban = 'location second web -inf: n2';
+
+  test('does not reach the last instance if it has failed there', () => {
+    const cluster = pair().configure(addition);
+    run(cluster, { 'start b n2': 1 });
+    expect(run(cluster.configure(ban))).not.toContain('n1');
+    expect(rollOf(cluster)?.state).toBe('lastInstance');
+  });
+
+  test('starts if the bans are older', () => {
+    expect(run(pair().configure(ban).settle().configure(addition))).toContain('start b n1');
+  });
+});
+
 describe('the verdict of the client probes', () => {
   const reachable: Reachability = { state: 'reachable' };
   const unreachable: Reachability = { state: 'unreachable', reason: 'no-answer', cause: 'refused', isAvoided: true };

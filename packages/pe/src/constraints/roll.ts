@@ -26,8 +26,8 @@ export interface Seat {
   readonly upSince: number;
   /** When the oldest copy started; infinite if nothing runs. */
   readonly startedAt: number;
-  /** When everything here was stopped with the current parameters, or else `-Infinity`. */
-  readonly stoppedAt: number;
+  /** When each primitive was stopped here with its current parameters, or else `-Infinity`. */
+  readonly stoppedAt: ReadonlyMap<string, number>;
   /** An operation, a recovery or a cleanup is in progress or due. */
   readonly isBusy: boolean;
   /** A check is failing, or a stop has failed. */

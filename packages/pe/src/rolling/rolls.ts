@@ -25,7 +25,7 @@ import { followsHotStandby } from '../placement/links.ts';
 import { isAllowed } from '../placement/scope.ts';
 import { testFiles, testReachability } from './instance-tests.ts';
 import { neededServicesDown } from './needed-services.ts';
-import { seatsOf } from './seats.ts';
+import { hasTriedUpdate, seatsOf } from './seats.ts';
 
 /** How long an updated instance must stay up before the next one follows. Records have whole seconds, so it is 5 to 6 s. */
 const defaultUptimeSeconds = 6;
@@ -165,18 +165,16 @@ function rollOf(
       (isUp(seat) || (!isUp(next) && seat.running.length > 0)) &&
       needed.every((id) => seat.running.some(({ configId }) => configId === id)),
   );
-  // Banning the node on which new parameters have stalled must not pass them on to the last instance.
+  const requests = clonesOf(family)
+    .flatMap(primitivesOf)
+    .flatMap(({ definition }) => restartRequestOf(definition) ?? []);
+  // Banning the node on which a change has stalled must not pass it on to the last instance.
   const hasLostPeer =
-    next.restartReasons.size === 0 &&
-    !next.hasOtherMembers &&
-    all.some(({ node, stoppedAt }) => !welcoming.has(node) && stoppedAt > next.startedAt);
+    requests.length === 0 && all.some((seat) => !welcoming.has(seat.node) && hasTriedUpdate(seat, next));
   const mayGetPeer =
     standbys.some(({ max }) => max > 1) &&
     (welcoming.values().some((node) => !isAvailable(node)) || later.length > 0 || troubled.length > 0 || hasLostPeer);
 
-  const requests = clonesOf(family)
-    .flatMap(primitivesOf)
-    .flatMap(({ definition }) => restartRequestOf(definition) ?? []);
   const isForced = requests.some((one) => one.isForced === true);
   const uptimeSeconds = requests.find((one) => one.uptimeSeconds !== undefined)?.uptimeSeconds ?? defaultUptimeSeconds;
   // An instance that serves nobody has nothing to lose, and a changed monitor affects no client.

@@ -85,7 +85,7 @@ function seatOn(context: ChangeContext, node: Node, all: readonly Part[]): Seat 
     restartReasons,
     upSince: isUp ? Math.max(...running.map(({ history }) => passingSince(history))) : Infinity,
     startedAt: Math.min(...running.map(({ history }) => activeSince(history))),
-    stoppedAt: parts.length === 0 ? -Infinity : Math.min(...parts.map((part) => stopTimeOf(context, part))),
+    stoppedAt: new Map(parts.map((part) => [part.instance.configId, stopTimeOf(context, part)])),
     isBusy: parts.some(isBusy),
     isFailing: running.some(({ instance, history }) => instance.isBlocked || hasWarning(history)),
     hasFailed: parts.some((part) => hasCurrentFailure(context, part)),
@@ -99,6 +99,13 @@ function stopTimeOf(context: ChangeContext, part: Part): number {
   const stop = history.source.operations.find(({ operation }) => operation === 'stop');
   const isCurrent = stop !== undefined && changeOf(context, instance, history.node, stop) === undefined;
   return isCurrent ? (stop.lastChange ?? -Infinity) : -Infinity;
+}
+
+/** Whether an instance that is now stopped has run with the parameters or the new members that `outdated` lacks. */
+export function hasTriedUpdate({ stoppedAt }: Seat, { added, restartReasons, startedAt }: Seat): boolean {
+  const tried = new Set([...stoppedAt].flatMap(([id, at]) => (at > startedAt ? id : [])));
+  if (added.size > 0) return !tried.isDisjointFrom(added);
+  return restartReasons.size === 0 && tried.size > 0 && tried.size === stoppedAt.size;
 }
 
 /** A probe alone proves nothing, but it is no sign of trouble either. */
