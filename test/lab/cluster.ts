@@ -234,8 +234,10 @@ export class Lab {
   /** Runs the shell on a node. @throws Error if it fails. */
   async systole(node: string, ...words: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.trySystole(node, words);
-    if (code !== 0) throw new Error(`systole ${words.join(' ')} on ${node} exited with ${code}: ${stderr}${stdout}`);
-    return stdout;
+    if (code === 0) return stdout;
+    // A command that was killed at its timeout has not said what it was waiting for.
+    const state = code === 255 ? `\n${await this.describe()}` : '';
+    throw new Error(`systole ${words.join(' ')} on ${node} exited with ${code}: ${stderr}${stdout}${state}`);
   }
 
   trySystole(node: string, words: readonly string[], input?: string): Promise<Finished> {

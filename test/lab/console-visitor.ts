@@ -62,7 +62,13 @@ export class Visitor {
 
   async preview(button: string): Promise<void> {
     await this.press(button);
-    await this.dialog.getByText('Equivalent command').waitFor();
+    try {
+      await this.dialog.getByText('Equivalent command').waitFor();
+    } catch (error) {
+      throw new Error(`"${button}" shows no preview:\n${await this.page.locator('body').innerText()}`, {
+        cause: error,
+      });
+    }
   }
 
   async apply(): Promise<void> {

@@ -314,7 +314,9 @@ describe.for(ways)('the console, by %s', { ...skipIf(unmet, notHere), timeout: 4
   });
 
   flow('shows the phases of the failover, with the same numbers as the shell', async () => {
-    await cluster.runsOn('www', 'n2');
+    // The service returns to its preferred node, and that outage must have ended too.
+    await expect.poll(() => cluster.runsOn('www', 'n2'), { timeout: 60_000 }).toBe('n1');
+    await cluster.lab.settled(nodes);
     const [www] = JSON.parse(await cluster.lab.systole('n2', 'availability', 'www', '--json')) as [Availability];
     const { from = 0, to = 0 } = www.outages.findLast(({ cause }) => /n1 .*lost/.test(cause)) ?? {};
     await root.navigate('Timeline');

@@ -117,6 +117,16 @@ describe('a timeout', () => {
     expect(scene.performed('failed').steps).toEqual(['reboot a@n2', 'reboot b@n1']);
   });
 
+  test.for([
+    ['would delay the watchdog', {}, { watchdogMs: 1000 }],
+    ['would change an unfencing', { action: 'on' }, {}],
+  ] as const)('of the query ignores a late offer that %s', ([, request, around]) => {
+    const scene = new Scene(request, around);
+    scene.operation.answered('n2', [offer('a', false)]);
+    scene.expire('query').operation.answered('n1', [offer('b')]);
+    expect(scene.performed('failed').steps).toEqual([expect.stringContaining('a@n2')]);
+  });
+
   test('of a step tries the next device, and ignores the late result', () => {
     const scene = new Scene().offered('a', 'b').expire('step');
     scene.operation.performed('n2', 1, 'ok', '');
