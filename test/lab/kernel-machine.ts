@@ -6,6 +6,7 @@
  * Commands reach it over a private link that is not part of the lab's networks, where each connection to a port runs
  * one command.
  */
+import { once } from 'node:events';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -79,8 +80,9 @@ export class KernelMachine extends Machine {
     return this.#power !== undefined;
   }
 
+  /** The kernel's output closes after its exit, and only then can the machine be powered on again. */
   override get off(): Promise<unknown> {
-    return this.#power?.ended ?? Promise.resolve();
+    return this.#power === undefined ? Promise.resolve() : once(this.#power.process, 'close');
   }
 
   override get pid(): number {
