@@ -27,7 +27,7 @@ describe('fast failover', { ...skipIf(tooSlow, notHere, needs('debootstrap').unm
   async function failOver(begin: (node: string) => Promise<unknown>, end: (node: string) => Promise<unknown>) {
     const { lab } = trio.cluster;
     const { active, standby } = await trio.untilRedundant();
-    expect(await trio.systole('status')).toContain('fast failover');
+    expect(await trio.systole('status')).toMatch(/fast failover$/mu);
     let wasReset = false;
     void lab.machine(active).off.then(() => (wasReset = true));
     const since = Date.now();

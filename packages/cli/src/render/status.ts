@@ -168,7 +168,7 @@ function serviceLines({ services = [] }: StatusReport, view: StatusView, paint: 
         serviceRemark(service),
         nodes.length > 0 &&
           failover?.isFast !== undefined &&
-          (failover.isFast ? 'fast failover' : 'a failover waits for fencing'),
+          (failover.isFast ? 'fast failover' : 'fast failover is unavailable'),
       ];
       return [name, paint(serviceStyles[state], state), notes.filter(Boolean).join('; ')];
     });
