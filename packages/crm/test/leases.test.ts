@@ -142,6 +142,9 @@ test('a takeover is noticed beside the volume of another service', () => {
     constraints: [soleCopyRecord({ name: 'wiki', clone: 'wiki-data' }, 'n2', 'created')],
   };
   expect(takenOverService({ ...emptyCib, status, configuration }, 'n1', running)).toBe('wiki');
+  const constraints = [soleCopyRecord({ name: 'mail', clone: 'mail-data' }, 'n2', 'created')];
+  const onlyMail = { ...emptyCib, status, configuration: { ...configuration, constraints } };
+  expect(takenOverService(onlyMail, 'n1', running)).toBeUndefined();
 });
 
 test('an expiry is announced once, however long its delivery takes', () => {

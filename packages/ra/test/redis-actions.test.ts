@@ -1,77 +1,10 @@
-/** The actions of `ocf:systole:redis` on the node `b`, with a script in place of `redis-cli`. The contract tests use real servers. */
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import { tmpdir, userInfo } from 'node:os';
-import { dirname, join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
-import { attributeTool } from '../contract/redis-pair.ts';
+/** The actions of `ocf:systole:redis`, with a stand-in for the server. The contract tests use real servers. */
+import { globSync, rmSync, utimesSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { fullId, info, type Node, open, replica } from './redis-node.ts';
 
-const agent = join(import.meta.dirname, '../agents/redis/redis');
-
-/** Runs the script HOST.COMMAND if there is one, and otherwise answers OK. */
-const client = `#!/bin/sh
-cd "\${0%/*}"; host=$3; shift 5; echo "$*" >>commands
-if [ -e "$host.$1" ]; then . "./$host.$1"; else echo OK; fi`;
-
-type Files = Readonly<Record<string, string>>;
-type Node = Awaited<ReturnType<typeof open>>;
-
-const info = (fields: object) =>
-  `printf '${Object.entries(fields)
-    .map(([name, value]) => `${name}:${value}\\r\\n`)
-    .join('')}'`;
-const fullId = (id: string) => id + '0'.repeat(32);
-const replica = { role: 'slave', master_host: '127.0.0.1', master_link_status: 'down', db0: 'keys=1,expires=0' };
 const ignoresTerm = 'trap "" TERM; echo; exec sleep 600';
-
-/** `server` stands for the server's process, and prints a line when it is ready. */
-async function open(files: Files, server = 'echo; exec sleep 600') {
-  const work = mkdtempSync(join(tmpdir(), 'systole-redis-'));
-  const daemon = createServer().listen(join(work, 'socket'));
-  const child = spawn('sh', ['-c', server], { stdio: ['ignore', 'pipe', 'ignore'] });
-  onTestFinished(() => {
-    child.kill('SIGKILL');
-    daemon.close();
-    rmSync(work, { recursive: true });
-  });
-  const exited = once(child, 'exit');
-  await once(child.stdout, 'data');
-  const write = (path: string, text: string) => {
-    mkdirSync(dirname(join(work, path)), { recursive: true });
-    writeFileSync(join(work, path), `${text}\n`, { mode: 0o755 });
-  };
-  const started = readFileSync(`/proc/${child.pid}/stat`, 'utf8').split(') ')[1]?.split(' ')[19];
-  const all = {
-    'redis-cli': client,
-    attrd_updater: attributeTool,
-    crm_attribute: attributeTool,
-    'redis.conf': `dir ${work}/data`,
-    'data/dump.rdb': 'own data',
-    'run/redis-db/pid': `${child.pid} ${started}`,
-    'systole_db_REPL_INFO@cluster': 'term=2 offset=100 in-sync=a,b ids=new,old',
-    ...files,
-  };
-  for (const [path, text] of Object.entries(all)) write(path, text);
-  const read = (path: string) =>
-    existsSync(join(work, path)) ? readFileSync(join(work, path), 'utf8').trim() : undefined;
-  const act = (action: string, meta = {}) => {
-    const variables = Object.entries({ on_node: 'b', clone_max: '3', ...meta });
-    const env = {
-      PATH: `${work}:/usr/bin:/bin`,
-      SERVER: String(child.pid),
-      HA_RSCTMP: join(work, 'run'),
-      SYSTOLE_SOCKET: join(work, 'socket'),
-      OCF_RESOURCE_INSTANCE: 'db',
-      OCF_RESKEY_config: join(work, 'redis.conf'),
-      OCF_RESKEY_user: userInfo().username,
-      ...Object.fromEntries(variables.map(([name, value]) => [`OCF_RESKEY_CRM_meta_${name}`, value])),
-    };
-    return spawnSync(agent, [action], { env, encoding: 'utf8' });
-  };
-  return { work, write, read, act, signal: async () => (await exited)[1] };
-}
 
 describe('before it follows a primary, a server', () => {
   const situation = (id: string, offset: number) => ({
@@ -251,6 +184,12 @@ describe('a server that does not answer the agent', () => {
     });
     node.act('monitor');
     expect(node.read('systole_db_REPL_INFO@cluster')).toBe('term=2 offset=9 in-sync=b,c ids=new,old');
+  });
+
+  test('leaves the record of another primary alone', async () => {
+    const node = await open({ 'run/redis-db/promoted': '', '127.0.0.1.INFO': full });
+    expect(node.act('monitor').stderr).not.toContain('cannot update');
+    expect(node.read('systole_db_REPL_INFO@cluster')).toBe('term=2 offset=100 in-sync=a,b ids=new,old');
   });
 
   test.for([

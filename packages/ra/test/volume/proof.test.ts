@@ -86,6 +86,11 @@ describe('after a cold start', () => {
     },
   );
 
+  test('a loss that an operator has accepted by a forced promotion is not reported', () => {
+    const node = once().set({ cluster: { ...recordFor('n1', 'forced'), witness: '301', peerReport: '' } });
+    expect([started(node).score === '-INFINITY', node.attribute(rollback)]).toEqual([false, undefined]);
+  });
+
   test('an unproven copy that an operator has connected is not the source of a resynchronization', () => {
     const node = started(stopped().set({ cluster: { peerReport: '' } })).set({ drbd: inSync });
     expect(node.handler('before-resync-source').code).toBe(1);

@@ -236,6 +236,22 @@ describe('the rollback of service set', () => {
   });
 });
 
+test('a survey is repeated at most twice a second', () => {
+  const input = { name: 'web' };
+  const survey = { request: { type: 'survey', survey: input } } as never;
+  const step = { text: 'waiting', timeoutMs: 60_000, decide: () => survey };
+  const driver = new Driver('n1', { ...kinds, stepsOf: () => [step] });
+  let cib = begun(web, 'deploy', input);
+  const isRequested = (ms: number): boolean => {
+    const next = driver.next({ cib, present: { ...present, now: present.now + ms }, remaining: [], addressOf: String });
+    if (next !== undefined && 'cib' in next) cib = next.cib;
+    else if (next !== undefined) driver.report({ key: next.key, reply: {} });
+    return next !== undefined && 'request' in next;
+  };
+  // The first move only records the step.
+  expect([0, 0, 499, 500, 999].map(isRequested)).toEqual([false, true, false, true, false]);
+});
+
 test('a deploy keeps its turn without a command', () => {
   const cib = beginDeploy(web, present, { name: 'web' }, author);
   const { procedure } = cib.status;
