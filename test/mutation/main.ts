@@ -81,7 +81,10 @@ if (candidates.length === 0) fail(`Nothing can be mutated at ${options.at}. See 
 const sample = draw(candidates, Number(options.seed), Number(options.count));
 console.log(`Seed ${options.seed}: ${sample.length} of ${candidates.length} possible mutants`);
 if (options.list) {
-  for (const { mutant } of sample) console.log(describe(mutant));
+  // An immediate exit would truncate the output to a pipe.
+  await new Promise((resolve) => {
+    process.stdout.write(sample.map(({ mutant }) => `${describe(mutant)}\n`).join(''), resolve);
+  });
   process.exit(0);
 }
 

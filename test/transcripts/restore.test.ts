@@ -34,7 +34,11 @@ async function restore(cluster: OperatedCluster, script: string, { flags = '', o
 
 test('an empty cluster gets the configuration without a prompt, but not a member that has been removed', async () => {
   const cluster = new OperatedCluster();
-  expect(await restore(cluster, 'node gone\nprimitive web systemd:web')).toBeUndefined();
+  expect(
+    await restore(cluster, 'node gone\nnode n1 attributes rack=a\nnode far:remote\nprimitive web systemd:web'),
+  ).toBeUndefined();
+  expect(cluster.configuration).toContain('rack=a');
+  expect(cluster.output.error).not.toMatch(/(?:n1|far) is in the backup/u);
   expect(cluster.output.error).toContain('gone is in the backup, but is not a node now');
   expect(cluster.output.out).not.toContain('stonith verify');
   expect(cluster.configuration).toContain('primitive web');

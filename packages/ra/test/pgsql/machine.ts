@@ -221,6 +221,17 @@ export class Machine {
     return { code: status, stderr, calls: (this.read('calls') ?? '').replaceAll(`${root}/`, '') };
   }
 
+  /** Runs a script with the agent's functions and variables, instead of an action. Returns its output. */
+  evaluate(script: string): string {
+    this.write(
+      'agent',
+      agent.replace(/^run "\$action".*$/mu, () => `{\n${script}\n} >output`),
+    );
+    this.act('monitor');
+    this.write('agent', agent);
+    return this.read('output')?.replaceAll(`${this.root}/`, '').trim() ?? '';
+  }
+
   /** Runs actions that must succeed. */
   perform(...actions: readonly string[]): this {
     for (const action of actions) {
