@@ -47,8 +47,9 @@ continue_in_copy() {
 }
 
 # run_limited DURATION LOG COMMAND: returns 124 or 137 if the command and its children had to be terminated.
+# Linux divides CPU time between sessions, so parts that shared one would starve beside the services that they start.
 run_limited() {
-  timeout --kill-after=60 "$1" bash -c "$3" </dev/null >"$2" 2>&1 &
+  setsid timeout --kill-after=60 "$1" bash -c "$3" </dev/null >"$2" 2>&1 &
   wait $!
 }
 
