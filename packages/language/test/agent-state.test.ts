@@ -104,6 +104,14 @@ describe('a replacement of the configuration', () => {
     expect(textOf(replacementOf(written, renamed).configuration)).toContain('location stale pair -inf: n2');
   });
 
+  test('keeps the constraint with its DRBD resource if the primitive is renamed too', () => {
+    const drbd = (id: string, data: string): string =>
+      `primitive ${id} ocf:linbit:drbd params drbd_resource=${data}\nclone ${id}-clone ${id} meta promotable=true\n`;
+    const live = withAgentMarks(configured(drbd('db', 'r0')), configured(drbd('db', 'r0') + ban), true);
+    const { configuration } = replacementOf(live, configured(drbd('other', 'r1') + drbd('disk', 'r0')));
+    expect(textOf(configuration)).toContain('location stale disk-clone -inf: n2');
+  });
+
   test.for(['node n1', 'primitive web systemd:web'])('brings the state of new resources to "%s"', (live) => {
     expect(textOf(replacementOf(configured(live), written).configuration)).toContain(ban);
   });
