@@ -1,8 +1,9 @@
 /** The verdicts of members that probe one service, and see each other's reports immediately. */
 import { failsClients, type ServiceSocket } from '@systole/cib';
 import { expect, test } from 'vitest';
+import { configured } from '../../diagnostics/test/support.ts';
 import type { ProbeEffect, ProbeInput, ProbeOutcome, ProbeTarget } from '../src/probes/contract.ts';
-import { type ProbedService, runningSince } from '../src/probes/probed-services.ts';
+import { type ProbedService, probedServices, runningSince } from '../src/probes/probed-services.ts';
 import { parseReport } from '../src/probes/reports.ts';
 import { ServiceProbe } from '../src/probes/service-probe.ts';
 
@@ -99,6 +100,26 @@ test('a steady service is reachable, and a lost probe changes no report', () => 
   cluster.connect = () => ((attempts += 1) === 7 ? 'timeout' : 'open');
   for (let second = 0; second < 60; second += 1) expect(cluster.run(1) && published()).toBe(before);
   expect(['n1', 'n2'].map((node) => cluster.verdict(node)?.state)).toEqual(['reachable', 'reachable']);
+});
+
+test.for([
+  ['colocation c inf: files web', true],
+  ['colocation c inf: web ip', true],
+  ['colocation c -inf: files web', false],
+  ['order o Mandatory: files web', false],
+] as const)('with "%s", the address may be meant for another service: %s', ([constraint, sharesAddresses]) => {
+  const script = `primitive rsync systemd:rsync\nprimitive ip ocf:systole:vip params ip=${ip}\ngroup files rsync ip`;
+  const services = probedServices(configured(`${script}\nprimitive web systemd:nginx\n${constraint}`));
+  expect(services).toMatchObject([{ name: 'files', sharesAddresses }]);
+});
+
+test('such an address is unreachable only if the service has listened on it, or does so on another node', () => {
+  const elsewhere = { sockets: () => [tcp('10.0.0.1')], connect: () => 'timeout' as const };
+  const shared = (isHotStandby = false): Cluster => new Cluster(2, { isHotStandby, sharesAddresses: true });
+  expect(Object.assign(shared(), elsewhere).run(120).verdict('n1')).toMatchObject({ reason: 'shared-address' });
+  expect(after(shared(), elsewhere, 120).verdict('n1')).toMatchObject({ reason: 'not-listening', isOutage: true });
+  const sockets = (node: string) => [tcp(node === 'n1' ? '10.0.0.1' : '0.0.0.0')];
+  expect(Object.assign(shared(true), elsewhere, { sockets }).run(120).verdict('n1')).toMatchObject({ isAvoided: true });
 });
 
 test.for([2, 3])('a holder that stops answering is avoided among %i nodes', (nodes) => {

@@ -20,6 +20,7 @@ export const unreachableAlertPrefix = '#unreachable-';
  * - `only-others-reached`: a standby has never been reached on a port on which another instance has.
  * - `floating-only`: a standby listens on the floating address, but not on its node's own.
  * - `no-socket`: a standby would have to open a socket when the address arrives, which no instance has been seen to do.
+ * - `shared-address`: it has never listened on the floating address, which may be meant for a service that is colocated with it.
  * - `denied`: it accepts connections, but answers with a 4xx status to an HTTP check that used to pass, which may be intended.
  * - `failed-before`: it cannot be probed on this node now, and did not answer when it last had the floating address there.
  */
@@ -33,6 +34,7 @@ export type UnverifiedReason =
   | 'only-others-reached'
   | 'floating-only'
   | 'no-socket'
+  | 'shared-address'
   | 'denied'
   | 'failed-before';
 

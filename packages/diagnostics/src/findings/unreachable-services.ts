@@ -13,6 +13,7 @@ export const unverifiedTexts: Readonly<Record<UnverifiedReason, string>> = {
   'only-others-reached': 'other nodes have never been able to connect to it there, although they can on another node',
   'floating-only': 'it listens only on the floating address, which cannot be probed on a standby',
   'no-socket': 'it has no socket for the floating address, and has not been seen to open one when the address arrives',
+  'shared-address': 'it does not listen on the floating address, which may be meant for a colocated service',
   denied: 'it now answers the HTTP requests of another node with a 4xx status, although the local health check passes',
   'failed-before': 'it did not answer when it was last probed on this node',
 };

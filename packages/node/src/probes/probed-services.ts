@@ -5,12 +5,14 @@ import {
   declaresHotStandby,
   healthOf,
   isServiceManaged,
+  namedResources,
   type OperationRecord,
   portChecks,
   type Primitive,
   type Resource,
   resourcesWithin,
   serviceFlags,
+  type ServiceParts,
   servicesOfConfiguration,
   unconditionalValues,
 } from '@systole/cib';
@@ -23,6 +25,8 @@ export interface ProbedService {
   readonly isManaged: boolean;
   readonly servers: readonly string[];
   readonly addresses: readonly { readonly id: string; readonly ip: string }[];
+  /** Its addresses are only inferred to be its own, and a service without any is colocated with it. */
+  readonly sharesAddresses?: boolean;
   /** The ports that its configuration names, each with its health check if it has one. */
   readonly ports: readonly { readonly port: number; readonly check?: string }[];
 }
@@ -40,11 +44,20 @@ function agentPort({ agent, parameters }: Primitive): number | undefined {
   return port !== undefined && Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined;
 }
 
+/** The resources that are colocated with a service that has no address of its own. */
+function companionsIn({ constraints }: Configuration, services: readonly ServiceParts[]): ReadonlySet<string> {
+  const withoutAddress = new Set(services.flatMap(({ addresses, ids }) => (addresses.length === 0 ? ids : [])));
+  const colocated = constraints.filter((one) => one.kind === 'colocation' && (one.score ?? 0) >= 0).map(namedResources);
+  return new Set(colocated.filter((ids) => ids.some((id) => withoutAddress.has(id))).flat());
+}
+
 /** The services with a server and a floating address, unless `client-probes` is off. */
 export function probedServices(configuration: Configuration): readonly ProbedService[] {
   const byId = new Map(configuration.resources.flatMap(resourcesWithin).map((one) => [one.id, one]));
   const cloned = new Set(allPrimitives(configuration.resources.filter(isClone)).map(({ id }) => id));
-  return servicesOfConfiguration(configuration).flatMap((service) => {
+  const services = servicesOfConfiguration(configuration);
+  const companions = companionsIn(configuration, services);
+  return services.flatMap((service) => {
     const { name, servers } = service;
     // A cloned address is on every node, so a probe would not leave the observer.
     const addresses = service.addresses.filter(({ id }) => !cloned.has(id));
@@ -59,6 +72,7 @@ export function probedServices(configuration: Configuration): readonly ProbedSer
       isManaged: isServiceManaged(configuration, service),
       servers,
       addresses,
+      sharesAddresses: !service.isMarked && service.ids.some((id) => companions.has(id)),
       ports: checks.length > 0 ? checks : primitives.flatMap((one) => agentPort(one) ?? []).map((port) => ({ port })),
     };
   });

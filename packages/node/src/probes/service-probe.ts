@@ -256,6 +256,7 @@ export class ServiceProbe {
       // The address of a service that has never listened on it may be meant for something else.
       const isOutage = isTotal || this.#own.hasListened;
       const hasContrast = others.values().some((one) => isListening(one.request?.binding));
+      if (service.sharesAddresses === true && !isOutage && !hasContrast) return unverified('shared-address');
       return {
         ...notListening(this.#own.sockets, request.addresses),
         ...(isOutage && { isOutage }),
