@@ -26,17 +26,25 @@ async function startOnAll(cluster: PatchedCluster, command: string): Promise<voi
   await cluster.onAll('systemd-run --quiet --collect sh /root/patch');
 }
 
+const untilSeen = (cluster: PatchedCluster, what: string, check: () => Promise<boolean> | boolean): Promise<unknown> =>
+  cluster.lab.until(what, check, 180_000, 500).catch(async (error: unknown) => {
+    throw new Error(`${await cluster.sharedFile('log')}${await cluster.untilStatus(/Nodes/)}`, { cause: error });
+  });
+
 const untilLogged = (cluster: PatchedCluster, pattern: RegExp, count: number): Promise<unknown> =>
-  cluster.lab
-    .until(
-      `${pattern} is logged`,
-      async () => (await cluster.sharedFile('log')).match(pattern)?.length === count,
-      180_000,
-      500,
-    )
-    .catch(async (error: unknown) => {
-      throw new Error(`${await cluster.sharedFile('log')}${await cluster.untilStatus(/Nodes/)}`, { cause: error });
-    });
+  untilSeen(
+    cluster,
+    `${pattern} is logged`,
+    async () => (await cluster.sharedFile('log')).match(pattern)?.length === count,
+  );
+
+/** Watches the machines, because a reboot may end the command before it has printed its last step. */
+async function rebootAll(cluster: PatchedCluster, command: string): Promise<void> {
+  const running = new Set(cluster.nodes);
+  for (const node of running) void cluster.lab.machine(node).off.then(() => running.delete(node));
+  await startOnAll(cluster, command);
+  await untilSeen(cluster, 'every node has shut down', () => running.size === 0);
+}
 
 test(
   'a pair reboots in turn, by the timer and from a session that is lost',
@@ -94,8 +102,7 @@ describe('patching', skipIf(tooSlow, notHere, needs(...required, paf).unmet), ()
     });
     const before = await cluster.bootIds();
     await cluster.measure('systole node reboot on all nodes', async () => {
-      await startOnAll(cluster, `systole node reboot --run 'echo updated'`);
-      await untilLogged(cluster, /> n\d: rebooting/g, nodes.length);
+      await rebootAll(cluster, `systole node reboot --run 'echo updated'`);
       await cluster.untilStatus(healthy);
     });
     process.stdout.write(await cluster.sharedFile('log'));
@@ -110,8 +117,7 @@ describe('patching', skipIf(tooSlow, notHere, needs(...required, paf).unmet), ()
     );
     await cluster.untilStatus(/sick is not running/);
     const before = await cluster.bootIds();
-    await startOnAll(cluster, 'systole node reboot');
-    await untilLogged(cluster, /> n\d: rebooting/g, three.length);
+    await rebootAll(cluster, 'systole node reboot');
     await cluster.untilStatus(/^(?![\s\S]*(?:reboot of|standby|offline))[\s\S]*www +Started/, 180_000);
     expect((await cluster.bootIds()).filter((id) => before.includes(id))).toEqual([]);
   });
