@@ -227,6 +227,9 @@ export class AddressGuard {
     if (own === highestPriority || !host.answers(now)) return false;
     const priority = host.priority(now);
     if (priority !== undefined) return priority > own;
+    // The other host may be yielding to this node's probe at the same time.
+    const { isIsolated, isFailing } = this.#situation;
+    if (!isIsolated && !isFailing && this.#tenure(now) === 'established' && host.maySendPriority(now)) return false;
     return host.isAnnouncing(now) && (this.#isBelowOrdinary(now) || host.conflictMs >= claimTimeoutMs);
   }
 

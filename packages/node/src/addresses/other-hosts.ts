@@ -10,6 +10,8 @@ export type AddressClaim = { readonly hardware: string } & (
 export const claimTimeoutMs = 3000;
 /** How long a node announces against one host. It outlasts the announcements that follow a start. */
 const defenseMs = 10_000;
+/** A daemon responds to a conflict with a probe within this time, even on a busy machine. */
+const priorityWaitMs = 500;
 /** The longest wait for a host that sends no priority. */
 const foreignTimeoutMs = 300_000;
 /** Limits the memory that a flood of forged packets can take. */
@@ -70,6 +72,11 @@ export class OtherHost {
    */
   isHung(now: number): boolean {
     return now - this.#aliveAt > Math.min(claimTimeoutMs * 4 ** this.#foreignConflicts, foreignTimeoutMs);
+  }
+
+  /** Its kernel answers sooner than its daemon, so a host that has only just begun to announce may yet send a priority. */
+  maySendPriority(now: number): boolean {
+    return now - (this.#conflict?.since ?? -Infinity) < priorityWaitMs;
   }
 
   /** For how long it has kept announcing the address. */

@@ -295,3 +295,29 @@ test('an address that follows a hot standby is reported as unclaimed only once n
   standby.guard.step(situation, 20_310, { kind: 'answer', hardware: 'other' });
   expect(standby.guard.isUnclaimed).toBe(false);
 });
+
+describe('when a split heals, and the kernel of the other holder answers before its daemon', () => {
+  function contested(more: Partial<AddressSituation> = {}) {
+    const host = new Host(0, { copy: 'active', ...more });
+    host.cutOff('none');
+    const yieldsAfter = (ms: number, ...kinds: readonly ('announcement' | 'answer' | 'probe')[]): boolean => {
+      host.inbox.push(...kinds.map((kind) => ({ kind, hardware: 'other', priority: 0 })));
+      host.step(20_000 + ms);
+      return !host.hasAddress;
+    };
+    return { yieldsAfter, hasYielded: yieldsAfter(0, 'announcement', 'answer') };
+  }
+
+  test('a holder without quorum waits for its priority, so that they do not both yield', () => {
+    const { hasYielded, yieldsAfter } = contested();
+    expect([hasYielded, yieldsAfter(50, 'probe'), yieldsAfter(1000, 'answer')]).toEqual([false, false, false]);
+  });
+
+  test('it yields if no priority follows', () => {
+    expect(contested().yieldsAfter(1000, 'answer')).toBe(true);
+  });
+
+  test.for([{ isIsolated: true }, { isFailing: true }])('it does not wait if it serves nobody: %o', (more) => {
+    expect(contested(more).hasYielded).toBe(true);
+  });
+});
