@@ -1,5 +1,5 @@
 /** `systole restore` on a running node. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { emptyCib, exportCib } from '@systole/cib';
@@ -25,7 +25,7 @@ async function restore(cluster: OperatedCluster, script: string, { flags = '', o
     configuration: exportCib({ ...emptyCib, configuration: configured(`property fencing-enabled=false\n${script}`) }),
     settings: '',
     directory,
-    files: [],
+    files: [{ place: 'absolute', path: join(directory, 'certificate'), mode: 0o600, content: '' }],
   });
   writeFileSync(settings, '');
   writeFileSync(file, backup);
@@ -43,6 +43,7 @@ test('an empty cluster gets the configuration without a prompt, but not a member
   expect(cluster.output.out).not.toContain('stonith verify');
   expect(cluster.configuration).toContain('primitive web');
   expect(cluster.configuration).not.toContain('gone');
+  expect(existsSync(join(directory, 'certificate'))).toBe(false);
 });
 
 test('resources are replaced only after a confirmation', async () => {

@@ -209,3 +209,8 @@ describe('a machine whose watchdog stood still', () => {
     },
   );
 });
+
+test('a daemon that starts beside running services has one timeout to find quorum', () => {
+  const started = Object.assign(scene(), { isHeld: false });
+  expect([started.feeds(4999), started.feeds(1)]).toEqual([true, false]);
+});

@@ -221,3 +221,9 @@ describeCondition('a server that does not start gets a new copy', 'abandon_recov
   'echo FATAL: could not locate a valid checkpoint record >log': false,
   'echo FATAL: could not locate a valid checkpoint record >log; set_status n1 DISCONNECT; mark restoring': false,
 });
+
+describeCondition('an empty WAL directory is accepted', 'rm data/pg_wal/0*; has_contents wal "$data/pg_wal"', {
+  ':': false,
+  'touch data/backup_label': true,
+  'touch data/recovery.signal': true,
+});

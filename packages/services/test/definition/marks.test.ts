@@ -319,3 +319,11 @@ test('marking a service of release 0.7.0 marks its own constraints, and no other
 test('a template is not a service', () => {
   expect(members(configured('rsc_template base Dummy', all))).toEqual(expected);
 });
+
+test('an address that is a service by itself stays one when it is colocated with a clone', () => {
+  const script = `primitive nginx systemd:nginx
+clone web nginx
+primitive web-ip ocf:systole:vip params ip=10.0.0.100 meta systole-service=web-ip systole-role=main
+colocation c 1000: web-ip web`;
+  expect(members(configured(script))).toEqual({ web: 'web', 'web-ip': 'web-ip' });
+});
