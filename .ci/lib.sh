@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # What .ci/gate and .ci/search have in common. Both run from the root of the repository.
 
-commit=$(git rev-parse --short=12 HEAD)
+commit=$(git rev-parse --short=12 --verify "${COMMIT:-HEAD}^{commit}")
 results=${SYSTOLE_CI_COPY_RESULTS:-$PWD/.ci/results}
 node=node_modules/.bin/node
 export TEST_TIER=full
-unset TEST_SEED
+unset COMMIT TEST_SEED
 
 # Background jobs ignore Ctrl-C, so it is passed on to them.
 interrupt() {
@@ -83,5 +83,5 @@ list_setups() {
   $node --input-type=module -e "
     const { setups, fullyGated } = await import('./test/service-faults/table.ts');
     for (const one of setups)
-      console.log(one.name, one.kernels || one.startMs ? 'alone' : 'light', fullyGated.includes(one) ? 'all' : 'sample');"
+      console.log(one.name, one.kernels || one.startMs ? 'heavy' : 'light', fullyGated.includes(one) ? 'all' : 'sample');"
 }

@@ -55,7 +55,10 @@ export const setups: readonly Setup[] = [
 /** The set-ups that the README shows. `.ci/gate` runs every fault on them. */
 export const fullyGated: readonly Setup[] = [application, hotStandby, postgresql, volume];
 
-/** The faults that it runs on the other set-ups. `.ci/search` runs the rest. */
+/**
+ * The faults that it runs on the other set-ups, except those with emulated machines, whose examples have failover tests of their
+ * own in `test/netns`. `.ci/search` runs the rest.
+ */
 export const sampledFaults: readonly string[] = ['process killed', 'move', 'power cut, and the node returns'];
 
 /** Why a recipe or example has no column. A recipe and the example that is generated from it share an entry. */

@@ -1,14 +1,20 @@
 /**
  * `node test/simulation/broken/run.ts [PART OF A NAME]` applies each variant to a copy of the packages and runs seeds
  * until a law is violated. It prints one line per variant, and exits with status 1 if any variant survives.
+ *
+ * `--plans` selects the variants that have a saved plan. The others may need hundreds of seeds each, and `--sample SEED`
+ * selects a few of them.
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { draw } from '../../mutation/mutant.ts';
 import { root } from '../../support/repository.ts';
 import { tryDefects } from './copy.ts';
 import { type Variant, variants } from './variants.ts';
 
 const FIRST_SEED = 100_001;
+const SAMPLE_SIZE = 8;
 
 /** Runs the simulator of the copy, and returns the first violation. */
 function simulate(copy: string, words: readonly string[]): { readonly seed: number; readonly law: string } | undefined {
@@ -39,5 +45,15 @@ function caught(variant: Variant, copy: string): string | undefined {
   return `${found.law} after ${found.seed - first + 1} seeds`;
 }
 
-const chosen = variants.filter(({ name }) => name.includes(process.argv[2] ?? ''));
-await tryDefects(chosen, caught);
+function selected(): readonly Variant[] {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { plans: { type: 'boolean', default: false }, sample: { type: 'string' } },
+  });
+  const named = variants.filter(({ name }) => name.includes(positionals[0] ?? ''));
+  const { plans = [], seeds = [] } = Object.groupBy(named, (one) => (one.scenario === undefined ? 'seeds' : 'plans'));
+  if (values.plans) return plans;
+  return values.sample === undefined ? named : draw(seeds, Number(values.sample), SAMPLE_SIZE);
+}
+
+await tryDefects(selected(), caught);
