@@ -4,6 +4,9 @@
  */
 export const reviewed = {
   firstSeed: 14_010_000,
-  seeds: 200,
-  violations: [] as readonly string[],
+  seeds: 2000,
+  violations: [
+    // A failed monitor is cancelled again in each plan during maintenance.
+    '14010260 (timed): never settles',
+  ],
 };
