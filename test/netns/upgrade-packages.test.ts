@@ -16,9 +16,8 @@ import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
 import { address, notHere } from './cluster.ts';
 import { commonPackages } from './example-cluster.ts';
-import { blocksIn } from './manual-steps.ts';
+import { drainAndUpgrade, installPackage, restartInPlace } from './upgrade-steps.ts';
 
-const guide = 'docs/how-to/upgrade.md';
 const members = ['n1', 'n2'];
 
 const echoService = `
@@ -39,17 +38,14 @@ property fencing-watchdog-timeout=30s
 
 const eventually = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { timeout: 240_000, interval: 1000 });
 
-const rollingUpgrade = (cluster: SystemdCluster): Promise<unknown> =>
-  cluster.onAll(blocksIn(guide, 'Upgrade Systole').join('\n'));
+const rollingUpgrade = (cluster: SystemdCluster): Promise<unknown> => cluster.onAll(drainAndUpgrade);
 
 /** Neither the upgrade nor the first use of a new parameter restarts a server. */
 async function upgradeInPlace(cluster: SystemdCluster): Promise<void> {
   const servers = (): Promise<string[]> =>
     Promise.all(members.map((node) => cluster.sh(node, 'head -n 3 /var/lib/postgresql/15/main/postmaster.pid')));
   const before = await servers();
-  const [, ...restart] = blocksIn(guide, 'Upgrade without moving services');
-  for (const node of members)
-    await cluster.sh(node, ['apt-get -y install /root/systole.deb', ...restart].join('\n').replaceAll('n1', node));
+  for (const node of members) await cluster.sh(node, `apt-get -y install /root/systole.deb\n${restartInPlace(node)}`);
   expect(await servers()).toEqual(before);
   for (const value of ['true', 'false'])
     await cluster.sh('n1', `systole --wait resource param pgsql set strict_sync ${value}`);
@@ -148,9 +144,8 @@ describe(
         });
         await eventually(() => expect(echoes).toBeGreaterThan(0));
 
-        const [install = '', ...restart] = blocksIn(guide, 'Upgrade without moving services');
-        await sh('n3', `${install}\nsystemctl restart systole-arbiter`);
-        for (const node of members) await sh(node, [install, ...restart].join('\n').replaceAll('n1', node));
+        await sh('n3', `${installPackage}\nsystemctl restart systole-arbiter`);
+        for (const node of members) await sh(node, `${installPackage}\n${restartInPlace(node)}`);
 
         await sh('n1', 'systole cluster diff');
         for (const status of await onMembers('systole sbd status')) expect(status).toContain('armed, 15 s');

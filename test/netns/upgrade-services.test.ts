@@ -12,9 +12,8 @@ import { buildDebianPackage, buildReleased, withoutRelease } from '../support/bu
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
-import { blocksIn } from './manual-steps.ts';
+import { drainAndUpgrade, installPackage, restartInPlace } from './upgrade-steps.ts';
 
-const guide = 'docs/how-to/upgrade.md';
 const members = ['n1', 'n2'];
 
 /** A hot standby as in the tutorial, a Compose project, and a target. Each responds with the name of its node. */
@@ -171,7 +170,7 @@ describe('the services of the latest release', { ...skipped, timeout: 1_200_000 
       machines: () => Promise.resolve({ usesApt: true }),
       install: async (cluster, cleanUp) => {
         await compose.install(cluster, cleanUp);
-        await cluster.onAll(`${install}\ncd /root; cp ${newPackage} .; ln ${basename(newPackage)} systole.deb`);
+        await cluster.onAll(`${installPackage}\ncd /root; cp ${newPackage} .; ln ${basename(newPackage)} systole.deb`);
       },
       configure: services.map(addCommand).join('\n'),
     };
@@ -215,9 +214,8 @@ describe('the services of the latest release', { ...skipped, timeout: 1_200_000 
     expect.soft((await onMembers(cluster, `wc -l <${jobLog}`)).toSorted()).toEqual(['0', '1']);
 
     // After the installation, the old daemon runs the new agents, and serves the new shell.
-    const [installPackage = '', ...restart] = blocksIn(guide, 'Upgrade without moving services');
     for (const node of members)
-      for (const script of [installPackage, restart.join('\n').replaceAll('n1', node)]) {
+      for (const script of [installPackage, restartInPlace(node)]) {
         await cluster.sh(node, `cd /root\n${script}`);
         await expectUndisturbed(`${node}: ${script}`);
         for (const one of members)
@@ -269,10 +267,9 @@ describe('the services of the latest release', { ...skipped, timeout: 1_200_000 
     const [{ configuration, nodes }, health] = [await reportOn(cluster, 'n1'), await healthOf(cluster)];
 
     // The last node's command also waits for the other's turn, which exceeds the lab's usual timeout on a busy host.
-    const upgrade = blocksIn(guide, 'Upgrade Systole').join('\n');
     await Promise.all(
       members.map(async (node) => {
-        const { code, stdout } = await runAsRoot(cluster.lab.machine(node), upgrade, 600_000);
+        const { code, stdout } = await runAsRoot(cluster.lab.machine(node), drainAndUpgrade, 600_000);
         expect(code, `${node}: ${stdout}`).toBe(0);
       }),
     );

@@ -9,9 +9,8 @@ import { buildDebianPackage, buildReleased, withoutRelease } from '../support/bu
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
 import { notHere } from './cluster.ts';
-import { blocksIn } from './manual-steps.ts';
+import { drainAndUpgrade, restartInPlace } from './upgrade-steps.ts';
 
-const guide = 'docs/how-to/upgrade.md';
 /** A quarter of the disk. The client changes far less, and a full resynchronization copies all of it. */
 const partialResyncMaxKib = 96 * 1024;
 
@@ -28,9 +27,8 @@ async function inPlace(trio: VolumeTrio): Promise<void> {
   const servers = (): Promise<string[]> => onCopies(trio, "pgrep --full '^/usr/bin/python3 /opt/wiki.py' || :");
   const before = await servers();
   expect(before.filter(Boolean)).toHaveLength(1);
-  const [, ...restart] = blocksIn(guide, 'Upgrade without moving services');
   for (const node of trio.cluster.nodes) {
-    await trio.cluster.sh(node, ['apt-get -y install /root/systole.deb', ...restart].join('\n').replaceAll('n1', node));
+    await trio.cluster.sh(node, `apt-get -y install /root/systole.deb\n${restartInPlace(node)}`);
     await trio.untilRedundant();
   }
   await trio.systole('--wait resource param wiki-volume delete secret');
@@ -40,7 +38,7 @@ async function inPlace(trio: VolumeTrio): Promise<void> {
 }
 
 async function nodeByNode(trio: VolumeTrio): Promise<void> {
-  for (const node of trio.cluster.nodes) await trio.cluster.sh(node, blocksIn(guide, 'Upgrade Systole').join('\n'));
+  for (const node of trio.cluster.nodes) await trio.cluster.sh(node, drainAndUpgrade);
   await trio.untilRedundant();
   const sizes = await resynchronized(trio);
   expect(sizes).not.toEqual([]);
