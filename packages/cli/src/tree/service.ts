@@ -17,7 +17,7 @@ export const service: Level = {
         'NAME {--unit UNIT | --command COMMAND | --compose DIRECTORY} [--ip IP[/PREFIX]] [--check CHECK] [OPTION …]',
       ],
       details:
-        'Checks all nodes, shows the configuration that it creates, and waits until the service answers. The unit is ' +
+        'Checks all nodes, describes what it will do, and waits until the service answers. The unit is ' +
         'disabled and its running copies are stopped first, so that only the cluster starts it. If the service does not ' +
         'start, or you press Ctrl-C, everything is rolled back. If the command or its node dies, the cluster continues. ' +
         'Repeating the command with the same options changes nothing.\n\n' +
@@ -98,7 +98,8 @@ export const service: Level = {
       details:
         'Copy the files to all nodes first. The command runs the configuration check (standby-check) on every node, and ' +
         'reloads nothing if it fails, unless you use --force. It then runs "systemctl reload" on the standbys, and on the ' +
-        'active node last, and stops at the first node whose health check fails. The address does not move.\n\n' +
+        'active node last, and stops at the first instance that fails its health check or cannot be reached from another ' +
+        'node. The address does not move.\n\n' +
         'If a unit has no reload command, use "service deploy".',
       options: reloadOptions,
       examples: ['systole service reload web'],
