@@ -16,7 +16,8 @@ import { typescriptEdits } from './typescript-edits.ts';
 const usage = `Usage: npm run mutate -- [OPTION...] [TARGET...]
 
 Changes one line at a time in a copy of the working tree, and runs the related quick tests in a sandbox. It needs
-unshare and ip, and either root or user namespaces.
+unshare and ip, and either root or user namespaces. A mutant that passes the tests but not the type checker is
+reported as invalid, and is not counted.
 
   TARGET      use only the targets whose names start with this: ${targets.map(({ name }) => name).join(', ')}
   --seed N    draw the same mutants from the same sources again (default: a random seed)
@@ -122,28 +123,45 @@ function timeLimitOf({ name, tests }: Target): number {
   return Math.ceil(Math.max(limitMinMs, slowdownMax * (performance.now() - began)));
 }
 
-function caughtBy(mutant: Mutant, { tests }: Target, limitMs: number): string | undefined {
+/** Errors in other files do not count, because the copy lacks parts of the repository. */
+function hasTypeError(file: string): boolean {
+  if (!file.endsWith('.ts')) return false;
+  // An unused name is only a side effect of the mutation.
+  const compilerOptions = { noUnusedLocals: false, noUnusedParameters: false, allowUnreachableCode: true };
+  const project = join(copy, 'tsconfig.mutant.json');
+  writeFileSync(project, JSON.stringify({ extends: './tsconfig.json', compilerOptions, include: [file] }));
+  const tsc = join(root, 'node_modules/.bin/tsc');
+  const { stdout, error } = spawnSync(tsc, ['--project', project], { cwd: copy, encoding: 'utf8' });
+  if (error !== undefined) fail(`Cannot run the type checker: ${error.message}`);
+  return stdout.includes(`${file}(`);
+}
+
+const counts = { caught: 0, invalid: 0, SURVIVED: 0 };
+
+function judge(mutant: Mutant, { tests }: Target, limitMs: number): readonly [keyof typeof counts, detail: string] {
   const path = join(copy, mutant.file);
   const source = readFileSync(path, 'utf8');
   const isNamesake = (test: string): boolean => basename(test).startsWith(basename(path, extname(path)));
   const ordered = expand(tests).toSorted((a, b) => Number(isNamesake(b)) - Number(isNamesake(a)));
   writeFileSync(path, applied(source, mutant));
   const failure = firstFailure(ordered, limitMs);
+  const isRejected = failure === undefined && hasTypeError(mutant.file);
   writeFileSync(path, source);
-  return failure;
+  if (failure !== undefined) return ['caught', `${mutant.file}:${mutant.line} by ${failure}`];
+  return [isRejected && !hasTypeError(mutant.file) ? 'invalid' : 'SURVIVED', describe(mutant)];
 }
 
-let survivors = 0;
 for (const [target, own] of Map.groupBy(sample, (one) => one.target)) {
   const limitMs = timeLimitOf(target);
   for (const { mutant } of own) {
-    const failure = caughtBy(mutant, target, limitMs);
+    const [verdict, detail] = judge(mutant, target, limitMs);
     await setImmediate(); // lets a signal end the run
-    if (failure === undefined) survivors += 1;
-    console.log(
-      failure === undefined ? `SURVIVED ${describe(mutant)}` : `caught   ${mutant.file}:${mutant.line} by ${failure}`,
-    );
+    counts[verdict] += 1;
+    console.log(`${verdict.padEnd(8)} ${detail}`);
   }
 }
-console.log(`Seed ${options.seed}: ${sample.length - survivors} of ${sample.length} mutants were caught`);
+const { caught, invalid, SURVIVED: survivors } = counts;
+console.log(
+  `Seed ${options.seed}: ${caught} of ${caught + survivors} mutants were caught; ${invalid} more were invalid`,
+);
 if (survivors > 0) process.exitCode = 1;

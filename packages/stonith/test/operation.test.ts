@@ -80,8 +80,13 @@ class Scene {
     return this;
   }
 
-  change(around: Partial<FencingContext>): this {
+  assume(around: Partial<FencingContext>): this {
     this.#around = { ...this.#around, ...around };
+    return this;
+  }
+
+  change(around: Partial<FencingContext>): this {
+    this.assume(around);
     this.operation.membersChanged(this.#around.members);
     return this;
   }
@@ -163,6 +168,11 @@ describe('a success of the device', () => {
     expect(new Scene(request, around).offered('a').performed('ok').ends).toEqual(['ok [a]']);
   });
 
+  test('with a second disk message counts, although the target has outlived the first', () => {
+    const scene = new Scene({ levels: [['disk'], ['disk']] }).offered('disk').change(member).performed('failed');
+    expect(scene.change(lost).performed('ok').ends).toEqual(['ok [disk]']);
+  });
+
   test('with a disk message that the target has outlived leads to the next device', () => {
     const scene = new Scene().offered('disk', 'a').change(member).performed('ok').change(lost);
     expect(Object.keys(scene.running).toSorted()).toEqual(['step', 'total']);
@@ -210,6 +220,15 @@ describe('the wait for the watchdog', () => {
     expect(waiting().others).not.toContain('resetTarget');
     expect(waiting(member).change(lost).running).toEqual({ watchdog: 1000, total: 1200 });
     expect(waiting({ members: ['n1', 'n2', 'n4'] }).change(lost).running['watchdog']).toBe(700);
+  });
+
+  test('succeeds in the name of this node', () => {
+    expect(waiting().expire('watchdog').results).toMatchObject([{ outcome: 'ok', executor: 'n1' }]);
+  });
+
+  test('fails if the watchdog can no longer be relied on at its end, even without a change of members', () => {
+    const scene = waiting().assume({ watchdogMs: 0 }).expire('watchdog');
+    expect(scene.ends).toEqual([expect.stringMatching(/^failed .*no longer applies/u)]);
   });
 
   test.for([

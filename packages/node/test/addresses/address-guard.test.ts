@@ -321,3 +321,14 @@ describe('when a split heals, and the kernel of the other holder answers before 
     expect(contested(more).hasYielded).toBe(true);
   });
 });
+
+test('a holder with exclusive quorum never yields to a flood of announcements, and corrects ten a second', () => {
+  const host = new Host(0, { copy: 'active' });
+  host.cutOff('exclusive');
+  for (let now = 20_000; now < 25_000; now += STEP_MS) {
+    host.inbox.push({ kind: 'announcement', hardware: 'other' }, { kind: 'answer', hardware: 'other' });
+    host.step(now);
+    expect(host.hasAddress).toBe(true);
+  }
+  expect(host.sent.filter((kind) => kind === 'announce')).toHaveLength(50);
+});

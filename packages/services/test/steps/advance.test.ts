@@ -1,7 +1,7 @@
 /** The rules that all driven procedures share, shown with a change of a stopped service and with a removal. */
 import { type Cib, diff, type Procedure, withProcedure } from '@systole/cib';
 import { newProcedure, type Progress, progressOf, withProgress } from '@systole/procedures/driven-record';
-import { advance, type Next, type Report } from '@systole/procedures/driven/advance';
+import { actionAt, advance, type Next, type Report } from '@systole/procedures/driven/advance';
 import { withData } from '@systole/procedures/record';
 import { stateOf } from '@systole/procedures/services';
 import { describe, expect, test } from 'vitest';
@@ -125,4 +125,15 @@ test('a member continues for a lost node, even if the name of a remote node come
   const cib = without(withProcedure(running, procedureIn(begun('service-remove', removal))), 'n1');
   expect(stateOf(cib, present).nodeByName.get('edge')?.isOnline).toBe(true);
   expect(['n2', 'n3'].filter((self) => next(cib, self) !== undefined)).toEqual(['n2']);
+});
+
+test('a rollback first looks for the cause, but only if the failure names a node', () => {
+  const [explain, undo] = [
+    { text: 'reading the log', until: () => true },
+    { text: 'undoing', until: () => true },
+  ];
+  const steps = [{ text: 'starting', until: () => false, explain, undo: [undo] }];
+  const rollback = { cause: 'it failed', undone: 0 };
+  expect(actionAt(steps, { position: 0, rollback })).toBe(undo);
+  expect(actionAt(steps, { position: 0, rollback: { ...rollback, node: 'n2' } })).toBe(explain);
 });
