@@ -10,7 +10,7 @@ import { notHere } from './cluster.ts';
 
 const timeout = 900_000;
 
-describe('fast failover', { ...skipIf(tooSlow, notHere, needs('debootstrap').unmet), timeout }, () => {
+describe('fast failover', { ...skipIf(notHere, needs('debootstrap').unmet), timeout }, () => {
   let trio: VolumeTrio;
 
   beforeAll(async () => {
@@ -53,7 +53,7 @@ describe('fast failover', { ...skipIf(tooSlow, notHere, needs('debootstrap').unm
     ).toEqual([]);
   });
 
-  test('a node whose daemon hangs stops serving too, and gives up its address', async () => {
+  test('a node whose daemon hangs stops serving too, and gives up its address', skipIf(tooSlow), async () => {
     const signal = (node: string, name: string) =>
       trio.cluster.trySh(node, `systemctl kill --kill-whom=main --signal=${name} systoled`);
     const begin = async (node: string) => {
@@ -63,7 +63,7 @@ describe('fast failover', { ...skipIf(tooSlow, notHere, needs('debootstrap').unm
     expect(await failOver(begin, (node) => signal(node, 'CONT'))).toEqual([]);
   });
 
-  test('a suspended node completes no write when it resumes', async () => {
+  test('a suspended node completes no write when it resumes', skipIf(tooSlow), async () => {
     const late = await failOver(
       (node) => trio.guest(node).setSuspended(true),
       (node) => trio.guest(node).setSuspended(false),
