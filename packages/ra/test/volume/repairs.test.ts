@@ -26,6 +26,19 @@ describe('the connection', () => {
     expect(connectionsOf(loser)).toEqual([discarding]);
   });
 
+  test('a slow step leaves the others to the next monitor, but the state is still reported', () => {
+    const node = secondary().set({ drbd: standAlone, cluster: recordFor('n2') });
+    node.after('drbd* outdate *', {
+      shell: 'clock=$(cat proc/uptime); echo "$((${clock%%.*} + 11)).00 0.00" >proc/uptime',
+    });
+    expect([connectionsOf(node), node.score]).toEqual([[], '-INFINITY']);
+    expect(connectionsOf(node)).toHaveLength(1);
+  });
+
+  test('a monitor of a healthy volume logs nothing', () => {
+    expect([primary().run('monitor').stderr, secondary().run('monitor').stderr]).toEqual(['', '']);
+  });
+
   test('a resynchronization is reported with its progress', () => {
     const node = secondary().set({ drbd: { disk: 'Inconsistent', replication: 'SyncTarget', unsyncedKib: '16384' } });
     node.run('monitor');
