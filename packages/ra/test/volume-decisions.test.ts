@@ -23,6 +23,7 @@ const questions = {
   readable: 'is_complete $generation && echo yes || echo no',
   bypasses: 'is_bypassing_disk && echo yes || echo no',
   caughtUp: 'has_caught_up && echo yes || echo no',
+  unreplicated: 'has_never_replicated $generations && echo yes || echo no',
   verdict: 'judge_copy; echo $verdict',
   verifies: 'may_verify && echo yes || echo no',
   step: 'choose_step; echo "${step:-none}"',
@@ -275,4 +276,13 @@ test('each copy describes its own state', () => {
     ],
   ];
   expect(answers(source, rows)).toEqual(rows.map(([, , answer]) => answer));
+});
+
+test('only a copy with data and without history has never been replicated', () => {
+  const rows: readonly Row[] = [
+    [`generations=${ids(2, 0, 0, 0)}:1`, 'unreplicated', 'yes'],
+    [`generations=${ids(2, 0, 1, 0)}:1`, 'unreplicated', 'no'],
+    [`generations=0000000000000004:${ids(0, 0, 0)}:0`, 'unreplicated', 'no'],
+  ];
+  expect(answers(source, rows)).toEqual(rows.map((row) => row[2]));
 });

@@ -53,6 +53,20 @@ describe('an archive', () => {
   ] as const)('is refused: %o', ([changes, message]) => {
     expect(() => unpackBackup(gzipSync(JSON.stringify({ ...backup, ...changes })), 'f')).toThrow(message);
   });
+
+  test.for([
+    { cluster: 1 },
+    { nodes: 'n1' },
+    { nodes: ['n1', 2] },
+    { files: {} },
+    { files: [backup.files[0], { ...backup.files[0], content: 1 }] },
+    { directories: {} },
+    { directories: [backup.files[0], {}] },
+    { settingsOwnership: {} },
+  ])('with a field of the wrong type is refused: %j', (changes) => {
+    const damaged = gzipSync(JSON.stringify({ format: 'systole-backup/1', ...backup, ...changes }));
+    expect(() => unpackBackup(damaged, 'f')).toThrow('unexpected structure');
+  });
 });
 
 describe("another node's settings", () => {
