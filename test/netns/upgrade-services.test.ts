@@ -170,7 +170,7 @@ describe('the services of the latest release', { ...skipped, timeout: 1_200_000 
       machines: () => Promise.resolve({ usesApt: true }),
       install: async (cluster, cleanUp) => {
         await compose.install(cluster, cleanUp);
-        await cluster.onAll(`${installPackage}\ncd /root; cp ${newPackage} .; ln ${basename(newPackage)} systole.deb`);
+        await cluster.onAll(`${install}\ncd /root; cp ${newPackage} .; ln ${basename(newPackage)} systole.deb`);
       },
       configure: services.map(addCommand).join('\n'),
     };
