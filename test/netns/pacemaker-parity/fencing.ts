@@ -6,7 +6,7 @@ const switching = String.raw`\w+ (off|on|reboot)`;
 const both = 'pcmk_host_list="n1 n2"';
 
 /** Each call that switches power, with its parameters. Agents treat `port` as another name for `plug`. */
-const received = (cluster: ObservedCluster): unknown =>
+const received = (cluster: ObservedCluster): readonly unknown[] =>
   cluster.calls(switching).map(({ name, input: { port, plug = port, ...others } }) => ({ name, plug, ...others }));
 
 /** n1 loses power, is fenced with these devices, and its service is recovered. */
@@ -150,7 +150,9 @@ export const topology: readonly Row[] = [
     ),
     observe: async (cluster) => {
       await cluster.called('(left|right) on', 2);
-      return received(cluster);
+      // Systole switches the outlets back on concurrently, so either may be first.
+      const calls = received(cluster);
+      return { off: calls.slice(0, 2), on: new Set(calls.slice(2)) };
     },
   },
   {
