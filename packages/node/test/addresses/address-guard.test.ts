@@ -332,3 +332,19 @@ test('a holder with exclusive quorum never yields to a flood of announcements, a
   }
   expect(host.sent.filter((kind) => kind === 'announce')).toHaveLength(50);
 });
+
+test.for([
+  ['defends the address if it reaches its gateway', true, 'announce'],
+  ['stays silent if it does not reach its gateway', false, 'silence'],
+] as const)('a new holder that hears an announcement from an unknown host %s', ([, reachesGateway, reaction]) => {
+  const { holder, standby, run } = network();
+  holder.isHung = holder.isBlind = true;
+  standby.set({ reachesGateway });
+  standby.cutOff('shared');
+  run(100);
+  expect(standby.hasAddress).toBe(true);
+  standby.sent.length = 0;
+  standby.inbox.push({ kind: 'announcement', hardware: 'other' });
+  run(1000);
+  expect(standby.sent.filter((kind) => kind !== 'probe')).toEqual([reaction]);
+});
