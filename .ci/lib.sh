@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # What .ci/gate and .ci/search have in common. Both run from the root of the repository.
 
-commit=$(git rev-parse --short=12 --verify "${COMMIT:-HEAD}^{commit}")
+commit=$(git rev-parse --short=12 --quiet --verify "${COMMIT:-HEAD}^{commit}") ||
+  { echo "\"${COMMIT:-HEAD}\" is not a commit of this repository. Check the variable COMMIT." >&2 && exit 64; }
 results=${SYSTOLE_CI_COPY_RESULTS:-$PWD/.ci/results}
 node=node_modules/.bin/node
 export TEST_TIER=full
-unset COMMIT TEST_SEED
+unset COMMIT RECORD TEST_SEED
 
 # Background jobs ignore Ctrl-C, so it is passed on to them.
 interrupt() {
@@ -52,6 +53,9 @@ run_limited() {
   setsid timeout --kill-after=60 "$1" bash -c "$3" </dev/null >"$2" 2>&1 &
   wait $!
 }
+
+# has_failure LOG: most parts continue after a failure, so one that was stopped may already have reported one.
+has_failure() { grep -qsE '\| FAILED \(|law \S+ broken|: SURVIVES$|[1-9][0-9]* failed\S*( \||\))' "$1"; }
 
 names=()
 declare -A kinds commands
