@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, extname, join } from 'node:path';
+import { basename, extname, join, normalize } from 'node:path';
 import process from 'node:process';
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -31,28 +31,39 @@ Exit status: 1 if a mutant survives, 2 if the tests cannot be run.`;
 const slowdownMax = 5;
 const limitMinMs = 60_000;
 const unchangedLimitMs = 900_000;
+const timedOut = 'a timeout';
 
 function fail(message: string): never {
   console.error(message);
   process.exit(2);
 }
 
-const { values: options, positionals: prefixes } = parseArgs({
+const syntax = {
   allowPositionals: true,
   options: {
     seed: { type: 'string', default: String(randomInt(1_000_000)) },
     count: { type: 'string', default: '20' },
     at: { type: 'string' },
     list: { type: 'boolean', default: false },
-    help: { type: 'boolean', default: false },
+    help: { type: 'boolean', short: 'h', default: false },
   },
-});
+} as const;
+
+function parseCommandLine(): ReturnType<typeof parseArgs<typeof syntax>> {
+  try {
+    return parseArgs(syntax);
+  } catch (error) {
+    return fail(`${error instanceof Error ? error.message : String(error)}\n\n${usage}`);
+  }
+}
+
+const { values: options, positionals: prefixes } = parseCommandLine();
 if (options.help) {
   console.log(usage);
   process.exit(0);
 }
-if (![options.seed, options.count].every((text) => /^\d+$/u.test(text)))
-  fail(`--seed and --count need whole numbers.\n\n${usage}`);
+if (!/^\d+$/u.test(options.seed) || !/^[1-9]\d*$/u.test(options.count))
+  fail(`--seed needs a whole number, and --count a positive one.\n\n${usage}`);
 for (const prefix of prefixes)
   if (!targets.some(({ name }) => name.startsWith(prefix))) fail(`No target starts with "${prefix}".\n\n${usage}`);
 
@@ -64,8 +75,10 @@ function mutantsIn(file: string): readonly Mutant[] {
   return (file.endsWith('.ts') ? typescriptEdits : shellEdits)(source).map((edit) => mutantOf(file, source, edit));
 }
 
-const isWanted = ({ file, line }: Mutant): boolean =>
-  options.at?.split(',').some((place) => file.endsWith(place) || `${file}:${line}`.endsWith(place)) ?? true;
+const places = options.at?.split(',').map(normalize);
+const isAt = ({ file, line }: Mutant, place: string): boolean =>
+  file.endsWith(place) || `${file}:${line}`.endsWith(place);
+const isWanted = (mutant: Mutant): boolean => places?.some((place) => isAt(mutant, place)) ?? true;
 
 const describe = ({ file, line, before, after }: Mutant): string =>
   `${file}:${line}\n  - ${before.trim()}\n  + ${after.trim()}`;
@@ -78,7 +91,9 @@ const candidates = targets
       .filter(isWanted)
       .map((mutant) => ({ target, mutant })),
   );
-if (candidates.length === 0) fail(`Nothing can be mutated at ${options.at}. See test/mutation/targets.ts.`);
+for (const place of places ?? [])
+  if (!candidates.some(({ mutant }) => isAt(mutant, place)))
+    fail(`Nothing can be mutated at ${place}. See test/mutation/targets.ts.`);
 const sample = draw(candidates, Number(options.seed), Number(options.count));
 console.log(`Seed ${options.seed}: ${sample.length} of ${candidates.length} possible mutants`);
 if (options.list) {
@@ -108,7 +123,7 @@ function firstFailure(tests: readonly string[], limitMs: number): string | undef
       killSignal: 'SIGKILL',
     },
   );
-  if (error !== undefined && 'code' in error && error.code === 'ETIMEDOUT') return 'a timeout';
+  if (error !== undefined && 'code' in error && error.code === 'ETIMEDOUT') return timedOut;
   if (status !== 0)
     fail(`Cannot run the tests: ${error?.message ?? `the sandbox ended with ${signal ?? status}\n${stderr}`}`);
   const verdict = stdout.trimEnd().split('\n').at(-1);
@@ -138,15 +153,18 @@ function hasTypeError(file: string): boolean {
 
 const counts = { caught: 0, invalid: 0, SURVIVED: 0 };
 
-function judge(mutant: Mutant, { tests }: Target, limitMs: number): readonly [keyof typeof counts, detail: string] {
+function judge(mutant: Mutant, target: Target, limitMs: number): readonly [keyof typeof counts, detail: string] {
   const path = join(copy, mutant.file);
   const source = readFileSync(path, 'utf8');
   const isNamesake = (test: string): boolean => basename(test).startsWith(basename(path, extname(path)));
-  const ordered = expand(tests).toSorted((a, b) => Number(isNamesake(b)) - Number(isNamesake(a)));
+  const ordered = expand(target.tests).toSorted((a, b) => Number(isNamesake(b)) - Number(isNamesake(a)));
   writeFileSync(path, applied(source, mutant));
   const failure = firstFailure(ordered, limitMs);
   const isRejected = failure === undefined && hasTypeError(mutant.file);
   writeFileSync(path, source);
+  // A timeout proves nothing if the machine has become much slower since the limit was measured.
+  const currentLimitMs = failure === timedOut ? timeLimitOf(target) : limitMs;
+  if (currentLimitMs > 2 * limitMs) return judge(mutant, target, currentLimitMs);
   if (failure !== undefined) return ['caught', `${mutant.file}:${mutant.line} by ${failure}`];
   return [isRejected && !hasTypeError(mutant.file) ? 'invalid' : 'SURVIVED', describe(mutant)];
 }

@@ -119,12 +119,12 @@ export const targets: readonly Target[] = [
   },
   {
     name: 'agent-volume',
-    files: ['packages/ra/agents/volume/{decisions,handlers,promotion,proof,record,steps}.sh'],
+    files: ['packages/ra/agents/volume/{decisions,disk,handlers,promotion,proof,record,steps}.sh'],
     tests: ['packages/ra/test/volume-decisions.test.ts', 'packages/ra/test/volume/*.test.ts'],
   },
   {
     name: 'agent-pgsql',
-    files: ['packages/ra/agents/pgsql/{decisions,directories,eligibility,keep,positions,rebuild}.sh'],
+    files: ['packages/ra/agents/pgsql/{decisions,directories,eligibility,keep,positions,primary,rebuild}.sh'],
     tests: ['packages/ra/test/pgsql/*.test.ts'],
   },
   {
