@@ -50,6 +50,13 @@ describe('the primary', () => {
     },
   );
 
+  test('gives a standby a second to reconnect before it is excluded', () => {
+    const machine = primary();
+    machine.set(gone);
+    machine.act('monitor');
+    expect(machine.seconds).toBeGreaterThanOrEqual(1);
+  });
+
   test('admits a standby only when it has flushed everything before the barrier', () => {
     const machine = primary(new Machine('LATEST', 'DISCONNECT'));
     machine.write('run/pgsql-db/barrier.out', '0/1000500\n');

@@ -85,7 +85,7 @@ describe('a failed disk', () => {
     expect(node.run('monitor').calls).toContainEqual(expect.stringMatching(/^sync .*\.bypassed /u));
     node.run('demote');
     node.set({ drbd: { ...disconnected, disk: 'Consistent' } }).run('monitor');
-    expect(node.run('locate').reason).toContain('missed writes');
+    expect(node.run('locate')).toMatchObject({ code: 1, stdout: '', reason: expect.stringContaining('missed writes') });
     node.set({ drbd: inSync }).run('monitor');
     expect(node.run('locate').code).toBe(0);
   });
@@ -102,6 +102,12 @@ describe('a disk that is replaced in the parameters', () => {
   test('is attached by a secondary immediately', () => {
     const node = replaced(secondary());
     expect([node.run('reload-agent').code, node.drbd.backing, node.disk('sdb').id]).toEqual([0, 'sdc', ownId]);
+  });
+
+  test('can be erased again while the primary stays mounted on the old disk', () => {
+    const node = replaced(primary());
+    const { mountPoints } = node;
+    expect([node.run('erase').code, node.disk('sdc').id, node.mountPoints]).toEqual([0, '', mountPoints]);
   });
 
   test('makes a primary give up its score, but only while the peer is in sync', () => {

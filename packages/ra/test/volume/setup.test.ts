@@ -75,6 +75,12 @@ describe('format', () => {
     expect(node.mountPoints).toEqual([]);
   });
 
+  test("refuses a disk that has another copy's ID, even if it is blank", () => {
+    const node = initialized().setDisk('sdb', { id: '1111111111111111' });
+    const before = node.disk();
+    expect([node.run('format').code, node.disk()]).toEqual([1, before]);
+  });
+
   test('refuses a volume that the cluster is running', () => {
     expect(secondary().run('format').reason).toContain('already running');
   });
@@ -104,6 +110,13 @@ describe('erase', () => {
     const node = stopped().setDisk('sdb', { id });
     const before = node.disk();
     expect([node.run('erase').code, node.disk()]).toEqual([0, before]);
+  });
+
+  test('fails if neither wipefs nor drbdmeta removes the ID', () => {
+    const node = stopped()
+      .after('wipefs --all /dev/sdb', { shell: `store disks/sdb id=${ownId}` })
+      .fail('drbdmeta * wipe-md');
+    expect([node.run('erase').code, node.disk().id]).toEqual([1, ownId]);
   });
 
   test('refuses the disk of a started volume, even while DRBD has detached it', () => {
