@@ -94,6 +94,7 @@ const candidates = targets
 for (const place of places ?? [])
   if (!candidates.some(({ mutant }) => isAt(mutant, place)))
     fail(`Nothing can be mutated at ${place}. See test/mutation/targets.ts.`);
+if (candidates.length === 0) fail('The selected targets have nothing to mutate. See test/mutation/targets.ts.');
 const sample = draw(candidates, Number(options.seed), Number(options.count));
 console.log(`Seed ${options.seed}: ${sample.length} of ${candidates.length} possible mutants`);
 if (options.list) {
