@@ -118,6 +118,11 @@ export const targets: readonly Target[] = [
     tests: ['packages/node/test/addresses/*.test.ts'],
   },
   {
+    name: 'agent-vip',
+    files: ['packages/ra/agents/vip/{vip,additional.sh}'],
+    tests: ['packages/ra/test/vip/*.test.ts'],
+  },
+  {
     name: 'agent-volume',
     files: ['packages/ra/agents/volume/{decisions,disk,handlers,promotion,proof,record,steps}.sh'],
     tests: ['packages/ra/test/volume-decisions.test.ts', 'packages/ra/test/volume/*.test.ts'],

@@ -16,7 +16,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { splitCodes } from '@systole/kernel';
 import { afterAll, beforeAll } from 'vitest';
-import { installAgent, installStandIns } from './relocated-agent.ts';
+import { installAgent } from '../relocated-agent.ts';
+import { installStandIns } from './install-stand-ins.ts';
 
 export const ownId = '0A1B2C3D4E5F6071';
 export const recordId = 'drbd-fence-by-systole-wiki.record';
@@ -410,7 +411,7 @@ export function useMachines(): Machines {
   let [directory, agent] = ['', ''];
   beforeAll(() => {
     directory = mkdtempSync(join(tmpdir(), 'systole-volume-'));
-    agent = installAgent(join(directory, 'agents'));
+    agent = installAgent('volume', join(directory, 'agents'));
     installStandIns(join(directory, 'bin'));
   });
   afterAll(() => rmSync(directory, { recursive: true, force: true }));

@@ -1,5 +1,5 @@
 /**
- * Prepares the volume agent to run without root, with a directory as its machine.
+ * Prepares a shell agent to run without root, with a directory as its machine.
  *
  * The agent's own files are copied with three mechanical changes: a system path such as `/proc/drbd` becomes `./proc/drbd`,
  * plain files pass for block devices and sockets, and `kill` is a program instead of the shell's builtin. Its `PATH` has only
@@ -8,8 +8,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const agents = join(import.meta.dirname, '../../agents');
-const standIns = join(import.meta.dirname, 'stand-ins');
+const agents = join(import.meta.dirname, '../agents');
 
 const harmless =
   `awk basename cat chmod cmp cp cut date dd dirname env find grep head id ln ls mkdir mv od readlink rm rmdir sed
@@ -20,37 +19,29 @@ const systemPath = /(?<![\w.*/})\]])\/(?:proc|sys|etc|run|var|dev)\/(?!null|zero
 const relocate = (source: string): string =>
   source.replaceAll(systemPath, '.$&').replaceAll(/(?<=\[ (?:! )?)-[bS] /gu, '-f ');
 
-function locate(program: string): string {
+export function locate(program: string): string {
   const path = ['/usr/bin', '/bin'].map((directory) => join(directory, program)).find((one) => existsSync(one));
   if (path === undefined) throw new Error(`${program} is not installed`);
   return path;
 }
 
-/** Creates `directory` with a launcher for each stand-in, and links to the harmless programs. */
-export function installStandIns(directory: string): void {
+/** Creates `directory` with links to the harmless programs. */
+export function linkHarmlessPrograms(directory: string): void {
   mkdirSync(directory, { recursive: true });
   for (const program of harmless) symlinkSync(locate(program), join(directory, program));
-  symlinkSync(locate('flock'), join(directory, 'real-flock'));
-  for (const file of readdirSync(standIns)) {
-    for (const [name] of readFileSync(join(standIns, file), 'utf8').matchAll(/(?<=^tool_)\w+/gmu)) {
-      const program = name.replace(/^(mkfs|rpc)_/u, '$1.').replace(/^corosync_/u, 'corosync-');
-      const launcher = `#!/bin/sh\n. '${standIns}/call.sh'\n. '${standIns}/${file}'\ncall ${program} tool_${name} "$@"\n`;
-      writeFileSync(join(directory, program), launcher, { mode: 0o755 });
-    }
-  }
 }
 
 /** Copies the agent into `directory`, and returns the path of its executable. */
-export function installAgent(directory: string): string {
-  mkdirSync(join(directory, 'volume'), { recursive: true });
-  const scripts = ['.', 'volume'].flatMap((part) =>
+export function installAgent(agent: string, directory: string): string {
+  mkdirSync(join(directory, agent), { recursive: true });
+  const scripts = ['.', agent].flatMap((part) =>
     readdirSync(join(agents, part))
       .filter((name) => /\.(?:sh|awk)$/u.test(name))
       .map((name) => join(part, name)),
   );
-  for (const file of [...scripts, 'volume/volume']) {
+  for (const file of [...scripts, join(agent, agent)]) {
     const ending = file === 'ocf.sh' ? 'kill() { env kill "$@"; }\n' : '';
     writeFileSync(join(directory, file), relocate(readFileSync(join(agents, file), 'utf8')) + ending, { mode: 0o755 });
   }
-  return join(directory, 'volume/volume');
+  return join(directory, agent, agent);
 }
