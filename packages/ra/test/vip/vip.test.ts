@@ -42,6 +42,11 @@ describe('start', () => {
     expect(reason).toContain(text);
   });
 
+  test('fails if it cannot read the result of duplicate address detection', () => {
+    const machine = newMachine({ ip: ipv6, check_duplicates: 'before', FAILING: 'address show*' });
+    expect([machine.act('start').status, machine.read(announcement)]).toEqual([1, '']);
+  });
+
   test('fails if duplicate address detection never finishes', () => {
     const { status, reason } = newMachine({ ip: ipv6, check_duplicates: 'before', DAD: 'tentative' }).act('start');
     expect(status).toBe(1);
