@@ -430,7 +430,9 @@ export class VolumeAgent {
 function reportOf({ role, disk, connection, replication, holder, isUnproven }: VolumeFacts): string | null {
   if (disk === 'Diskless') return 'broken: the disk has failed [code=disk-failed]';
   if (role === 'Primary') return null;
-  if (connection !== 'Connected') return 'broken: not connected [code=disconnected]';
+  if (connection !== 'Connected')
+    return `broken: not connected [code=${disk === 'Inconsistent' ? 'incomplete,' : ''}disconnected]`;
   if (disk === 'Inconsistent' && replication === 'Established') return 'broken: incomplete [code=incomplete]';
-  return disk === 'UpToDate' && holder !== 'peer' && isUnproven !== true ? 'in-sync' : 'catching-up';
+  if (disk !== 'UpToDate') return 'catching-up: resynchronizing [code=incomplete]';
+  return holder === 'peer' || isUnproven === true ? 'catching-up: unconfirmed [code=unconfirmed]' : 'in-sync';
 }
