@@ -71,6 +71,12 @@ describe('a floating address that allows duplicates', skipIf(notHere), () => {
     await lab.until('the duplicate is reported', isDegraded);
     await lab.machine('n2').run('ip', 'address', 'delete', '10.8.0.101/24', 'dev', 'eth1');
     await lab.until('the warning clears', async () => !(await isDegraded()));
+    await lab.machine('n2').run('ip', 'address', 'add', '10.8.0.101/24', 'dev', 'eth1');
+    await expect
+      .poll(isDegraded, { timeout: 60_000, interval: 1000, message: 'a silent duplicate is reported' })
+      .toBe(true);
+    await lab.machine('n2').run('ip', 'address', 'delete', '10.8.0.101/24', 'dev', 'eth1');
+    await lab.until('the warning clears again', async () => !(await isDegraded()));
 
     const changes: string[] = [];
     lab.machine('n1').start(['ip', '-o', 'monitor', 'address'], (line) => changes.push(line));

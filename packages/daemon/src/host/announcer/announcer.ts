@@ -33,6 +33,8 @@ import { Links } from './links.ts';
 const probeWaitsMs = [300, 300, 400];
 /** The pause between the checks of a known duplicate. */
 const recheckMs = 1000;
+/** A host that adds an address without announcing it answers only those who ask, so listening alone would miss it. */
+const probeEveryMs = 20_000;
 /** In a planned move, the previous node keeps the address briefly. It is not a duplicate during this time. */
 const handoverMs = 3000;
 
@@ -170,15 +172,15 @@ export class Announcer {
     for (const [family, addresses] of byFamily(wanted)) void run(family, addresses);
   }
 
-  /** Announces those of the addresses that are on an interface that is up. Returns the first error, or an empty string. */
-  #sendRound(addresses: readonly PlacedAddress[]): string {
+  /** Announces or probes the addresses that are on an interface that is up. Returns the first error, or an empty string. */
+  #sendRound(addresses: readonly PlacedAddress[], action: 'announce' | 'probe' = 'announce'): string {
     const links = new Links(this.#sockets);
     let problem = '';
     for (const placed of addresses) {
       try {
-        if (links.has(placed.address)) links.announce(placed);
+        if (links.has(placed.address)) links[action](placed);
       } catch (error) {
-        problem ||= `${placed.address} could not be announced on ${placed.interface}: ${errorText(error)}`;
+        problem ||= `${placed.address} could not be ${action}d on ${placed.interface}: ${errorText(error)}`;
       }
     }
     return problem;
@@ -201,6 +203,11 @@ export class Announcer {
       return;
     }
     if (probesFirst) suspect(job.wanted.addresses);
+    const timer = setInterval(() => {
+      // The full check reports why a probe cannot be sent.
+      if (this.#isCurrent(job) && this.#sendRound(job.wanted.addresses, 'probe') !== '') suspect(job.wanted.addresses);
+    }, probeEveryMs).unref();
+    job.subscriptions.push(() => clearInterval(timer));
   }
 
   /** Probes until no other host answers. A single claim is not reported, because it may be a late packet. */
