@@ -267,6 +267,13 @@ describe('in a pair', () => {
     ]);
   });
 
+  test('a node that lacks the user of a service cannot take over', async () => {
+    const n2: Readiness = { missing: [{ what: 'the user www', isUser: true, resource: 'web' }] };
+    expect(await pair([delayed, ...site], [], reporting({ n2 }))).toEqual([
+      expect.stringMatching(/could not be recovered \(the user www does not exist on n2.*create the user www on n2$/),
+    ]);
+  });
+
   test('each of several weak points is listed', async () => {
     const mail = ['primitive mail ocf:heartbeat:mail', 'location only mail -inf: n2'];
     const n2: Readiness = {

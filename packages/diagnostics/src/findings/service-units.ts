@@ -64,6 +64,8 @@ export function unitsOf(agent: AgentName): readonly string[] {
   return agent.class === 'ocf' ? (unitsOfAgent.get(agent.type) ?? []).map(unitName) : [];
 }
 
+export const isCommandAgent = ({ provider, type }: AgentName): boolean => provider === 'systole' && type === 'command';
+
 export const isComposeAgent = ({ provider, type }: AgentName): boolean => provider === 'systole' && type === 'compose';
 
 const isRelevant = (agent: AgentName | undefined): boolean =>

@@ -10,6 +10,8 @@ interface UnitFacts {
   readonly fileState: string;
   /** The absolute path of the program that it starts, if any. */
   readonly program?: string;
+  /** The account that must exist. systemd needs none for a dynamic user or a numeric ID. */
+  readonly user?: string;
   /** It is active without a process of its own. `ra/drivers/systemd-unit` defines launchers and parts. */
   readonly isLauncher: boolean;
   readonly parts: readonly string[];
@@ -38,7 +40,7 @@ export type Systemctl = (...args: readonly string[]) => Promise<string>;
 const pullingProperties = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'];
 const properties = [
   'Id,Names,LoadState,ActiveState,SubState,UnitFileState,ExecStart,Type,RemainAfterExit,MainPID,Restart,TimeoutStopUSec',
-  'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers,KillMode,Persistent,CanReload',
+  'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers,KillMode,Persistent,CanReload,User,DynamicUser',
   ...pullingProperties,
 ].join();
 
@@ -95,6 +97,7 @@ function parseUnit(name: string, text: string): UnitFacts {
     isActive: value('ActiveState') === 'active',
     fileState: value('UnitFileState'),
     ...(program === undefined ? {} : { program }),
+    ...(/\D/.test(value('User')) && value('DynamicUser') !== 'yes' && { user: value('User') }),
     isLauncher:
       name.endsWith('.target') || (remains && (value('Type') === 'oneshot' || value('SubState') === 'exited')),
     parts: list('ConsistsOf', 'BoundBy').filter((part) => pullsIn.includes(part)),

@@ -1,7 +1,7 @@
 /** Finds where the services that run on this machine keep their data. It works in the background, because storage can hang. */
 import process from 'node:process';
 import type { Configuration, ResourceHistory } from '@systole/cib';
-import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
+import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { type AgentPlaces, exitCode } from '@systole/ra';
 import { type DataDirectory, inspectedPrimitives, type ObservedData } from '@systole/services/state/service-data';
 import { runFile } from '../system/run-file.ts';
@@ -167,9 +167,6 @@ export class DataWatch {
     };
   }
 }
-
-const isCommandAgent = ({ provider, type }: ConfiguredService['agent']): boolean =>
-  provider === 'systole' && type === 'command';
 
 const sameMounts = (a: readonly object[], b: readonly object[]): boolean => JSON.stringify(a) === JSON.stringify(b);
 

@@ -18,8 +18,8 @@ export interface Missing {
   /** The probe has failed, so the resource stays banned from the node until it is probed again. */
   readonly isProbed?: true;
   /**
-   * A standby check fails, a unit is masked, a port is in use, a bundle could not start, clients cannot connect, or a failed start is
-   * being repeated.
+   * A standby check fails, a unit is masked, a user is missing, a port is in use, a bundle could not start, clients cannot connect, or
+   * a failed start is being repeated.
    */
   readonly failedCheck?: WeakPoint;
   /** The bundle that the resource is a part of. */
@@ -32,11 +32,12 @@ const [exitNotInstalled, statusNotInstalled] = [5, 7];
 
 export function missingSoftware({ cib, report, readiness }: LossFacts): readonly Missing[] {
   const reported = [...readiness].flatMap(([node, { missing = [] }]) =>
-    missing.flatMap(({ what, isMasked, agent, resource }) => {
+    missing.flatMap(({ what, isMasked, isUser, agent, resource }) => {
       const rows = report.resources.filter((row) =>
         agent === undefined ? resourceIdOf(row.rsc) === resource : row.agent === agent,
       );
-      const failedCheck = {
+      const noUser = { text: `${what} does not exist on ${node}`, fix: `create ${what} on ${node}` };
+      const masked = {
         text: `${what} is masked on ${node}`,
         fix: `on ${node}, run: ${sh`systemctl unmask ${what}`}`,
       };
@@ -44,7 +45,8 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
         resource: resourceIdOf(rsc),
         node,
         what,
-        ...(isMasked === true && { failedCheck }),
+        ...(isMasked === true && { failedCheck: masked }),
+        ...(isUser === true && { failedCheck: noUser }),
       }));
     }),
   );

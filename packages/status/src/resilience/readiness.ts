@@ -43,10 +43,11 @@ export interface Readiness extends Partial<PortFacts> {
 export type FenceCheckResult = 'ok' | 'unlisted' | 'failed' | 'off' | 'skipped';
 
 export interface MissingSoftware {
-  /** An agent's name, a unit or a path. */
+  /** An agent's name, a unit, a path or a user. */
   readonly what: string;
   /** The unit is installed, but masked. */
   readonly isMasked?: true;
+  readonly isUser?: true;
   /** The agent that needs it, which affects all of its resources. */
   readonly agent?: string;
   /** The only resource that needs it. */

@@ -2,7 +2,7 @@
 import process from 'node:process';
 import type { Configuration } from '@systole/cib';
 import { nodeState, transientAttributes } from '@systole/crm';
-import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
+import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { defined, epoch } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
 import { DataWatch } from '@systole/machine/survey/data-watch';
@@ -20,6 +20,7 @@ import type { LocalDataMarks } from './local-data-marks.ts';
 import { PendingUpdates } from './pending-updates.ts';
 import { SoftwareWatch } from './software.ts';
 import { daemonUnit, type UnitSupervisor } from './unit-supervisor.ts';
+import { UserWatch } from './users.ts';
 
 const checkEveryMs = 3000;
 /** After a change of the configuration, the check follows as soon as the cluster has been idle for this long. */
@@ -44,7 +45,7 @@ interface ReadinessParts {
 }
 
 const movesItsCheck = ({ agent }: ConfiguredService): boolean =>
-  agent.class === 'stonith' || ownUnit(agent) !== undefined || isComposeAgent(agent) || agent.type === 'command';
+  agent.class === 'stonith' || ownUnit(agent) !== undefined || isComposeAgent(agent) || isCommandAgent(agent);
 
 export class ReadinessReporter {
   readonly #parts: ReadinessParts;
@@ -52,6 +53,7 @@ export class ReadinessReporter {
   readonly #updates: PendingUpdates;
   readonly #bundles: BundleWatch;
   readonly #ports = new PortWatch();
+  readonly #users = new UserWatch();
   readonly #fenceHosts: FenceHostWatch;
   readonly #data: DataWatch;
   #timer: NodeJS.Timeout | undefined;
@@ -155,7 +157,10 @@ export class ReadinessReporter {
     await this.#parts.localData.record(configuration, runs);
     const { units, own, hazards } = await this.#parts.units.inspect();
     return {
-      missing: await this.#software.check(this.#services, history, units),
+      missing: [
+        ...(await this.#software.check(this.#services, history, units)),
+        ...(await this.#users.check(this.#services, units, at)),
+      ],
       unreadyBundles: await this.#bundles.check(configuration, history, at),
       ...defined({ fenceChecks: this.#fenceHosts.results }),
       downLinks: memberFacts(node.messagingStatus(now()), (id) => node.nodeName(id)).downLinks,

@@ -10,6 +10,7 @@ import type { FenceDevice } from '@systole/stonith';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { FenceHostWatch } from '../../../src/host/readiness/fence-hosts.ts';
 import { programsIn, SoftwareWatch } from '../../../src/host/readiness/software.ts';
+import { UserWatch } from '../../../src/host/readiness/users.ts';
 
 const service = (id: string, agent: AgentName, parameters: Record<string, string> = {}): ConfiguredService => ({
   id,
@@ -91,6 +92,43 @@ describe('the software check', () => {
 test('programs are taken from the code of a script, not from its comments or variables', () => {
   const script = '#!/bin/sh\n# /usr/bin/old\nDAEMON=/usr/sbin/nginx\n${ROOT}/bin/tool\ncheck_binary /opt/db';
   expect(programsIn(script)).toEqual(['/usr/sbin/nginx', '/opt/db']);
+});
+
+describe('the check of users', () => {
+  const runAs = (user: string) =>
+    service(`as-${user}`, { class: 'ocf', provider: 'systole', type: 'command' }, { user });
+
+  test('reports the missing user of a command or a unit, unless systemd needs no account', async () => {
+    const names = ['a.service', 'b.service', 'c.service', 'd.service'];
+    const output = ['User=no-such-user', 'User=no-such-user\nDynamicUser=yes', 'User=54321', 'User=']
+      .map((one) => `LoadState=loaded\n${one}`)
+      .join('\n\n');
+    const units = await inspectUnits(names, () => Promise.resolve(output));
+    const services = [
+      runAs('root'),
+      runAs('no-such-user'),
+      ...names.map((type) => service(type, { class: 'systemd', type })),
+    ];
+    expect(await new UserWatch().check(services, units, 0)).toEqual([
+      { what: 'the user no-such-user', isUser: true, resource: 'as-no-such-user' },
+      { what: 'the user no-such-user', isUser: true, resource: 'a.service' },
+    ]);
+  });
+
+  test('asks a directory service once a minute, but notices a new local user immediately', async () => {
+    const world = { passwd: '', isUnknown: false };
+    const watch = new UserWatch({
+      readPasswd: () => Promise.resolve(world.passwd),
+      isUnknownToNss: () => Promise.resolve(world.isUnknown),
+    });
+    const checkAt = (now: number) => watch.check([runAs('app')], new Map(), now);
+    expect(await checkAt(0)).toEqual([]);
+    world.isUnknown = true;
+    expect(await checkAt(59_000)).toEqual([]);
+    expect(await checkAt(60_000)).toHaveLength(1);
+    world.passwd = 'app:x:1000:1000::/:/bin/sh';
+    expect(await checkAt(61_000)).toEqual([]);
+  });
 });
 
 describe('the checks of fence devices', () => {
