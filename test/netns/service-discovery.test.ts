@@ -65,6 +65,29 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     await must('n1', 'systole service set idle --no-data');
     expect(await run('n1', 'systole resilience')).not.toContain(assumption);
 
+    await Promise.all(nodes.map((node) => must(node, 'useradd worker && mkdir /srv/work')));
+    await must(
+      'n1',
+      'systole service add work --command "sleep infinity" --user worker --directory /srv/work --no-data',
+    );
+    await must('n1', 'systole --wait configure location work-on-n1 work inf: n1');
+    await Promise.all(nodes.slice(1).map((node) => must(node, 'userdel worker')));
+    await expect
+      .poll(() => run('n1', 'systole status'), poll)
+      .toMatch(/Would not survive the loss of n1.*the user worker does not exist on n2/);
+    await Promise.all(nodes.slice(1).map((node) => must(node, 'useradd worker')));
+    await expect.poll(() => run('n1', 'systole status'), poll).not.toContain('the user worker');
+    await Promise.all(nodes.slice(1).map((node) => must(node, 'rmdir /srv/work')));
+    await expect.poll(() => run('n1', 'systole status'), poll).toContain('/srv/work is not installed on n2');
+    await must('n1', 'systole --wait resource maintenance work on');
+    expect(await run('n1', 'systole status')).toMatch(/work +unknown .*not monitored during maintenance/);
+    await must('n1', 'systole --wait resource maintenance work off && systole --force service remove work');
+
+    // The cause of a crash is at the end of a long stack trace.
+    expect(await run('n1', 'systole service add crash --command "seq -f line%g 30; sleep 1; exit 3" 2>&1')).toContain(
+      'exited with code 3: line30',
+    );
+
     const check = '--standby-check "grep -q valid /etc/notes/main.conf"';
     await must('n1', `systole service add web --unit recorder --ip ${address} --stateless ${check}`);
     const invocations = () => Promise.all(nodes.map((node) => must(node, 'systemctl show -p InvocationID recorder')));

@@ -5,7 +5,7 @@ import type { RecoveryClass } from '@systole/cib';
  * Most urgent first.
  *
  * - `down`: a part of it is stopped, has failed, has no primary, or keeps failing its health check; or clients can no longer connect.
- * - `unknown`: it may be running on a node that cannot be reached, or its stop has failed; or its replicas are not monitored.
+ * - `unknown`: it may be running on a node that cannot be reached, or its stop has failed; or it is in maintenance.
  * - `degraded`: it is running, but an instance or address has a problem.
  * - `changing`: it is unavailable while it is being started, stopped, moved or promoted.
  * - `healthy`: it is running, and nothing is wrong with it.
@@ -32,7 +32,7 @@ export interface ServiceRow {
   readonly state: (typeof serviceStates)[number];
   /** Why it is not healthy: `failed on n2`, `db has no primary`. */
   readonly reason?: string;
-  /** It is `unknown` only because no monitor confirms its replication during maintenance. */
+  /** It is `unknown` only because no monitor runs during maintenance. */
   readonly isUnmonitored?: true;
   /** It is unavailable after it has been in service, as opposed to being new or starting after a deliberate stop. */
   readonly isInterrupted?: true;
@@ -93,7 +93,7 @@ export interface ServiceClients {
 export interface ServiceInstance {
   readonly node: string;
   readonly state: (typeof instanceStates)[number];
-  /** It is `unknown` only because no monitor confirms its replication during maintenance. */
+  /** It is `unknown` only because no monitor runs during maintenance. */
   readonly isUnmonitored?: true;
   /** For a promotable clone. */
   readonly role?: 'primary' | 'replica';

@@ -245,3 +245,27 @@ test('an alert names services in its text, and keeps the IDs in its fields', () 
     { resource: 'site-server2' },
   ]);
 });
+
+test.for([
+  [
+    'monitor (every 5 s) of site-server2 on n1 failed: site-server2.log',
+    "check of site's php8.2-fpm on n1 failed: site-server2.log",
+  ],
+  ['start of wiki-server on n2 failed', 'start of wiki on n2 failed'],
+  ['monitor of other on n1 failed', 'monitor of other on n1 failed'],
+  ['n1 is lost (heartbeat timeout)', 'n1 is lost (heartbeat timeout)'],
+] as const)('the logged failure "%s" is shown as "%s"', ([logged, shown]) => {
+  expect(namesIn(healthy).inFailure(logged)).toBe(shown);
+});
+
+test('a service in maintenance gets one note, and is not called healthy', () => {
+  const paused = { flags: ['maintenance'] };
+  const rows = serviceRows(serviceDefinitions(cib.configuration), statusWith({ 'jobs-server': paused }), present.now);
+  expect(rows.find(({ name }) => name === 'jobs')).toMatchObject({ state: 'unknown', isUnmonitored: true });
+  const notesOf = (changes: Parameters<typeof statusWith>[0]) =>
+    statusFindings(statusWith(changes), present.now)
+      .filter(({ code }) => code === 'resource.maintenance')
+      .map(({ about }) => about.resource);
+  expect(notesOf({ 'wiki-ip': paused, 'wiki-server': paused })).toEqual(['wiki']);
+  expect(notesOf({ 'wiki-ip': paused })).toEqual(['wiki-ip']);
+});

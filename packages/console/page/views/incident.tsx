@@ -1,5 +1,6 @@
 /** One incident: its cause, how long each phase took, and which services were down. */
 import type { Failover, FailoverPhase } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { ChevronRight } from 'lucide';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
@@ -26,7 +27,8 @@ interface Props {
 }
 
 export function Incident({ incident, isSelected, onToggle }: Props): JSX.Element {
-  const { now } = useCluster();
+  const { now, status } = useCluster();
+  const names = namesIn(status);
   const { id, from, to, cause, phases, outages } = incident;
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -39,7 +41,7 @@ export function Incident({ incident, isSelected, onToggle }: Props): JSX.Element
     longest === undefined
       ? 'No service was interrupted'
       : `${listOf(
-          longestFirst.map(({ resource }) => resource),
+          names.all(longestFirst.map(({ resource }) => resource)),
           2,
         )} down for ${outages.length > 1 ? 'up to ' : ''}${durationOf(longest.ms)}`;
   return (
@@ -47,7 +49,7 @@ export function Incident({ incident, isSelected, onToggle }: Props): JSX.Element
       <button type="button" aria-expanded={isSelected} onClick={onToggle}>
         <Icon of={ChevronRight} />
         <span>
-          <strong>{cause}</strong>
+          <strong>{names.inFailure(cause)}</strong>
           <span class="legend">{impact}</span>
         </span>
         <time dateTime={new Date(from).toISOString()}>{timeOf(from, now)}</time>
@@ -58,7 +60,7 @@ export function Incident({ incident, isSelected, onToggle }: Props): JSX.Element
           <div class="chips">
             {shown.map(({ resource, ms }, index) => (
               <a key={`${resource} ${index}`} class="chip" href={pathTo('resource', resource)}>
-                {resource} <small>{durationOf(ms)}</small>
+                {names.of(resource)} <small>{durationOf(ms)}</small>
               </a>
             ))}
           </div>

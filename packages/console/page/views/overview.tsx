@@ -174,7 +174,7 @@ function QuorumTile(): JSX.Element {
 }
 
 function FailoverTile(): JSX.Element {
-  const { now } = useCluster();
+  const { now, status } = useCluster();
   const { data, error } = useQuery<Failovers>(consoleRoutes.failovers, useHistoryVersion(historyEveryMs));
   const [last] = data?.failovers ?? [];
   const isOngoing = last?.outages.some((outage) => outage.isOngoing === true) === true;
@@ -187,7 +187,7 @@ function FailoverTile(): JSX.Element {
         {last === undefined ? (
           (error ?? (data === undefined ? 'Loading…' : 'No failover is on record'))
         ) : (
-          <a href={urlOf('/timeline', { at: Math.round(last.from) })}>{last.cause}</a>
+          <a href={urlOf('/timeline', { at: Math.round(last.from) })}>{namesIn(status).inFailure(last.cause)}</a>
         )}
       </p>
     </Tile>

@@ -322,13 +322,17 @@ const configured = ({ resources }: StatusReport, name = ''): string =>
 function unmanagedNotes(report: StatusReport, facts: FindingFacts): readonly StatusFinding[] {
   if (report.modes?.includes('maintenance') === true) return [];
   const quiet = new Set(report.nodes.filter((node) => node.maintenance === true).map(({ name }) => name));
-  const namesWith = (flag: string): readonly string[] => [
-    ...new Set(
-      report.resources
-        .filter(({ flags, nodes }) => flags.includes(flag) && !nodes.some((node) => quiet.has(node)))
-        .map(({ id }) => id),
-    ),
-  ];
+  const namesWith = (flag: string): readonly string[] => {
+    const { flagged = [], others = [] } = Object.groupBy(report.resources, ({ flags, nodes }) =>
+      flags.includes(flag) && !nodes.some((node) => quiet.has(node)) ? 'flagged' : 'others',
+    );
+    // A service's group or clone stands for its members if all of them have the flag.
+    const partial = new Set(others.map(({ within }) => within));
+    const names = flagged.map(({ id, within, partOf }) =>
+      within !== undefined && within === partOf?.service && !partial.has(within) ? within : id,
+    );
+    return [...new Set(names)];
+  };
   const note = (
     names: readonly string[],
     rest: Pick<StatusFinding, 'code' | 'text' | 'cures'>,

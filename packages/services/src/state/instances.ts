@@ -36,6 +36,8 @@ export function stoppedInstance(
   return detail === undefined ? undefined : { node, state: 'failed', detail };
 }
 
+export const notMonitored = 'not monitored during maintenance';
+
 export const byNode = (a: ServiceInstance, b: ServiceInstance): number => byCodeUnit(a.node, b.node);
 
 function roleOf(rows: readonly ResourceRow[]): ServiceInstance['role'] {
@@ -66,7 +68,8 @@ function stateOn(node: string, rows: readonly ResourceRow[], servers: Servers): 
   if (report !== undefined)
     return { state: report.healthCheck === undefined ? 'degraded' : 'unhealthy', detail: report.reason };
   const [replication] = rows.flatMap((row) => row.replication ?? []);
-  if (replication === undefined) return { state: 'healthy' };
+  if (replication === undefined)
+    return has('maintenance') ? { state: 'unknown', isUnmonitored: true, detail: notMonitored } : { state: 'healthy' };
   const detail = replicationLabel(replication);
   if (replication.state === 'unknown') return { state: 'unknown', isUnmonitored: true, detail };
   const isBroken = replication.state === 'broken' || replication.state === 'invalid';

@@ -34,7 +34,7 @@ import {
 } from '@systole/pe/services';
 import { clientsInMaintenance, clientsOf, withReachability } from './clients.ts';
 import { describeFailover, observedFailover } from './failover.ts';
-import { activeInstances, byNode, type Servers, stoppedInstance } from './instances.ts';
+import { activeInstances, byNode, notMonitored, type Servers, stoppedInstance } from './instances.ts';
 
 /** What the configuration specifies about a service. */
 export interface ServiceDefinition extends ServiceParts {
@@ -262,7 +262,9 @@ function impairment(
     }),
   ];
   if (reasons.length > 0) return { state: 'degraded', reason: reasons.join('; ') };
-  return primitives.some(({ rows }) => rows.some(({ replication }) => replication?.state === 'unknown'))
-    ? { state: 'unknown', reason: 'replication is not monitored during maintenance', isUnmonitored: true }
+  if (primitives.some(({ rows }) => rows.some(({ replication }) => replication?.state === 'unknown')))
+    return { state: 'unknown', reason: `replication is ${notMonitored}`, isUnmonitored: true };
+  return instances.some(({ isUnmonitored }) => isUnmonitored === true)
+    ? { state: 'unknown', reason: notMonitored, isUnmonitored: true }
     : { state: 'healthy' };
 }

@@ -115,7 +115,7 @@ function retryProblems({ retried }: StrandedServices, names: ResourceNames): rea
   if (retried === undefined) return [];
   const { resources, nodes } = retried;
   const text = `${listed(names.all(resources))} would depend on a retry on ${listed(nodes)}, after a recent failure there`;
-  const fix = `fix the failure on ${listed(nodes)}, then run: ${sh`systole resource cleanup ${resources[0] ?? ''}`}`;
+  const fix = `fix the failure on ${listed(nodes)}, then run: ${sh`systole resource cleanup ${names.serviceOf(resources[0] ?? '')}`}`;
   return [{ kind: 'placement', text, fix, resources, isDrainOnly: true, needsRetry: true }];
 }
 
@@ -204,7 +204,8 @@ function obstacleFix(
   { node, type, constraint = '', check }: Obstacle,
 ): string | undefined {
   const edit = `change or delete the constraint ${constraint}: ${sh`systole configure edit ${constraint}`}`;
-  const cleanUp = (id: string): string => `fix the failure on ${node}, then run: ${sh`systole resource cleanup ${id}`}`;
+  const cleanUp = (id: string): string =>
+    `fix the failure on ${node}, then run: ${sh`systole resource cleanup ${namesIn(report).serviceOf(id)}`}`;
   switch (type) {
     case 'failures':
     case 'selfHealing':
