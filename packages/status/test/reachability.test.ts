@@ -136,9 +136,9 @@ test('a lone member that yields an address cannot judge availability', () => {
 });
 
 test.for([
-  ['configure property maintenance-mode=true', 'client access not verified'],
+  ['configure property maintenance-mode=true', 'not monitored during maintenance'],
   ['configure rsc_defaults is-managed=false', 'client access not verified'],
-  ['node maintenance n1', 'client access not verified'],
+  ['node maintenance n1', 'not monitored during maintenance'],
   ['node maintenance n2', undefined],
 ] as const)('after "%s", a service without a verdict has the remark: %s', ([line, remark]) => {
   expect(statusOf(edited(web, [line])).services?.map(serviceRemark)).toEqual([remark]);

@@ -264,7 +264,8 @@ function impairment(
   if (reasons.length > 0) return { state: 'degraded', reason: reasons.join('; ') };
   if (primitives.some(({ rows }) => rows.some(({ replication }) => replication?.state === 'unknown')))
     return { state: 'unknown', reason: `replication is ${notMonitored}`, isUnmonitored: true };
-  return instances.some(({ isUnmonitored }) => isUnmonitored === true)
+  const serving = instances.filter(({ node }) => addresses.length === 0 || addresses.some((one) => one.node === node));
+  return serving.length > 0 && serving.every(({ isUnmonitored }) => isUnmonitored === true)
     ? { state: 'unknown', reason: notMonitored, isUnmonitored: true }
     : { state: 'healthy' };
 }
