@@ -64,6 +64,11 @@ describe('a resource that was renamed while active', () => {
     expect(isBefore('stop old a', 'start new a')).toBe(true);
   });
 
+  test('is also stopped first if its parameters have changed', () => {
+    const { isBefore } = decide({ nodes, resources: dummy('new', withIp('10.0.0.2')), running: ['old@b'] }, '10.0.0.1');
+    expect(isBefore('stop old b', 'start new a')).toBe(true);
+  });
+
   test('is also stopped first on the target of a failed migration', () => {
     const sent = `<lrm_rsc_op id="old_migrate_to_0" operation_key="old_migrate_to_0" operation="migrate_to" interval="0"
       call-id="9" rc-code="1" op-status="2" transition-key="1:2:0:x" transition-magic="2:1;1:2:0:x" op-digest=""
@@ -99,14 +104,14 @@ describe('a resource that was renamed while active', () => {
       const digests = `op-digest="${digestOf({ ...fixed, level: '1' })}" op-force-restart="${forceRestart}" op-restart-digest="${digestOf(fixed)}"`;
       const parts = { nodes, resources: dummy('new', withIp('10.0.0.1')), running: ['old@a'] };
       const { isBefore } = decidedAfter((xml) => xml.replaceAll(/op-digest="[^"]*"/g, digests), parts);
-      expect(isBefore('stop old a', 'start new a')).toBe(isRecognized);
+      expect(isBefore('stop old a', 'monitor new a')).toBe(isRecognized);
     },
   );
 
   test('is not recognized if its parameters differ or it has none', () => {
     const parts = { nodes, resources: dummy('new', withIp('10.0.0.2')), running: ['old@a'] };
-    expect(decide(parts, '10.0.0.1').isBefore('stop old a', 'start new a')).toBe(false);
-    expect(decide({ ...parts, resources: dummy('new') }).isBefore('stop old a', 'start new a')).toBe(false);
+    expect(decide(parts, '10.0.0.1').isBefore('stop old a', 'monitor new a')).toBe(false);
+    expect(decide({ ...parts, resources: dummy('new') }).isBefore('stop old a', 'monitor new a')).toBe(false);
   });
 });
 

@@ -133,6 +133,16 @@ export const orderRemoved: Rule = (sequencer, steps, { state }) => {
   }
 };
 
+/** A resource that was renamed and changed in one step looks new, and only its agent relates it to the removed one. */
+export const orderReplacements: Rule = (sequencer, steps, { state }) => {
+  for (const [type, removed] of Map.groupBy(removedServices(state), ({ agent }) => agent.type)) {
+    const inactive = state.primitives.filter(({ agent, copies }) => agent.type === type && copies.length === 0);
+    const stops = removed.flatMap((instance) => steps.of(instance, 'stop'));
+    const starts = inactive.flatMap((instance) => steps.of(instance, 'start'));
+    sequencer.order(stops, starts, 'advisory');
+  }
+};
+
 /** When the stopped copy's start began and ended, in half steps of the node's call ids. */
 function startEvents(
   stop: ResourceStep,

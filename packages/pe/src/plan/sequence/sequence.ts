@@ -11,6 +11,7 @@ import {
   orderDependencies,
   orderExclusions,
   orderRemoved,
+  orderReplacements,
   orderWithdrawals,
   stopFormerMembers,
 } from './between-resources.ts';
@@ -50,6 +51,7 @@ const rules: readonly Rule[] = [
   orderExclusions,
   orderCapacity,
   orderRemoved,
+  orderReplacements,
   orderConnections,
   probeBeforeActivating,
   powerOffBeforeActivating,
