@@ -72,6 +72,23 @@ describe('a device whose target returns with a new boot', () => {
   });
 });
 
+test.each([true, false])('a watchdog is proven only if its node was a member when fencing began: %s', (isMember) => {
+  const fencers = cluster();
+  fencers.options({ watchdogTimeoutMs: 10_000 });
+  if (!isMember) fencers.members(['alpha', 'beta']);
+  fencers.give('alpha', { type: 'fence', requestId: 'r', target: 'gamma', action: 'reboot', timeoutMs: 60_000 });
+  fencers.runFor(2000);
+  for (const name of ['alpha', 'beta']) fencers.cut.add(`${name}>gamma`);
+  fencers.members(['alpha', 'beta']);
+  fencers.runFor(30_000);
+  expect(fencers.effects.map(({ effect }) => effect)).toContainEqual(
+    expect.objectContaining({ type: 'fenceEnded', outcome: 'ok' }),
+  );
+  fencers.reboot('gamma');
+  rejoin(fencers);
+  expect(fencers.fencer('alpha').assessment().proofs).toHaveLength(isMember ? 1 : 0);
+});
+
 describe('a device whose target returns without a reboot', () => {
   test('is distrusted on every node, announced as a failure, and not used again', () => {
     const fencers = cluster(first, second);

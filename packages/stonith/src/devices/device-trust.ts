@@ -21,7 +21,7 @@ import {
 } from '../contract/records.ts';
 import type { Catalog } from './catalog.ts';
 import { mustEndBoot } from './device-effect.ts';
-import { remappedAction } from './device.ts';
+import { needsReader, remappedAction } from './device.ts';
 import { outletsOf, sharedOutlets } from './outlets.ts';
 import { levelsFor } from './topology.ts';
 
@@ -175,11 +175,13 @@ export class DeviceTrust {
     const { boot, members } = before;
     if (boot === undefined || !this.#context.sharesRecords) return;
     const hasLostOther = members.some((name) => !sameName(name, target) && !this.#context.isMember(name));
-    const state = !how.isAccepted ? 'rejected' : hasLostOther ? 'doubted' : 'claimed';
+    const wasLost = !members.some((name) => sameName(name, target));
     const at = this.#context.options.wallClock();
     const claims = devices.flatMap((device): readonly DeviceRecord[] => {
       const facts = this.#describe({ target, device });
       if (facts === undefined) return [];
+      const isInDoubt = hasLostOther || (wasLost && this.#reliesOnTarget(device));
+      const state = !how.isAccepted ? 'rejected' : isInDoubt ? 'doubted' : 'claimed';
       const key = keyOf({ target, device });
       const { serial = 0, digest, provenAt } = this.#records.get(key) ?? {};
       const proof = provenAt !== undefined && digest === facts.digest ? { provenAt } : {};
@@ -190,6 +192,12 @@ export class DeviceTrust {
     });
     this.#publish(claims);
     this.#judge();
+  }
+
+  /** A watchdog or a disk succeeds after a wait, even if its target has only lost power, so the next boot proves nothing. */
+  #reliesOnTarget(device: string): boolean {
+    const config = this.#catalog.get(device)?.config;
+    return config === undefined ? device === watchdogDevice : needsReader(config);
   }
 
   membersChanged(joined: readonly string[], left: readonly string[]): void {
