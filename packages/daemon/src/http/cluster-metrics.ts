@@ -107,10 +107,16 @@ export function createClusterMetrics(sources: Sources, registry = new Registry()
 
 type CreateGauge = (name: string, help: string, labelNames: readonly string[]) => Gauge;
 
+/** Alerts treat `unknown` as an outage, so planned maintenance has a label of its own. */
+const stateLabel = ({ state, isUnmonitored }: ServiceRow | ServiceRow['instances'][number]): string =>
+  isUnmonitored === true ? 'unmonitored' : state;
+const serviceLabels = [...serviceStates, 'unmonitored'];
+const instanceLabels = [...instanceStates, 'unmonitored'];
+
 function serviceMetrics(gauge: CreateGauge): (rows: readonly ServiceRow[]) => void {
   const labels = ['service', 'state'];
-  const states = gauge('service_state', `1 for the state of a service: ${serviceStates.join(', ')}`, labels);
-  const counts = gauge('service_instances', `instances of a service by state: ${instanceStates.join(', ')}`, labels);
+  const states = gauge('service_state', `1 for the state of a service: ${serviceLabels.join(', ')}`, labels);
+  const counts = gauge('service_instances', `instances of a service by state: ${instanceLabels.join(', ')}`, labels);
   const places = gauge('service_data', `1 for where a service keeps its data: ${dataStorages.join(', ')}`, [
     'service',
     'storage',
@@ -118,14 +124,15 @@ function serviceMetrics(gauge: CreateGauge): (rows: readonly ServiceRow[]) => vo
   const access = gauge('service_clients', `1 for the result of the client probes: ${clientStates.join(', ')}`, labels);
   return (rows) => {
     for (const one of [states, counts, places, access]) one.reset();
-    for (const { name: service, state: current, instances, data, clients } of rows) {
+    for (const row of rows) {
+      const { name: service, instances, data, clients } = row;
       if (clients !== undefined)
         for (const state of clientStates) access.set({ service, state }, Number(state === clients.state));
       if (data !== undefined)
         for (const storage of dataStorages) places.set({ service, storage }, Number(storage === data.storage));
-      for (const state of serviceStates) states.set({ service, state }, Number(state === current));
-      for (const state of instanceStates)
-        counts.set({ service, state }, instances.filter((one) => one.state === state).length);
+      for (const state of serviceLabels) states.set({ service, state }, Number(state === stateLabel(row)));
+      for (const state of instanceLabels)
+        counts.set({ service, state }, instances.filter((one) => stateLabel(one) === state).length);
     }
   };
 }

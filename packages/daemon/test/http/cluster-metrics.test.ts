@@ -42,6 +42,15 @@ const report = {
         { node: 'n3', state: 'healthy' },
       ],
     },
+    {
+      name: 'wiki',
+      state: 'unknown',
+      isUnmonitored: true,
+      isCloned: false,
+      resources: ['wiki'],
+      addresses: [],
+      instances: [{ node: 'n1', state: 'unknown', isUnmonitored: true }],
+    },
   ],
   failures: [{ resource: 'db', node: 'n1', operation: 'start', intervalMs: 0, count: 3, last: 1 }],
   troubles: [{ code: 'node.offline', level: 'error', text: 'n2 is offline', about: { node: 'n2' }, cures: [] }],
@@ -91,6 +100,12 @@ test('a service has a series for each state, and counts its instances by state',
   expect(await value('service_state{service="shop",state="down",cluster="shop"}')).toBe(0);
   expect(await value('service_instances{service="shop",state="healthy",cluster="shop"}')).toBe(2);
   expect(await value('service_instances{service="shop",state="failed",cluster="shop"}')).toBe(1);
+});
+
+test.each(['service_state', 'service_instances'])('%s does not report maintenance as unknown', async (metric) => {
+  const { value } = cluster();
+  expect(await value(`${metric}{service="wiki",state="unmonitored",cluster="shop"}`)).toBe(1);
+  expect(await value(`${metric}{service="wiki",state="unknown",cluster="shop"}`)).toBe(0);
 });
 
 test('a replica has a series for each state, and one for its lag', async () => {
