@@ -27,6 +27,9 @@ mkdir -p /srv/pid /var/spool/drafts && touch /var/spool/drafts/first
 uname -n >/etc/notes/node.key
 systemctl daemon-reload`;
 
+const listener =
+  'use IO::Socket; $s = IO::Socket::INET->new(LocalPort => 8080, Listen => 9, Reuse => 1) or die; 1 while $s->accept';
+
 describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpriv', 'useradd').unmet), () => {
   test('names the data and the files that are not compared, and says what it assumes', async () => {
     await using machines = await openInstalledMachines(await buildDebianPackage(), nodes);
@@ -82,6 +85,15 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     await must('n1', 'systole --wait resource maintenance work on');
     expect(await run('n1', 'systole status')).toMatch(/work +unknown .*not monitored during maintenance/);
     await must('n1', 'systole --wait resource maintenance work off && systole --force service remove work');
+
+    await Promise.all(nodes.map((node) => must(node, `echo '${listener}' >/root/listen.pl`)));
+    await must('n1', `systole service add api --command "perl /root/listen.pl" --ip ${address} --no-data`);
+    await must('n1', 'systole --wait configure location api-on-n1 api inf: n1');
+    await must('n2', 'systemd-run --unit stray perl /root/listen.pl');
+    await expect.poll(() => run('n1', 'systole status'), poll).toContain('port 8080 is in use on n2');
+    await must('n2', 'systemctl stop stray');
+    await expect.poll(() => run('n1', 'systole status'), poll).not.toContain('port 8080 is in use');
+    await must('n1', 'systole --force service remove api');
 
     // The cause of a crash is at the end of a long stack trace.
     expect(await run('n1', 'systole service add crash --command "seq -f line%g 30; sleep 1; exit 3" 2>&1')).toContain(

@@ -1,6 +1,6 @@
 /** The program that a primitive runs, as the options of `service add` name it. */
 import { type Primitive, unconditionalValues } from '@systole/cib';
-import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
+import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 
 export interface Program {
   readonly kind: 'unit' | 'command' | 'compose';
@@ -14,6 +14,5 @@ export function programOf({ agent, parameters }: Primitive): Program | undefined
   if (unit !== undefined) return { kind: 'unit', value: unit };
   const parameter = (name: string): string => unconditionalValues(parameters).get(name) ?? '';
   if (isComposeAgent(agent)) return { kind: 'compose', value: parameter('directory') };
-  const isCommand = agent.provider === 'systole' && agent.type === 'command';
-  return isCommand ? { kind: 'command', value: parameter('command') } : undefined;
+  return isCommandAgent(agent) ? { kind: 'command', value: parameter('command') } : undefined;
 }

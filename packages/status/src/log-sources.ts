@@ -1,7 +1,7 @@
 /** Determines where the services of a resource write their output on one node. */
 import { type Cib, policyInput } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
-import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
+import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import type { EnvironmentSource } from '@systole/kernel';
 import { type Instance, isPrimitive, parametersOn, readClusterState } from '@systole/pe';
 
@@ -38,9 +38,8 @@ export function loggingServices(cib: Cib, resource: string, node: string, presen
   return [...Map.groupBy(primitives, ({ configId }) => configId)].flatMap(([id, instances]): LoggingService[] => {
     const [first] = instances;
     if (first === undefined || first.agent.class === 'stonith') return [];
-    const { provider, type } = first.agent;
     const parameters = Object.fromEntries(parametersOn(state, first, state.nodeByName.get(node)));
-    if (provider === 'systole' && type === 'command') {
+    if (isCommandAgent(first.agent)) {
       const { log = '', environment_file: file } = parameters;
       const tags = [...new Set([id, ...instances.map((one) => one.id)])];
       const defaults = [{ tags }, ...tags.map((tag) => ({ file: `/var/log/systole-${tag}.log` }))];
@@ -60,7 +59,7 @@ export function loggingServices(cib: Cib, resource: string, node: string, presen
     }
     const unit = ownUnit(first.agent);
     const units = unit === undefined ? [] : [{ unit }];
-    const name = type.replace(/^.*\/|\.service$/g, '');
+    const name = first.agent.type.replace(/^.*\/|\.service$/g, '');
     const named = logParameters.flatMap((parameter) => parameters[parameter] ?? []);
     const usual = [`/var/log/${name}/error.log`, `/var/log/${name}/${name}.log`, `/var/log/${name}.log`];
     const files = (named.length > 0 ? named : usual).filter(isLogFile).map((file) => ({ file }));

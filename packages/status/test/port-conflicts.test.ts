@@ -19,6 +19,12 @@ test("a node publishes the fixed ports of a resource's unit", () => {
   ]);
 });
 
+test('a node publishes the ports of a command, which do not conflict with themselves', () => {
+  const ports = [{ resource: 'app', address: '*', port: 8080 }];
+  const listeners = parseListeners(listening('*:8080', 'systole.service') + listening('*:9090', 'systole.service'));
+  expect(portFacts(listeners, [], ports, ports)).toEqual({ ports, portConflicts: [] });
+});
+
 test.each([
   ['0.0.0.0:80', 'certbot.service', true],
   ['*:80', 'certbot.service', true],

@@ -242,6 +242,7 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
     sources: backend,
     units,
     localData,
+    sockets: started.socketFinder,
     places: started.places,
     runDirectory: configuration.run,
     runtimes: runtimesIn(configuration.state),

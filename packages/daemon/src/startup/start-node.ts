@@ -360,6 +360,7 @@ export async function startNode(
     disk,
     hostNames,
     standbyChecks,
+    socketFinder,
     addresses: {
       events,
       agentState: places.agentState ?? '',

@@ -39,7 +39,10 @@ export interface Search {
 const notState =
   /^\/(?:$|(?:run|tmp|dev|proc|sys|etc|var\/(?:run|lock|tmp|log|cache))(?:\/|$)|memfd:)|\/(?:logs?|\.?cache|tmp|pids?|locks?)(?:\/|$)|\.(?:log|out|pid|lock)$| \(deleted\)$/u;
 
-export const mayBeState = (path: string): boolean => !notState.test(path);
+/** Where Debian's `a2enmod` and its siblings record what has been enabled. */
+const apacheRecords = /^\/var\/lib\/apache2\/(?:conf|module|site)(?:\/|$)/u;
+
+export const mayBeState = (path: string): boolean => !notState.test(path) && !apacheRecords.test(path);
 
 const isDatabase = (path: string): boolean => /\.(?:db3?|sqlite3?)$/u.test(path);
 

@@ -4,7 +4,7 @@
  */
 import { open } from 'node:fs/promises';
 import { type Cib, type Configuration, type ServiceSocket, servicesOfConfiguration } from '@systole/cib';
-import { isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
+import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { ignoreCodes } from '@systole/kernel';
 import { runFile } from '../system/run-file.ts';
 import { inspectionMs } from '../system/systemctl.ts';
@@ -128,8 +128,7 @@ export class SocketFinder {
   async #processesOf({ id, agent }: ConfiguredService, scan: Scan): Promise<readonly number[]> {
     // The ports of containers belong to their engine, or to NAT rules.
     if (isComposeAgent(agent)) return [];
-    if (agent.provider === 'systole' && agent.type === 'command')
-      return await processesOfSession(`${this.#parts.agentState}/command-${id}/pid`);
+    if (isCommandAgent(agent)) return await processesOfSession(`${this.#parts.agentState}/command-${id}/pid`);
     const groups = await (scan.groups ??= processesByGroup());
     const unit = ownUnit(agent);
     if (unit !== undefined) {

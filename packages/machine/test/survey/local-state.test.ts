@@ -23,6 +23,8 @@ test.for([
   ['/srv/wiki/wiki.sqlite', true],
   ['/var/spool/postfix', true],
   ['/usr/local/shop/shop.db', true],
+  ['/var/lib/apache2/dav/file', true],
+  ['/var/lib/apache2/module/enabled_by_maint/dir', false],
   ['/', false],
   ['/etc/redis', false],
   ['/var/log/redis', false],

@@ -45,17 +45,22 @@ export const parseListeners = (output: string): readonly Listener[] =>
 const covers = (wildcard: string, address: string): boolean =>
   wildcard === address || wildcard === '*' || wildcard === (address.startsWith('[') ? '[::]' : '0.0.0.0');
 
-/** `needed` are the ports that the other nodes report. The cluster's own services are no obstacle, because it can stop them. */
+/**
+ * `needed` are the ports that the other nodes report, and `commandPorts` those of this node's commands, which have no unit. The
+ * cluster's own services are no obstacle, because it can stop them.
+ */
 export function portFacts(
   listeners: readonly Listener[],
   owners: readonly Owner[],
   needed: readonly ServicePort[],
+  commandPorts: readonly ServicePort[] = [],
 ): PortFacts {
   const ports = new Map<string, ServicePort>();
   const conflicts = new Map<string, PortConflict>();
   for (const { address, port, cgroup } of listeners) {
     const groups = cgroup.split('/');
-    const owner = owners.find(({ unit }) => groups.includes(unit));
+    const command = commandPorts.find((one) => one.port === port && one.address === address);
+    const owner = owners.find(({ unit }) => groups.includes(unit)) ?? (command && { ...command, isSingle: true });
     if (owner?.isSingle === true && port <= fixedPortMax)
       ports.set(`${port} ${address}`, { resource: owner.resource, address, port });
     if (owner !== undefined || groups.includes(resourcesUnit)) continue;

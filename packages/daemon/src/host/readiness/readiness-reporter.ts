@@ -6,6 +6,7 @@ import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/fi
 import { defined, epoch } from '@systole/kernel';
 import type { Logger } from '@systole/linux/system/log';
 import { DataWatch } from '@systole/machine/survey/data-watch';
+import type { SocketFinder } from '@systole/machine/survey/socket-finder';
 import { type ConfiguredService, configuredServices } from '@systole/machine/units/configured-services';
 import type { AgentPlaces } from '@systole/ra';
 import { memberFacts } from '@systole/status/finding-facts';
@@ -36,6 +37,7 @@ interface ReadinessParts {
   readonly places: AgentPlaces;
   readonly units: Pick<UnitSupervisor, 'inspect'>;
   readonly localData: Pick<LocalDataMarks, 'record'>;
+  readonly sockets: Pick<SocketFinder, 'socketsOf'>;
   readonly runDirectory: string;
   /** Where the executor for bundle replicas is installed. */
   readonly runtimes: string;
@@ -52,7 +54,7 @@ export class ReadinessReporter {
   readonly #software: SoftwareWatch;
   readonly #updates: PendingUpdates;
   readonly #bundles: BundleWatch;
-  readonly #ports = new PortWatch();
+  readonly #ports: PortWatch;
   readonly #users = new UserWatch();
   readonly #fenceHosts: FenceHostWatch;
   readonly #data: DataWatch;
@@ -69,6 +71,7 @@ export class ReadinessReporter {
   constructor(parts: ReadinessParts) {
     this.#parts = parts;
     this.#software = new SoftwareWatch(parts.places);
+    this.#ports = new PortWatch(parts.sockets);
     this.#updates = new PendingUpdates(parts.runDirectory);
     this.#bundles = new BundleWatch(parts.runtimes);
     this.#data = new DataWatch({

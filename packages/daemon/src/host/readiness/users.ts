@@ -1,9 +1,9 @@
 /** Notices that the user of a service does not exist on this machine. */
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import type { Units } from '@systole/diagnostics/findings/unit-facts';
 import { isCommandAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
 import { userIds } from '@systole/linux/system/cluster-user';
+import { runFile } from '@systole/machine/system/run-file';
 import type { ConfiguredService } from '@systole/machine/units/configured-services';
 import type { MissingSoftware } from '@systole/status/resilience/readiness';
 
@@ -21,11 +21,10 @@ export interface UserSources {
 const system: UserSources = {
   readPasswd: () => readFile('/etc/passwd', 'utf8'),
   isUnknownToNss: (user) =>
-    new Promise((resolve) => {
-      execFile('getent', ['passwd', '--', user], { timeout: lookupTimeoutMs }, (error) =>
-        resolve(error?.code === exitNotFound),
-      );
-    }),
+    runFile('getent', ['passwd', '--', user], { timeout: lookupTimeoutMs }).then(
+      () => false,
+      (error: { readonly code?: unknown }) => error.code === exitNotFound,
+    ),
 };
 
 const userOf = ({ agent, parameters }: ConfiguredService, units: Units): string =>
