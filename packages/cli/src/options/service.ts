@@ -27,6 +27,7 @@ export const addOptions = [
   ],
   ['--no-data', 'declare that the service needs none of its local files after a failover'],
   ['--needs SERVICE', 'another service that must be running before this one starts; may be repeated', 'repeatable'],
+  ['--check-timeout DURATION', 'time allowed for each attempt of the health check (default: 5s)'],
   [
     '--start-timeout DURATION',
     "time allowed for a start, including the warm-up (default: the unit's, between 90s and 15min)",

@@ -31,6 +31,7 @@ import {
 
 /** The nodes decide their defaults, or the operator adds them later, so a repeated command compares them only if it names them. */
 const derived: readonly string[] = [
+  'checkTimeout',
   'startTimeoutMs',
   'stopTimeoutMs',
   'standbyCheck',
@@ -59,8 +60,8 @@ export function withNewService(
   const base =
     settings.hasNoData === true ? edited(plain, (draft) => assign(draft, name, 'meta', 'data-storage', 'none')) : plain;
   const hasOnePart = programs.length === 1 && settings.addresses.length <= 1;
-  if (hasOnePart && settings.needs.length === 0 && settings.fastFailoverMs === undefined && base === plain)
-    return { configuration: withMarks(base, name), text };
+  const fitsRecipe = settings.needs.length === 0 && (settings.fastFailoverMs ?? settings.checkTimeout) === undefined;
+  if (hasOnePart && fitsRecipe && base === plain) return { configuration: withMarks(base, name), text };
   const configuration = withMarks(withSettings(base, request, programs), name);
   const items = fromConfiguration(configuration);
   const added = items.filter(

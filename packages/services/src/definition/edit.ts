@@ -34,7 +34,12 @@ const parameters = {
   stopTimeoutMs: 'kill_after',
 } as const;
 
-const checks = { check: 'health-check', standbyCheck: 'standby-check', standbyFiles: 'standby-files' } as const;
+const checks = {
+  check: 'health-check',
+  checkTimeout: 'health-check-timeout',
+  standbyCheck: 'standby-check',
+  standbyFiles: 'standby-files',
+} as const;
 
 export function withSettings(
   before: Configuration,
@@ -184,7 +189,7 @@ function withValues(
       if (!isChanged(setting)) continue;
       const holder = main ?? addresses.at(-1);
       // The other programs may have health checks of their own.
-      for (const { id } of [...(setting === 'check' ? [] : own), ...containers])
+      for (const { id } of [...(meta.startsWith('health-check') ? [] : own), ...containers])
         if (id !== holder?.id) assign(draft, id, 'meta', meta, undefined);
       if (holder !== undefined) assign(draft, holder.id, 'meta', meta, settings[setting] || undefined);
     }

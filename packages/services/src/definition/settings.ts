@@ -30,6 +30,7 @@ export interface Settings {
   readonly addresses: readonly Address[];
   readonly nic?: string | undefined;
   readonly check?: string | undefined;
+  readonly checkTimeout?: string | undefined;
   readonly isStateless: boolean;
   readonly hasNoData?: boolean | undefined;
   readonly fastFailoverMs?: number | undefined;
@@ -55,6 +56,7 @@ export const noSettings: Settings = { programs: [], addresses: [], isStateless: 
 export const singleOptions = {
   nic: 'nic',
   check: 'check',
+  checkTimeout: 'check-timeout',
   startTimeoutMs: 'start-timeout',
   stopTimeoutMs: 'stop-timeout',
   standbyCheck: 'standby-check',
@@ -133,7 +135,7 @@ const longest = (all: readonly (number | undefined)[]): number | undefined =>
 const shellWords = (text = ''): readonly string[] => text.match(/(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+/gs) ?? [];
 
 export function readSettings(configuration: Configuration, service: ServiceParts): Settings {
-  const { own, addresses, containers, check } = layoutOf(configuration, service);
+  const { own, main, addresses, containers, check } = layoutOf(configuration, service);
   const [command, compose] = ['command', 'compose'].map((kind) => own.find((one) => programOf(one)?.kind === kind));
   const joined = (name: string, separator: string): string | undefined =>
     [...new Set([...own, ...containers].flatMap((one) => metaOf(one, name) || []))].join(separator) || undefined;
@@ -146,6 +148,9 @@ export function readSettings(configuration: Configuration, service: ServiceParts
     })),
     nic: parameterOf(addresses[0], 'nic'),
     check,
+    checkTimeout: [main ?? addresses.at(-1), ...containers]
+      .map((one) => metaOf(one, 'health-check-timeout'))
+      .find(Boolean),
     isStateless: service.isCloned && !isPromotable,
     hasNoData: [...containers, ...own].some((one) => metaOf(one, 'data-storage') === 'none') || undefined,
     fastFailoverMs: fastFailoversOf(configuration).find((one) => one.service.name === service.name)?.delayMs,

@@ -60,6 +60,16 @@ describe('service set', () => {
     [single, 'web --env PASSWORD=hunter2 --env A=1 --ip 10.0.0.100 --user u'],
   ])('changes nothing if the settings are the same: %#', (before, line) => expect(set(before, line)).toEqual(before));
 
+  test('keeps the timeout of the health check with the check', () => {
+    const slow = create('web --unit shop --check http://localhost/ --check-timeout 15');
+    expect(shown(slow)).toContain('check-timeout=15s');
+    const changed = set(set(slow, 'web --unit shop --unit proxy'), 'web --check-timeout 1min');
+    expect(printed(changed).match(/^.*health-check.*$/gm)).toEqual([
+      expect.stringMatching(/proxy.*health-check="http.*health-check-timeout=1min/),
+    ]);
+    expect(printed(set(changed, 'web --unset check-timeout'))).not.toContain('health-check-timeout');
+  });
+
   test("stops comparing a replaced unit's file, and keeps the others", () => {
     const before = set(web, 'web --standby-files', '/etc/systemd/system/shop.service /srv/site.crt');
     expect(settingsOf(set(before, 'web --unit other'), 'web').standbyFiles).toBe('/srv/site.crt');

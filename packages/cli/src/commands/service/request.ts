@@ -95,11 +95,15 @@ function givenSettings(options: OptionValues<typeof addOptions>, args: readonly 
   const { engine } = options;
   if (engine !== undefined && engine !== 'docker' && engine !== 'podman')
     throw new UsageError(`--engine: expected docker or podman, not "${engine}"`);
-  const duration = (option: 'start-timeout' | 'stop-timeout' | 'fast-failover', minMs = 1000): number | undefined => {
+  const duration = (
+    option: `${'check' | 'start' | 'stop'}-timeout` | 'fast-failover',
+    minMs = 1000,
+  ): number | undefined => {
     const ms = options[option] === undefined ? undefined : durationArgument(options[option], `--${option}`);
     if (ms !== undefined && ms < minMs) throw new UsageError(`--${option} must be at least ${formatDuration(minMs)}`);
     return ms;
   };
+  const checkTimeoutMs = duration('check-timeout');
   return defined({
     programs: programsIn(options, args),
     addresses: options.ip
@@ -107,6 +111,7 @@ function givenSettings(options: OptionValues<typeof addOptions>, args: readonly 
       .filter((one, index, all) => all.findLastIndex(({ ip }) => isSameIp(ip, one.ip)) === index),
     nic: options.nic,
     check: options.check?.trim(),
+    checkTimeout: checkTimeoutMs === undefined ? undefined : formatDuration(checkTimeoutMs),
     isStateless: options.stateless,
     hasNoData: options['no-data'],
     fastFailoverMs: duration('fast-failover', fastFailoverMinMs),
