@@ -23,6 +23,8 @@ export function newMachine(parameters: Variables = {}, objects: readonly string[
   const read = (file: string): string => (existsSync(join(root, file)) ? readFileSync(join(root, file), 'utf8') : '');
   function write(file: string, ...lines: readonly string[]): void {
     mkdirSync(dirname(join(root, file)), { recursive: true });
+    // It may be a link to a system program.
+    rmSync(join(root, file), { force: true });
     writeFileSync(join(root, file), lines.map((line) => `${line}\n`).join(''), { mode: 0o755 });
   }
   const program = (name: string, script: string): void => write(`bin/${name}`, '#!/bin/sh', script);
