@@ -45,6 +45,11 @@ export class ResourceNames {
     return this.partOf(id)?.service ?? id;
   }
 
+  /** What a resource's health check tests. A service's check is attached to its last program, but any of them can make it fail. */
+  checkedBy(id: string): string {
+    return this.partOf(id)?.kind === 'program' ? this.serviceOf(id) : this.of(id);
+  }
+
   /** What an agent's operation means to a service. For any other resource, it is `fallback`. */
   operation(id: string, operation: string, fallback: string = operation): string {
     return (this.partOf(id) && partOperations[operation]) ?? fallback;

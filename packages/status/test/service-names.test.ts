@@ -7,6 +7,7 @@ import { settled, strandedServices } from '@systole/diagnostics/decision/strande
 import { noFacts } from '@systole/diagnostics/findings/facts';
 import { statusFindings } from '@systole/diagnostics/findings/findings';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
+import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
 import { epoch } from '@systole/kernel';
 import { cleanUpTargets } from '@systole/language/edits/clean-up';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
@@ -119,6 +120,22 @@ test('a program that does not start is named, with the line of its log that has 
       "site down: php8.2-fpm is not running",
     ]
   `);
+});
+
+test('a failed health check is not blamed on the program that it is attached to', () => {
+  const reason = 'health check failed: no answer in 5000 ms';
+  const failures = ['n1', 'n2', 'n3'].map((node) => failure('site-server', node, 'monitor', 1, reason));
+  expect(screenOf(statusWith({}, { failures: failures.slice(0, 1) }))).toMatchInlineSnapshot(`
+    [
+      "site is running on n1, n2 and n3 after a failure on n1",
+      "health check failed: no answer in 5000 ms",
+      "If it is only slow, allow more time: systole service set site --check-timeout 15s",
+      "It has recovered. To clear this warning now, run: systole resource cleanup site",
+    ]
+  `);
+  expect(simpleStatus(statusWith({ 'site-server': stopped }, { failures }), present.now)).toMatchInlineSnapshot(
+    `"CRITICAL: site is not running: it failed on n1, n2 and n3: health check failed: no answer in 5000 ms; check of site's nginx failed on n1 once; check of site's nginx failed on n2 once; check of site's nginx failed on n3 once; site's nginx is not running (3 of 3 nodes online, 12 resource instances running)"`,
+  );
 });
 
 test('a crash of one instance names its node', () => {

@@ -1,5 +1,5 @@
 /** Findings about running resources whose health check fails. */
-import type { StatusFinding, StatusReport } from '@systole/api';
+import type { ServicePart, StatusFinding, StatusReport } from '@systole/api';
 import type { ResourceNames } from '@systole/api/resource-names';
 import { resourceIdOf } from '@systole/cib';
 import { sh } from '@systole/kernel';
@@ -9,11 +9,14 @@ import { isCheckFailure, timeoutIn } from '@systole/ra/health-check-reasons';
 type Row = Required<Omit<NonNullable<StatusReport['degraded']>[number], 'since'>>;
 
 /** A slow response cannot be told from a hang, so the operator has to know which it is. */
-export function slowCheckHints(resource: string, reason = ''): readonly string[] {
+export function slowCheckHints(resource: string, part: ServicePart | undefined, reason = ''): readonly string[] {
   const timeoutMs = isCheckFailure(reason) ? timeoutIn(reason) : undefined;
   if (timeoutMs === undefined) return [];
   const longer = `${Math.max(15, Math.ceil((3 * timeoutMs) / 1000))}s`;
-  const command = sh`systole resource meta ${resourceIdOf(resource)} set health-check-timeout ${longer}`;
+  const command =
+    part?.kind === 'program'
+      ? sh`systole service set ${part.service} --check-timeout ${longer}`
+      : sh`systole resource meta ${resourceIdOf(resource)} set health-check-timeout ${longer}`;
   return [`If it is only slow, allow more time: ${command}`];
 }
 
@@ -22,13 +25,13 @@ export function healthCheckFinding({ resource, node, reason, healthCheck }: Row,
   const about = { resource: name, node };
   if (healthCheck === 'failing') {
     const advice = 'the cluster recovers it unless the check passes again within that time';
-    const text = `${names.of(name)} is failing its health check on ${node}`;
+    const text = `${names.checkedBy(name)} is failing its health check on ${node}`;
     return {
       code: 'resource.checkFailing',
       level: 'warning',
       text,
       cause: reason,
-      advice: [advice, ...slowCheckHints(name, reason)].join('. '),
+      advice: [advice, ...slowCheckHints(name, names.partOf(name), reason)].join('. '),
       about,
       cures: [],
     };
@@ -36,7 +39,7 @@ export function healthCheckFinding({ resource, node, reason, healthCheck }: Row,
   return {
     code: 'resource.unhealthy',
     level: 'error',
-    text: `${names.of(name)} is unhealthy on ${node}, and is left running because recovery has not helped`,
+    text: `${names.checkedBy(name)} is unhealthy on ${node}, and is left running because recovery has not helped`,
     cause: reason,
     advice: 'the likely cause is a dependency of the service, or the health check itself',
     about,

@@ -200,7 +200,7 @@ function hintsFor(failure: Failure, { rows }: Service): readonly string[] {
       ];
     return [`${what}. If it needs longer, raise "op ${operation} timeout" with: ${edit}`];
   }
-  const slow = slowCheckHints(resource, result?.exitReason);
+  const slow = slowCheckHints(resource, rows[0]?.partOf, result?.exitReason);
   if (slow.length > 0) return slow;
   const line = lastLine(failure, output);
   return line === undefined || failure.cause?.includes(line) === true ? [] : [`Last output: ${line}`];

@@ -3,6 +3,7 @@ import type { FailureRow, ServicePart } from '@systole/api';
 import type { ResourceNames } from '@systole/api/resource-names';
 import { describeOutcome } from '@systole/kernel';
 import { exitCode } from '@systole/ra/exit-code';
+import { isCheckFailure } from '@systole/ra/health-check-reasons';
 import { failCountInfinity } from '../findings/resources.ts';
 import { hasTimedOut } from './first-cause.ts';
 import { are, distinct, inWords, they } from './phrases.ts';
@@ -27,8 +28,12 @@ interface Subject {
 /** A part that works again, or is not meant to run, says nothing about the rest of its service. */
 const isAboutPart = ({ service: { state } }: Subject): boolean => state === 'up' || state === 'unwanted';
 
-const subjectsOf = (subject: Subject, names: ResourceNames): readonly string[] =>
-  distinct(subject.ids.map((id) => (isAboutPart(subject) ? names.of(id) : names.serviceOf(id))));
+const hasFailedCheck = ({ failures: [first] }: Subject): boolean => isCheckFailure(first?.result?.exitReason ?? '');
+
+function subjectsOf(subject: Subject, names: ResourceNames): readonly string[] {
+  const partName = (id: string): string => (hasFailedCheck(subject) ? names.checkedBy(id) : names.of(id));
+  return distinct(subject.ids.map((id) => (isAboutPart(subject) ? partName(id) : names.serviceOf(id))));
+}
 
 export function failureTitle(subject: Subject, names: ResourceNames): string {
   const { service, ids, nodes, blockedOn } = subject;
@@ -87,6 +92,7 @@ function actorOf(subject: Subject, names: ResourceNames): string {
   const { ids, service } = subject;
   if (isAboutPart(subject) || subjectsOf(subject, names).length > 1 || names.partOf(service.name) === undefined)
     return they(ids);
+  if (hasFailedCheck(subject) && names.partOf(service.name)?.kind === 'program') return 'it';
   return inWords(ids.map((id) => names.withinService(id, ids.length > 1 ? 'its program' : 'it')));
 }
 

@@ -1,5 +1,5 @@
 /** The status as one line for monitoring plugins: `OK: …`, `WARNING: …` or `CRITICAL: …`. */
-import type { StatusReport } from '@systole/api';
+import type { Incident, StatusReport } from '@systole/api';
 import { healthyShare, unavailableServices } from '@systole/api/service-rows';
 import { diagnosticText, listed, printableValues } from '@systole/kernel';
 import { statusFindings } from '../findings/findings.ts';
@@ -22,6 +22,9 @@ export function healthOf(report: StatusReport, now: number): 'OK' | 'WARNING' | 
   return levels.has('warning') || isWaiting ? 'WARNING' : 'OK';
 }
 
+const outageText = ({ title, reason, details: [cause] }: Incident): string =>
+  [title, reason, cause?.replace(/\.$/u, '')].filter(Boolean).join(': ');
+
 export function simpleStatus(rawReport: StatusReport, now: number): string {
   const report = printableValues(rawReport);
   const found = statusFindings(report, now).filter(({ level }) => level !== 'note');
@@ -33,7 +36,10 @@ export function simpleStatus(rawReport: StatusReport, now: number): string {
   const services = expected === 0 ? '' : `, ${healthy} of ${expected} services healthy`;
   const counts = `${online} of ${report.nodes.length} nodes online, ${running} resource instances running${services}`;
   const word = healthOf(report, now);
-  if (found.length > 0) return `${word}: ${found.map(diagnosticText).join('; ')} (${counts})`;
+  // A pager may show only the beginning of the line.
+  const outages = statusIncidents(report, now).filter(({ level }) => level === 'down');
+  const problems = new Set([...outages.map(outageText), ...found.map(diagnosticText)]);
+  if (problems.size > 0) return `${word}: ${[...problems].join('; ')} (${counts})`;
   const unavailable = unavailableServices(report.services).map(({ name }) => name);
   return unavailable.length === 0 ? `${word}: ${counts}` : `${word}: waiting for ${listed(unavailable)} (${counts})`;
 }

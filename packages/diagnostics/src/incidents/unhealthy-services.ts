@@ -27,7 +27,7 @@ export function unhealthyServices(situation: Situation): readonly Incident[] {
       details: [
         ...(cause === undefined ? [] : [cause]),
         'The likely cause is a dependency, such as a database, or the health check itself.',
-        ...slowCheckHints(name, cause),
+        ...slowCheckHints(name, situation.names.partOf(name), cause),
       ],
       next: `It is left running. Fix the cause; if it then needs a restart, run: ${remedy.command}`,
       remedies: [remedy],
