@@ -2,6 +2,7 @@
 import type { Availability as Measured } from '@systole/api';
 import { outageCount, verdictOn } from '@systole/api/availability';
 import { type Availabilities, consoleRoutes, monthOf } from '@systole/api/console';
+import { namesIn } from '@systole/api/resource-names';
 import { CalendarCheck, Download } from 'lucide';
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
@@ -36,7 +37,8 @@ const recentMonths = (today: Date): readonly (readonly [string, string])[] =>
   });
 
 export function Availability({ query }: { readonly query: URLSearchParams }): JSX.Element {
-  const { cluster } = useCluster().status;
+  const { status } = useCluster();
+  const { cluster } = status;
   const span = query.get('since') ?? defaults.span;
   const [typed, find] = [query.get('target') ?? '', query.get('find') ?? ''];
   const isValid = Number(typed) > 0 && Number(typed) <= 100;
@@ -56,8 +58,11 @@ export function Availability({ query }: { readonly query: URLSearchParams }): JS
     { from: since ?? Math.min(until - dayMs, ...rows.map((row) => row.since)), to: until },
     unit,
   );
+  const names = namesIn(status);
   const { shown, more } = usePaged(
-    rows.filter(({ resource }) => resource.toLowerCase().includes(find.trim().toLowerCase())),
+    rows.filter(({ resource }) =>
+      `${resource} ${names.of(resource)}`.toLowerCase().includes(find.trim().toLowerCase()),
+    ),
     20,
   );
   const option = month !== undefined ? ` --month ${span}` : days === undefined ? '' : ` --since ${span}`;
@@ -169,6 +174,7 @@ const verdictViews = {
 
 function Strip({ row, verdict, periods, unit, target, until }: StripProps): JSX.Element {
   const [isOpen, setIsOpen] = useState(false);
+  const names = namesIn(useCluster().status);
   const { resource, percent, downMs, outages, since } = row;
   const [tone, label] = verdictViews[verdict];
   const allowedMs = (Math.max(0, until - since) * (100 - target)) / 100;
@@ -176,7 +182,7 @@ function Strip({ row, verdict, periods, unit, target, until }: StripProps): JSX.
   return (
     <li>
       <div class="split">
-        <a href={pathTo('resource', resource)}>{resource}</a>
+        <a href={pathTo('resource', resource)}>{names.of(resource)}</a>
         <strong>
           <StatusIcon tone={tone} />
           <span class="visually-hidden">{label}: </span> {row.measuredMs === 0 ? 'No data' : percentOf(percent)}

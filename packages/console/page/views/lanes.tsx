@@ -1,6 +1,8 @@
 /** The timeline chart: a lane for each node and service, with outages as bars. */
 import type { Failover } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import type { JSX } from 'preact';
+import { useCluster } from '../cluster.ts';
 import { usePaged } from '../components/layout.tsx';
 import { clockOf, countOf, dateOf, durationOf, timeOf } from '../format.ts';
 import { type Lane, ticksOf } from '../model/lanes.ts';
@@ -46,6 +48,7 @@ function LaneGroup({
   onSelect,
 }: Props & { readonly title: string }): JSX.Element | null {
   const { shown, more } = usePaged(lanes, 10);
+  const names = namesIn(useCluster().status);
   if (lanes.length === 0) return null;
   const ticks = ticksOf(period);
   return (
@@ -55,7 +58,7 @@ function LaneGroup({
         {shown.map(({ kind, name, since, outages, downMs }) => (
           <li key={name} class="lane">
             <a href={pathTo(kind, name)} title={name}>
-              {name}
+              {kind === 'node' ? name : names.of(name)}
             </a>
             <div class="track" aria-hidden="true">
               <span class="uptime" style={{ left: `${shareOf(since, period)}%` }} />
