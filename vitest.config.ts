@@ -95,6 +95,7 @@ const beyondCi = [
   'packages/ra/contract/shells.test.ts',
   'test/conformance/{adoption,place}.test.ts',
   'test/netns/{arbiter,backup,bad-input,bundles,commits,console,degraded-host,director-pair,examples-web}.test.ts',
+  'test/netns/{console-service,postgresql-setup}.test.ts',
   'test/netns/{fencing-limit,formation,grace,guests,key-rotation,links,long-operations,members}.test.ts',
   'test/netns/{membership-change,nginx,operating,operations,patching,placement,remedies,remote-nodes}.test.ts',
   'test/netns/{replicated-settings,shell,sites,starvation,state-disk,stuck-agents,takeover-keepalived}.test.ts',
