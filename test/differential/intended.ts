@@ -11,6 +11,7 @@ import { type Decision, isHotStandby } from '@systole/pe';
 import type { Node } from '../../packages/pe/src/observe/cluster-state.ts';
 import { verdictOn } from '../../packages/pe/src/observe/verdicts.ts';
 import { unreadyReplicaBar } from '../../packages/pe/src/placement/promotion.ts';
+import { removedServices } from '../../packages/pe/src/plan/decide/renames.ts';
 import type { Difference } from './compare.ts';
 
 interface Comparison extends Difference {
@@ -62,6 +63,12 @@ const others: Readonly<Record<string, Test>> = {
     after.constraints.rolls
       .values()
       .some(({ followers, outdated: [next] }) => followers.some(({ leftovers }) => leftovers.includes(next.node))),
+  'A new resource waits for a removed one with the same agent': ({ aspect, details, after: { clusterState } }) =>
+    (aspect === 'order' || aspect === 'pending') &&
+    details.every((line) => line.startsWith('+')) &&
+    removedServices(clusterState).some((removed) =>
+      clusterState.primitives.some(({ agent, copies }) => agent.type === removed.agent.type && copies.length === 0),
+    ),
   'A procedure does not hold back a rolling restart': ({ after }) =>
     after.clusterState.cib.status.procedure?.data?.['rolls'] !== undefined,
   'Redis receives the number of servers that can start': ({ aspect, details }) =>

@@ -69,6 +69,13 @@ describe('a resource that was renamed while active', () => {
     expect(isBefore('stop old b', 'start new a')).toBe(true);
   });
 
+  test('does not delay a resource that has run before', () => {
+    const isStopped = (xml: string): string =>
+      xml.replace(/(<lrm_resource id="other".*?)operation="start"/s, '$1operation="stop"');
+    const { isBefore } = decidedAfter(isStopped, { nodes, resources: dummy('other'), running: ['other@a', 'old@b'] });
+    expect(isBefore('stop old b', 'start other a')).toBe(false);
+  });
+
   test('is also stopped first on the target of a failed migration', () => {
     const sent = `<lrm_rsc_op id="old_migrate_to_0" operation_key="old_migrate_to_0" operation="migrate_to" interval="0"
       call-id="9" rc-code="1" op-status="2" transition-key="1:2:0:x" transition-magic="2:1;1:2:0:x" op-digest=""

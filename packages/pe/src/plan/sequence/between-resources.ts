@@ -133,12 +133,17 @@ export const orderRemoved: Rule = (sequencer, steps, { state }) => {
   }
 };
 
+/** It has at most been probed. */
+const isNew = ({ copies, histories }: ResourceStep['instance']): boolean =>
+  copies.length === 0 &&
+  histories.every(({ source }) => source.operations.every(({ operation }) => operation === 'monitor'));
+
 /** A resource that was renamed and changed in one step looks new, and only its agent relates it to the removed one. */
 export const orderReplacements: Rule = (sequencer, steps, { state }) => {
   for (const [type, removed] of Map.groupBy(removedServices(state), ({ agent }) => agent.type)) {
-    const inactive = state.primitives.filter(({ agent, copies }) => agent.type === type && copies.length === 0);
+    const added = state.primitives.filter((one) => one.agent.type === type && isNew(one));
     const stops = removed.flatMap((instance) => steps.of(instance, 'stop'));
-    const starts = inactive.flatMap((instance) => steps.of(instance, 'start'));
+    const starts = added.flatMap((instance) => steps.of(instance, 'start'));
     sequencer.order(stops, starts, 'advisory');
   }
 };
