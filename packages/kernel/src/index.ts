@@ -32,5 +32,5 @@ export * from './shell-quote.ts';
 export * from './step-context.ts';
 export * from './time-zone.ts';
 export * from './timer-table.ts';
-export { declaredDown, isOnlyByWatchdog, watchdogDevice } from './watchdog-fencing.ts';
+export { declaredDown, isOnlyByWatchdog, returnedEarly, watchdogDevice } from './watchdog-fencing.ts';
 export { confirmedManually } from './manual-confirmation.ts';

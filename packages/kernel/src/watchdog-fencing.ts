@@ -11,3 +11,6 @@ export const isOnlyByWatchdog = (devices: readonly string[]): boolean =>
 
 /** Completes a sentence such as "n1 was …". */
 export const declaredDown = 'declared down after the watchdog fencing timeout';
+
+/** Completes "n1 …" for a node that was back before the watchdog fencing timeout. Only its boot ID shows whether it was reset. */
+export const returnedEarly = 'was told to reset itself, and is already responding again';

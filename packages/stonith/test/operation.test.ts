@@ -222,6 +222,25 @@ describe('the wait for the watchdog', () => {
     expect(waiting({ members: ['n1', 'n2', 'n4'] }).change(lost).running['watchdog']).toBe(700);
   });
 
+  describe('after an operator has had a member reset', () => {
+    const inquorate = (): Scene => waiting(member, 'root').change({ ...lost, watchdogMs: 0, isQuorate: false });
+
+    test('pauses without quorum, and then counts the whole timeout again', () => {
+      const scene = inquorate();
+      expect(scene.running).toEqual({ total: 1120 });
+      expect(scene.change({ watchdogMs: 1000, isQuorate: true }).running).toEqual({ watchdog: 1000, total: 1200 });
+      expect(scene.expire('watchdog').results).toMatchObject([{ outcome: 'ok' }]);
+    });
+
+    test('does not succeed without quorum, without a reliable watchdog, or after the member has returned', () => {
+      expect(inquorate().expire('total').results).toMatchObject([{ outcome: 'timedOut' }]);
+      expect(inquorate().change({ isQuorate: true }).results).toMatchObject([{ outcome: 'failed' }]);
+      const returned = inquorate().change(member);
+      expect(returned.results).toMatchObject([{ outcome: 'refused' }]);
+      expect(returned.others).toContain('targetReturned');
+    });
+  });
+
   test('succeeds in the name of this node', () => {
     expect(waiting().expire('watchdog').results).toMatchObject([{ outcome: 'ok', executor: 'n1' }]);
   });

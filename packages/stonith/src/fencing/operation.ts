@@ -7,7 +7,15 @@
  * that it is still running disproves the report. Only storage fencing (a device with automatic unfencing) may leave the
  * target running. It is then asked to reset itself, because it may have resources that the device does not affect.
  */
-import { type Epoch, failedAttempt, invariant, sameName, type StartTimer, type StopTimer } from '@systole/kernel';
+import {
+  type Epoch,
+  failedAttempt,
+  invariant,
+  returnedEarly,
+  sameName,
+  type StartTimer,
+  type StopTimer,
+} from '@systole/kernel';
 import {
   afterFailure,
   afterSuccess,
@@ -86,11 +94,13 @@ export type OperationEffect =
   | { readonly type: 'attempted'; readonly step: FencingStep; readonly isOk: boolean }
   /** These devices reported success, but the target kept responding. */
   | { readonly type: 'successRejected'; readonly devices: readonly string[] }
+  /** The target was told to reset itself, and has returned before that could be assumed. */
+  | { readonly type: 'targetReturned' }
   /** The operation's total timeout is now known. */
   | { readonly type: 'planned'; readonly totalTimeoutMs: number }
   | { readonly type: 'ended'; readonly result: FencingResult };
 
-type Phase = 'querying' | 'performing' | 'awaitingGone' | 'awaitingWatchdog' | 'ended';
+type Phase = 'querying' | 'performing' | 'awaitingGone' | 'awaitingWatchdog' | 'awaitingQuorum' | 'ended';
 export type OperationTimer = 'query' | 'total' | 'step' | 'gone' | 'watchdog';
 
 export const operationTimers: readonly OperationTimer[] = ['query', 'total', 'step', 'gone', 'watchdog'];
@@ -116,6 +126,7 @@ export class FencingOperation {
   readonly #unannounced = new Set<string>();
   /** Those of them whose disk message proves nothing, because the target has rejoined since. */
   #outlived: readonly string[] = [];
+  #hasRequestedReset = false;
   #usedUnfencing = false;
   #hadTimeout = false;
   /** The reason for cancellation, set once the target has rejoined. No further device is then used against it. */
@@ -172,10 +183,11 @@ export class FencingOperation {
     const left = this.#members.filter((name) => !has(members, name));
     const isBack = has(members, this.request.target) && !has(this.#members, this.request.target);
     this.#members = members;
-    this.#watchSilence(isBack);
+    if (!this.#followReset(isBack)) this.#watchSilence(isBack);
     if (isBack) this.#outlived = [...this.#unannounced].filter(this.#around().isDiskMessage);
     for (const peer of left) {
-      if (sameName(peer, this.request.target)) this.#targetLeft();
+      // The target may have missed the request to reset itself.
+      if (sameName(peer, this.request.target) && this.#phase === 'awaitingWatchdog') this.#restartSilence();
       this.#peerLeft(peer);
     }
     const { isTargetAlive } = this.#around();
@@ -186,9 +198,29 @@ export class FencingOperation {
     this.#wasAlive = isTargetAlive;
   }
 
-  #targetLeft(): void {
-    if (this.#phase !== 'awaitingWatchdog') return;
-    // The target may have missed the request to reset itself, so measure its silence from now.
+  /**
+   * Quorum lapses while the view changes, which the requested reset itself causes. The DC then repeats its request, but an
+   * operator does not, so that operation waits for quorum. Returns whether the change has been handled.
+   */
+  #followReset(isBack: boolean): boolean {
+    const { target, client } = this.request;
+    const isWaiting = this.#phase === 'awaitingWatchdog' || this.#phase === 'awaitingQuorum';
+    if (!isWaiting || !this.#hasRequestedReset || client === 'te') return false;
+    if (isBack) {
+      this.#emit({ type: 'targetReturned' });
+      this.#end('refused', `${target} ${returnedEarly}`);
+    } else if (!this.#around().isQuorate) {
+      this.#phase = 'awaitingQuorum';
+      this.#stop('watchdog');
+    } else {
+      if (this.#phase === 'awaitingQuorum') this.#restartSilence();
+      return false;
+    }
+    return true;
+  }
+
+  #restartSilence(): void {
+    this.#phase = 'awaitingWatchdog';
     const { watchdogMs } = this.#around();
     this.#timer('watchdog', watchdogMs);
     this.#timer('total', withAllowance(watchdogMs));
@@ -454,6 +486,7 @@ export class FencingOperation {
   #awaitWatchdog(): void {
     this.#phase = 'awaitingWatchdog';
     if (this.#members.some((name) => sameName(name, this.request.target))) {
+      this.#hasRequestedReset = true;
       this.#emit({ type: 'resetTarget', target: this.request.target, reason: 'fenced by watchdog' });
     }
     const { watchdogMs, silentMs } = this.#around();

@@ -7,7 +7,7 @@
  * the request merges with that one, so the target is reset only once. On the sequencer, which is usually the DC, this
  * adds no delay.
  */
-import { confirmedManually, idMaker, sameName, unreachable } from '@systole/kernel';
+import { confirmedManually, idMaker, sameName, unreachable, watchdogDevice } from '@systole/kernel';
 import type { FencerContext } from '../contract/fencer-context.ts';
 import type { ConfirmDown, Fence } from '../contract/contract.ts';
 import { type FenceAction, type FencingEvent, withoutDelay } from '../contract/fencing-event.ts';
@@ -311,6 +311,9 @@ export class Requests {
         break;
       case 'successRejected':
         this.#provider().trust.claim(target, effect.devices, before, { isAccepted: false });
+        break;
+      case 'targetReturned':
+        this.#provider().trust.claim(target, [watchdogDevice], before, { isAccepted: true });
         break;
       case 'planned':
         for (const { requestId } of this.#waiting.get(id) ?? []) {

@@ -1,6 +1,6 @@
 /** `systole stonith prove`: runs the procedure, and reports whether the node has returned with a new boot. */
 import type { FencingProof } from '@systole/api';
-import { formatDiagnostic, sh, SystoleError } from '@systole/kernel';
+import { formatDiagnostic, isOnlyByWatchdog, returnedEarly, sh, SystoleError } from '@systole/kernel';
 import { planProof, prove } from '@systole/procedures/prove';
 import type { Context } from '../../shell/context.ts';
 import { exitStatus } from '../../shell/failure.ts';
@@ -24,8 +24,13 @@ export async function proveFencing(context: Context, [target = '']: readonly str
     (await client.getResilience({ wait: false })).fencing?.nodes.find(({ node }) => node === target);
   const before = await latestProof();
   await execute(context, prove(run, target), async () => {
-    await client.fence({ target, action: 'reboot' });
-    context.remark(`${target} was fenced; if it stays off, run: ${sh`systole node power on ${target}`}`);
+    try {
+      await client.fence({ target, action: 'reboot' });
+      context.remark(`${target} was fenced; if it stays off, run: ${sh`systole node power on ${target}`}`);
+    } catch (error) {
+      if (!(error instanceof SystoleError && error.message.includes(returnedEarly))) throw error;
+      context.remark(`${target} ${returnedEarly}`);
+    }
   });
   const proof = await until({ what: 'the result', timeoutMs: verdictMs }, async () => {
     const latest = await latestProof();
@@ -40,6 +45,8 @@ export async function proveFencing(context: Context, [target = '']: readonly str
   const { troubles: findings = [] } = await context.client.status();
   const distrusted = findings.filter(({ code, about }) => code === 'fencing.distrusted' && about.node === target);
   for (const finding of distrusted) context.remark(formatDiagnostic(finding));
+  if (isOnlyByWatchdog(proof.devices ?? []))
+    context.remark(`note: ${target} reset itself on request, which does not test its watchdog device`);
   context.answer(proof, `fencing of ${target} is proven: ${proof.devices?.join(', ')} rebooted it`);
   return distrusted.length === 0 ? exitStatus.done : exitStatus.failed;
 }

@@ -3,10 +3,9 @@
  * otherwise find out during a failover. No agent is run: the programs that one needs are guessed from its script and its
  * parameters, and a guess counts only if the program was there when the resource was probed.
  */
-import { access, constants, readFile, stat } from 'node:fs/promises';
+import { access, constants, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ResourceHistory } from '@systole/cib';
-import { isCommandAgent } from '@systole/diagnostics/findings/service-units';
 import type { Units } from '@systole/diagnostics/findings/unit-facts';
 import { type ConfiguredService, lastAction, mountedDirectories } from '@systole/machine/units/configured-services';
 import { type AgentName, type AgentPlaces, locateAgent, type LocatedAgent, unitName } from '@systole/ra';
@@ -38,7 +37,7 @@ export class SoftwareWatch {
   ): Promise<readonly MissingSoftware[]> {
     const volumes = mountedDirectories(services);
     // A cluster volume is mounted on one node only, and a look at it could hang or make its unmount fail.
-    const isLocal = (path: string): boolean => !volumes.some((volume) => `${path}/`.startsWith(`${volume}/`));
+    const isLocal = (path: string): boolean => !volumes.some((volume) => path.startsWith(`${volume}/`));
     const results = new Map<string, Promise<boolean>>();
     const exists = (path: string): Promise<boolean> => {
       const result = results.get(path) ?? isAccessible(path, constants.X_OK);
@@ -69,13 +68,10 @@ export class SoftwareWatch {
       const named = located?.kind === 'ocf' || located?.kind === 'lsb' ? await this.#programsOf(located.path) : [];
       for (const service of users) {
         const entry = entries.get(service.id);
-        const candidates = [...named, ...programsAmong(service.parameters), ...directoryOf(service)].filter(isLocal);
+        const candidates = [...named, ...programsAmong(service.parameters)].filter(isLocal);
         const baseline = await this.#baselineOf(service, entry, candidates, exists);
         baselines.set(service.id, baseline);
-        const [removed] = await where(
-          baseline.present,
-          async (path) => candidates.includes(path) && !(await exists(path)),
-        );
+        const [removed] = await where(baseline.present, async (path) => !(await exists(path)));
         if (removed !== undefined) {
           const user = named.includes(removed) ? { agent: agentName } : { resource: service.id };
           missing.set(JSON.stringify(user), { what: removed, ...user });
@@ -103,21 +99,16 @@ export class SoftwareWatch {
 
   /** A later probe or start knows better than the guess, so it sets a new baseline. */
   async #baselineOf(
-    service: ConfiguredService,
+    { id, agentName }: ConfiguredService,
     entry: ResourceHistory | undefined,
     candidates: readonly string[],
     exists: (path: string) => Promise<boolean>,
   ): Promise<Baseline> {
-    const known = this.#baselines.get(service.id);
+    const known = this.#baselines.get(id);
     const last = lastAction(entry);
-    const stamp = `${service.agentName} ${last?.callId}`;
+    const stamp = `${agentName} ${last?.callId}`;
     if (known !== undefined && (known.stamp === stamp || last?.operation === 'stop')) return known;
-    return {
-      stamp,
-      present: await where(candidates, (path) =>
-        directoryOf(service).includes(path) ? isOnRootFileSystem(path) : exists(path),
-      ),
-    };
+    return { stamp, present: await where(candidates, exists) };
   }
 
   async #programsOf(script: string): Promise<readonly string[]> {
@@ -149,17 +140,6 @@ const programsAmong = (parameters: ReadonlyMap<string, string>): readonly string
         /^[\w./+-]+$/.test(value) && (/bin(?!d)|program|command|exec/.test(name) || /\/s?bin\//.test(value)),
     )
     .flatMap(([, value]) => onSearchPath(value));
-
-/** The working directory of a command, without which it cannot start. */
-const directoryOf = ({ agent, parameters }: ConfiguredService): readonly string[] =>
-  isCommandAgent(agent) ? [parameters.get('directory') ?? []].flat() : [];
-
-/** Any other file system may be mounted only where the service runs. */
-const isOnRootFileSystem = (path: string): Promise<boolean> =>
-  Promise.all([stat('/'), stat(path)]).then(
-    ([root, own]) => root.dev === own.dev,
-    () => false,
-  );
 
 /** Tests one path at a time, so that a hung file system can block at most one thread of the pool. */
 async function where(paths: readonly string[], test: (path: string) => Promise<boolean>): Promise<readonly string[]> {
