@@ -519,6 +519,7 @@ export const records: Records = {
       isTakenOver: true,
       calls: '5-5',
       passedCheck: 'http://127.0.0.1/',
+      passedTimeoutMs: 5000,
       isUnhealthy: true,
     },
     lastActive: execute,

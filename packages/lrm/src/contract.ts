@@ -368,6 +368,8 @@ export interface StartedWith {
   readonly calls?: string;
   /** A health check that was configured after the start, and has passed since. */
   readonly passedCheck?: string;
+  /** The timeout with which it has passed. */
+  readonly passedTimeoutMs?: number;
   /** The service is running, but its health check has not passed since the start. Further failures do not count. */
   readonly isUnhealthy?: true;
 }

@@ -22,6 +22,9 @@ export const checkTarget = ({ meta }: Execute): string | undefined => meta[healt
 const reportingChecks: ReadonlyMap<string, string> = new Map([['ocf:linbit:drbd', 'check-drbd']]);
 const reportingTimeoutMs = 10_000;
 
+export const checkTimeoutMs = ({ meta }: Execute): number =>
+  Number(meta[healthCheckMeta.timeoutMs] ?? reportingTimeoutMs);
+
 /** Reads one of the durations in `healthCheckMeta`. */
 export function checkDuration(
   { meta }: Execute,
@@ -53,7 +56,7 @@ export function checkAfter(
   const isPromoted = run.operation === 'promote' || run.expectedExitCode === exitCode.promoted;
   return {
     target,
-    timeoutMs: Number(run.meta[healthCheckMeta.timeoutMs] ?? reportingTimeoutMs),
+    timeoutMs: checkTimeoutMs(run),
     waits,
     isPromoted,
     ...defined({ waitMs: checkDuration(run, 'waitMs') }),
@@ -62,11 +65,14 @@ export function checkAfter(
 
 export const hasPassed = ({ outcome }: ProcessEnded): boolean => outcome.type === 'exited' && outcome.code === 0;
 
-/** A check that was added to a running resource counts only once it has passed, so that a typo causes no outage. */
-export const isEnforced = (run: Execute, startedWith: StartedWith | undefined): boolean =>
-  run.intervalMs === 0 ||
-  startedWith === undefined ||
-  [checkTarget(startedWith.request), startedWith.passedCheck].includes(checkTarget(run));
+/** On a running resource, a new check or a shorter timeout counts only once it has passed, so that a typo causes no outage. */
+export function isEnforced(run: Execute, startedWith: StartedWith | undefined): boolean {
+  if (run.intervalMs === 0 || startedWith === undefined) return true;
+  const { request, passedCheck, passedTimeoutMs = 0 } = startedWith;
+  const isNoStricter = (target: string | undefined, timeoutMs: number): boolean =>
+    checkTarget(run) === target && checkTimeoutMs(run) >= timeoutMs;
+  return isNoStricter(checkTarget(request), checkTimeoutMs(request)) || isNoStricter(passedCheck, passedTimeoutMs);
+}
 
 export interface Checked {
   readonly result: AgentResult;

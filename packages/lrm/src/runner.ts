@@ -40,6 +40,7 @@ import {
   type Checked,
   checkedResult,
   checkTarget,
+  checkTimeoutMs,
   enforceCheck,
   hasPassed,
   isEnforced,
@@ -446,7 +447,7 @@ export class Runner {
     const before = state.startedWith;
     state.readyBy = undefined;
     if (before !== undefined && !isEnforced(run, before))
-      state.startedWith = { ...before, passedCheck: checkTarget(run) ?? '' };
+      state.startedWith = { ...before, passedCheck: checkTarget(run) ?? '', passedTimeoutMs: checkTimeoutMs(run) };
     enforceCheck(state);
     if (state.startedWith !== before) this.#context.save(state);
   }

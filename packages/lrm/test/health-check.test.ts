@@ -55,6 +55,16 @@ test('a check that is added to a running resource only degrades it until it has 
   ]);
 });
 
+test.each([
+  ['shorter', '9000', [190, 0, 1]],
+  ['longer', '1000', [1, 0, 1]],
+])('only a shorter timeout must pass once before it counts: %s', (_kind, before, exitCodes) => {
+  const host = started({ meta: { ...meta, [healthCheckMeta.timeoutMs]: before } });
+  expect([checkExitCode.failed, 0, checkExitCode.failed].map((code) => monitor(host, code)?.exitCode)).toEqual(
+    exitCodes,
+  );
+});
+
 test('a check can degrade the resource, with its own reason and without a recovery', () => {
   expect(monitor(started(), checkExitCode.degraded)).toMatchObject({ exitCode: 190, exitReason: '****** was refused' });
 });
