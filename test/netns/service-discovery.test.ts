@@ -93,6 +93,13 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     await expect.poll(() => run('n1', 'systole status'), poll).toContain('port 8080 is in use on n2');
     await must('n2', 'systemctl stop stray');
     await expect.poll(() => run('n1', 'systole status'), poll).not.toContain('port 8080 is in use');
+    const pid = await must('n1', 'pgrep -x perl');
+    await must('n1', 'systole service set api --check "sleep 2"');
+    expect(await run('n1', 'systole service set api --check-timeout 1s')).toMatch(/has never passed/);
+    expect(await must('n1', 'pgrep -x perl')).toBe(pid);
+    expect(await must('n1', 'systole configure show')).not.toMatch(/health-check-t/);
+    await must('n2', 'rm /root/listen.pl');
+    await expect.poll(() => run('n1', 'systole status'), poll).toContain('/root/listen.pl is not installed on n2');
     await must('n1', 'systole --force service remove api');
 
     // The cause of a crash is at the end of a long stack trace.

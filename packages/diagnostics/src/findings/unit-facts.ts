@@ -10,6 +10,10 @@ interface UnitFacts {
   readonly fileState: string;
   /** The absolute path of the program that it starts, if any. */
   readonly program?: string;
+  /** The command line of that program. */
+  readonly command?: string;
+  /** Its working directory, if that must exist. */
+  readonly directory?: string;
   /** The account that must exist. systemd needs none for a dynamic user or a numeric ID. */
   readonly user?: string;
   /** It is active without a process of its own. `ra/drivers/systemd-unit` defines launchers and parts. */
@@ -40,7 +44,7 @@ export type Systemctl = (...args: readonly string[]) => Promise<string>;
 const pullingProperties = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'];
 const properties = [
   'Id,Names,LoadState,ActiveState,SubState,UnitFileState,ExecStart,Type,RemainAfterExit,MainPID,Restart,TimeoutStopUSec',
-  'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers,KillMode,Persistent,CanReload,User,DynamicUser',
+  'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers,KillMode,Persistent,CanReload,User,DynamicUser,WorkingDirectory',
   ...pullingProperties,
 ].join();
 
@@ -88,7 +92,8 @@ function parseUnit(name: string, text: string): UnitFacts {
   // A name that contains an escape sequence is quoted.
   const list = (...keys: readonly string[]): readonly string[] =>
     keys.flatMap((key) => value(key).replaceAll('"', '').replaceAll('\\\\', '\\').match(/\S+/g) ?? []);
-  const program = /^ExecStart=\{ path=(\/\S+) ;.*ignore_errors=no/m.exec(text)?.[1];
+  const [start = '', program] = /^ExecStart=\{ path=(\/\S+) ;.*ignore_errors=no/m.exec(text) ?? [];
+  const command = /argv\[\]=(.*) ; ignore_errors/.exec(start)?.[1];
   const pullsIn = list('Wants', 'Requires', 'BindsTo');
   const remains = value('RemainAfterExit') === 'yes';
   return {
@@ -97,6 +102,8 @@ function parseUnit(name: string, text: string): UnitFacts {
     isActive: value('ActiveState') === 'active',
     fileState: value('UnitFileState'),
     ...(program === undefined ? {} : { program }),
+    ...(command === undefined ? {} : { command }),
+    ...(value('WorkingDirectory').startsWith('/') && { directory: value('WorkingDirectory') }),
     ...(/\D/.test(value('User')) && value('DynamicUser') !== 'yes' && { user: value('User') }),
     isLauncher:
       name.endsWith('.target') || (remains && (value('Type') === 'oneshot' || value('SubState') === 'exited')),

@@ -16,6 +16,7 @@ import type { StatusSources } from '@systole/status/status-sources';
 import type { Backend } from '../../http/request/backend.ts';
 import { BundleWatch } from './bundles.ts';
 import { FenceHostWatch } from './fence-hosts.ts';
+import { LaunchFileWatch } from './launch-files.ts';
 import { PortWatch } from './listening-ports.ts';
 import type { LocalDataMarks } from './local-data-marks.ts';
 import { PendingUpdates } from './pending-updates.ts';
@@ -55,6 +56,7 @@ export class ReadinessReporter {
   readonly #updates: PendingUpdates;
   readonly #bundles: BundleWatch;
   readonly #ports: PortWatch;
+  readonly #launchFiles = new LaunchFileWatch();
   readonly #users = new UserWatch();
   readonly #fenceHosts: FenceHostWatch;
   readonly #data: DataWatch;
@@ -162,6 +164,7 @@ export class ReadinessReporter {
     return {
       missing: [
         ...(await this.#software.check(this.#services, history, units)),
+        ...(await this.#launchFiles.check(this.#services, units)),
         ...(await this.#users.check(this.#services, units, at)),
       ],
       unreadyBundles: await this.#bundles.check(configuration, history, at),

@@ -9,6 +9,7 @@ import { type AgentName, formatAgentName, searchedFirst, standardPlaces } from '
 import type { FenceDevice } from '@systole/stonith';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { FenceHostWatch } from '../../../src/host/readiness/fence-hosts.ts';
+import { LaunchFileWatch } from '../../../src/host/readiness/launch-files.ts';
 import { programsIn, SoftwareWatch } from '../../../src/host/readiness/software.ts';
 import { UserWatch } from '../../../src/host/readiness/users.ts';
 
@@ -92,6 +93,38 @@ describe('the software check', () => {
 test('programs are taken from the code of a script, not from its comments or variables', () => {
   const script = '#!/bin/sh\n# /usr/bin/old\nDAEMON=/usr/sbin/nginx\n${ROOT}/bin/tool\ncheck_binary /opt/db';
   expect(programsIn(script)).toEqual(['/usr/sbin/nginx', '/opt/db']);
+});
+
+describe('the check of launch files', () => {
+  const command = 'bin/python app.py --pid app.pid';
+  const services = [
+    service('app', { class: 'ocf', provider: 'systole', type: 'command' }, { command, directory: '/srv' }),
+    service('unit', { class: 'systemd', type: 'a.service' }),
+  ];
+  const unit = `WorkingDirectory=/srv\nExecStart={ path=/bin/sh ; argv[]=${command} ; ignore_errors=no }\nLoadState=loaded`;
+
+  async function afterRemoving(path: string, device = 1, all = services) {
+    const units = await inspectUnits(['a.service'], () => Promise.resolve(unit));
+    const devices = new Map([
+      ['/', 1],
+      [path, device],
+    ]);
+    const watch = new LaunchFileWatch((one) => Promise.resolve(devices.get(one)));
+    expect(await watch.check(services, units)).toEqual([]);
+    devices.delete(path);
+    return await watch.check(all, units);
+  }
+
+  test.each(['/srv', '/srv/bin/python', '/srv/app.py'])('reports the removal of %s', async (what) => {
+    expect(await afterRemoving(what)).toEqual(['app', 'unit'].map((resource) => ({ what, resource })));
+  });
+
+  test('ignores other arguments, other file systems, and files that have moved to a volume', async () => {
+    const volume = service('data', { class: 'ocf', provider: 'systole', type: 'volume' }, { directories: '/srv' });
+    expect(await afterRemoving('/srv/app.pid')).toEqual([]);
+    expect(await afterRemoving('/srv/app.py', 2)).toEqual([]);
+    expect(await afterRemoving('/srv/app.py', 1, [...services, volume])).toEqual([]);
+  });
 });
 
 describe('the check of users', () => {
