@@ -156,6 +156,11 @@ function otherRelease(name: string, release: 'earlier' | 'later'): StatusFinding
 export function fencingFindings(report: StatusReport, now: number, facts: FindingFacts): readonly StatusFinding[] {
   const isBack = (name: string): boolean =>
     report.nodes.some((node) => node.name === name && node.state === 'online' && node.unclean !== true);
+  /** The node has been lost since, and the cluster is dealing with that. */
+  const isSuperseded = ({ target, startedAt }: FencingRow): boolean =>
+    startedAt < (facts.departures.get(target)?.at ?? 0) &&
+    (report.nodes.some(({ name, graceLeftMs }) => name === target && graceLeftMs !== undefined) ||
+      report.fencing.some((row) => row.target === target && row.state === 'pending'));
   return newestOf(report)
     .slice(0, 3)
     .flatMap((row): readonly StatusFinding[] => {
@@ -165,6 +170,7 @@ export function fencingFindings(report: StatusReport, now: number, facts: Findin
       const tests = devices.slice(0, 1).map(testDevice);
       if (state !== 'ok') {
         const pairAdvice = report.quorum.device === undefined ? facts.pairAdvice : undefined;
+        if (isSuperseded(row)) return [];
         // Such a pair is not expected to fence, and does not need to.
         if (isBack(target) || (pairAdvice !== undefined && facts.hasOnlyStateless === true)) return [];
         return [

@@ -200,11 +200,14 @@ export const stoppedCopyFindings = ({
           (row) => serviceNameOf(row) === resource && row.nodes.includes(peer) && row.role !== 'Starting',
         );
         if (hasStarted || !nodes.some(({ name, state }) => name === peer && state === 'online')) return [];
+        const isInStandby = nodes.some(({ name, standby }) => name === peer && standby === true);
         return {
           code: 'replica.stopped',
           level: 'warning',
           text: `the replica of ${service}'s data on ${peer} is not running`,
-          advice: `until it starts, ${service} cannot fail over; if it does not start, run: ${sh`systole explain ${resource}`}`,
+          advice: isInStandby
+            ? `${service} cannot fail over while ${peer} is in standby; to end that, run: ${sh`systole node online ${peer}`}`
+            : `until it starts, ${service} cannot fail over; if it does not start, run: ${sh`systole explain ${resource}`}`,
           about: { resource, node: peer },
           cures: [],
         };

@@ -140,6 +140,19 @@ describe('the status', () => {
     expect(output({ ...away, fencing: [fencing({ state: 'failed', outcome: 'refused' })] })).not.toMatch(/failed/);
   });
 
+  test('does not blame the loss of a node on a fencing that had failed before it', () => {
+    const lost = report({
+      ...unclean,
+      fencing: [fencing(), fencing({ id: 'f0', state: 'failed', startedAt: now - 9000 })],
+    });
+    const codes = (at: number): readonly string[] =>
+      collectFindings(lost, now, { ...noFacts, departures: new Map([['n2', { at, text: 'lost' }]]) }).map(
+        ({ code }) => code,
+      );
+    expect(codes(now - 5000)).not.toContain('fencing.failed');
+    expect(codes(now - 10_000)).toContain('fencing.failed');
+  });
+
   test('reports why a node was fenced after the cluster has recovered', () => {
     expect(output({ fencing: [fencing({ state: 'ok', endedAt: now - 60_000 })] })).toMatch(
       /note: n2 was fenced .*: the stop of db failed: timed out/,
