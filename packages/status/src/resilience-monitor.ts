@@ -28,6 +28,7 @@ import { fencingEvidence } from './resilience/fencing-proofs.ts';
 import { withLocalData } from './resilience/local-data.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
+import { releaseAssumptions } from './resilience/release-links.ts';
 import { missingSoftware } from './resilience/missing-software.ts';
 import { withQuorumSettings } from './resilience/planned-settings.ts';
 import { readinessIn } from './resilience/readiness.ts';
@@ -95,7 +96,8 @@ export class ResilienceMonitor {
     const { cib } = this.#parts.sources.node;
     const problems = standbyProblems(cib, report.nodes);
     const recent = publishedProblems(cib).filter(({ toleratedUntil }) => toleratedUntil !== undefined);
-    const fencing = fencingEvidence(this.#factsOf(cib, report), this.#parts.sources.node.fencingAssessment.proofs);
+    const facts = this.#factsOf(cib, report);
+    const fencing = fencingEvidence(facts, this.#parts.sources.node.fencingAssessment.proofs);
     const analysis = withCurrentOutages(await this.#analyze(report, mode), report, this.#parts.sources.wall());
     // The status omits this during a deployment, but an explicitly requested analysis includes it.
     const compared = withDifferingFiles(analysis, mode === 'wait' ? [...problems, ...recent] : problems);
@@ -109,7 +111,10 @@ export class ResilienceMonitor {
       ...(problems.length === 0 ? {} : { standbyProblems: problems }),
       ...(recent.length === 0 ? {} : { recentDifferences: recent }),
       ...defined({
-        assumption: result.state === 'resilient' && unchecked === undefined ? assumptionOf(report) : undefined,
+        assumption:
+          result.state === 'resilient' && unchecked === undefined
+            ? assumptionOf(report, releaseAssumptions(facts.readiness))
+            : undefined,
         suggestion: suggestionFor(cib, { now: this.#parts.sources.wall(), timeZone: this.#parts.sources.timeZone }),
       }),
     };

@@ -28,11 +28,11 @@ function standbyAssumption(row: ReachabilityRow): readonly WeakPoint[] {
   return [{ text: `clients can connect to ${service} on ${node} (not verified: ${doubt.text})`, fix: doubt.fix }];
 }
 
-export function assumptionOf({
-  services = [],
-  reachability = [],
-}: Pick<StatusReport, 'services' | 'reachability'>): WeakPoint | undefined {
-  const all = [...reachability.flatMap(standbyAssumption), ...[dataAssumption(services) ?? []].flat()];
+export function assumptionOf(
+  { services = [], reachability = [] }: Pick<StatusReport, 'services' | 'reachability'>,
+  others: readonly WeakPoint[] = [],
+): WeakPoint | undefined {
+  const all = [...others, ...reachability.flatMap(standbyAssumption), ...[dataAssumption(services) ?? []].flat()];
   if (all.length === 0) return undefined;
   return {
     text: all.map(({ text }) => text).join(', and that '),

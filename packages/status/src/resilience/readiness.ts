@@ -25,6 +25,8 @@ export interface Readiness extends Partial<PortFacts> {
   readonly unitHazards?: readonly UnitHazard[];
   /** Units that are enabled at boot, although the cluster manages them. Releases up to 0.5.0 know only this hazard. */
   readonly enabledUnits?: readonly { readonly unit: string; readonly resource: string }[];
+  /** The working directories, programs and scripts whose paths contain a symbolic link. */
+  readonly releaseLinks?: readonly { readonly path: string; readonly target: string }[];
   readonly isDisabledAtBoot?: true;
   /** The daemon's unit and managed units, if they run a program or library that an update has replaced. */
   readonly outdatedUnits?: readonly string[];
@@ -58,6 +60,7 @@ export interface MissingSoftware {
 const listedMax = 50;
 const lists = [
   'missing',
+  'releaseLinks',
   'unreadyBundles',
   'unknownHosts',
   'downLinks',

@@ -161,10 +161,12 @@ export class ReadinessReporter {
     const runs = this.#data.check(configuration, this.#services, history);
     await this.#parts.localData.record(configuration, runs);
     const { units, own, hazards } = await this.#parts.units.inspect();
+    const { missing: removed, releaseLinks } = await this.#launchFiles.check(this.#services, units);
     return {
+      releaseLinks,
       missing: [
         ...(await this.#software.check(this.#services, history, units)),
-        ...(await this.#launchFiles.check(this.#services, units)),
+        ...removed,
         ...(await this.#users.check(this.#services, units, at)),
       ],
       unreadyBundles: await this.#bundles.check(configuration, history, at),

@@ -103,17 +103,21 @@ describe('the check of launch files', () => {
   ];
   const unit = `WorkingDirectory=/srv\nExecStart={ path=/bin/sh ; argv[]=${command} ; ignore_errors=no }\nLoadState=loaded`;
 
-  async function afterRemoving(path: string, device = 1, all = services) {
+  async function afterRemoving(path: string, isOnRoot = true, all = services) {
     const units = await inspectUnits(['a.service'], () => Promise.resolve(unit));
-    const devices = new Map([
-      ['/', 1],
-      [path, device],
-    ]);
-    const watch = new LaunchFileWatch((one) => Promise.resolve(devices.get(one)));
-    expect(await watch.check(services, units)).toEqual([]);
-    devices.delete(path);
-    return await watch.check(all, units);
+    const files = new Map([[path, { target: path, isOnRoot }]]);
+    const watch = new LaunchFileWatch((one) => Promise.resolve(files.get(one)));
+    expect(await watch.check(services, units)).toEqual({ missing: [], releaseLinks: [] });
+    files.delete(path);
+    return (await watch.check(all, units)).missing;
   }
+
+  test('reports a release link once', async () => {
+    const watch = new LaunchFileWatch((path) =>
+      Promise.resolve({ target: path.replace('/srv', '/releases/2'), isOnRoot: true }),
+    );
+    expect((await watch.check(services, new Map())).releaseLinks).toEqual([{ path: '/srv', target: '/releases/2' }]);
+  });
 
   test.each(['/srv', '/srv/bin/python', '/srv/app.py'])('reports the removal of %s', async (what) => {
     expect(await afterRemoving(what)).toEqual(['app', 'unit'].map((resource) => ({ what, resource })));
@@ -122,8 +126,8 @@ describe('the check of launch files', () => {
   test('ignores other arguments, other file systems, and files that have moved to a volume', async () => {
     const volume = service('data', { class: 'ocf', provider: 'systole', type: 'volume' }, { directories: '/srv' });
     expect(await afterRemoving('/srv/app.pid')).toEqual([]);
-    expect(await afterRemoving('/srv/app.py', 2)).toEqual([]);
-    expect(await afterRemoving('/srv/app.py', 1, [...services, volume])).toEqual([]);
+    expect(await afterRemoving('/srv/app.py', false)).toEqual([]);
+    expect(await afterRemoving('/srv/app.py', true, [...services, volume])).toEqual([]);
   });
 });
 
