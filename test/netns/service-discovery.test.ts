@@ -1,6 +1,6 @@
 /** What `service add` and the status find out about a packaged service's data and configuration, on machines with systemd. */
 import { describe, expect, test } from 'vitest';
-import { openInstalledMachines } from '../lab/installed-machines.ts';
+import { type InstalledMachines, openInstalledMachines } from '../lab/installed-machines.ts';
 import { buildDebianPackage } from '../support/build.ts';
 import { needs, skipIf } from '../support/needs.ts';
 import { tooSlow } from '../support/tier.ts';
@@ -30,20 +30,25 @@ systemctl daemon-reload`;
 const listener =
   'use IO::Socket; $s = IO::Socket::INET->new(LocalPort => 8080, Listen => 9, Reuse => 1) or die; 1 while $s->accept';
 
+async function formPair(machines: InstalledMachines) {
+  const run = async (node: string, script: string): Promise<string> => (await machines.sh(node, script)).stdout;
+  const must = async (node: string, script: string): Promise<string> => {
+    const { code, stdout } = await machines.sh(node, script);
+    if (code !== 0) throw new Error(`exit status ${code} on ${node}: ${stdout}`);
+    return stdout;
+  };
+  const [token] = /systole-join1\.\S+/.exec(await must('n1', 'systole cluster init --name demo --start')) ?? [];
+  await must('n1', 'systole net set timing.profile wan');
+  await must('n2', `systole cluster join ${token}`);
+  await must('n1', 'systole configure property fencing-enabled=false');
+  return { run, must };
+}
+
 describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpriv', 'useradd').unmet), () => {
   test('names the data and the files that are not compared, and says what it assumes', async () => {
     await using machines = await openInstalledMachines(await buildDebianPackage(), nodes);
-    const run = async (node: string, script: string): Promise<string> => (await machines.sh(node, script)).stdout;
-    const must = async (node: string, script: string): Promise<string> => {
-      const { code, stdout } = await machines.sh(node, script);
-      if (code !== 0) throw new Error(`exit status ${code} on ${node}: ${stdout}`);
-      return stdout;
-    };
+    const { run, must } = await formPair(machines);
     await Promise.all(nodes.map((node) => must(node, install)));
-    const [token] = /systole-join1\.\S+/.exec(await must('n1', 'systole cluster init --name demo --start')) ?? [];
-    await must('n1', 'systole net set timing.profile wan');
-    await must('n2', `systole cluster join ${token}`);
-    await must('n1', 'systole configure property fencing-enabled=false');
 
     const added = await must('n1', 'systole service add notes --unit recorder');
     expect(added).toMatch(/will not be compared: \/etc\/notes\/node\.key\./);
@@ -115,5 +120,29 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     await expect.poll(() => run('n1', 'systole status'), poll).toMatch(/standby check of web\S* fails on n\d/);
     expect(await run('n1', 'systole service deploy web')).toContain('web was not restarted');
     expect(await invocations()).toEqual(before);
+  }, 600_000);
+
+  test('names a release link that differs, and a needed service that is stopped', async () => {
+    await using machines = await openInstalledMachines(await buildDebianPackage(), nodes);
+    const { run, must } = await formPair(machines);
+    const status = (): Promise<string> => run('n1', 'systole status');
+    await Promise.all(nodes.map((node) => must(node, 'mkdir /srv/v1 /srv/v2; ln -s v1 /srv/current')));
+    await must('n1', `systole service add api --command "sleep 9999" --ip ${address} --stateless`);
+    await must('n1', 'systole service add shop --command "sleep 8888" --directory /srv/current --needs api --no-data');
+    await must('n1', 'systole --wait configure location shop-on-n1 shop inf: n1');
+    expect(await status()).not.toContain('/srv/current');
+    await must('n2', 'ln -sfn v2 /srv/current');
+    await expect.poll(status, poll).toContain('points to /srv/v1 on n1, but to /srv/v2 on n2');
+
+    const need = 'because it needs api, which is stopped';
+    expect(await must('n1', 'systole --wait resource stop api')).toContain(need);
+    await expect.poll(status, poll).toContain(`shop could not be recovered, ${need}`);
+    expect(await must('n1', 'systole --dry-run node standby n1')).toContain(`shop would stay down, ${need}`);
+    await must('n1', 'pkill -KILL -xf "sleep 8888"');
+    await expect.poll(status, poll).toContain('Start api: systole resource start api');
+    await must('n1', 'systole resource cleanup shop');
+    await expect.poll(status, poll).toContain('a prerequisite was stopped on request: api');
+    await must('n1', 'systole --wait resource start api');
+    await expect.poll(status, poll).toContain('2 of 2 healthy');
   }, 600_000);
 });

@@ -11,6 +11,7 @@ import { missingSoftware } from './resilience/missing-software.ts';
 import { predictionInput } from './resilience/placement.ts';
 import { enableFencing } from './resilience/quorum.ts';
 import { risksOf } from './resilience/risks.ts';
+import { unableToRestart } from './resilience/stopped-needs.ts';
 import { loweredLosses } from './resilience/summary.ts';
 
 /** Up to this many nodes, all of their losses are compared. */
@@ -72,6 +73,7 @@ export async function previewResilience(
       fix: 'wait until a replica is in sync',
     })),
     ...dataLeftBehind(current, after),
+    ...unableToRestart(current, after),
     ...risksOf(after).filter(({ fix }) => !known.includes(fix)),
   ];
   return {

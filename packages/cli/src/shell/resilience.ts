@@ -1,6 +1,14 @@
 /** Asks the daemon what the cluster would survive, now or after a planned operation. */
 import type { Loss, Resilience, ResiliencePreviewRequest } from '@systole/api';
-import { allPrimitives, type Cib, type Configuration, diff, membersOf, type Resource } from '@systole/cib';
+import {
+  allPrimitives,
+  type Cib,
+  type Configuration,
+  diff,
+  membersOf,
+  type Resource,
+  servicesOfConfiguration,
+} from '@systole/cib';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
 import { counted, printable } from '@systole/kernel';
 import { refuseBrokenPromotion } from './broken-replicas.ts';
@@ -21,8 +29,11 @@ export const knownResilience = (context: Context): Promise<Resilience | undefine
 
 /** Whether a change touches quorum policy, fencing, or where and whether resources are recovered. */
 function affectsResilience(before: Cib, after: Cib): boolean {
-  // Starting or stopping a resource matters only if it may start away from its data.
-  const ignored = localDataIn(before).size === 0 ? ['target-role'] : [];
+  // Starting or stopping a resource matters only if it may start away from its data, or if a service may need it.
+  const hasNeeds = servicesOfConfiguration(before.configuration).some(({ needs }) =>
+    needs.some((one) => one.isSetting),
+  );
+  const ignored = localDataIn(before).size === 0 && !hasNeeds ? ['target-role'] : [];
   const relevant = ({
     nodes,
     constraints,

@@ -10,6 +10,7 @@ import {
   type Order,
   type Resource,
   type ResourceSet,
+  servicesOfConfiguration,
 } from '@systole/cib';
 
 /** Two large unordered sets relate every pair of their members, which is far more than can be drawn. */
@@ -57,15 +58,23 @@ export function dependenciesOf(configuration: Configuration): Dependencies {
 export function needsIn(configuration: Configuration): (resource: string) => readonly string[] {
   let needs: ReadonlyMap<string, readonly Dependency[]> | undefined;
   const tops = new Map<string, string>();
+  /** For a stateless service, the order of `--needs` names only its address. */
+  const settings = new Map<string, readonly string[]>();
   const topOf = (id: string): string => tops.get(id) ?? id;
   return (resource) => {
     if (needs === undefined) {
       const { resources, constraints } = dependenciesOf(configuration);
       for (const { id, members } of resources) for (const member of members) tops.set(member, id);
+      for (const service of servicesOfConfiguration(configuration))
+        settings.set(
+          service.name,
+          service.needs.flatMap((one) => (one.isSetting ? one.service : [])),
+        );
       const mandatory = constraints.filter(({ kind, isMandatory }) => isMandatory && kind !== 'anti-colocation');
       needs = Map.groupBy(mandatory, ({ dependent }) => topOf(dependent));
     }
-    return (needs.get(resource) ?? []).map(({ primary }) => topOf(primary));
+    const primaries = (needs.get(resource) ?? []).map(({ primary }) => topOf(primary));
+    return [...primaries, ...(settings.get(resource) ?? [])];
   };
 }
 

@@ -2,7 +2,7 @@
 import type { FailureRow, Incident, StatusFinding } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
 import { sh } from '@systole/kernel';
-import { cleanUp } from '@systole/language/edits/remedies';
+import { cleanUp, start } from '@systole/language/edits/remedies';
 import { isCheckFailure } from '@systole/ra/health-check-reasons';
 import { slowCheckHints } from '../findings/health-checks.ts';
 import { failCountInfinity, logCommand } from '../findings/resources.ts';
@@ -135,6 +135,7 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
     ({ name, state, standby }) => state !== 'online' || standby === true || nodes.includes(name),
   );
   const step = nextStep(service, { failures, nodes, isEverywhere, isBlocked: blocked.length > 0, isOver }, remedies);
+  const need = stoppedNeedOf(service, situation);
   return {
     ...summary,
     key: `resource ${service.name}`,
@@ -149,16 +150,25 @@ function incidentOf(alike: readonly [Failed, ...Failed[]], situation: Situation)
       ...causesOf(failures),
       ...diskStallsDuring(failures, situation),
       ...(first === undefined ? [] : hintsFor(first, service)),
-      ...consequencesOf(service, failures, blocked, situation),
+      ...(need === undefined
+        ? consequencesOf(service, failures, blocked, situation)
+        : [`It cannot start again, because it needs ${need}, which was stopped on request.`]),
       ...dependentsText(namesOf(dependents), names, situation.names),
     ],
     ...(first === undefined || first.output.length === 0 ? {} : { output: first.output }),
     next: [...nextAttemptOf(failures, situation.now), step].join(' '),
     // A cleanup would only disturb the recovery.
     remedies: step === recovering ? [] : remedies,
+    ...(need !== undefined && { next: `Start ${need}: ${start(need).command}`, remedies: [start(need)] }),
     resources: [...names, ...namesOf(dependents)],
     nodes,
   };
+}
+
+function stoppedNeedOf(service: Service, { services, names }: Situation): string | undefined {
+  if (!isStopped(service)) return undefined;
+  const needed = services.disabledPrerequisitesOf(service).find(({ top }) => top !== service.top);
+  return needed && names.serviceOf(needed.name);
 }
 
 /** The first cause, and at most one different cause from other nodes. */

@@ -42,6 +42,11 @@ export class Services {
     for (const top of tops) for (const needed of this.#needs?.(top) ?? []) tops.add(needed);
     return [...tops].flatMap((top) => this.#byTop.get(top) ?? []).filter((one) => one !== service);
   }
+
+  /** Those of them that were stopped on request. */
+  disabledPrerequisitesOf(service: Service): readonly Service[] {
+    return this.prerequisitesOf(service).filter(({ rows }) => rows.every(({ flags }) => flags.includes('disabled')));
+  }
 }
 
 /** Whether users of the service notice. Fence devices have no users. */

@@ -132,14 +132,12 @@ function obstacleOf(service: Service, findings: readonly StatusFinding[], situat
       remedy: node === undefined ? undefined : endStandby(node),
     };
   }
-  const disabled = services
-    .prerequisitesOf(service)
-    .filter(({ rows }) => rows.every((row) => row.flags.includes('disabled')));
+  const disabled = services.disabledPrerequisitesOf(service);
   const [first] = disabled;
   if (first !== undefined)
     return {
       reason: `a prerequisite was stopped on request: ${inWords(names.all(namesOf(disabled)))}`,
-      remedy: start(first.name),
+      remedy: start(names.serviceOf(first.name)),
     };
   if (failedProbes.length >= report.nodes.filter(({ state, standby }) => state === 'online' && standby !== true).length)
     return {

@@ -1,6 +1,7 @@
 /** One incident for a service that is left running although its health check fails, with the failures that led to it. */
 import type { Incident } from '@systole/api';
 import { resourceIdOf } from '@systole/cib';
+import { sh } from '@systole/kernel';
 import { cleanUp } from '@systole/language/edits/remedies';
 import { slowCheckHints } from '../findings/health-checks.ts';
 import { distinct, inWords } from './phrases.ts';
@@ -17,6 +18,7 @@ export function unhealthyServices(situation: Situation): readonly Incident[] {
     const cause = own[0]?.cause;
     const tried = situation.report.failures.filter(({ resource }) => resourceIdOf(resource) === name);
     const nodes = distinct([...runsOn, ...tried.map(({ node }) => node)]).toSorted();
+    const part = situation.names.partOf(name);
     const remedy = cleanUp(situation.names.serviceOf(name));
     return {
       ...summary,
@@ -26,8 +28,9 @@ export function unhealthyServices(situation: Situation): readonly Incident[] {
       reason: `starting it on ${inWords(nodes)} has not helped`,
       details: [
         ...(cause === undefined ? [] : [cause]),
-        'The likely cause is a dependency, such as a database, or the health check itself.',
-        ...slowCheckHints(name, situation.names.partOf(name), cause),
+        'The cause is probably common to these nodes: a dependency such as a database, its files, or the health check itself.',
+        ...(part === undefined ? [] : [`To read its log, run: ${sh`systole service logs ${part.service}`}`]),
+        ...slowCheckHints(name, part, cause),
       ],
       next: `It is left running. Fix the cause; if it then needs a restart, run: ${remedy.command}`,
       remedies: [remedy],

@@ -42,7 +42,11 @@ function serviceOutage(report: StatusReport, now: number): Outage | undefined {
     const names = namesIn(report).all(rows.map(([id]) => id));
     return `${listed(names)} ${names.length === 1 ? 'is' : 'are'} ${state}`;
   });
-  return { text: what.join('; '), fix: `to find the cause, run: ${sh`systole explain ${first[0]}`}` };
+  const [resource, problem] = first;
+  const part =
+    problem === 'unhealthy' || problem === 'failing health checks' ? namesIn(report).partOf(resource) : undefined;
+  const command = part === undefined ? sh`systole explain ${resource}` : sh`systole service logs ${part.service}`;
+  return { text: what.join('; '), fix: `to find the cause, run: ${command}` };
 }
 
 /** A rollback that is stuck may already have deleted the resources of its service. */

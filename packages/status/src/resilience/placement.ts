@@ -22,6 +22,7 @@ import { describeReplicas, replicaAdvice, staleReplicas } from '@systole/diagnos
 import { sh } from '@systole/kernel';
 import { listed, type LossFacts, namesListedMax } from './loss-facts.ts';
 import type { Missing } from './missing-software.ts';
+import { stoppedNeedOf } from './stopped-needs.ts';
 
 /** Bans resources from the nodes that lack their software. Probes are disabled, because the caller may have removed their results. */
 export function predictionInput({ cib, report }: LossFacts, missing: readonly Missing[]): Cib {
@@ -71,7 +72,7 @@ export function placementProblems(
   if (firstCause === undefined) return [];
   const diagnosed = causes.flatMap((cause) => {
     const absent = missing.filter(({ resource, node }) => resource === cause.resource && node !== lost);
-    const fix = fixFor(facts, lost, cause, absent);
+    const fix = stoppedNeedOf(facts, cause.resource)?.fix ?? fixFor(facts, lost, cause, absent);
     return fix === undefined ? [] : [{ cause, absent, fix }];
   });
   const { resource } = firstCause;
@@ -90,6 +91,8 @@ export function placementProblems(
     const stale = staleReplicas(facts.report.resources, first.cause.resource, [lost]).slice(0, namesListedMax);
     let why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
     if (stale.length > 0) why = `, because ${describeReplicas(stale)}`;
+    const need = stoppedNeedOf(facts, first.cause.resource);
+    if (need !== undefined) why = `, because ${need.text}`;
     const { isUnpromoted, staleSuccessor } = first.cause;
     const isPromotion = isUnpromoted && names.partOf(first.cause.resource) === undefined;
     const outcome =
