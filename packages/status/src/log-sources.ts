@@ -61,7 +61,12 @@ export function loggingServices(cib: Cib, resource: string, node: string, presen
     const units = unit === undefined ? [] : [{ unit }];
     const name = first.agent.type.replace(/^.*\/|\.service$/g, '');
     const named = logParameters.flatMap((parameter) => parameters[parameter] ?? []);
-    const usual = [`/var/log/${name}/error.log`, `/var/log/${name}/${name}.log`, `/var/log/${name}.log`];
+    // The unit `redis-server` writes to /var/log/redis.
+    const directories = new Set([`/var/log/${name}`, `/var/log/${name.replace(/-server$/, '')}`]);
+    const usual = [
+      ...[...directories].flatMap((one) => [`${one}/error.log`, `${one}/${name}.log`]),
+      `/var/log/${name}.log`,
+    ];
     const files = (named.length > 0 ? named : usual).filter(isLogFile).map((file) => ({ file }));
     return [{ resource: id, parameters, sources: [...units, ...files], environments: units }];
   });

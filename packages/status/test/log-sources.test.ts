@@ -8,6 +8,7 @@ const cib = cluster([
   'primitive db ocf:heartbeat:pgsql params logfile=/srv/db/server.log',
   'primitive spy ocf:heartbeat:Dummy params log=/etc/shadow logfile=/var/log/../../etc/shadow',
   'primitive stack ocf:systole:compose params directory=/srv/stack',
+  'primitive kv systemd:redis-server',
   'group shop app www',
 ]);
 
@@ -18,6 +19,10 @@ test('a group has the logs of all its members', () => {
   expect(sourcesOf('shop')).toEqual(
     expect.arrayContaining([{ tags: ['app'] }, { unit: 'nginx.service' }, { file: '/var/log/nginx/error.log' }]),
   );
+});
+
+test("Debian's Redis logs to a directory that is not named after its unit", () => {
+  expect(sourcesOf('kv')).toContainEqual({ file: '/var/log/redis/redis-server.log' });
 });
 
 test('a parameter can name a log file, but no other file', () => {
