@@ -87,6 +87,9 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     await expect.poll(() => run('n1', 'systole status'), poll).not.toContain('the user worker');
     await Promise.all(nodes.slice(1).map((node) => must(node, 'rmdir /srv/work')));
     await expect.poll(() => run('n1', 'systole status'), poll).toContain('/srv/work is not installed on n2');
+    expect(await must('n1', 'systole --dry-run node standby n1')).toContain(
+      'work would move to n2, but /srv/work is not installed there; no other node can run work',
+    );
     await must('n1', 'systole --wait resource maintenance work on');
     expect(await run('n1', 'systole status')).toMatch(/work +unknown .*not monitored during maintenance/);
     await must('n1', 'systole --wait resource maintenance work off && systole --force service remove work');
@@ -96,6 +99,9 @@ describe('service discovery', skipIf(tooSlow, notHere, needs('dpkg-deb', 'setpri
     await must('n1', 'systole --wait configure location api-on-n1 api inf: n1');
     await must('n2', 'systemd-run --unit stray perl /root/listen.pl');
     await expect.poll(() => run('n1', 'systole status'), poll).toContain('port 8080 is in use on n2');
+    expect(await must('n1', 'systole --dry-run node standby n1')).toContain(
+      'api would move to n2, but port 8080 is in use',
+    );
     await must('n2', 'systemctl stop stray');
     await expect.poll(() => run('n1', 'systole status'), poll).not.toContain('port 8080 is in use');
     const pid = await must('n1', 'pgrep -x perl');

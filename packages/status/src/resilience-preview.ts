@@ -1,18 +1,21 @@
 /** Compares the cluster's resilience before and after a planned operation. */
-import type { ResiliencePreview, ResiliencePreviewRequest } from '@systole/api';
+import type { ResiliencePreview, ResiliencePreviewRequest, WeakPoint } from '@systole/api';
 import { type Cib, resourceIdOf } from '@systole/cib';
 import { noneStranded, type StrandedServices } from '@systole/diagnostics/decision/prediction';
+import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
 import { soleCopiesLost } from '@systole/diagnostics/findings/replicas';
 import { readCib } from './status-report.ts';
 import { dataLeftBehind } from './resilience/local-data.ts';
 import type { LossFacts } from './resilience/loss-facts.ts';
 import { analyzeLosses, type Predict } from './resilience/losses.ts';
-import { missingSoftware } from './resilience/missing-software.ts';
+import { type Missing, missingSoftware } from './resilience/missing-software.ts';
+import { type Arrival, arrivalsBetween, failingMoves } from './resilience/moves.ts';
 import { predictionInput } from './resilience/placement.ts';
 import { enableFencing } from './resilience/quorum.ts';
 import { risksOf } from './resilience/risks.ts';
 import { unableToRestart } from './resilience/stopped-needs.ts';
 import { loweredLosses } from './resilience/summary.ts';
+import { standbyProblems } from './standby/published-problems.ts';
 
 /** Up to this many nodes, all of their losses are compared. */
 const fewNodes = 8;
@@ -33,9 +36,11 @@ export interface PreviewInput {
 
 /** The state after the operation is analyzed first. The current one matters only for the resources that it strands. */
 export async function previewResilience(
-  { request: { change, stoppedNode }, current, planned, isIdle }: PreviewInput,
+  input: PreviewInput,
   planners: { readonly after: Planner; readonly before: Planner },
 ): Promise<ResiliencePreview> {
+  const { request, current, planned, isIdle } = input;
+  const { change, stoppedNode } = request;
   const unchecked = new Set<string>();
   const predictWith =
     (planner: Planner, isWanted: (node: string) => boolean): Predict =>
@@ -48,6 +53,7 @@ export async function previewResilience(
   // Votes and links do not affect placement.
   const affectsPlacement = change !== undefined || stoppedNode !== undefined;
   const after = (affectsPlacement ? await settle(planned, planners.after) : undefined) ?? reread(planned, planned.cib);
+  const moves = affectsPlacement ? await moveWarnings(input, after, planners.after) : [];
   const first = affectedNodes(current, after, JSON.stringify(change ?? ''));
   const nodes = after.report.nodes.toSorted((a, b) => Number(first.has(b.name)) - Number(first.has(a.name)));
   const lossesAfter = await analyzeLosses(
@@ -72,6 +78,7 @@ export async function previewResilience(
       text: `${resource} would have no up-to-date primary, because ${text}`,
       fix: 'wait until a replica is in sync',
     })),
+    ...moves,
     ...dataLeftBehind(current, after),
     ...unableToRestart(current, after),
     ...risksOf(after).filter(({ fix }) => !known.includes(fix)),
@@ -83,31 +90,29 @@ export async function previewResilience(
   };
 }
 
-export interface Arrival {
-  readonly resource: string;
-  readonly node: string;
-}
-
 /** The resources that run or are promoted on a node in `after`, but not yet now. */
-export function arrivalsIn(current: LossFacts, after: Cib): readonly Arrival[] {
-  const placesIn = ({ report }: LossFacts): ReadonlyMap<string, Arrival> =>
-    new Map(
-      report.resources.flatMap(({ rsc, parts = [], role, nodes }) =>
-        [resourceIdOf(rsc), ...parts].flatMap((resource) =>
-          nodes.flatMap((node) =>
-            ['', ...(role === 'Promoted' ? [role] : [])].map(
-              (as) => [`${resource} ${node} ${as}`, { resource, node }] as const,
-            ),
-          ),
-        ),
-      ),
-    );
-  const before = placesIn(current);
-  return [...placesIn(reread(current, after))].filter(([key]) => !before.has(key)).map(([, arrival]) => arrival);
+export const arrivalsIn = (current: LossFacts, after: Cib): readonly Arrival[] =>
+  arrivalsBetween(current, reread(current, after));
+
+/** Leaves out the results of standby checks and the reports of database agents, which the caller adds after a fresh check. */
+async function moveWarnings(
+  { current, planned }: PreviewInput,
+  after: LossFacts,
+  planner: Planner,
+): Promise<readonly WeakPoint[]> {
+  const { cib, report } = current;
+  const checked = new Set([...standbyProblems(cib, report.nodes), ...promotionRisks(cib)].map(({ text }) => text));
+  const obstacles = missingSoftware(current).filter(({ failedCheck }) => !checked.has(failedCheck?.text ?? ''));
+  const attempted = obstacles.length === 0 ? undefined : await settle(planned, planner, []);
+  return attempted === undefined ? [] : failingMoves({ current, attempted, after }, obstacles);
 }
 
-async function settle(facts: LossFacts, planner: Planner): Promise<LossFacts | undefined> {
-  const cib = await planner.settle(predictionInput(facts, missingSoftware(facts)));
+async function settle(
+  facts: LossFacts,
+  planner: Planner,
+  missing: readonly Missing[] = missingSoftware(facts),
+): Promise<LossFacts | undefined> {
+  const cib = await planner.settle(predictionInput(facts, missing));
   return cib && reread(facts, { ...facts.cib, status: cib.status });
 }
 
