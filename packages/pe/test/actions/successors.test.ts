@@ -69,6 +69,14 @@ describe('a resource that was renamed while active', () => {
     expect(isBefore('stop old b', 'start new a')).toBe(true);
   });
 
+  test('does not delay another new resource once it has been recognized', () => {
+    const resources = dummy('new', withIp('10.0.0.1')) + dummy('other');
+    const { actions, isBefore } = decide({ nodes, resources, running: ['old@b'] }, '10.0.0.1');
+    const startOf = (id: string): string => actions.find((action) => action.startsWith(`start ${id} `)) ?? '';
+    expect(isBefore('stop old b', startOf('new'))).toBe(true);
+    expect(isBefore('stop old b', startOf('other'))).toBe(false);
+  });
+
   test('does not delay a resource that has run before', () => {
     const isStopped = (xml: string): string =>
       xml.replace(/(<lrm_resource id="other".*?)operation="start"/s, '$1operation="stop"');

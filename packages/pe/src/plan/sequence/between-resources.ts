@@ -138,9 +138,14 @@ const isNew = ({ copies, histories }: ResourceStep['instance']): boolean =>
   copies.length === 0 &&
   histories.every(({ source }) => source.operations.every(({ operation }) => operation === 'monitor'));
 
-/** A resource that was renamed and changed in one step looks new, and only its agent relates it to the removed one. */
-export const orderReplacements: Rule = (sequencer, steps, { state }) => {
-  for (const [type, removed] of Map.groupBy(removedServices(state), ({ agent }) => agent.type)) {
+/**
+ * A resource that was renamed and changed in one step looks new, and only its agent relates it to the removed one. If the
+ * removed one's successor has been recognized, no other resource needs to wait.
+ */
+export const orderReplacements: Rule = (sequencer, steps, { state, renames }) => {
+  const recognized = new Set(renames.flatMap(({ before }) => before));
+  const unmatched = removedServices(state).filter((one) => !recognized.has(one));
+  for (const [type, removed] of Map.groupBy(unmatched, ({ agent }) => agent.type)) {
     const added = state.primitives.filter((one) => one.agent.type === type && isNew(one));
     const stops = removed.flatMap((instance) => steps.of(instance, 'stop'));
     const starts = added.flatMap((instance) => steps.of(instance, 'start'));
