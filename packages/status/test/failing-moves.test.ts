@@ -1,29 +1,14 @@
 /** A command warns before it moves a service to a node where it is known not to work. */
-import { type Cib, diff } from '@systole/cib';
-import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import type { Cib } from '@systole/cib';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { expect, test } from 'vitest';
-import { type Planner, previewResilience } from '../src/resilience-preview.ts';
 import type { Readiness } from '../src/resilience/readiness.ts';
-import { cluster, edited, factsOf, fence, present, web } from './resilience-support.ts';
+import { cluster, edited, fence, present, warningsBefore, web } from './resilience-support.ts';
 
 const running = cluster([fence, ...web, 'location next web 50: n2']);
-const planner: Planner = {
-  settle: (cib) => Promise.resolve(settled(cib, present)),
-  predict: (cib, node) => Promise.resolve(strandedServices(cib, node, present)),
-};
 
 async function warningsOf(line: string, reports: Record<string, Readiness>, cib: Cib = running) {
-  const after = edited(cib, [line]);
-  const known = { readiness: new Map(Object.entries(reports)) };
-  const { weakPoints = [] } = await previewResilience(
-    {
-      request: { change: diff(cib, after) },
-      current: factsOf(cib, known),
-      planned: factsOf(after, known),
-      isIdle: true,
-    },
-    { before: planner, after: planner },
-  );
+  const weakPoints = await warningsBefore(cib, [line], { readiness: new Map(Object.entries(reports)) });
   return weakPoints.filter(({ text }) => text.includes('would move'));
 }
 

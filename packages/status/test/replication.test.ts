@@ -1,6 +1,6 @@
 /** What agents report about their replicas is part of the status, the resilience analysis and the warnings before a drain. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, diff, parseReplication } from '@systole/cib';
+import { type Cib, parseReplication } from '@systole/cib';
 import { refusalOfBrokenPromotion, unfitTarget } from '@systole/diagnostics/questions/broken-promotions';
 import { plannedChanges } from '@systole/diagnostics/decision/plan';
 import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
@@ -11,10 +11,9 @@ import { simpleStatus } from '@systole/diagnostics/incidents/simple-status';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { type Injections, inject } from '@systole/pe';
 import { expect, test } from 'vitest';
-import { previewResilience } from '../src/resilience-preview.ts';
 import { analyzeLosses } from '../src/resilience/losses.ts';
 import { summarizeLosses } from '../src/resilience/summary.ts';
-import { cluster, edited, fence, factsOf, present, replicated } from './resilience-support.ts';
+import { cluster, edited, fence, factsOf, predict, present, replicated, warningsBefore } from './resilience-support.ts';
 
 const statusOf = (cib: Cib): StatusReport =>
   ({
@@ -25,7 +24,6 @@ const statusOf = (cib: Cib): StatusReport =>
     fencing: [],
   }) as unknown as StatusReport;
 
-const predict = (cib: Cib, node: string) => Promise.resolve(strandedServices(cib, node, present));
 const resilienceOf = async (cib: Cib) => summarizeLosses(await analyzeLosses(factsOf(cib), predict), []);
 
 function injected(cib: Cib, injections: Injections): Cib {
@@ -129,12 +127,7 @@ test.for([
   [['node standby n2'], 'broken', false],
 ] as const)('%j, with n2 broken and n3 %s, takes the only current copy down: %s', async ([lines, n3, isWarned]) => {
   const cib = replicated({ n2: 'broken', n3 });
-  const after = edited(cib, lines);
-  const planner = { settle: (given: Cib) => Promise.resolve(settled(given, present)), predict };
-  const { weakPoints = [] } = await previewResilience(
-    { request: { change: diff(cib, after) }, current: factsOf(cib), planned: factsOf(after), isIdle: true },
-    { before: planner, after: planner },
-  );
+  const weakPoints = await warningsBefore(cib, lines);
   expect(weakPoints.some(({ text }) => text.includes('n1 has the only current copy of db'))).toBe(isWarned);
 });
 

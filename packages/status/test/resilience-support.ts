@@ -1,11 +1,12 @@
 /** Builds clusters for the tests of the resilience analysis. */
 import type { StatusReport } from '@systole/api';
-import { type Cib, emptyCib, withQuorum } from '@systole/cib';
-import { settled } from '@systole/diagnostics/decision/stranded-services';
+import { type Cib, diff, emptyCib, withQuorum } from '@systole/cib';
+import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
 import { epoch } from '@systole/kernel';
 import { editByLines } from '@systole/language/edits/line';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { inject } from '@systole/pe';
+import { previewResilience } from '../src/resilience-preview.ts';
 import type { LossFacts } from '../src/resilience/loss-facts.ts';
 import { readCib } from '../src/status-report.ts';
 
@@ -73,4 +74,22 @@ export function factsOf(
     timeZone: 'UTC',
     ...more,
   };
+}
+
+export const predict = (cib: Cib, node: string) => Promise.resolve(strandedServices(cib, node, present));
+
+/** The warnings that an idle cluster gives before it runs these commands. */
+export async function warningsBefore(cib: Cib, lines: readonly string[], known: Partial<LossFacts> = {}) {
+  const after = edited(cib, lines);
+  const planner = { settle: (given: Cib) => Promise.resolve(settled(given, present)), predict };
+  const { weakPoints = [] } = await previewResilience(
+    {
+      request: { change: diff(cib, after) },
+      current: factsOf(cib, known),
+      planned: factsOf(after, known),
+      isIdle: true,
+    },
+    { before: planner, after: planner },
+  );
+  return weakPoints;
 }

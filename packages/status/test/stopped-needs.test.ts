@@ -1,11 +1,10 @@
 /** A service keeps running after one that it needs has been stopped, but could not start again. */
-import { type Cib, diff } from '@systole/cib';
-import { settled, strandedServices } from '@systole/diagnostics/decision/stranded-services';
+import type { Cib } from '@systole/cib';
+import { settled } from '@systole/diagnostics/decision/stranded-services';
 import { expect, test } from 'vitest';
-import { type Planner, previewResilience } from '../src/resilience-preview.ts';
 import { analyzeLosses } from '../src/resilience/losses.ts';
 import { summarizeLosses } from '../src/resilience/summary.ts';
-import { cluster, edited, factsOf, fence, present } from './resilience-support.ts';
+import { cluster, edited, factsOf, fence, predict, present, warningsBefore } from './resilience-support.ts';
 
 const running = cluster([
   fence,
@@ -16,12 +15,6 @@ const running = cluster([
 ]);
 const withoutApi = settled(edited(running, ['resource stop api']), present);
 const fix = 'start api: systole resource start api';
-
-const predict = (cib: Cib, node: string) => Promise.resolve(strandedServices(cib, node, present));
-const planner: Planner = {
-  settle: (cib) => Promise.resolve(settled(cib, present)),
-  predict,
-};
 
 test('the prediction names the stopped service as the cause', async () => {
   const summaryOf = async (cib: Cib) => summarizeLosses(await analyzeLosses(factsOf(cib), predict), []);
@@ -40,11 +33,7 @@ test.for([
 ] as const)(
   'a command warns only if it takes the service down unintentionally: %s (%#)',
   async ([line, cib, expected]) => {
-    const after = edited(cib, [line]);
-    const { weakPoints = [] } = await previewResilience(
-      { request: { change: diff(cib, after) }, current: factsOf(cib), planned: factsOf(after), isIdle: true },
-      { before: planner, after: planner },
-    );
+    const weakPoints = await warningsBefore(cib, [line]);
     expect(weakPoints.filter(({ text }) => text.includes('stay down'))).toEqual(expected);
   },
 );
