@@ -16,22 +16,34 @@ export const makeWatchdog = (countdownS: number | string): string =>
   `mkfifo ${watchdogDevice} && mount -t tmpfs tmpfs /sys/dev/char && mkdir /sys/dev/char/0:0 && ` +
   `echo ${countdownS} >/sys/dev/char/0:0/timeout &&`;
 
-/** Runs the watchdog until the machine loses power. `bite` cuts the power. */
+/**
+ * Prints a line when the device `$1` has not been fed for `$2` seconds. Any byte feeds it, including the NUL that sbd writes,
+ * but the magic close character disarms it, like softdog with nowayout=0. Opened for reading and writing, the pipe does not
+ * reach EOF when a daemon closes it.
+ */
+const countdown = `
+exec 3<>"$1" || exit
+while read -r -d '' -n 1 -u 3 $timeout byte; do
+  if [ "$byte" = V ]; then timeout=; else timeout="-t $2"; fi
+done
+echo expired`;
+
+/**
+ * Runs the watchdog until the machine loses power. `bite` cuts the power. The countdown has its own process, because a timer
+ * in a stalled test process would expire before the pending feeds are read, and reset every healthy machine.
+ */
 export function armWatchdog(machine: Machine, countdownS: number, bite: () => void): void {
   const path = `/proc/${machine.pid}/root${watchdogDevice}`;
-  // Opened for reading and writing, the pipe does not reach EOF when a daemon closes it.
-  const reader = spawn('sh', ['-c', `exec 3<>${path}; exec setpriv --pdeathsig KILL cat <&3`], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  let countdown: NodeJS.Timeout | undefined;
-  reader.stdout.on('data', (fed: Buffer) => {
-    clearTimeout(countdown);
-    countdown = undefined;
-    // The magic close character disarms it, like softdog with nowayout=0.
-    if (!fed.toString().endsWith('V')) countdown = setTimeout(bite, countdownS * 1000);
-  });
+  const watchdog = spawn(
+    'setpriv',
+    ['--pdeathsig', 'KILL', 'bash', '-c', countdown, 'watchdog', path, `${countdownS}`],
+    {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    },
+  );
+  watchdog.stdout.once('data', () => bite());
   void machine.off.then(() => {
-    clearTimeout(countdown);
-    reader.kill();
+    watchdog.stdout.destroy();
+    watchdog.kill();
   });
 }

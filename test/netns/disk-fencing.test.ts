@@ -82,6 +82,11 @@ property fencing-enabled=true
       await lab.settled(nodes, 120_000);
     };
 
+    // A busy host can stall this process. The nodes keep feeding their watchdogs meanwhile, so none may be reset.
+    spawnSync('sleep', [`${times.watchdogS + 1}`]);
+    await lab.settled(nodes);
+    expect(bitten).toEqual([]);
+
     await strike((node) => lab.signalDaemon(node, 'KILL'));
     await strike((node) => lab.signalDaemon(node, 'STOP'));
     await strike(async (node) => {
