@@ -182,6 +182,7 @@ const alone = [
   'starvation',
   'upgrade-packages',
   'upgrade-volume',
+  'volume-aborted-resync',
   'volume-stand-ins',
 ].map((name) => `test/netns/${name}.test.ts`);
 

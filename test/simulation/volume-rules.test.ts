@@ -32,6 +32,7 @@ const proofFacts: readonly Partial<VolumeFacts>[] = [
     { verdict },
     { verdict, isUnproven: true },
   ]),
+  { isPeerStale: true },
   { hasContinuedAlone: true },
   { hasContinuedAlone: true, isUnproven: true },
   ...combinationsOf<Partial<VolumeFacts>>({
@@ -59,7 +60,7 @@ const assignments = (facts: VolumeFacts): string =>
   `forced=${flag(facts.isForced)} replaced=${flag(facts.isReplaced)} verdict=${facts.verdict ?? ''} ` +
   `unproven=${flag(facts.isUnproven)} continued_alone=${flag(facts.hasContinuedAlone)} ` +
   `shared_position=${flag(facts.hasSharedPosition)} unconfirmed=${flag(facts.isUnconfirmed)} ` +
-  `comparing=${flag(facts.isComparing)} unsynced_kib=${facts.hasDifferences === true ? 4 : 0}`;
+  `peer_stale=${flag(facts.isPeerStale)} comparing=${flag(facts.isComparing)} unsynced_kib=${facts.hasDifferences === true ? 4 : 0}`;
 
 const script = `. "$1"
 decide() {

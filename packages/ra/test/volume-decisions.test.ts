@@ -11,10 +11,11 @@ const ids = (...numbers: readonly number[]): string => numbers.map((one) => Stri
 
 const inSync = `role=Secondary disk=UpToDate connection=Connected replication=Established peer_disk=UpToDate suspended=no
 holder=none forced= replaced= peer=n2 peer_endpoint=there size_kib=1000 unsynced_kib=0 verdict=connect
-unproven= continued_alone= shared_position= unconfirmed= comparing= own_index=0 witness= position=10 generations=${ids(2, 0, 1, 0)}
+unproven= continued_alone= shared_position= unconfirmed= comparing= peer_stale= own_index=0 witness= position=10 generations=${ids(2, 0, 1, 0)}
 peer_state=proven peer_position=10 peer_generations=${ids(2, 0, 1, 0)}`;
 const alone = 'connection=Connecting replication=Off peer_disk=DUnknown';
 const splitBrain = `${alone} connection=StandAlone`;
+const abortedResync = 'role=Primary disk=Diskless holder=self peer_stale=yes';
 
 const questions = {
   promotable: 'may_be_primary && echo yes || echo no',
@@ -115,6 +116,16 @@ const rules: readonly { rule: string; row: Row; defect: readonly [string, string
     rule: 'a secondary without a disk cannot vouch for its peer',
     row: ['disk=Diskless holder=self', 'step', 'reattach'],
     defect: ['peer_is_current && { [ "$disk" = UpToDate ] || [ "$role" = Primary ]; }', 'peer_is_current'],
+  },
+  {
+    rule: 'nor can a primary that lost its disk before the resynchronization began',
+    row: [abortedResync, 'step', 'disconnect'],
+    defect: ['if has_only_stale_peer; then return 1; fi', ''],
+  },
+  {
+    rule: 'that primary must not continue on the copy of its peer',
+    row: [abortedResync, 'promotable', 'no'],
+    defect: ['! has_only_stale_peer || return 1', ''],
   },
   {
     rule: "an operator's choice of an outdated copy is not released",
@@ -238,6 +249,7 @@ test('every state that needs no operator has a way forward', () => {
     [`role=Primary ${splitBrain} holder=self`, 'step', 'connect'],
     [`${splitBrain} disk=Outdated holder=peer`, 'step', 'connect_discarding'],
     ['role=Primary holder=self', 'step', 'release'],
+    ['role=Primary holder=self peer_stale=yes', 'step', 'release'],
     // A primary whose disk has failed releases the record, and then hands over.
     ['role=Primary disk=Diskless holder=self', 'promotable', 'yes'],
     ['role=Primary disk=Diskless holder=self', 'step', 'release'],

@@ -11,6 +11,7 @@
 #   continued_alone   set if the metadata of a Consistent copy shows that it has written without its peer
 #   shared_position   a position that both copies had, until a claim has stored it in the record
 #   unconfirmed       set until the last writes before the peer left have been compared with its copy
+#   peer_stale        set from a claim until a resynchronization begins, or this disk is seen in sync with the peer's
 #   comparing         set while a comparison is running
 #   verdict           what judge_copy has decided, or empty
 
@@ -20,6 +21,11 @@ is_connected() {
 
 peer_is_current() {
 	[ "$replication $peer_disk" = 'Established UpToDate' ] && [ "$unsynced_kib" = 0 ]
+}
+
+# DRBD calls an outdated peer UpToDate if the source's disk fails just before their resynchronization begins.
+has_only_stale_peer() {
+	[ "$holder $peer_stale" = 'self yes' ] && ! has_disk
 }
 
 # A comparison has found blocks that differ.
@@ -44,6 +50,7 @@ has_current_data() {
 }
 
 may_be_primary() {
+	! has_only_stale_peer || return 1
 	# A primary whose disk has failed continues on the peer's disk, until the peer may take over.
 	if [ "$role $holder" = 'Primary self' ] && peer_is_current; then return 0; fi
 	if [ -n "$replaced" ] && [ "$holder" = none ] && peer_is_current; then return 1; fi
@@ -69,6 +76,7 @@ may_release() {
 	# DRBD has compared the copies, and the peer has everything: this node never wrote without it.
 	if [ "$role $disk $forced" = 'Secondary Outdated ' ]; then return 0; fi
 	! must_confirm_peer || return 1
+	if has_only_stale_peer; then return 1; fi
 	# DRBD calls any copy UpToDate that is connected to a diskless secondary.
 	peer_is_current && { [ "$disk" = UpToDate ] || [ "$role" = Primary ]; }
 }
@@ -111,6 +119,7 @@ choose_step() {
 }
 
 choose_primary_step() {
+	if has_only_stale_peer && peer_is_current; then step=disconnect; fi
 	has_current_data || return 0
 	if [ "$suspended" != no ] && ! is_connected; then
 		step=claim_and_resume

@@ -43,6 +43,9 @@ agent_fence_peer() {
 # fence-peer, so the record must exist beforehand.
 agent_resync_source() {
 	with_record_lock claim_for_resync || decline "resynchronization postponed: the cluster has not recorded this copy as the current one"
+	# Without its disk, this node is already using the peer's outdated copy. A refusal makes DRBD drop the connection.
+	{ read_state && has_disk; } || decline "resynchronization canceled: this copy is no longer readable"
+	forget peer-stale
 }
 
 # Runs before the peer overwrites parts of this copy. DRBD reconnects by itself, also in a machine that has been restored with its

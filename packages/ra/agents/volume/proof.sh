@@ -7,7 +7,8 @@ rollback_attribute=volume-rollback-$primitive
 
 # Sets the facts that the monitors keep in files, where the handlers can read them too.
 recall_proof() {
-	unproven='' continued_alone='' shared_position='' unconfirmed='' comparing=''
+	unproven='' continued_alone='' shared_position='' unconfirmed='' comparing='' peer_stale=''
+	[ ! -e "$runtime/peer-stale" ] || peer_stale=yes
 	[ ! -e "$runtime/unproven" ] || unproven=yes
 	[ ! -e "$runtime/continued-alone" ] || continued_alone=yes
 	read -r shared_position 2>/dev/null <"$runtime/shared-position"
@@ -37,6 +38,12 @@ note_shared_position() {
 		shared_position=$completed
 		echo "$completed" >"$runtime/shared-position"
 	fi
+}
+
+# Copies that reconnect without differences need no resynchronization.
+note_peer_in_sync() {
+	[ "$disk" = UpToDate ] && peer_is_current || return 0
+	forget peer-stale
 }
 
 # The former primary may leave before the next monitor, as it does for a reboot.

@@ -49,6 +49,7 @@ is_peer_bound() {
 
 # Records this node, on condition that the record is still what read_record has found.
 write_claim() {
+	true >"$runtime/peer-stale" || log "cannot write $runtime/peer-stale"
 	choose_witness
 	distrust_peer_if_forced 9>&- || log "cannot write $recent_writes_file"
 	is_peer_bound && write_rule "$self" && is_peer_bound || return

@@ -138,6 +138,43 @@ describe('the handler before a resynchronization', () => {
   });
 });
 
+describe('a primary that loses its disk while it has the record', () => {
+  const starting = { connection: 'Connected', replication: 'WFBitMapS', peerDisk: 'Consistent', suspended: 'no' };
+  /** DRBD shows this after a complete resynchronization, and also after one that never began. */
+  const diskless = { ...inSync, disk: 'Diskless' };
+
+  function reconnected(): Machine {
+    const node = suspendedPrimary();
+    expect(node.handler('fence-peer').code).toBe(peerOutdated);
+    return node.set({ drbd: starting });
+  }
+
+  test('keeps the record and disconnects if the resynchronization had not begun', () => {
+    const node = reconnected();
+    expect(node.run('monitor').code).toBe(8);
+    expect(node.set({ drbd: diskless }).run('monitor').code).toBe(9);
+    expect([node.cluster.holder, node.drbd.connection, node.score]).toEqual(['n1', 'StandAlone', '-INFINITY']);
+  });
+
+  test('refuses the resynchronization if that happens during its claim, and keeps the record when it stops', () => {
+    const node = reconnected().before('cibadmin --replace *', { drbd: diskless });
+    expect(node.handler('before-resync-source').code).toBe(1);
+    expect([node.run('stop').code, node.cluster.holder]).toEqual([0, 'n1']);
+  });
+
+  test('hands over after a resynchronization that no monitor has seen', () => {
+    const node = reconnected();
+    expect(node.handler('before-resync-source').code).toBe(0);
+    expect([node.set({ drbd: diskless }).run('monitor').code, node.cluster.holder]).toEqual([8, '']);
+  });
+
+  test('hands over if a monitor has seen both disks in sync', () => {
+    const node = reconnected().set({ drbd: inSync }).fail('cibadmin --delete *');
+    expect([node.run('monitor').code, node.cluster.holder]).toEqual([8, 'n1']);
+    expect([node.clearHooks().set({ drbd: diskless }).run('monitor').code, node.cluster.holder]).toEqual([8, '']);
+  });
+});
+
 describe('the monitor', () => {
   test('releases its own record under the lock once the peer is in sync', () => {
     const node = primary()

@@ -62,6 +62,8 @@ export class Drbd {
   #session = 0;
   #connectAt = 0;
   #resyncEndsAt = 0;
+  /** The source of a resynchronization has not marked its peer as Inconsistent yet. */
+  #isAwaitingSource = false;
 
   constructor(parts: DrbdParts) {
     this.#parts = parts;
@@ -112,7 +114,11 @@ export class Drbd {
     this.#devices.delete(machine);
   }
 
+  /** If that aborts a resynchronization before it has begun, DRBD declares the outdated target UpToDate. */
   detach(device: Device): void {
+    const peer = this.#reachablePeerOf(device);
+    if (device.replication === 'WFBitMapS' && this.#isAwaitingSource && peer?.disk === 'Outdated')
+      setDisk(peer, 'UpToDate');
     device.backing = undefined;
     device.disk = 'Diskless';
   }
@@ -284,9 +290,11 @@ export class Drbd {
       });
     source.replication = 'WFBitMapS';
     target.replication = 'WFBitMapT';
-    call(source, 'before-resync-source', () =>
-      call(target, 'before-resync-target', () => this.#beginResync({ source, target })),
-    );
+    this.#isAwaitingSource = true;
+    call(source, 'before-resync-source', () => {
+      this.#isAwaitingSource = false;
+      call(target, 'before-resync-target', () => this.#beginResync({ source, target }));
+    });
   }
 
   #beginResync({ source, target }: Resync): void {
@@ -330,7 +338,7 @@ export class Drbd {
         this.#diverge(device);
     }
     for (const [device, peer] of pairs) {
-      device.exposed = (device.disk === 'UpToDate' ? device : peer).backing?.generation ?? device.exposed;
+      device.exposed = [device, peer].find(({ disk }) => disk === 'UpToDate')?.backing?.generation ?? device.exposed;
       // The source learns of the end only at the next exchange.
       if (device.replication !== 'SyncTarget' || this.#parts.now() < this.#resyncEndsAt) continue;
       const [from, to] = [peer.backing, device.backing];

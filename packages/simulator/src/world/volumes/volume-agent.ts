@@ -77,6 +77,7 @@ export class VolumeAgent {
   #isUnproven = false;
   #hasContinuedAlone = false;
   #isResyncAllowed = false;
+  #isPeerStale = false;
   #sharedPosition: number | undefined;
   #comparison: { isUndisturbed: boolean } | undefined;
   /** The ID of this node's copy, from the parameters of the latest operation. */
@@ -161,6 +162,7 @@ export class VolumeAgent {
     const device = this.#device;
     if (device?.backing !== undefined && isPeerCurrent(device))
       this.#sharedPosition = device.role === 'Primary' ? positionOf(device.backing) : undefined;
+    if (device?.disk === 'UpToDate' && isPeerCurrent(device)) this.#isPeerStale = false;
     const facts = yield* this.#advance();
     if (facts !== undefined) yield* this.#publish(facts);
   }
@@ -178,7 +180,10 @@ export class VolumeAgent {
 
   *beforeResyncSource(): Procedure<boolean> {
     if (this.#comparison !== undefined) this.#comparison.isUndisturbed = false;
-    return yield* this.#locked(this.#claimIf(({ isUnproven }) => isUnproven !== true));
+    const isRecorded = yield* this.#locked(this.#claimIf(({ isUnproven }) => isUnproven !== true));
+    if (!isRecorded || this.#device?.backing === undefined) return false;
+    this.#isPeerStale = false;
+    return true;
   }
 
   *beforeResyncTarget(): Procedure<boolean> {
@@ -315,6 +320,7 @@ export class VolumeAgent {
       hasContinuedAlone: this.#hasContinuedAlone,
       hasSharedPosition: this.#sharedPosition !== undefined,
       isUnconfirmed: this.#parts.savedLogs.length > 0,
+      isPeerStale: this.#isPeerStale,
       isComparing: this.#comparison !== undefined,
     };
     yield* sleep(5, 80);
@@ -387,6 +393,7 @@ export class VolumeAgent {
   *#writeClaim(facts: Observation): Procedure<boolean> {
     const { holder, record, isForced, disk, peerDisk } = facts;
     const { node, isPeerBound, savedLogs } = this.#parts;
+    this.#isPeerStale = true;
     const claim = this.#recordFor(node, isForced && disk !== 'UpToDate' ? 'forced' : '', this.#chooseWitness(facts));
     if (holder === 'peer' || !isPeerBound() || !(yield* this.#replace(record, claim)) || !isPeerBound()) return false;
     const backing = this.#device?.backing;

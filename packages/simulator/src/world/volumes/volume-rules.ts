@@ -19,6 +19,8 @@ export interface VolumeFacts extends Readonly<DeviceState> {
   readonly hasSharedPosition?: boolean;
   /** The last writes before the peer left have not been compared with its copy yet. */
   readonly isUnconfirmed?: boolean;
+  /** This node has claimed the record, and has not begun a resynchronization or been in sync since. */
+  readonly isPeerStale?: boolean;
   readonly isComparing?: boolean;
   /** DRBD knows of blocks that differ from the peer's. */
   readonly hasDifferences?: boolean;
@@ -52,6 +54,9 @@ const peerDiffers = (facts: VolumeFacts): boolean =>
 const mustConfirmPeer = ({ isUnconfirmed = false, holder, disk }: VolumeFacts): boolean =>
   isUnconfirmed && holder === 'self' && disk === 'UpToDate';
 
+const hasOnlyStalePeer = ({ isPeerStale = false, holder, disk }: VolumeFacts): boolean =>
+  isPeerStale && holder === 'self' && disk === 'Diskless';
+
 export class VolumeRules {
   judgeCopy(facts: ProofFacts): Verdict {
     return judgeCopy(facts);
@@ -67,6 +72,7 @@ export class VolumeRules {
 
   mayBePrimary(facts: VolumeFacts): boolean {
     const { role, holder, isReplaced } = facts;
+    if (hasOnlyStalePeer(facts)) return false;
     if (role === 'Primary' && holder === 'self' && isPeerCurrent(facts)) return true;
     return !(isReplaced && holder === 'none' && isPeerCurrent(facts)) && this.hasCurrentData(facts);
   }
@@ -77,7 +83,7 @@ export class VolumeRules {
 
   mayRelease(facts: VolumeFacts): boolean {
     const { holder, role, disk, isForced } = facts;
-    if (holder !== 'self') return false;
+    if (holder !== 'self' || hasOnlyStalePeer(facts)) return false;
     if (role === 'Secondary' && disk === 'Outdated' && !isForced) return true;
     return !mustConfirmPeer(facts) && isPeerCurrent(facts) && (disk === 'UpToDate' || role === 'Primary');
   }
@@ -91,6 +97,7 @@ export class VolumeRules {
 
   #primaryStep(facts: VolumeFacts): VolumeStep | undefined {
     const { isSuspended, connection, holder } = facts;
+    if (hasOnlyStalePeer(facts) && isPeerCurrent(facts)) return 'disconnect';
     if (!this.hasCurrentData(facts)) return undefined;
     if (isSuspended && connection !== 'Connected') return 'claim_and_resume';
     if ((holder === 'none' || facts.hasSharedPosition === true) && !isPeerCurrent(facts)) return 'claim';
