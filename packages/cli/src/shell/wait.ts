@@ -53,9 +53,11 @@ async function requireFinishedRolls(context: Context, before: Cib, report: Statu
 async function printErrors(context: Context, wanted: WantedState | undefined, report: StatusReport): Promise<void> {
   const { statusFindings } = await import('@systole/diagnostics/findings/findings');
   // A start succeeds without a primary, because many agents set their promotion score only in a later monitor.
-  const clones = wanted?.concerns(report).map(({ within }) => within);
-  const errors = statusFindings(report, Date.now()).filter(({ level, code, about }) =>
-    clones === undefined ? level === 'error' : code === 'resource.unpromoted' && clones.includes(about.resource),
+  const clones = wanted?.concerns(report).map(({ within }) => within) ?? [];
+  const mayAffectAny = wanted?.resources === undefined;
+  const errors = statusFindings(report, Date.now()).filter(
+    ({ level, code, about }) =>
+      (mayAffectAny && level === 'error') || (code === 'resource.unpromoted' && clones.includes(about.resource)),
   );
   for (const error of errors.slice(0, MAX_FINDINGS_SHOWN))
     context.remark(
