@@ -113,7 +113,7 @@ ExecStop=sh -c 'echo "stopping %H" >>${shared}/log; sleep ${stopS}; echo "stoppe
         if (isSlow)
           await eventually(async () => expect(await sh('n2', 'systole status')).toContain(`${target} is offline`));
         await machines.lab.switchOn(target);
-        expect(await proof).toContain(`fencing of ${target} is proven`);
+        expect(await proof).toContain(`fencing of ${target} is proven: it reset itself on request`);
       }
     });
   },

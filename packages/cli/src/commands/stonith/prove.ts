@@ -45,8 +45,11 @@ export async function proveFencing(context: Context, [target = '']: readonly str
   const { troubles: findings = [] } = await context.client.status();
   const distrusted = findings.filter(({ code, about }) => code === 'fencing.distrusted' && about.node === target);
   for (const finding of distrusted) context.remark(formatDiagnostic(finding));
-  if (isOnlyByWatchdog(proof.devices ?? []))
-    context.remark(`note: ${target} reset itself on request, which does not test its watchdog device`);
-  context.answer(proof, `fencing of ${target} is proven: ${proof.devices?.join(', ')} rebooted it`);
+  const { devices = [] } = proof;
+  const hasResetItself = isOnlyByWatchdog(devices);
+  const evidence = hasResetItself ? 'it reset itself on request' : `${devices.join(', ')} rebooted it`;
+  context.answer(proof, `fencing of ${target} is proven: ${evidence}`);
+  if (hasResetItself)
+    context.remark(`note: this does not test whether the watchdog device resets ${target} if it hangs`);
   return distrusted.length === 0 ? exitStatus.done : exitStatus.failed;
 }
