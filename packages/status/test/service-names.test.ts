@@ -107,6 +107,20 @@ test('a hand-written resource keeps its ID, and the arguments of a command are n
   expect(JSON.stringify(healthy.resources)).not.toContain('secret');
 });
 
+test('a masked unit is not called "not installed"', () => {
+  const screenFor = (reason: string) =>
+    screenOf(
+      statusWith(
+        { 'site-server': stopped, 'site-server2': stopped },
+        { failures: [failure('site-server2', 'n1', 'start', 5, reason)] },
+      ),
+    );
+  const headline = 'site is not running: php8.2-fpm failed to start on n1';
+  const cause = 'php8.2-fpm.service is masked';
+  expect(screenFor(cause).slice(0, 2)).toEqual([headline, cause]);
+  expect(screenFor('')[0]).toBe(`${headline} (not installed)`);
+});
+
 test('a program that does not start is named, with the line of its log that has the cause', () => {
   const failures = ['n1', 'n2', 'n3'].map((node) => failure('site-server2', node, 'start', 1));
   const report = statusWith({ 'site-server': stopped, 'site-server2': stopped }, { failures });

@@ -91,7 +91,7 @@ function offline({ name }: NodeRow, { departures, devicesFor }: FindingFacts): S
     ...(departure === undefined ? {} : { cause: `${departure.text}${doubt}`, since: departure.at }),
     advice: isUnproven
       ? `make sure that ${name} is powered off, or stop any duplicate resources by running on ${name}: systole cluster start`
-      : `power it on, or run on ${name}: systole cluster start`,
+      : `power it on, check its network, or run on ${name}: systole cluster start`,
     about: { node: name },
     cures: devicesFor(name).length === 0 ? [] : [switchOn(name)],
   };

@@ -79,7 +79,9 @@ export function failureReason(subject: Subject, names: ResourceNames): string | 
   const hasExited = first.operation === 'monitor' && first.result?.exitCode === exitCode.notRunning;
   const verb = hasExited ? (kind === 'address' ? 'disappeared' : 'stopped unexpectedly') : verbOf(first, kind);
   const result = first.result === undefined ? first.reason : describeOutcome({ ...first.result, exitReason: '' });
-  const vague = [exitCode.generic, ...(kind === undefined ? [] : [exitCode.failedPromoted])];
+  // Agents also return "not installed" for a masked unit or a missing user, so their own explanation is better.
+  const explained = first.cause === undefined ? [] : [exitCode.installed];
+  const vague = [exitCode.generic, ...(kind === undefined ? [] : [exitCode.failedPromoted, ...explained])];
   const isVague = vague.some((code) => code === first.result?.exitCode) && !hasTimedOut(first);
   const isTelling = result !== undefined && !hasExited && (!isVague || (first.cause ?? kind) === undefined);
   const own = distinct(same.map(({ node }) => node)).toSorted();
