@@ -50,6 +50,33 @@ describe('a reboot', () => {
     expect(fencers.actions).toEqual([`${agent} off gamma @alpha`, `${agent} on gamma @alpha`]);
   });
 
+  describe.for(['alpha', 'delta'])('of the member delta, requested on %s,', (originator) => {
+    const actionsOf = ({ actions }: VirtualFencers) => actions.map((line) => line.split(' ')[1]);
+
+    function switchedOff(): VirtualFencers {
+      const fencers = cluster(power('fence_quick', { pcmk_host_list: 'delta' }));
+      fencers.give(originator, { type: 'fence', requestId: 'one', target: 'delta', ...reboot });
+      fencers.runFor(5000);
+      expect(actionsOf(fencers)).toEqual(['off']);
+      return fencers;
+    }
+
+    test('powers it on as soon as its heartbeats have timed out', () => {
+      const fencers = switchedOff();
+      fencers.remove('delta');
+      fencers.members(['alpha', 'beta']);
+      fencers.runFor(10);
+      expect(actionsOf(fencers)).toEqual(['off', 'on']);
+      expect(fencers.fencer('beta').history()).toMatchObject([{ target: 'delta', state: 'ok' }]);
+    });
+
+    test('still runs "on" if it keeps responding, because the device may have switched another machine off', () => {
+      const fencers = switchedOff();
+      fencers.runFor(30_000);
+      expect(actionsOf(fencers).at(-1)).toBe('on');
+    });
+  });
+
   test('through two power supplies switches both off, is confirmed, and then switches both on', () => {
     const fencers = cluster(power('fence_dead', {}, 'left'), power('fence_slow', {}, 'right'));
     fencers.levels(level('gamma', 1, 'left', 'right'));

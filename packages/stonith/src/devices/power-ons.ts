@@ -38,6 +38,8 @@ interface Entry {
   /** Whether this run of the daemon became the owner, as opposed to an earlier run. */
   isOurs: boolean;
   hasReturned: boolean;
+  /** When this node's own `off` ended. */
+  offAt?: Instant;
   orphanedAt: Instant | undefined;
   job: string | undefined;
 }
@@ -89,8 +91,10 @@ export class PowerOns {
   }
 
   offEnded(message: Perform, isOk: boolean): void {
-    const record = this.#entries.get(idOf(message))?.record;
-    if (record === undefined) return;
+    const entry = this.#entries.get(idOf(message));
+    if (entry === undefined) return;
+    entry.offAt = this.#context.now;
+    const { record } = entry;
     const state = !isOk ? 'done' : record.isPartial && !message.completes ? 'held' : 'due';
     this.#publish({ ...record, state });
   }
@@ -117,7 +121,7 @@ export class PowerOns {
       if (this.#isOrphan(entry)) this.#considerTakeover(entry);
       else entry.orphanedAt = undefined;
       this.#runOrStop(entry);
-      needsTimer ||= this.#isOrphan(entry) || entry.record.state === 'held';
+      needsTimer ||= this.#isOrphan(entry) || entry.record.state === 'held' || this.#awaitsSilence(entry);
     }
     if (!needsTimer || this.#hasTimer) return;
     this.#hasTimer = true;
@@ -224,6 +228,12 @@ export class PowerOns {
     return isFencing || [...this.#entries.values()].some(isSwitchingOff);
   }
 
+  /** Fencing counts only once the target is silent, which a machine that boots within the heartbeat timeout would never be. */
+  #awaitsSilence({ record, offAt }: Entry): boolean {
+    const { now, goneTimeoutMs } = this.#context;
+    return offAt !== undefined && now - offAt < goneTimeoutMs && this.#context.isAlive(record.target);
+  }
+
   #runOrStop(entry: Entry): void {
     const { self, now } = this.#context;
     const { record, job } = entry;
@@ -233,7 +243,7 @@ export class PowerOns {
       if (job !== undefined) this.#jobs.abandon(job, now);
       return;
     }
-    if (job !== undefined) return;
+    if (job !== undefined || this.#awaitsSilence(entry)) return;
     const device = this.#catalog.get(record.device);
     const command = device === undefined ? undefined : this.#catalog.command(device, 'on', record.target);
     if (device === undefined || command === undefined) {
