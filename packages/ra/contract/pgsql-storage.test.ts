@@ -78,7 +78,9 @@ describe('directories', options, () => {
     await pair.untilAttribute('n2', 'db-data-status', /DISCONNECT/);
     await pair.sql('n1', "SELECT pg_drop_replication_slot('systole_standby')", 'CREATE TABLE orders AS SELECT 1');
     const fill = "SELECT pg_logical_emit_message(false, 'fill', ''), pg_switch_wal()";
-    await pair.sql('n1', 'ALTER SYSTEM SET wal_keep_size = 0', 'SELECT pg_reload_conf()', fill, fill, 'CHECKPOINT');
+    await pair.sql('n1', 'ALTER SYSTEM SET wal_keep_size = 0', 'SELECT pg_reload_conf()');
+    // A reload is asynchronous, but the postmaster passes it to the checkpointer before it accepts another session.
+    await pair.sql('n1', fill, fill, 'CHECKPOINT');
     pair.replaceCommand(
       'df',
       `[ $NODE = n1 ] && exec /bin/df "$@"; printf 'header\\ndisk 60000 43000 17000 72%% /\\n'`,
