@@ -31,6 +31,8 @@ async function failDiskBeforeResync({
   const acknowledged = observer.acknowledged().map(String);
   const repairDisk = await impose([active], failedDisk);
   await waitFor(active, "dmesg | grep -q 'Failed -> Diskless'");
+  // The monitor's disconnect waits for the handler, which must therefore finish without drbdsetup.
+  await waitFor(active, 'grep -q cs:Disconnecting /proc/drbd');
   await cluster.sh(active, "touch /run/continue; dmesg | grep 'Failed ) pdsk( Consistent -> UpToDate'");
   await waitFor(standby, "grep -qE 'ro:Primary|ds:Outdated/DUnknown' /proc/drbd");
   expect(await cluster.sh(standby, 'cat /proc/drbd')).toContain('ro:Secondary');

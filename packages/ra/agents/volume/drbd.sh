@@ -65,18 +65,19 @@ read_state() {
 	done
 }
 
-# Sets the facts that a claim needs while writes are suspended. DRBD 8.4 runs one drbdsetup command at a time, and some, such as
-# "verify", wait for the writes in flight. Those wait for the claim, so it must not call drbdsetup.
-read_suspended_state() {
-	states=$(! is_drbd8 || awk -v minor="$minor:" '
-		$1 == minor && $NF ~ /^s/ { gsub(/[a-z]+:|\//, " "); facts = $2 " " $3 " " $5 " " $6; next }
-		facts { sub(/.* dw:/, ""); print facts, $1; exit }' /proc/drbd 2>/dev/null)
-	[ -n "$states" ] || { read_state; return; }
+# Sets the facts that the handlers need, without drbdsetup. DRBD 8.4 runs one such command at a time, and some of them wait for a
+# handler: "verify" for the writes that it suspends, and "disconnect" and "down" for the resynchronization that it delays.
+read_state_in_handler() {
+	is_drbd8 || { read_state; return; }
 	recall_proof
-	suspended=fencing
-	read -r connection role disk peer_disk written_kib <<END
-$states
+	read -r connection role disk peer_disk suspended written_kib unsynced_kib <<END
+$(awk -v minor="$minor:" '
+	{ gsub(/[a-z]+:|\//, " ") }
+	facts { print facts, $3, $NF; exit }
+	$1 == minor && NF > 2 { facts = $2 " " $3 " " $5 " " $6 " " ($NF ~ /^s/ ? "fencing" : "no") }' /proc/drbd)
 END
+	is_number "$unsynced_kib" && read -r device_sectors <"/sys/block/drbd$minor/size" || return
+	size_kib=$((device_sectors / 2))
 	case $connection in Connected | *Sync* | WFBitMap? | Verify? | Ahead | Behind) connection=Connected ;; esac
 }
 

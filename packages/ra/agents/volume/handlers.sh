@@ -13,7 +13,7 @@ decline() {
 }
 
 claim_for_writes() {
-	read_record && read_suspended_state || return 1
+	read_record && read_state_in_handler || return 1
 	# If the link is back, DRBD has resumed by itself.
 	has_current_data && ! is_connected || return $refused
 	write_claim
@@ -21,7 +21,7 @@ claim_for_writes() {
 
 claim_for_resync() {
 	forget undisturbed
-	read_record && read_state && [ -z "$unproven" ] || return
+	read_record && read_state_in_handler && [ -z "$unproven" ] || return
 	disk=UpToDate
 	write_claim
 }
@@ -44,7 +44,7 @@ agent_fence_peer() {
 agent_resync_source() {
 	with_record_lock claim_for_resync || decline "resynchronization postponed: the cluster has not recorded this copy as the current one"
 	# Without its disk, this node is already using the peer's outdated copy. A refusal makes DRBD drop the connection.
-	{ read_state && has_disk; } || decline "resynchronization canceled: this copy is no longer readable"
+	{ read_state_in_handler && has_disk; } || decline "resynchronization canceled: this copy is no longer readable"
 	forget peer-stale
 }
 
@@ -52,6 +52,6 @@ agent_resync_source() {
 # memory, so each resynchronization needs a monitor's verdict.
 agent_resync_target() {
 	[ ! -e "$runtime/resync-allowed" ] || { forget resync-allowed && return; }
-	read_state && ! needs_proof_for_resync && return
+	read_state_in_handler && ! needs_proof_for_resync && return
 	decline "resynchronization postponed until the next monitor has checked this copy"
 }

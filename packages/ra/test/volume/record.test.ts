@@ -8,6 +8,16 @@ const suspendedPrimary = (): Machine => primary().set({ drbd: { ...disconnected,
 const peerOutdated = 4;
 const whileLocked = { shell: 'real-flock -n run/resource-agents/volume-wiki/record.lock true && die 1 "not locked"' };
 
+test.for([
+  ['fence-peer', suspendedPrimary, peerOutdated],
+  ['before-resync-source', () => primary().set({ drbd: { replication: 'WFBitMapS', peerDisk: 'Consistent' } }), 0],
+  ['before-resync-target', () => secondary().set({ drbd: { replication: 'WFSyncUUID', disk: 'Inconsistent' } }), 0],
+] as const)('%s does not call drbdsetup, because another such call may be waiting for it', ([name, prepare, code]) => {
+  const result = prepare().handler(name);
+  expect(result.code).toBe(code);
+  expect(result.calls).not.toContainEqual(expect.stringMatching(/^drbdsetup/u));
+});
+
 describe('the fence-peer handler', () => {
   test('claims the record under the lock, and only then lets DRBD resume', () => {
     const node = suspendedPrimary().before('cibadmin *', whileLocked).hurry();
@@ -16,18 +26,12 @@ describe('the fence-peer handler', () => {
   });
 
   test.for([
-    ['cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s-----', peerOutdated, 'n1'],
-    ['cs:StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   s-----', peerOutdated, 'n1'],
-    ['cs:WFConnection ro:Primary/Unknown ds:Diskless/DUnknown C s-----', 1, ''],
-    ['cs:WFBitMapS ro:Primary/Secondary ds:UpToDate/Consistent C s-----', 1, ''],
-  ] as const)('needs no drbdsetup, which a verification may be blocking, in the state %s', ([state, code, holder]) => {
-    const counters = '    ns:0 nr:0 dw:8 dr:0 al:0 bm:0 lo:0 pe:0 ua:0 ap:1 ep:1 wo:f oos:0';
-    const other = ' 1: cs:WFConnection ro:Secondary/Unknown ds:Outdated/DUnknown C s-----';
-    const devices = ['version: 8.4.11 (api:1/proto:86-101)', other, counters, `100: ${state}`, counters, ''];
-    const node = suspendedPrimary().write('proc/drbd', devices.join('\n'));
-    const result = node.handler('fence-peer');
-    expect([result.code, node.cluster.holder]).toEqual([code, holder]);
-    expect(result.calls).not.toContainEqual(expect.stringMatching(/^drbdsetup/u));
+    ['after a disconnect by hand', { connection: 'StandAlone' }, peerOutdated, 'n1'],
+    ['without a disk', { disk: 'Diskless' }, 1, ''],
+    ['once the peer is back', { connection: 'Connected', replication: 'WFBitMapS', peerDisk: 'Consistent' }, 1, ''],
+  ] as const)('claims only for a current copy that is alone: %s', ([, drbd, code, holder]) => {
+    const node = suspendedPrimary().set({ drbd });
+    expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([code, holder]);
   });
 
   test('keeps writes suspended without quorum, and logs why', () => {

@@ -4,6 +4,8 @@
 # A function named tool_NAME in this directory is the stand-in for the program NAME, with an underscore for a dot or a hyphen.
 # State files contain shell assignments. A change is appended, so the last assignment wins.
 
+drbd_version='version: 8.4.11 (api:1/proto:86-101)'
+
 # store FILE NAME=VALUE...
 store() {
 	store_file=stand-ins/$1
@@ -37,7 +39,27 @@ call() {
 	. ./stand-ins/before
 	"$function" "$@" || exit
 	. ./stand-ins/after
+	update_kernel_files
 	exit 0
+}
+
+# Shows DRBD's state in /proc and /sys, after that of another device.
+update_kernel_files() {
+	[ -n "$up" ] && [ -e proc/drbd ] || return 0
+	case $connection:$replication in
+	Connecting:*) link=WFConnection ;;
+	*:Off | *:Established) link=$connection ;;
+	*) link=$replication ;;
+	esac
+	protocol=C io=r
+	[ "$connection" != StandAlone ] || protocol=' '
+	[ "$suspended" = no ] || io=s
+	printf '%s\n' "$drbd_version" \
+		' 1: cs:WFConnection ro:Secondary/Unknown ds:Outdated/DUnknown C s-----' \
+		'    ns:0 nr:0 dw:8 dr:0 al:0 bm:0 lo:0 pe:0 ua:0 ap:1 ep:1 wo:f oos:0' \
+		"$minor: cs:$link ro:$role/$peerRole ds:$disk/$peerDisk $protocol $io-----" \
+		"    ns:0 nr:0 dw:$writtenKib dr:0 al:0 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:$unsyncedKib" >proc/drbd
+	[ ! -d "sys/block/drbd$minor" ] || echo $((sizeKib * 2)) >"sys/block/drbd$minor/size"
 }
 
 # occurs HOOK FIRST LAST: counts a hook's matches, and tests whether this one is in the range.

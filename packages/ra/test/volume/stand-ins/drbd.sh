@@ -6,7 +6,7 @@ zero=0000000000000000
 tool_modprobe() {
 	[ "$*" != ext4 ] || { printf '\text4\n' >proc/filesystems && return; }
 	[ "$*" = drbd ] || unsupported
-	echo 'version: 8.4.11 (api:1/proto:86-101)' >proc/drbd
+	echo "$drbd_version" >proc/drbd
 }
 
 print_state() {
@@ -29,6 +29,7 @@ refuse_change() {
 run_handler() {
 	handler=$(sed -n "s/^ *$1 \"\(.*\)\";\$/\1/p" etc/drbd.d/systole-*.res)
 	[ -n "$handler" ] || return 0
+	update_kernel_files
 	env -i PATH=/nonexistent /bin/sh -c "$handler"
 }
 
@@ -124,7 +125,7 @@ tool_drbdadm() {
 	[ -n "$up" ] || [ "$1" = new-resource ] || die 10 "$minor: Failure: (127) Device minor not allocated"
 	case $1 in
 	new-resource) store drbd up=yes role=Secondary ;;
-	new-minor) store drbd minor="$minor" ;;
+	new-minor) mkdir -p "sys/block/drbd$minor" && store drbd minor="$minor" ;;
 	attach) attach ;;
 	net-options) store drbd verifyAlgorithm="${2#--verify-alg=}" ;;
 	connect)
