@@ -31,7 +31,9 @@ describe('the fence-peer handler', () => {
     ['once the peer is back', { connection: 'Connected', replication: 'WFBitMapS', peerDisk: 'Consistent' }, 1, ''],
   ] as const)('claims only for a current copy that is alone: %s', ([, drbd, code, holder]) => {
     const node = suspendedPrimary().set({ drbd });
-    expect([node.handler('fence-peer').code, node.cluster.holder]).toEqual([code, holder]);
+    const result = node.handler('fence-peer');
+    expect([result.code, node.cluster.holder]).toEqual([code, holder]);
+    expect(result.calls).not.toContainEqual(expect.stringMatching(/^drbdsetup/u));
   });
 
   test('keeps writes suspended without quorum, and logs why', () => {
