@@ -248,4 +248,37 @@ describe('a node that requests its own fencing', () => {
     ]);
     expect(fencers.actions).toEqual(['fence_quick off alpha @beta', 'fence_quick on alpha @beta']);
   });
+
+  describe('and whose successor asks before the executor has confirmed it', () => {
+    /** alpha is off. Its executor, beta, still receives its last heartbeats, and delta no longer does. */
+    function askedEarly(): VirtualFencers {
+      const fencers = cluster(power('fence_quick', { pcmk_host_list: 'alpha' }));
+      fencers.give('alpha', { type: 'fence', requestId: 'own', target: 'alpha', ...reboot });
+      fencers.runFor(500);
+      fencers.remove('alpha');
+      fencers.runFor(2000);
+      const view = { type: 'membersChanged', members: ['beta', 'delta'], isQuorate: true } as const;
+      fencers.give('beta', { ...view, heard: ['alpha'] });
+      fencers.give('delta', view);
+      fencers.give('delta', { type: 'fence', requestId: 'again', target: 'alpha', ...reboot });
+      fencers.runFor(50);
+      return fencers;
+    }
+
+    test('is powered off only once', () => {
+      const fencers = askedEarly();
+      fencers.members(['beta', 'delta']);
+      expect(fencers.answer('again')).toMatchObject({ outcome: 'ok', executor: 'beta' });
+      fencers.run();
+      expect(fencers.actions).toEqual(['fence_quick off alpha @beta', 'fence_quick on alpha @beta']);
+    });
+
+    test('is fenced again if the confirmation does not arrive', () => {
+      const fencers = askedEarly();
+      expect(fencers.actions).toEqual(['fence_quick off alpha @beta']);
+      fencers.runFor(1000);
+      expect(fencers.actions).toEqual(['fence_quick off alpha @beta', 'fence_quick off alpha @beta']);
+      expect(fencers.answer('again')).toMatchObject({ outcome: 'ok', reason: '' });
+    });
+  });
 });

@@ -221,14 +221,36 @@ export class Requests {
     this.#context.emit({ type: 'startTimer', id: `${placeTimer}${id}`, delayMs: placeWaitMs });
   }
 
-  /** Starts an operation once its announcement has been delivered with no equivalent one before it. */
+  /** Called when an operation's announcement has been delivered with no equivalent one before it. */
   placed(id: string): void {
+    const request = this.#operations.get(id)?.request;
+    if (request !== undefined && !this.#expectsConfirmation(request)) this.#start(id);
+  }
+
+  /**
+   * Whether a member has powered off a previous DC at that DC's request, and is about to confirm it. The operation then
+   * waits for the confirmation, for at most `placeWaitMs`, so that it does not reset a machine that is booting.
+   */
+  #expectsConfirmation({ target, client }: Pick<Fence, 'target' | 'client'>): boolean {
+    const { powerOns } = this.#provider();
+    return (
+      client === 'te' &&
+      powerOns.all().some((record) => {
+        const event = this.#context.history.get(record.operation);
+        const isUnconfirmed = event !== undefined && event.state !== 'ok' && sameName(event.originator, target);
+        const isOff = record.state === 'due' && sameName(record.target, target);
+        return isOff && isUnconfirmed && this.#context.isMember(record.owner);
+      })
+    );
+  }
+
+  #start(id: string): void {
     if (!this.#unplaced.delete(id)) return;
     this.#context.emit({ type: 'stopTimer', id: `${placeTimer}${id}` });
     this.#operations.get(id)?.begin();
   }
 
-  /** Merges local operations that have not started into an equivalent remote one that was announced first. */
+  /** Merges local operations that have not started into an equivalent remote one that came first. */
   #giveWayTo({ target, action, originator }: FencingEvent): void {
     for (const { request } of this.#operations.values()) {
       const { id } = request;
@@ -437,7 +459,7 @@ export class Requests {
       return true;
     }
     if (id.startsWith(placeTimer)) {
-      this.placed(id.slice(placeTimer.length));
+      this.#start(id.slice(placeTimer.length));
       return true;
     }
     for (const operation of this.#operations.values()) {
@@ -472,6 +494,7 @@ export class Requests {
       return;
     }
     this.#context.ended(event);
+    if (this.#context.confirmations.of(event.target, this.#context.now) === event) this.#giveWayTo(event);
     this.#context.emit({ type: 'stopTimer', id: `${remoteTimer}${event.id}` });
     const { outcome = 'failed', devices, executor, reason, setbacks } = event;
     for (const fence of this.#take(event.id)) {
