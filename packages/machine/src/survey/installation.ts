@@ -6,7 +6,7 @@ import { BlockList, isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Installation, ServiceSurveyRequest } from '@systole/api';
-import { withParts } from '@systole/diagnostics/findings/unit-facts';
+import { requiredEnvironmentFiles, withParts } from '@systole/diagnostics/findings/unit-facts';
 import { persistentTimerWarning, timeSpanMs } from '@systole/diagnostics/findings/unit-hazards';
 import { defined, ignoreCodes } from '@systole/kernel';
 import { separateStorageOf } from '@systole/linux/system/separate-storage';
@@ -97,9 +97,7 @@ async function showUnit(name: string) {
     user: value('DynamicUser') === 'yes' ? undefined : value('User'),
     // systemd itself creates the directories of RuntimeDirectory=, StateDirectory= and their like.
     directory: /^\/(?!run\/|var\/(?:lib|cache|log)\/).*/.exec(isConfined ? '' : (value('WorkingDirectory') ?? ''))?.[0],
-    environmentFiles: [...text.matchAll(/^EnvironmentFiles=(\/etc\/[^*?]+) \(ignore_errors=no\)$/gm)].map(
-      ([, path = '']) => path,
-    ),
+    environmentFiles: requiredEnvironmentFiles(text),
     args: /argv\[\]=(.*?) ; /.exec(text)?.[1]?.split(' ').slice(1) ?? [],
   };
   return { name, value, needs };

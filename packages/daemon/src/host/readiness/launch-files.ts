@@ -1,4 +1,7 @@
-/** Watches the working directory, the program and the script of each command and unit: whether they exist, and where they point. */
+/**
+ * Watches the working directory, program, script and environment files of each command and unit: whether they exist, and where
+ * they point.
+ */
 import { realpath, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { isCommandAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
@@ -7,22 +10,45 @@ import { ignoreCodes } from '@systole/kernel';
 import { type ConfiguredService, mountedDirectories } from '@systole/machine/units/configured-services';
 import { isWithin } from '@systole/services/state/service-data';
 import type { MissingSoftware, Readiness } from '@systole/status/resilience/readiness';
+import { onSearchPath } from './software.ts';
 
 /** Any other argument may name a file that the service creates and removes itself. */
 const script = /\.(?:py|[cm]?[jt]s|rb|pl|php|sh|jar)$/u;
 /** A link to such a file selects an interpreter, and not a release of the service. */
 const packaged = /^\/usr\/(?!local\/)/u;
 
-function launchFilesOf({ agent, parameters }: ConfiguredService, units: Units): readonly string[] {
-  const { command = '', directory } = isCommandAgent(agent)
-    ? Object.fromEntries(parameters)
-    : (units.get(ownUnit(agent) ?? '') ?? {});
-  const files = command.split(/[\s'"]+/u).filter((word, at) => script.test(word) || (at === 0 && word.includes('/')));
-  return [directory ?? [], files].flat().map((path) => resolve('/', directory ?? '', path));
+interface LaunchFile {
+  /** One of these must exist. A program without a directory may be anywhere on the search path. */
+  readonly paths: readonly string[];
+  /** Whether a symbolic link in its path selects a release of the service. */
+  readonly isOfRelease: boolean;
+}
+
+function launchFilesOf({ agent, parameters }: ConfiguredService, units: Units): readonly LaunchFile[] {
+  const unit = units.get(ownUnit(agent) ?? '');
+  const own = isCommandAgent(agent) ? Object.fromEntries(parameters) : undefined;
+  const { command = '', directory } = own ?? unit ?? {};
+  const words = command.split(/[\s'"]+/u);
+  const files = words.filter((word, at) => script.test(word) || (at === 0 && word.includes('/')));
+  const [first = ''] = words;
+  const isSearched = own !== undefined && /^[\w.+-]+$/u.test(first) && !/\bPATH=/u.test(own['environment'] ?? '');
+  const environmentFiles = [own?.['environment_file'] || [], unit?.environmentFiles ?? []].flat();
+  return [
+    ...[directory ?? [], files]
+      .flat()
+      .map((path) => ({ paths: [resolve('/', directory ?? '', path)], isOfRelease: true })),
+    ...(isSearched ? [{ paths: onSearchPath(first), isOfRelease: false }] : []),
+    ...environmentFiles.map((path) => ({ paths: [path], isOfRelease: false })),
+  ];
+}
+
+interface Location {
+  readonly target: string;
+  readonly isOnRoot: boolean;
 }
 
 /** Resolves symbolic links. Undefined if the path does not exist. */
-type Locate = (path: string) => Promise<{ readonly target: string; readonly isOnRoot: boolean } | undefined>;
+type Locate = (path: string) => Promise<Location | undefined>;
 
 async function locateExisting(path: string): ReturnType<Locate> {
   const target = await realpath(path);
@@ -51,20 +77,30 @@ export class LaunchFileWatch {
     const missing: MissingSoftware[] = [];
     const releaseLinks: { readonly path: string; readonly target: string }[] = [];
     for (const service of services)
-      for (const path of launchFilesOf(service, units)) {
+      for (const { paths, isOfRelease } of launchFilesOf(service, units)) {
         // A look at other storage could hang, or make its unmount fail.
-        if (this.#isOnRoot.get(path) === false || volumes.some((volume) => isWithin(path, volume))) continue;
-        const found = await this.#locate(path);
-        if (found !== undefined) {
-          const { target, isOnRoot } = found;
-          this.#isOnRoot.set(path, isOnRoot);
-          const isCovered = releaseLinks.some((link) => isWithin(path, link.path));
-          if (isOnRoot && target !== path && !packaged.test(target) && !isCovered) releaseLinks.push({ path, target });
-        } else if (this.#isOnRoot.has(path)) {
-          missing.push({ what: path, resource: service.id });
+        if (paths.some((path) => this.#isOnRoot.get(path) === false || volumes.some((one) => isWithin(path, one))))
+          continue;
+        const found = await this.#firstExisting(paths);
+        if (found === undefined) {
+          const what = paths.find((path) => this.#isOnRoot.has(path));
+          if (what === undefined) continue;
+          missing.push({ what, resource: service.id });
           break;
         }
+        const { path, target, isOnRoot } = found;
+        this.#isOnRoot.set(path, isOnRoot);
+        const isLink = isOfRelease && isOnRoot && target !== path && !packaged.test(target);
+        if (isLink && !releaseLinks.some((link) => isWithin(path, link.path))) releaseLinks.push({ path, target });
       }
     return { missing, releaseLinks };
+  }
+
+  async #firstExisting(paths: readonly string[]): Promise<(Location & { readonly path: string }) | undefined> {
+    for (const path of paths) {
+      const found = await this.#locate(path);
+      if (found !== undefined) return { path, ...found };
+    }
+    return undefined;
   }
 }

@@ -130,7 +130,7 @@ export function programsIn(script: string): readonly string[] {
   return [...new Set(programs)].slice(0, programsPerAgentMax);
 }
 
-const onSearchPath = (program: string): readonly string[] =>
+export const onSearchPath = (program: string): readonly string[] =>
   program.startsWith('/') ? [program] : searchPath.map((directory) => `${directory}/${program}`);
 
 const programsAmong = (parameters: ReadonlyMap<string, string>): readonly string[] =>

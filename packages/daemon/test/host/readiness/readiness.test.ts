@@ -123,6 +123,48 @@ describe('the check of launch files', () => {
     expect(await afterRemoving(what)).toEqual(['app', 'unit'].map((resource) => ({ what, resource })));
   });
 
+  describe('of a program on the search path, with environment files', () => {
+    const cache = (parameters: Record<string, string> = {}) =>
+      service(
+        'cache',
+        { class: 'ocf', provider: 'systole', type: 'command' },
+        { command: 'memcached -p 11311', environment_file: '/etc/cache.env', ...parameters },
+      );
+    const shown = [
+      'LoadState=loaded',
+      'EnvironmentFiles=/etc/optional.env (ignore_errors=yes)',
+      'EnvironmentFiles=/etc/a.env (ignore_errors=no)',
+      'EnvironmentFiles=/var/lib/generated.env (ignore_errors=no)',
+    ].join('\n');
+
+    /** Every file is a link to one that is specific to the node. */
+    async function afterChanging(before: readonly string[], after: readonly string[], command = cache()) {
+      const units = await inspectUnits(['a.service'], () => Promise.resolve(shown));
+      const all = [command, service('unit', { class: 'systemd', type: 'a.service' })];
+      let existing = before;
+      const watch = new LaunchFileWatch((path) =>
+        Promise.resolve(existing.includes(path) ? { target: `/opt/n1${path}`, isOnRoot: true } : undefined),
+      );
+      expect(await watch.check(all, units)).toEqual({ missing: [], releaseLinks: [] });
+      existing = after;
+      return (await watch.check(all, units)).missing;
+    }
+
+    test.each([
+      ['/usr/bin/memcached', 'cache'],
+      ['/etc/cache.env', 'cache'],
+      ['/etc/a.env', 'unit'],
+    ])('reports the removal of %s', async (what, resource) => {
+      expect(await afterChanging([what], [])).toEqual([{ what, resource }]);
+    });
+
+    test('ignores what the service can start without', async () => {
+      expect(await afterChanging(['/usr/local/bin/memcached'], ['/usr/bin/memcached'])).toEqual([]);
+      expect(await afterChanging(['/usr/bin/memcached'], [], cache({ environment: 'PATH=/opt/bin' }))).toEqual([]);
+      expect(await afterChanging(['/etc/optional.env', '/var/lib/generated.env'], [])).toEqual([]);
+    });
+  });
+
   test('ignores other arguments, other file systems, and files that have moved to a volume', async () => {
     const volume = service('data', { class: 'ocf', provider: 'systole', type: 'volume' }, { directories: '/srv' });
     expect(await afterRemoving('/srv/app.pid')).toEqual([]);
