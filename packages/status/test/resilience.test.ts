@@ -274,6 +274,13 @@ describe('in a pair', () => {
     ]);
   });
 
+  test('a node on which the user of a service cannot enter its directory cannot take over', async () => {
+    const n2: Readiness = { missing: [{ what: '/srv/www', deniedTo: 'www', resource: 'web' }] };
+    expect(await pair([delayed, ...site], [], reporting({ n2 }))).toEqual([
+      expect.stringMatching(/not be recovered \(the user www cannot enter \/srv\/www on n2.*namei -l \/srv\/www$/),
+    ]);
+  });
+
   test('each of several weak points is listed', async () => {
     const mail = ['primitive mail ocf:heartbeat:mail', 'location only mail -inf: n2'];
     const n2: Readiness = {

@@ -17,6 +17,8 @@ interface UnitFacts {
   readonly environmentFiles: readonly string[];
   /** The account that must exist. systemd needs none for a dynamic user or a numeric ID. */
   readonly user?: string;
+  /** That account's own permissions decide whether the unit can enter its working directory. */
+  readonly hasPlainAccess: boolean;
   /** It is active without a process of its own. `ra/drivers/systemd-unit` defines launchers and parts. */
   readonly isLauncher: boolean;
   readonly parts: readonly string[];
@@ -43,10 +45,25 @@ export type Units = ReadonlyMap<string, UnitFacts>;
 export type Systemctl = (...args: readonly string[]) => Promise<string>;
 
 const pullingProperties = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'];
+/** These give a unit more groups or another view of the file system, or may change permissions before it starts. */
+const accessProperties = [
+  'SupplementaryGroups',
+  'AmbientCapabilities',
+  'RootDirectory',
+  'RootImage',
+  'BindPaths',
+  'BindReadOnlyPaths',
+  'StateDirectory',
+  'CacheDirectory',
+  'LogsDirectory',
+  'RuntimeDirectory',
+  'ExecStartPre',
+];
 const properties = [
   'Id,Names,LoadState,ActiveState,SubState,UnitFileState,ExecStart,Type,RemainAfterExit,MainPID,Restart,TimeoutStopUSec',
   'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers,KillMode,Persistent,CanReload,User,DynamicUser,WorkingDirectory',
-  'EnvironmentFiles',
+  'EnvironmentFiles,Group,ExecStartEx',
+  ...accessProperties,
   ...pullingProperties,
 ].join();
 
@@ -112,6 +129,10 @@ function parseUnit(name: string, text: string): UnitFacts {
     ...(value('WorkingDirectory').startsWith('/') && { directory: value('WorkingDirectory') }),
     environmentFiles: requiredEnvironmentFiles(text),
     ...(/\D/.test(value('User')) && value('DynamicUser') !== 'yes' && { user: value('User') }),
+    hasPlainAccess:
+      ['', value('User')].includes(value('Group')) &&
+      !/flags=.*(?:privileged|no-setuid)/.test(value('ExecStartEx')) &&
+      accessProperties.every((key) => value(key) === ''),
     isLauncher:
       name.endsWith('.target') || (remains && (value('Type') === 'oneshot' || value('SubState') === 'exited')),
     parts: list('ConsistsOf', 'BoundBy').filter((part) => pullsIn.includes(part)),

@@ -18,7 +18,7 @@ export interface Missing {
   /** The probe has failed, so the resource stays banned from the node until it is probed again. */
   readonly isProbed?: true;
   /**
-   * A standby check fails, a unit is masked, a user is missing, a port is in use, a bundle could not start, clients cannot connect, or
+   * A standby check fails, a unit is masked, a user is missing or has no access, a port is in use, a bundle could not start, clients cannot connect, or
    * a failed start is being repeated.
    */
   readonly failedCheck?: WeakPoint;
@@ -32,7 +32,7 @@ const [exitNotInstalled, statusNotInstalled] = [5, 7];
 
 export function missingSoftware({ cib, report, readiness }: LossFacts): readonly Missing[] {
   const reported = [...readiness].flatMap(([node, { missing = [] }]) =>
-    missing.flatMap(({ what, isMasked, isUser, agent, resource }) => {
+    missing.flatMap(({ what, isMasked, isUser, deniedTo, agent, resource }) => {
       const rows = report.resources.filter((row) =>
         agent === undefined ? resourceIdOf(row.rsc) === resource : row.agent === agent,
       );
@@ -41,12 +41,17 @@ export function missingSoftware({ cib, report, readiness }: LossFacts): readonly
         text: `${what} is masked on ${node}`,
         fix: `on ${node}, run: ${sh`systemctl unmask ${what}`}`,
       };
+      const denied = deniedTo !== undefined && {
+        text: `the user ${deniedTo} cannot enter ${what} on ${node}`,
+        fix: `correct the permissions on ${node}; to see them, run there: ${sh`namei -l ${what}`}`,
+      };
       return rows.map(({ rsc }) => ({
         resource: resourceIdOf(rsc),
         node,
         what,
         ...(isMasked === true && { failedCheck: masked }),
         ...(isUser === true && { failedCheck: noUser }),
+        ...(denied && { failedCheck: denied }),
       }));
     }),
   );

@@ -50,6 +50,8 @@ export interface MissingSoftware {
   /** The unit is installed, but masked. */
   readonly isMasked?: true;
   readonly isUser?: true;
+  /** The path is a working directory that exists, but this user may not enter it. */
+  readonly deniedTo?: string;
   /** The agent that needs it, which affects all of its resources. */
   readonly agent?: string;
   /** The only resource that needs it. */

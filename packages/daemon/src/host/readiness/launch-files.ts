@@ -1,6 +1,6 @@
 /**
- * Watches the working directory, program, script and environment files of each command and unit: whether they exist, and where
- * they point.
+ * Watches the working directory, program, script and environment files of each command and unit: whether they exist and are
+ * accessible, and where they point.
  */
 import { realpath, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
@@ -10,6 +10,7 @@ import { ignoreCodes } from '@systole/kernel';
 import { type ConfiguredService, mountedDirectories } from '@systole/machine/units/configured-services';
 import { isWithin } from '@systole/services/state/service-data';
 import type { MissingSoftware, Readiness } from '@systole/status/resilience/readiness';
+import { DirectoryAccess } from './directory-access.ts';
 import { onSearchPath } from './software.ts';
 
 /** Any other argument may name a file that the service creates and removes itself. */
@@ -22,6 +23,8 @@ interface LaunchFile {
   readonly paths: readonly string[];
   /** Whether a symbolic link in its path selects a release of the service. */
   readonly isOfRelease: boolean;
+  /** For a working directory, the user who must be able to enter it. */
+  readonly user?: string | undefined;
 }
 
 function launchFilesOf({ agent, parameters }: ConfiguredService, units: Units): readonly LaunchFile[] {
@@ -33,10 +36,10 @@ function launchFilesOf({ agent, parameters }: ConfiguredService, units: Units): 
   const [first = ''] = words;
   const isSearched = own !== undefined && /^[\w.+-]+$/u.test(first) && !/\bPATH=/u.test(own['environment'] ?? '');
   const environmentFiles = [own?.['environment_file'] || [], unit?.environmentFiles ?? []].flat();
+  const user = own?.['user'] ?? (unit?.hasPlainAccess === true ? unit.user : undefined);
   return [
-    ...[directory ?? [], files]
-      .flat()
-      .map((path) => ({ paths: [resolve('/', directory ?? '', path)], isOfRelease: true })),
+    ...(directory === undefined ? [] : [{ paths: [resolve('/', directory)], isOfRelease: true, user }]),
+    ...files.map((path) => ({ paths: [resolve('/', directory ?? '', path)], isOfRelease: true })),
     ...(isSearched ? [{ paths: onSearchPath(first), isOfRelease: false }] : []),
     ...environmentFiles.map((path) => ({ paths: [path], isOfRelease: false })),
   ];
@@ -63,21 +66,24 @@ const locateOnDisk: Locate = (path) =>
 /** A path counts once it has been seen on the root file system. Any other one may be mounted only where the service runs. */
 export class LaunchFileWatch {
   readonly #locate: Locate;
+  readonly #access: Pick<DirectoryAccess, 'isDenied'>;
   readonly #isOnRoot = new Map<string, boolean>();
 
-  constructor(locate: Locate = locateOnDisk) {
+  constructor(locate: Locate = locateOnDisk, access: Pick<DirectoryAccess, 'isDenied'> = new DirectoryAccess()) {
     this.#locate = locate;
+    this.#access = access;
   }
 
   async check(
     services: readonly ConfiguredService[],
     units: Units,
+    now: number,
   ): Promise<Required<Pick<Readiness, 'missing' | 'releaseLinks'>>> {
     const volumes = mountedDirectories(services);
     const missing: MissingSoftware[] = [];
     const releaseLinks: { readonly path: string; readonly target: string }[] = [];
     for (const service of services)
-      for (const { paths, isOfRelease } of launchFilesOf(service, units)) {
+      for (const { paths, isOfRelease, user } of launchFilesOf(service, units)) {
         // A look at other storage could hang, or make its unmount fail.
         if (paths.some((path) => this.#isOnRoot.get(path) === false || volumes.some((one) => isWithin(path, one))))
           continue;
@@ -90,6 +96,8 @@ export class LaunchFileWatch {
         }
         const { path, target, isOnRoot } = found;
         this.#isOnRoot.set(path, isOnRoot);
+        if (user !== undefined && isOnRoot && (await this.#access.isDenied(user, target, now)))
+          missing.push({ what: path, deniedTo: user, resource: service.id });
         const isLink = isOfRelease && isOnRoot && target !== path && !packaged.test(target);
         if (isLink && !releaseLinks.some((link) => isWithin(path, link.path))) releaseLinks.push({ path, target });
       }

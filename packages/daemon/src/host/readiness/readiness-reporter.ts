@@ -161,7 +161,7 @@ export class ReadinessReporter {
     const runs = this.#data.check(configuration, this.#services, history);
     await this.#parts.localData.record(configuration, runs);
     const { units, own, hazards } = await this.#parts.units.inspect();
-    const { missing: removed, releaseLinks } = await this.#launchFiles.check(this.#services, units);
+    const { missing: removed, releaseLinks } = await this.#launchFiles.check(this.#services, units, at);
     return {
       releaseLinks,
       missing: [

@@ -107,16 +107,16 @@ describe('the check of launch files', () => {
     const units = await inspectUnits(['a.service'], () => Promise.resolve(unit));
     const files = new Map([[path, { target: path, isOnRoot }]]);
     const watch = new LaunchFileWatch((one) => Promise.resolve(files.get(one)));
-    expect(await watch.check(services, units)).toEqual({ missing: [], releaseLinks: [] });
+    expect(await watch.check(services, units, 0)).toEqual({ missing: [], releaseLinks: [] });
     files.delete(path);
-    return (await watch.check(all, units)).missing;
+    return (await watch.check(all, units, 0)).missing;
   }
 
   test('reports a release link once', async () => {
     const watch = new LaunchFileWatch((path) =>
       Promise.resolve({ target: path.replace('/srv', '/releases/2'), isOnRoot: true }),
     );
-    expect((await watch.check(services, new Map())).releaseLinks).toEqual([{ path: '/srv', target: '/releases/2' }]);
+    expect((await watch.check(services, new Map(), 0)).releaseLinks).toEqual([{ path: '/srv', target: '/releases/2' }]);
   });
 
   test.each(['/srv', '/srv/bin/python', '/srv/app.py'])('reports the removal of %s', async (what) => {
@@ -145,9 +145,9 @@ describe('the check of launch files', () => {
       const watch = new LaunchFileWatch((path) =>
         Promise.resolve(existing.includes(path) ? { target: `/opt/n1${path}`, isOnRoot: true } : undefined),
       );
-      expect(await watch.check(all, units)).toEqual({ missing: [], releaseLinks: [] });
+      expect(await watch.check(all, units, 0)).toEqual({ missing: [], releaseLinks: [] });
       existing = after;
-      return (await watch.check(all, units)).missing;
+      return (await watch.check(all, units, 0)).missing;
     }
 
     test.each([
@@ -163,6 +163,26 @@ describe('the check of launch files', () => {
       expect(await afterChanging(['/usr/bin/memcached'], [], cache({ environment: 'PATH=/opt/bin' }))).toEqual([]);
       expect(await afterChanging(['/etc/optional.env', '/var/lib/generated.env'], [])).toEqual([]);
     });
+  });
+
+  test.for([
+    ['Group=', true],
+    ['Group=shop', true],
+    ['Group=www-data', false],
+    ['SupplementaryGroups=www-data', false],
+    ['StateDirectory=shop', false],
+    ['ExecStartEx={ path=/bin/sh ; argv[]=sh ; flags=privileged ; pid=0 }', false],
+  ] as const)('tests the access to the working directory of a unit with "%s": %s', async ([setting, isTested]) => {
+    const units = await inspectUnits(['a.service'], () => Promise.resolve(`User=shop\n${setting}\n${unit}`));
+    const parameters = { command, directory: '/srv', user: 'app' };
+    const all = [service('app', { class: 'ocf', provider: 'systole', type: 'command' }, parameters), ...services];
+    const watch = new LaunchFileWatch((target) => Promise.resolve({ target, isOnRoot: true }), {
+      isDenied: () => Promise.resolve(true),
+    });
+    expect((await watch.check(all, units, 0)).missing).toEqual([
+      { what: '/srv', deniedTo: 'app', resource: 'app' },
+      ...(isTested ? [{ what: '/srv', deniedTo: 'shop', resource: 'unit' }] : []),
+    ]);
   });
 
   test('ignores other arguments, other file systems, and files that have moved to a volume', async () => {

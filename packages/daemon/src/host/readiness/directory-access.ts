@@ -1,0 +1,78 @@
+/** Tests whether the user of a service may enter its working directory. */
+import { readFile, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { ignoreCodes } from '@systole/kernel';
+import { type UserIds, userIds } from '@systole/linux/system/cluster-user';
+import { runFile } from '@systole/machine/system/run-file';
+
+/** An attempt starts a process. It is repeated because groups and ACLs may change without a change of the modes. */
+const attemptEveryMs = 60_000;
+const attemptTimeoutMs = 2000;
+const exitDenied = 3;
+const [ownerSearch, everyoneSearch] = [0o100, 0o111];
+
+interface Permissions extends UserIds {
+  readonly mode: number;
+}
+
+export interface AccessSources {
+  readonly readPasswd: () => Promise<string>;
+  readonly permissionsOf: (path: string) => Promise<Permissions | undefined>;
+  /** Tries it as that user. False also if the attempt could not be made, because that is no evidence. */
+  readonly isDenied: (ids: UserIds, directory: string) => Promise<boolean>;
+}
+
+const system: AccessSources = {
+  readPasswd: () => readFile('/etc/passwd', 'utf8'),
+  permissionsOf: (path) => stat(path).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'EACCES')),
+  isDenied: ({ uid, gid }, directory) =>
+    runFile(
+      'setpriv',
+      [
+        `--reuid=${uid}`,
+        `--regid=${gid}`,
+        '--init-groups',
+        '/bin/sh',
+        '-c',
+        `cd "$0" || exit ${exitDenied}`,
+        directory,
+      ],
+      { timeout: attemptTimeoutMs },
+    ).then(
+      () => false,
+      (error: { readonly code?: unknown }) => error.code === exitDenied,
+    ),
+};
+
+const withParents = (path: string): readonly string[] =>
+  dirname(path) === path ? [path] : [path, ...withParents(dirname(path))];
+
+export class DirectoryAccess {
+  readonly #sources: AccessSources;
+  readonly #attempts = new Map<string, { readonly at: number; readonly stamp: string; readonly isDenied: boolean }>();
+
+  constructor(sources: AccessSources = system) {
+    this.#sources = sources;
+  }
+
+  /** `directory` is absolute, and contains no symbolic links. Only users in /etc/passwd are tested. */
+  async isDenied(user: string, directory: string, now: number): Promise<boolean> {
+    const ids = userIds(user, await this.#sources.readPasswd());
+    if (ids === undefined) return false;
+    const restricted: Permissions[] = [];
+    for (const path of withParents(directory)) {
+      const found = await this.#sources.permissionsOf(path);
+      if (found === undefined) return false;
+      const { mode, uid, gid } = found;
+      const needed = uid === ids.uid ? ownerSearch : everyoneSearch;
+      if ((mode & needed) !== needed) restricted.push({ mode, uid, gid });
+    }
+    if (restricted.length === 0) return false;
+    const [key, stamp] = [`${user} ${directory}`, JSON.stringify(restricted)];
+    const known = this.#attempts.get(key);
+    if (known?.stamp === stamp && now - known.at < attemptEveryMs) return known.isDenied;
+    const isDenied = await this.#sources.isDenied(ids, directory);
+    this.#attempts.set(key, { at: now, stamp, isDenied });
+    return isDenied;
+  }
+}
