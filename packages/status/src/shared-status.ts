@@ -12,11 +12,11 @@ import { noFacts, type FindingFacts } from '@systole/diagnostics/findings/facts'
 import { collectFindings } from '@systole/diagnostics/findings/findings';
 import { redisFindings } from '@systole/diagnostics/findings/kept-data';
 import { localDataIn } from '@systole/diagnostics/findings/local-data';
+import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { postgresqlFindings } from '@systole/diagnostics/findings/postgresql';
 import { rolledBackCopyFindings } from '@systole/diagnostics/findings/volume-copies';
 import { incidentsOf } from '@systole/diagnostics/incidents/incidents';
 import { defined } from '@systole/kernel';
-import { configuredNames } from '@systole/services/part-names';
 import { type ServiceDefinition, serviceRows } from '@systole/services/state/service-rows';
 import { ChangeTimes, type EventSource } from './change-times.ts';
 import { withoutEmptyProbes } from './empty-probes.ts';

@@ -22,10 +22,10 @@ import {
 } from '@systole/cib';
 import { degradedResources, movingResources, notedCopies, lastSuperseded } from '@systole/crm';
 import { nodeChecks } from '@systole/diagnostics/decision/node-checks';
+import { withPartNames } from '@systole/diagnostics/findings/part-names';
 import { defined, printable, sh } from '@systole/kernel';
 import { version } from '@systole/kernel/version';
 import { type ClusterState, hotStandbysIn, impairedStandbysIn, readClusterState, reportRolls } from '@systole/pe';
-import { withPartNames } from '@systole/services/part-names';
 import { alertFailures } from './alert-failures.ts';
 import { changesRefused, diskHealthOf, diskProblemOf } from './disk-problems.ts';
 import { failedDeploys } from './failed-deploys.ts';

@@ -1,5 +1,5 @@
 /** Says in plain words what `service add` will do. */
-import type { Program } from '../programs.ts';
+import type { Program } from '@systole/diagnostics/findings/programs';
 import type { OutsideCopies } from '../steps/copies-outside.ts';
 import { type Settings, withoutSecretSettings } from './settings.ts';
 import { describeOutside } from './unit-installation.ts';

@@ -12,12 +12,12 @@ import {
   unconditionalValues,
 } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
+import { programOf } from '@systole/diagnostics/findings/programs';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
 import { observedRows } from '@systole/pe';
 import { stateOf } from '@systole/procedures/services';
 import { crashDetectionMs, operationTimeouts, serviceNamed } from '../parts.ts';
-import { programOf } from '../programs.ts';
 import { fitted } from '../recipes/fitted.ts';
 import { isHotStandby, planRoll } from '../steps/begin-deploy.ts';
 import { endpointsOf } from '../steps/clients.ts';

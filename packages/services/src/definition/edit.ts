@@ -1,10 +1,10 @@
 /** Writes settings to the resources of a service. It changes only the named ones, so manual edits are kept. */
 import type { Configuration, Primitive } from '@systole/cib';
+import { type Program, programOf } from '@systole/diagnostics/findings/programs';
 import { defined } from '@systole/kernel';
 import type { Draft } from '@systole/language/draft/draft';
 import { refused } from '@systole/procedures/run';
 import { serviceNamed } from '../parts.ts';
-import { type Program, programOf } from '../programs.ts';
 import { assign, changeMembers, edited, freeId, primitiveFrom, putPrimitive } from './draft-edits.ts';
 import { withAddresses } from './edit-addresses.ts';
 import { withNeeds } from './edit-needs.ts';

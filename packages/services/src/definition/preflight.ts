@@ -1,10 +1,10 @@
 /** Judges from the members' surveys whether a service can run on all of them. */
 import type { Installation, ServiceSurvey } from '@systole/api';
 import { allPrimitives, checkedPort, type Configuration } from '@systole/cib';
+import type { Program } from '@systole/diagnostics/findings/programs';
 import { ownUnit } from '@systole/diagnostics/findings/service-units';
 import { refused } from '@systole/procedures/run';
 import { byText } from '../by-text.ts';
-import type { Program } from '../programs.ts';
 import { isSameIp, type ServiceRequest } from './request.ts';
 import { parameterOf, type Settings } from './settings.ts';
 import { subnetContains } from './subnet.ts';

@@ -1,5 +1,5 @@
 /** Fills in the recipe for one program and one address, from the settings and from what the nodes have installed. */
-import type { Program } from '../programs.ts';
+import type { Program } from '@systole/diagnostics/findings/programs';
 import { application, compose } from '../recipes/application.ts';
 import { hotStandby } from '../recipes/hot-standby.ts';
 import { fill, readParameters } from '../recipes/recipe.ts';

@@ -16,8 +16,8 @@ import {
   unconditionalValues,
   withoutCredentials,
 } from '@systole/cib';
+import { type Program, programOf } from '@systole/diagnostics/findings/programs';
 import { defined, formatDuration } from '@systole/kernel';
-import { type Program, programOf } from '../programs.ts';
 
 export interface Address {
   readonly ip: string;

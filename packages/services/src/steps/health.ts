@@ -1,10 +1,10 @@
 /** Waits until the cluster has started a new or changed service by itself, and explains a failure. */
 import { digestOf, reasonCodes } from '@systole/cib';
+import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { defined, SystoleError } from '@systole/kernel';
 import { type Failure, progressOf } from '@systole/procedures/driven-record';
 import type { Reply } from '@systole/procedures/driven-requests';
 import { done, isSettled } from '@systole/procedures/driven-steps';
-import { configuredNames } from '../part-names.ts';
 import { nodesOf, problemsOf } from './copies.ts';
 import type { ServiceAction, ServiceDecision, ServiceMemory, ServiceRound } from './memory.ts';
 

@@ -1,12 +1,12 @@
 /** Asks all members about the programs and the addresses of a service. */
 import type { ServiceSurveyRequest } from '@systole/api';
 import { type Configuration, servicesOfConfiguration } from '@systole/cib';
+import type { Program } from '@systole/diagnostics/findings/programs';
 import { defined } from '@systole/kernel';
 import type { SurveyedNode, Surveys } from '@systole/services/definition/preflight';
 import { isSameIp, type ServiceRequest } from '@systole/services/definition/request';
 import { type Settings, targetOf } from '@systole/services/definition/settings';
 import { aliasedUnit } from '@systole/services/definition/unit-installation';
-import type { Program } from '@systole/services/programs';
 import type { Context } from '../../shell/context.ts';
 import { anyProgram, survey } from '../../shell/survey.ts';
 import { announce } from './report.ts';

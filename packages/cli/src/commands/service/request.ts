@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import { fastFailoverMinMs, isLoopback } from '@systole/cib';
+import type { Program } from '@systole/diagnostics/findings/programs';
 import { defined, formatDuration, sh, SystoleError } from '@systole/kernel';
 import { didYouMean } from '@systole/language/text/suggest';
 import { unitName } from '@systole/ra';
@@ -17,7 +18,6 @@ import {
   singleOptions,
   variableName,
 } from '@systole/services/definition/settings';
-import type { Program } from '@systole/services/programs';
 import { addOptions, setOptions } from '../../options/service.ts';
 import { durationArgument, pairArgument } from '../../shell/arguments.ts';
 import { type OptionValues, readCommandOptions } from '../../shell/command-options.ts';

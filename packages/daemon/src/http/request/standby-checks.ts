@@ -1,10 +1,10 @@
 /** Has all members run their standby checks, compares the results and publishes the problems. */
 import type { Gathered, ResiliencePreviewRequest, StandbyProblem } from '@systole/api';
 import type { Configuration } from '@systole/cib';
+import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
 import type { Logger } from '@systole/linux/system/log';
 import { stateOf } from '@systole/procedures/services';
-import { configuredNames } from '@systole/services/part-names';
 import { compareReports } from '@systole/status/standby/compare-reports';
 import { hasStandbyChecks } from '@systole/status/standby/configured-checks';
 import {

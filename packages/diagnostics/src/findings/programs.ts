@@ -1,6 +1,6 @@
 /** The program that a primitive runs, as the options of `service add` name it. */
 import { type Primitive, unconditionalValues } from '@systole/cib';
-import { isCommandAgent, isComposeAgent, ownUnit } from '@systole/diagnostics/findings/service-units';
+import { isCommandAgent, isComposeAgent, ownUnit } from './service-units.ts';
 
 export interface Program {
   readonly kind: 'unit' | 'command' | 'compose';
