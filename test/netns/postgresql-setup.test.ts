@@ -55,7 +55,7 @@ printf '%s\\n' 'ssl = on' "ssl_cert_file = '$PWD/certificate'" "ssl_key_file = '
 
     // The agent cannot record the promotion.
     await cluster.sh('n1', 'mkdir -p /var/lib/pgsql; mount -t tmpfs -o ro none /var/lib/pgsql');
-    expect(await output('n1', setup)).toMatch(/could not start pgsql[^]*were rolled back/);
+    expect(await output('n1', setup)).toMatch(/could not start database's PostgreSQL[^]*were rolled back/);
     expect(await footprint()).toEqual(before);
     await cluster.sh('n1', 'umount /var/lib/pgsql');
 

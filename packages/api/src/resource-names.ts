@@ -6,9 +6,9 @@ type Rows = readonly Pick<ResourceRow, 'id' | 'within' | 'partOf'>[];
 /** `wiki`, `site's php8.2-fpm`, `wiki's data`. */
 const nameOf = ({ service, name }: ServicePart): string => (name === undefined ? service : `${service}'s ${name}`);
 
-/** Of the parts of a service, only its volume is promoted. */
-const partOperations: Readonly<Record<string, string>> = {
-  monitor: 'check',
+const partOperations: Readonly<Record<string, string>> = { monitor: 'check' };
+const dataOperations: Readonly<Record<string, string>> = {
+  ...partOperations,
   promote: 'mounting',
   demote: 'unmounting',
 };
@@ -52,7 +52,8 @@ export class ResourceNames {
 
   /** What an agent's operation means to a service. For any other resource, it is `fallback`. */
   operation(id: string, operation: string, fallback: string = operation): string {
-    return (this.partOf(id) && partOperations[operation]) ?? fallback;
+    const part = this.partOf(id);
+    return (part && (part.kind === 'data' ? dataOperations : partOperations)[operation]) ?? fallback;
   }
 
   /** Rewrites the subject of a logged failure, such as `start of site-server2 on n1 failed`. Quoted output is left alone. */

@@ -1,6 +1,7 @@
 /** Why a node should not be taken out of service now. Each command decides by the code whether to wait, refuse or warn. */
 import type { LossProblem, StandbyProblem } from '@systole/api';
 import { clusterOption, describeProcedure, type Procedure } from '@systole/cib';
+import { configuredNames, withPartNames } from '@systole/diagnostics/findings/part-names';
 import { replicaTitle, resynchronizingOn, soleCopiesOn } from '@systole/diagnostics/findings/replicas';
 import { type ClusterState, observedRows } from '@systole/pe';
 import { describeOutage, lostServices, type Snapshot, stateOf } from './services.ts';
@@ -63,7 +64,7 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
   const absence = `${offline.join(', ')} ${offline.length === 1 ? 'is' : 'are'} offline`;
   const cause = offline.length === 0 ? '' : `, because ${absence}`;
   const { procedure } = cib.status;
-  const rows = observedRows(state);
+  const rows = withPartNames(observedRows(state), cib.configuration);
   const lost = procedure?.node === node ? lostServices(procedure, state) : [];
   return [
     ...when(!isIdle || loss === undefined, 'busy', 'the cluster is busy, has no quorum, or has an unclean node'),
@@ -76,7 +77,7 @@ export function obstaclesTo(node: string, facts: ClusterFacts): readonly Obstacl
     ),
     ...when(isNeededForQuorum === true, 'quorum', `without ${node}, the cluster would lose quorum${cause}`),
     ...when((isNeededForQuorum ?? loss) === undefined, 'quorum', `without ${node}, the cluster may lose quorum`),
-    ...when(lost.length > 0, 'outage', describeOutage(lost)),
+    ...when(lost.length > 0, 'outage', describeOutage(lost, cib)),
     ...when(offline.length > 0, 'offline', absence),
     ...standbyProblems.flatMap((one) =>
       when(one.kind !== 'unreadable' && !isOnlyWarning(one), 'standbyCheck', one.text),
@@ -100,7 +101,9 @@ function immovable(node: string, state: ClusterState, hasPeers: boolean): readon
   const { configuration } = state.cib;
   const { running = [], isMaintenance = false } = state.nodeByName.get(node) ?? {};
   const held = running.filter(({ isManaged, isBlocked, isFenceDevice }) => (!isManaged || isBlocked) && !isFenceDevice);
-  const names = [...new Set(held.map(({ configId }) => configId))].join(', ');
+  const names = configuredNames(configuration)
+    .all(held.map(({ configId }) => configId))
+    .join(', ');
   const isAllInMaintenance = clusterOption(configuration, 'maintenance-mode');
   // Without fencing, the policy engine ignores what an offline node has left running in its own maintenance.
   const isForgotten = isMaintenance && !isAllInMaintenance && !clusterOption(configuration, 'fencing-enabled');

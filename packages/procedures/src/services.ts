@@ -1,6 +1,7 @@
 /** Verifies that services are up while a node is out of service, and rolls the procedure back if they are not. */
 import { type Cib, policyInput, type Procedure, resourceIdOf, withProcedure } from '@systole/cib';
 import type { Present } from '@systole/diagnostics/decision/plan';
+import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { type ClusterState, isPrimitive, readClusterState, servicesIn } from '@systole/pe';
 import { isUnavailable, type Service } from '@systole/pe/services';
 import type { Predicting } from './prediction.ts';
@@ -100,8 +101,8 @@ export function* wouldRecover(
   );
 }
 
-export const describeOutage = (lost: readonly string[]): string =>
-  `${lost.join(', ')} could not run on the other nodes`;
+export const describeOutage = (lost: readonly string[], { configuration }: Cib): string =>
+  `${configuredNames(configuration).all(lost).join(', ')} could not run on the other nodes`;
 
 /** The next change, if any. A lasting outage fails the procedure, and ends its standby if that helps. */
 export function* rescueServices(
@@ -116,7 +117,7 @@ export function* rescueServices(
     const timed = timeOutage(snapshot, procedure, state);
     return timed === procedure ? undefined : withProcedure(cib, timed);
   }
-  const { failure = describeOutage(lost) } = procedure;
+  const { failure = describeOutage(lost, cib) } = procedure;
   if (yield* wouldRecover(snapshot, procedure, lost)) return endStandby(cib, { ...procedure, failure });
   return procedure.failure === undefined ? failProcedure(cib, procedure, failure) : undefined;
 }

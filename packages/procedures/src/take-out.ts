@@ -2,6 +2,7 @@
 import { witnessTest } from '@systole/api';
 import { isFenceDevice } from '@systole/api/resource-rows';
 import { clusterOption, withoutInput, withQuorum } from '@systole/cib';
+import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { awaitedReplica } from '@systole/diagnostics/findings/replicas';
 import { SystoleError } from '@systole/kernel';
 import type { ClusterState } from '@systole/pe';
@@ -190,8 +191,8 @@ export function* moveServices(
   const seen = yield* run.until(`the resources to move off ${node}`, (one) => factsOf(one).isIdle, timeoutMs);
   const left = isOnline(seen, node) ? runningOn(seen, node).filter((row) => !isFenceDevice(row)) : [];
   const lost = yield* verify(run, timeoutMs);
-  const problem =
-    left.length > 0 ? `${left.map(({ id }) => id).join(', ')} did not stop on ${node}` : describeOutage(lost);
+  const names = configuredNames(seen.cib.configuration).all(left.map(({ id }) => id));
+  const problem = left.length > 0 ? `${names.join(', ')} did not stop on ${node}` : describeOutage(lost, seen.cib);
   if (left.length + lost.length > 0) throw refused(`${problem}; for the cause, run: systole status`);
 }
 

@@ -87,7 +87,7 @@ test.for([
   expect(soleCopiesOn(statusOf(cib).resources, ['n1'])).toHaveLength(1);
   expect(unfitTarget(cib, ['wiki'], 'n2', present)).toMatchObject({ resource: 'wiki-volume' });
   expect(refusalOfBrokenPromotion(cib, edited(cib, ['node standby n1']), present)).toMatch(
-    /^wiki-volume would have to be promoted on n2/,
+    /^wiki would have to be promoted on n2/,
   );
 });
 

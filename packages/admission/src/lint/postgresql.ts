@@ -21,6 +21,19 @@ export const postgresqlPairs = ({ resources }: Configuration): readonly Postgres
 /** The constraint that keeps the cluster away from a node's server until that node has been set up. */
 export const notSetUp = (clone: string, node: string): string => `${clone}-not-set-up-on-${node}`;
 
+/** The constraint that keeps a pair off a node that is not one of its two. */
+export const notInPair = (clone: string, node: string): string => `${clone}-not-on-${node}`;
+
+/** Whether `constraint` is the one that keeps the server `resource` off a node outside its pair. */
+export const isOutsidePair = (
+  configuration: Configuration,
+  resource: string,
+  node: string,
+  constraint: string,
+): boolean =>
+  constraint.endsWith(notInPair('', node)) &&
+  postgresqlPairs(configuration).some(({ id, nodes }) => id === resource && !nodes.includes(node));
+
 export function manualRejoins({ resources }: Configuration): readonly Finding[] {
   const delayed = fenceDevicesIn(resources).filter(
     ({ parameters }) => values(parameters, 'pcmk_delay_base') !== undefined,

@@ -2,6 +2,7 @@
 import { formatScore, INFINITY } from '@systole/cib';
 import { describeOutcome } from '@systole/kernel';
 import type { InstanceAnswer, PlaceAnswer } from '@systole/api';
+import { ResourceNames } from '@systole/api/resource-names';
 import {
   type ActionExplanation,
   type Change,
@@ -127,8 +128,28 @@ function obstacles({ clusterState }: Decision, instance: PrimitiveInstance): rea
   return found;
 }
 
-export function renderExplanation(answers: readonly InstanceAnswer[], onlyNode: string | undefined): string {
-  return answers.map((answer) => oneExplanation(answer, onlyNode)).join('\n\n');
+export function renderExplanation(
+  answers: readonly InstanceAnswer[],
+  onlyNode: string | undefined,
+  names: ResourceNames = new ResourceNames([]),
+): string {
+  return answers.map((answer) => oneExplanation(withNames(answer, names), onlyNode)).join('\n\n');
+}
+
+/** Names the parts of services in the subject and in colocations. Constraints and commands keep their IDs. */
+function withNames(answer: InstanceAnswer, names: ResourceNames): InstanceAnswer {
+  if (names.partOf(answer.resource) === undefined) return answer;
+  const named = (text: string): string =>
+    text
+      .replace(/implicit colocation(?= with )/u, 'it must run')
+      .replace(/implicit colocation: (\S+) is colocated/u, (_text, id: string) => `${names.of(id)} must run`)
+      .replaceAll(/(?<=^|(?:run|together) with )[^\s,;]+/gu, (id) => names.of(id));
+  return {
+    ...answer,
+    resource: names.of(answer.resource),
+    sentence: named(answer.sentence),
+    where: answer.where.map((place) => ({ ...place, reasons: place.reasons.map(named) })),
+  };
 }
 
 /** Lists each node with its score and the contributions to it. Nodes with identical results share a line. */

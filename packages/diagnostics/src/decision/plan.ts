@@ -1,9 +1,12 @@
 /** Previews a configuration change: the statements that differ, and the actions that the cluster would take. */
+import { ResourceNames } from '@systole/api/resource-names';
 import { type Cib, policyInput, resourceIdOf, restartId } from '@systole/cib';
 import { type Change, type Decision, laterChanges, schedule, summarize } from '@systole/pe';
 import { fromConfiguration, type Item } from '@systole/language/model/items';
 import { readValue, setsOf } from '@systole/language/model/values';
+import { configuredNames } from '../findings/part-names.ts';
 import { changedStatements, diffItems } from './diff.ts';
+import { namedReason, partChangeText } from './part-changes.ts';
 
 /** The time for which the policy engine plans. */
 export interface Present {
@@ -13,10 +16,17 @@ export interface Present {
   readonly timeZone: string;
 }
 
+/** The names of the parts of services, including those that the change deletes. */
+export const namesInPlan = (before: Cib, after: Cib): ResourceNames =>
+  configuredNames(before.configuration, after.configuration);
+
+const plainIds = new ResourceNames([]);
+
 /** Renders the configuration diff, followed by the resulting actions. */
 export function renderPlan(before: Cib, after: Cib, present: Present): string {
   const text = diffItems(fromConfiguration(before.configuration), fromConfiguration(after.configuration));
-  const changes = plannedChanges(after, present).map((change) => changeText(change, after));
+  const names = namesInPlan(before, after);
+  const changes = plannedChanges(after, present).map((change) => changeText(change, after, names));
   const isFile = after.configuration.nodes.length > 0 && after.status.nodes.length === 0;
   const nothing = isFile
     ? 'no actions can be predicted, because this CIB has no status section'
@@ -67,29 +77,36 @@ export interface DescribedChange {
   readonly text: string;
 }
 
-export const describeChange = (change: Change, cib: Cib): DescribedChange => ({
+export const describeChange = (change: Change, cib: Cib, names?: ResourceNames): DescribedChange => ({
   kind: change.change,
   resource: change.rsc === undefined ? undefined : resourceIdOf(change.rsc),
   node: change.node,
-  text: changeText(change, cib),
+  text: changeText(change, cib, names),
 });
 
 export const textsOf = (changes: readonly DescribedChange[]): readonly string[] => changes.map(({ text }) => text);
 
 /** Returns the actions that would interrupt running resources, except those that would happen without the change. */
-export function disturbances(before: Cib, after: Cib, present: Present): readonly DescribedChange[] {
+export function disturbances(
+  before: Cib,
+  after: Cib,
+  present: Present,
+  names?: ResourceNames,
+): readonly DescribedChange[] {
   const anyway = new Set(plannedChanges(before, present).map((change) => changeText(change, before)));
   return plannedChanges(after, present)
     .filter(isDisturbing)
-    .map((change) => describeChange(change, after))
-    .filter(({ text }) => !anyway.has(text));
+    .filter((change) => !anyway.has(changeText(change, after)))
+    .map((change) => describeChange(change, after, names));
 }
 
-/** Describes a planned change. If `cib` is given, a stop is explained in terms of its configuration. */
-export function changeText(change: Change, cib?: Cib): string {
-  const reason = reasonText(change, cib);
+/** Describes a planned change. If `cib` is given, a stop is explained in terms of its configuration. Without `names`, it has the IDs. */
+export function changeText(change: Change, cib?: Cib, names: ResourceNames = plainIds): string {
+  const reason = reasonText(change, cib, names);
   const blocked = change.blocked === true ? ' (blocked)' : '';
   if (change.change === 'fence') return `fence ${change.node ?? ''} (${change.fence ?? ''})${reason}`;
+  const part = names.partOf(change.rsc ?? '');
+  if (part !== undefined) return `${partChangeText(change, part, names)}${blocked}${reason}`;
   // The instances of a deleted clone count as one resource, which has the role of only one of them.
   const isDeleted = cib !== undefined && change.change === 'stop' && itemOf(change, cib) === undefined;
   const role = (name: string | undefined): string => (name === undefined || isDeleted ? '' : ` (${name})`);
@@ -99,9 +116,9 @@ export function changeText(change: Change, cib?: Cib): string {
   return `${change.change} ${change.rsc ?? ''}${where}${blocked}${reason}`;
 }
 
-function reasonText(change: Change, cib?: Cib): string {
-  const why = (cib && whyStopped(change, cib)) ?? change.reason;
-  return why === undefined ? '' : `, because ${why}`;
+function reasonText(change: Change, cib: Cib | undefined, names: ResourceNames): string {
+  const why = (cib && whyStopped(change, cib, names)) ?? change.reason;
+  return why === undefined ? '' : `, because ${namedReason(why, change.rsc ?? '', names)}`;
 }
 
 /** A plan may stop thousands of resources, and each is looked up. */
@@ -114,11 +131,14 @@ function itemOf({ rsc = '' }: Change, { configuration }: Cib): Item | undefined 
   return items.get(resourceIdOf(rsc));
 }
 
+const isRestarted = (item: Item): boolean => setsOf(item, 'meta').some(({ id }) => id === restartId(item.id));
+
 /** The policy engine only reports that no node is available. This finds the more useful underlying reason. */
-function whyStopped(change: Change, cib: Cib): string | undefined {
+function whyStopped(change: Change, cib: Cib, names: ResourceNames): string | undefined {
   if (change.change !== 'stop' || change.rsc === undefined) return undefined;
   const item = itemOf(change, cib);
   if (item === undefined) return 'it is no longer configured';
-  if (setsOf(item, 'meta').some(({ id }) => id === restartId(item.id))) return 'it is restarted';
+  const service = itemOf({ ...change, rsc: names.serviceOf(change.rsc) }, cib) ?? item;
+  if (isRestarted(item) || isRestarted(service)) return 'it is restarted';
   return readValue(item, 'meta', 'target-role')?.toLowerCase() === 'stopped' ? 'its target-role is Stopped' : undefined;
 }

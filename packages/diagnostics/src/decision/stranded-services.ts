@@ -1,5 +1,5 @@
 /** Predicts which running services the policy engine could not recover after the loss of a node. */
-import { type Cib, constraintPurpose, type NodeState, policyInput, resourceIdOf } from '@systole/cib';
+import { type Cib, type NodeState, policyInput, resourceIdOf } from '@systole/cib';
 import { defined, invariant } from '@systole/kernel';
 import {
   applyTransition,
@@ -14,6 +14,7 @@ import {
 import { isKnownToRun, type Service } from '@systole/pe/services';
 import { isOutOfSync, type Replica, replicasIn } from '../findings/replicas.ts';
 import { checkTestedBy, nodeChecks, withPassingChecks } from './node-checks.ts';
+import { describeOwnConstraint } from './own-constraints.ts';
 import type { Present } from './plan.ts';
 import {
   isPredictionBan,
@@ -239,14 +240,13 @@ function causeOf(decision: Decision, resource: string, lostNode: string): Pick<S
   const affected = instances.find(({ before }) => before.nodes.includes(lostNode)) ?? instances[0];
   const { held = [], nodes = [], after } = affected ?? {};
   const candidates = after?.node === undefined ? nodes.filter(({ node }) => node !== lostNode) : [];
-  const { constraints } = decision.clusterState.cib.configuration;
+  const { configuration } = decision.clusterState.cib;
   const obstacles = candidates.flatMap(
     ({ node, sentence, obstacle: reason = sentence, contributions }): readonly Obstacle[] => {
       const [worst] = contributions.filter(({ score }) => score < 0).toSorted((a, b) => a.score - b.score);
       if (worst?.type === 'limit') return [];
       const { type, constraint } = worst ?? {};
-      const hasNoCopy = constraints.some((one) => one.id === constraint && constraintPurpose(one) === 'volume-nodes');
-      const cause = hasNoCopy ? `${node} has no copy of the data` : reason;
+      const cause = describeOwnConstraint(configuration, resource, node, constraint) ?? reason;
       const text = cause.split(' ').includes(node) ? cause : `${node}: ${cause}`;
       const check = checkTestedBy(decision.clusterState, constraint ?? '', node)?.resource;
       return [{ node, text, ...defined({ type, constraint, check }) }];

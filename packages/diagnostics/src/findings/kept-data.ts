@@ -6,19 +6,19 @@ import { printable, sh } from '@systole/kernel';
 /** @param advice Precedes the command that deletes the data. */
 export function keptDataFindings(
   code: string,
-  about: { readonly resource: string; readonly node: string },
+  about: { readonly resource: string; readonly service?: string; readonly node: string },
   attribute: string | undefined,
   advice: string,
 ): readonly StatusFinding[] {
   // A colon that does not precede an absolute path belongs to a directory's name.
   const [bytes, ...paths] = printable(attribute ?? '').split(/:(?=\/)/u);
   if (paths.length === 0) return [];
-  const { resource, node } = about;
+  const { resource, service = resource, node } = about;
   return [
     {
       code,
       level: 'note',
-      text: `${resource} on ${node} has kept ${Math.ceil(Number(bytes) / 2 ** 20)} MiB of data that the primary may not have, in ${paths.join(' and ')}`,
+      text: `${service} on ${node} has kept ${Math.ceil(Number(bytes) / 2 ** 20)} MiB of data that the primary may not have, in ${paths.join(' and ')}`,
       advice: `${advice}, run on ${node}: rm -r ${paths.map((path) => sh`${path}`).join(' ')}`,
       about: { resource, node },
       cures: [],

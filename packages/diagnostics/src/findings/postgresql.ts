@@ -4,6 +4,7 @@ import type { StatusFinding, WeakPoint } from '@systole/api';
 import { allPrimitives, type Cib, unconditionalValues, type Configuration } from '@systole/cib';
 import { listed, printable, sh } from '@systole/kernel';
 import { keptDataFindings } from './kept-data.ts';
+import { configuredNames } from './part-names.ts';
 
 /** Set on a node whose replication password has been in the CIB. */
 export const exposedPasswordAttribute = (resource: string): string => `#password-exposed-${resource}`;
@@ -17,6 +18,8 @@ export const isExposedPassword = (password: string, configurations: Iterable<Con
 
 interface Server {
   readonly resource: string;
+  /** The name in messages. */
+  readonly service: string;
   readonly node: string;
   readonly isPrimary: boolean;
   readonly attributes: ReadonlyMap<string, string>;
@@ -33,7 +36,8 @@ function pairsIn({ configuration, status }: Cib): readonly (readonly Server[])[]
       const state = status.nodes.find(({ id, name = id }) => name === node);
       const permanent = configuration.nodes.find(({ name }) => name === node)?.attributes ?? [];
       const isPrimary = unconditionalValues(permanent).get(`${resource}-data-status`) === 'LATEST';
-      return { resource, node, isPrimary, attributes: unconditionalValues(state?.transientAttributes ?? []) };
+      const attributes = unconditionalValues(state?.transientAttributes ?? []);
+      return { resource, service: configuredNames(configuration).serviceOf(resource), node, isPrimary, attributes };
     }),
   );
 }
@@ -86,16 +90,17 @@ export const logicalSlotWarnings = (cib: Cib): readonly StatusFinding[] =>
       const slots = factOf(server, 'logical-slots');
       if (slots === undefined || !server.isPrimary) return [];
       return finding('postgresql.logicalSlots', 'warning', server, {
-        text: `the logical replication slots of ${server.resource} do not survive a failover or a switchover: ${slots.replaceAll(' ', ', ')}`,
+        text: `the logical replication slots of ${server.service} do not survive a failover or a switchover: ${slots.replaceAll(' ', ', ')}`,
         advice: 'after each one, create the slots again on the new primary, and resynchronize their subscribers',
       });
     });
 
 function exposedPassword(servers: readonly Server[]): readonly StatusFinding[] {
-  const resource = servers.find((one) => one.attributes.has(exposedPasswordAttribute(one.resource)))?.resource;
-  if (resource === undefined) return [];
+  const server = servers.find((one) => one.attributes.has(exposedPasswordAttribute(one.resource)));
+  if (server === undefined) return [];
+  const { resource, service } = server;
   const words = {
-    text: `the replication password of ${resource} may be known to anyone who could read the cluster's configuration`,
+    text: `the replication password of ${service} may be known to anyone who could read the cluster's configuration`,
     cause: '"postgresql setup" of release 0.6.0 stored it there, and it gives access to all data',
     advice:
       'when all nodes are upgraded, run on the primary: systole postgresql rotate-password (this causes no outage)',
@@ -131,7 +136,7 @@ function differingSettings([first, second]: readonly Server[]): readonly StatusF
   });
   if (differences.length === 0) return [];
   const words = {
-    text: `the settings of ${first.resource} differ between the nodes, so they can change after a failover`,
+    text: `the settings of ${first.service} differ between the nodes, so they can change after a failover`,
     cause: differences.join('; '),
     advice: 'set the same values on both nodes; ALTER SYSTEM changes only the server on which it is run',
   };
@@ -144,8 +149,8 @@ const librariesMissingOn = (server: Server, servers: readonly Server[]): readonl
   return missingOn(server).filter((name) => !servers.every((one) => missingOn(one).includes(name)));
 };
 
-const libraryProblem = ({ resource, node }: Server, names: readonly string[]) => ({
-  text: `${node} is missing libraries that ${resource} uses: ${names.join(', ')}`,
+const libraryProblem = ({ service, node }: Server, names: readonly string[]) => ({
+  text: `${node} is missing libraries that ${service} uses: ${names.join(', ')}`,
   fix: `install the same PostgreSQL extension packages on ${node} as on the other node`,
 });
 
@@ -191,7 +196,7 @@ function lostFiles(server: Server): readonly StatusFinding[] {
   if (paths === undefined || paths === 'checking') return [];
   return [
     finding('postgresql.lostFiles', 'warning', server, {
-      text: `${server.resource} on ${server.node} has lost files of tables or indexes, so queries on them fail`,
+      text: `${server.service} on ${server.node} has lost files of tables or indexes, so queries on them fail`,
       cause: `these are missing from the data directory: ${paths.replaceAll(' ', ', ')}`,
       advice: 'check that all disks are mounted; otherwise recover the tables from the other node or from a backup',
     }),
@@ -205,7 +210,7 @@ function abortedShutdown(server: Server): readonly StatusFinding[] {
   const dismiss = sh`systole node status-attr ${node} delete ${`${resource}-aborted-shutdown`}`;
   return [
     finding('postgresql.shutdownAborted', 'warning', server, {
-      text: `the shutdown of ${resource} on ${node} was aborted at ${time}, which has emptied its unlogged tables`,
+      text: `the shutdown of ${server.service} on ${node} was aborted at ${time}, which has emptied its unlogged tables`,
       cause: `it did not finish within the timeout of the ${action} operation; no committed transaction was lost`,
       advice: `check PostgreSQL's log, and raise that timeout if the checkpoint needs longer; to clear this warning: ${dismiss}`,
     }),
@@ -217,7 +222,7 @@ function lowSpace(server: Server): readonly StatusFinding[] {
   if (path === undefined) return [];
   return [
     finding('postgresql.lowSpace', 'warning', server, {
-      text: `the standby of ${server.resource} on ${server.node} has less than ${Number(kib) / 1024} MiB free for ${path}, so it may fail after a promotion`,
+      text: `the standby of ${server.service} on ${server.node} has less than ${Number(kib) / 1024} MiB free for ${path}, so it may fail after a promotion`,
       advice: `free some space on ${server.node}, or enlarge that file system`,
     }),
   ];
@@ -228,7 +233,7 @@ function unsafeSettings(server: Server): readonly StatusFinding[] {
   if (settings === undefined) return [];
   return [
     finding('postgresql.unsafeSettings', 'warning', server, {
-      text: `${server.resource} can lose acknowledged transactions in a failover, because ${server.node} has ${listed(settings.split(' '))}`,
+      text: `${server.service} can lose acknowledged transactions in a failover, because ${server.node} has ${listed(settings.split(' '))}`,
       advice:
         'turn these settings on, on both nodes. If only some transactions may be lost, set synchronous_commit for their role or session',
     }),
@@ -243,7 +248,7 @@ function pendingRestart(server: Server, { configuration }: Cib): readonly Status
   const changes = names.map((name) => (name === 'server_version' ? 'the updated PostgreSQL package' : name));
   return [
     finding('postgresql.pendingRestart', 'note', server, {
-      text: `${resource} on ${node} has a pending restart, for ${listed(changes)}`,
+      text: `${server.service} on ${node} has a pending restart, for ${listed(changes)}`,
       advice: `when both nodes have the change: ${sh`systole resource restart ${clone?.id ?? resource}`}`,
     }),
   ];
@@ -254,7 +259,7 @@ function failingArchive(server: Server): readonly StatusFinding[] {
   if (cause === undefined) return [];
   return [
     finding('postgresql.archiveFailing', 'warning', server, {
-      text: `WAL archiving of ${server.resource} is failing on ${server.node}, so backups are incomplete and the disk fills up`,
+      text: `WAL archiving of ${server.service} is failing on ${server.node}, so backups are incomplete and the disk fills up`,
       cause,
       advice: "fix archive_command or its destination; PostgreSQL's log has the error, and archiving resumes by itself",
     }),
@@ -273,7 +278,7 @@ function staleSlots(server: Server): readonly StatusFinding[] {
   if (slots === undefined) return [];
   return [
     finding('postgresql.staleSlots', 'warning', server, {
-      text: `the standby of ${server.resource} on ${server.node} has logical replication slots, which retain WAL while they are unused: ${slots.replaceAll(' ', ', ')}`,
+      text: `the standby of ${server.service} on ${server.node} has logical replication slots, which retain WAL while they are unused: ${slots.replaceAll(' ', ', ')}`,
       advice: `if they are left over from its time as the primary, run on ${server.node}: SELECT pg_drop_replication_slot('NAME')`,
     }),
   ];

@@ -10,6 +10,8 @@ import { type VolumeCopy, volumeCopyAdvice, volumePromotionAdvice } from './volu
 export interface Replica {
   /** The primitive. */
   readonly resource: string;
+  /** The service that messages name instead of the primitive. */
+  readonly service?: string;
   readonly node: string;
   readonly replication: Replication;
 }
@@ -18,7 +20,8 @@ export interface Replica {
 export const replicasIn = (rows: readonly ResourceRow[]): readonly Replica[] =>
   rows.flatMap((row) => {
     const { replication, nodes } = row;
-    return replication === undefined ? [] : nodes.map((node) => ({ resource: serviceNameOf(row), node, replication }));
+    const subject = { resource: serviceNameOf(row), ...defined({ service: row.partOf?.service }) };
+    return replication === undefined ? [] : nodes.map((node) => ({ ...subject, node, replication }));
   });
 
 const isVolumeCopy = (replica: Replica): replica is Replica & VolumeCopy => replica.replication.volume !== undefined;
@@ -58,7 +61,7 @@ export function soleCopiesOn(rows: readonly ResourceRow[], nodes: readonly strin
   const primaries = rows.filter((row) => isSource(row) && row.nodes.some((node) => nodes.includes(node)));
   return [...Map.groupBy(primaries, serviceNameOf)].flatMap(([resource, [primary]]) => {
     const replicas = staleReplicas(rows, resource, nodes);
-    const text = `${primary?.nodes.join()} has the only current copy of ${dataName(resource, primary?.replication)}: ${describeReplicas(replicas)}`;
+    const text = `${primary?.nodes.join()} has the only current copy of ${dataName(primary?.partOf?.service ?? resource, primary?.replication)}: ${describeReplicas(replicas)}`;
     return replicas.length === 0 ? [] : [{ resource, replicas, text }];
   });
 }
@@ -91,9 +94,8 @@ export function awaitedReplica(
     resources.every((row) => serviceNameOf(row) !== name || isLeaving(row) || !isKnownToRun(row));
   const alone = resources
     .filter((row) => row.role === 'Promoted' && isLeaving(row))
-    .map(serviceNameOf)
-    .find(isAlone);
-  return alone && `no replica of ${alone} has started that could take over`;
+    .find((row) => isAlone(serviceNameOf(row)));
+  return alone && `no replica of ${alone.partOf?.service ?? serviceNameOf(alone)} has started that could take over`;
 }
 
 /** The services for which the step from `before` to `after` takes the only current copy out of service. */
@@ -121,8 +123,8 @@ const phrases: Readonly<Record<Replication['state'], string>> = {
   unknown: 'is not monitored',
 };
 
-export const replicaTitle = ({ resource, node, replication }: Replica): string =>
-  `the replica of ${dataName(resource, replication)} on ${node} ${phrases[replication.state]}`;
+export const replicaTitle = ({ resource, service = resource, node, replication }: Replica): string =>
+  `the replica of ${dataName(service, replication)} on ${node} ${phrases[replication.state]}`;
 
 /** Without the lag and the progress, so that the text stays the same while the problem lasts. */
 export const describeReplicas = (replicas: readonly Replica[]): string =>
@@ -137,14 +139,15 @@ export const describeReplicas = (replicas: readonly Replica[]): string =>
 export function replicaAdvice(replica: Replica): string {
   const {
     resource,
+    service = resource,
     node,
     replication: { state },
   } = replica;
   if (isVolumeCopy(replica) && state !== 'invalid') return volumeCopyAdvice(replica);
-  if (state === 'catching-up') return `wait until the replica of ${resource} on ${node} is in sync`;
+  if (state === 'catching-up') return `wait until the replica of ${service} on ${node} is in sync`;
   return state === 'invalid'
     ? `fix the agent: replication-${resource} must be in-sync, catching-up or broken, optionally followed by " lag=45s" and ": CAUSE"`
-    : `repair the replication of ${resource} on ${node}; the warning then clears by itself`;
+    : `repair the replication of ${service} on ${node}; the warning then clears by itself`;
 }
 
 /** What to do about a clone that has no primary, because no replica is in sync. */
@@ -238,10 +241,10 @@ export function pendingReplicaNotes(report: Pick<StatusReport, 'resources' | 'tr
     role === 'Promoted' && replication?.volume === undefined;
   return [...Map.groupBy(report.resources, serviceNameOf)]
     .filter(([, rows]) => rows.some(isPrimary) && rows.some(isPending))
-    .map(([resource]) => ({
+    .map(([resource, [row]]) => ({
       code: 'replica.pending',
       level: 'note',
-      text: `a replica of ${resource} is not running`,
+      text: `a replica of ${row?.partOf?.service ?? resource} is not running`,
       about: { resource },
       cures: [],
     }));

@@ -4,6 +4,7 @@
  * often the key to a problem.
  */
 import type { EventRow, GatheredPart, TimelineRow, TransitionRow } from '@systole/api';
+import type { ResourceNames } from '@systole/api/resource-names';
 import { resourceIdOf } from '@systole/cib';
 import { fieldsOf } from './older-events.ts';
 
@@ -41,6 +42,14 @@ export function concerns(row: EventRow, word: string): boolean {
   );
   if (values.some((value) => value === word || resourceIdOf(value) === word)) return true;
   return row.event.includes(word) || row.text.split(/[\s,:()]+/).includes(word);
+}
+
+/** The log has IDs, which people who use only services do not know. Other resources keep their text, including the interval. */
+export function withPartName<Row extends EventRow>(row: Row, names: ResourceNames): Row {
+  const isOperation = row.event === 'operation.done' || row.event === 'resource.failed';
+  return isOperation && names.partOf(word(row.fields['resource'])) !== undefined
+    ? { ...row, text: names.inFailure(row.text) }
+    : row;
 }
 
 /** A transition reconstructed from events. Unlike in `TransitionRow`, times are Unix time in milliseconds. */

@@ -109,7 +109,7 @@ function unfenced(
       : { title: `${are(impacted)} probably down`, reason: `${name} ${what}` }),
     details: [
       ...(state === 'online' && pending?.cause !== undefined ? [`Cause: ${pending.cause}.`] : []),
-      ...(failedStop === undefined ? [] : [`Just before, the ${failedStop}.`]),
+      ...(failedStop === undefined ? [] : [`Just before, the ${situation.names.inFailure(failedStop)}.`]),
       failure === undefined ? progressOf(node, absence, situation) : withoutRepeatedAttempts(failure.text),
       ...(fast.length === 0
         ? []

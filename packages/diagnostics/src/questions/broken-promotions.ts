@@ -4,6 +4,7 @@ import { SystoleError } from '@systole/kernel';
 import { withAttributeUpdate } from '@systole/language/edits/operation';
 import { observedRows, publishedScore, readClusterState } from '@systole/pe';
 import { serviceNameOf } from '@systole/pe/services';
+import { withPartNames } from '../findings/part-names.ts';
 import { describeReplicas, isOutOfSync, type Replica, replicasIn } from '../findings/replicas.ts';
 import type { Present } from '../decision/plan.ts';
 import { settled } from '../decision/stranded-services.ts';
@@ -32,7 +33,9 @@ function unfitReplicas(cib: Cib, present: Present): readonly Replica[] {
     const instance = host?.running.find(({ configId }) => configId === resource);
     return (parseScore((host && instance && publishedScore(instance, host)) ?? '') ?? -1) >= 0;
   };
-  return replicasOutOfSync(observedRows(state)).filter((one) => !mayBeDeferred(one) || !hasScore(one));
+  return replicasOutOfSync(withPartNames(observedRows(state), cib.configuration)).filter(
+    (one) => !mayBeDeferred(one) || !hasScore(one),
+  );
 }
 
 /** A change that needs this replica may be accepted now, and take effect once the replica is in sync. */
@@ -46,7 +49,7 @@ export const unfitTarget = (cib: Cib, ids: readonly string[], node: string, pres
   );
 
 export const brokenPromotionRefusal = (replica: Replica): string =>
-  `${replica.resource} would have to be promoted on ${replica.node}, and could lose data or be left without a primary, because ${describeReplicas([replica])}. ${isBroken(replica) ? 'Repair the replication first' : 'Wait until it is in sync'}`;
+  `${replica.service ?? replica.resource} would have to be promoted on ${replica.node}, and could lose data or be left without a primary, because ${describeReplicas([replica])}. ${isBroken(replica) ? 'Repair the replication first' : 'Wait until it is in sync'}`;
 
 /** A replica that its agent has ruled out is no better a destination: the service would then have no primary at all. */
 const asIfPromotable = (cib: Cib, replicas: readonly Replica[]): Cib =>

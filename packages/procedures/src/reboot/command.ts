@@ -1,5 +1,6 @@
 /** The command's part of `systole node reboot`: it takes the turn, runs the update, and takes its machine or daemon down. */
 import { type Cib, diff, type Procedure } from '@systole/cib';
+import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { SystoleError } from '@systole/kernel';
 import { call, type Observation, type Restart, type Steps } from '../host.ts';
 import { type ClusterFacts, firstOf, obstaclesTo } from '../obstacles.ts';
@@ -103,8 +104,9 @@ function* analyze(node: string, isNeeded: (cib: Cib) => boolean): Steps<ClusterF
 function* warnOfRisks({ node, isForced }: RebootRequest, facts: ClusterFacts): Steps {
   const soleCopy = isForced ? firstOf(obstaclesTo(node, facts), 'soleCopy') : undefined;
   if (soleCopy !== undefined) yield* call('remark', `warning: ${soleCopy}`);
+  const names = configuredNames(facts.cib.configuration);
   for (const { resource, node: target, text } of facts.standbyProblems ?? [])
-    yield* call('remark', `warning: ${resource} would move to ${target}, but ${text}`);
+    yield* call('remark', `warning: ${names.serviceOf(resource)} would move to ${target}, but ${text}`);
 }
 
 /** Undefined if the next step is the daemon's. */

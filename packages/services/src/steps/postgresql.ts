@@ -1,5 +1,6 @@
 /** The steps of `postgresql setup` on each of the two nodes, and of `postgresql rotate-password`. */
 import { type Change, type Procedure, resourceIdOf } from '@systole/cib';
+import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import type { Draft } from '@systole/language/draft/draft';
 import type { Item } from '@systole/language/model/items';
 import { readValues, withValue } from '@systole/language/model/values';
@@ -92,7 +93,7 @@ function isServing(
     .flatMap(({ history }) => history)
     .flatMap(({ id, operations }) => (resourceIdOf(id) === failed ? operations : []))
     .find(({ operation, exitReason }) => ['start', 'promote'].includes(operation) && Boolean(exitReason))?.exitReason;
-  return `the cluster could not start ${failed}${reason === undefined ? '' : `: ${reason}`}`;
+  return `the cluster could not start ${configuredNames(cib.configuration).of(failed)}${reason === undefined ? '' : `: ${reason}`}`;
 }
 
 function removePair(draft: Draft, { server: { resource }, clone, address, properties, attributes }: NewPrimary): void {

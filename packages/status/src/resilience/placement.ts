@@ -1,5 +1,5 @@
 /** Prepares the policy engine's input for a prediction, and turns the stranded services into problems with a fix each. */
-import { notSetUp } from '@systole/admission/lint/postgresql';
+import { isOutsidePair, notSetUp, postgresqlPairs } from '@systole/admission/lint/postgresql';
 import type { LossProblem } from '@systole/api';
 import {
   type Cib,
@@ -94,7 +94,7 @@ export function placementProblems(
     const need = stoppedNeedOf(facts, first.cause.resource);
     if (need !== undefined) why = `, because ${need.text}`;
     const { isUnpromoted, staleSuccessor } = first.cause;
-    const isPromotion = isUnpromoted && names.partOf(first.cause.resource) === undefined;
+    const isPromotion = isUnpromoted && names.partOf(first.cause.resource)?.kind !== 'data';
     const outcome =
       staleSuccessor !== undefined && stale.length === 0
         ? `would be promoted on ${staleSuccessor.node}, although ${describeReplicas([staleSuccessor])}`
@@ -175,7 +175,7 @@ function fixFor(facts: LossFacts, lost: string, cause: StrandedCause, absent: re
   }
   const [fix] = obstacles.flatMap((obstacle) => obstacleFix(facts, resource, obstacle) ?? []);
   if (fix !== undefined || !isUnpromoted) return fix;
-  return `check that another instance of ${resource} is in sync and may be promoted: ${sh`systole explain ${resource}`}`;
+  return `check that another instance of ${namesIn(facts.report).of(resource)} is in sync and may be promoted: ${sh`systole explain ${resource}`}`;
 }
 
 const endMaintenanceOf = (node: string): string => `end the maintenance of ${node}: ${sh`systole node ready ${node}`}`;
@@ -199,6 +199,14 @@ function absentCopyFix({ name, copies }: Volume, { nodes }: LossFacts['report'],
   const absent = copies.find(({ node }) => !nodes.some((one) => one.name === node && one.state === 'online'))?.node;
   if (absent === undefined) return undefined;
   return `bring back ${absent}, which has the other copy of the data; if it is lost permanently, run: ${sh`systole service replace-node ${name} ${absent} ${spare}`} DEVICE`;
+}
+
+/** Undefined if both nodes are online, because the database then has another obstacle. */
+function absentPeerFix({ configuration }: Cib, { nodes }: LossFacts['report'], resource: string): string | undefined {
+  const absent = postgresqlPairs(configuration)
+    .find(({ id }) => id === resource)
+    ?.nodes.find((node) => !nodes.some((one) => one.name === node && one.state === 'online'));
+  return absent && `bring back ${absent}, which has the other copy of the data`;
 }
 
 function obstacleFix(
@@ -226,6 +234,7 @@ function obstacleFix(
         (one) => volumeNodesOf(cib.configuration, one)?.id === constraint,
       );
       if (volume !== undefined) return absentCopyFix(volume, report, node);
+      if (isOutsidePair(cib.configuration, resource, node, constraint)) return absentPeerFix(cib, report, resource);
       if (constraint.endsWith(notSetUp('', node))) return `add the standby: on ${node}, run: systole postgresql setup`;
       const left = temporaryConstraint(constraint);
       return left === undefined ? edit : `remove the ban: ${sh`systole resource clear ${left.resource}`}`;

@@ -1,5 +1,5 @@
 /** The changes that `postgresql setup` makes to the cluster's configuration. */
-import { notSetUp } from '@systole/admission/lint/postgresql';
+import { notInPair, notSetUp } from '@systole/admission/lint/postgresql';
 import { emptyConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
@@ -58,7 +58,7 @@ export function withNewPair(draft: Draft, self: string, options: SetupOptions, s
   const bans = base.nodes
     .filter((node) => node.name !== self)
     .map(({ name: node }) => {
-      const id = node === standby ? notSetUp(clone, node) : `${clone}-not-on-${node}`;
+      const id = node === standby ? notSetUp(clone, node) : notInPair(clone, node);
       return `location ${quote(id)} ${clone} resource-discovery=never -inf: ${quote(node)}`;
     });
   return new Draft(withMarks(withRecipe(base, 'postgresql', [text, ...bans].join('\n')), clone));
