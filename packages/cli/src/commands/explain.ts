@@ -8,6 +8,7 @@ import { noSuch } from '@systole/language/text/suggest';
 import { explainResource, renderExplanation } from '@systole/diagnostics/decision/explain';
 import { explainNode } from '@systole/diagnostics/decision/explain-node';
 import { lockingAgents, lockWaits } from '@systole/diagnostics/findings/lock-waits';
+import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { policyInput } from '@systole/cib';
 import { table } from '../render/table.ts';
 import { timeArgument } from '../shell/arguments.ts';
@@ -33,7 +34,7 @@ export async function explain(context: Context, args: readonly string[]): Promis
   if (only !== undefined && !nodes.includes(only)) throw noSuch('node', only, nodes);
   const answers = await withLockWaits(context, values, decision, explainResource(decision, name));
   if (answers.length > 0) {
-    context.answer(answers, () => renderExplanation(answers, only));
+    context.answer(answers, () => renderExplanation(answers, only, configuredNames(cib.configuration)));
     return;
   }
   if (!nodes.includes(name)) {

@@ -33,7 +33,10 @@ export async function refuseBrokenTarget(
   if (replica === undefined) return;
   const refusal = brokenPromotionRefusal(replica);
   if (!mayBeDeferred(replica)) throw new SystoleError('refused', refusal);
-  if (!isTemporary) context.remark(`${replica.resource} will be promoted on ${node} when its replica there is in sync`);
+  if (!isTemporary)
+    context.remark(
+      `${replica.service ?? replica.resource} will be promoted on ${node} when its replica there is in sync`,
+    );
   else if (context.options.isForced) context.remark(`warning: ${refusal}`);
   else throw new SystoleError('refused', `${refusal}, or try anyway with --force`);
 }

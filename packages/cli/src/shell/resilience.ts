@@ -1,5 +1,6 @@
 /** Asks the daemon what the cluster would survive, now or after a planned operation. */
 import type { Loss, Resilience, ResiliencePreviewRequest } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import {
   allPrimitives,
   type Cib,
@@ -71,8 +72,12 @@ export async function warnOfLowerResilience(context: Context, planned: Resilienc
     unchecked = [],
   } = (await ifOffered(context.client.previewResilience(planned))) ?? {};
   const warnings = [...lowered.slice(0, warningsMax).map(describeLoss), ...weakPoints.map(({ text }) => text)];
+  const status = standbyProblems.length === 0 ? undefined : await ifOffered(context.client.status());
+  const names = namesIn(status ?? { resources: [] });
   const lines = [
-    ...standbyProblems.map(({ resource, node, text }) => `warning: ${resource} would move to ${node}, but ${text}`),
+    ...standbyProblems.map(
+      ({ resource, node, text }) => `warning: ${names.serviceOf(resource)} would move to ${node}, but ${text}`,
+    ),
     ...warnings.map((text) => `warning: after this, ${text}`),
   ];
   if (unchecked.length > 0)

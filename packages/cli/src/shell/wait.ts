@@ -77,7 +77,7 @@ async function printObstacles(context: Context, wanted: WantedState): Promise<vo
   const rows = wanted.concerns(report).filter(({ nodes }) => nodes.length > 0);
   const held = rows.filter(({ flags }) => flags.some((flag) => obstacles.has(flag)));
   const reasons = held.map(
-    ({ id, flags }) => `${id} is ${flags.flatMap((flag) => obstacles.get(flag) ?? []).join(', ')}`,
+    ({ id, flags }) => `${namesIn(report).of(id)} is ${flags.flatMap((flag) => obstacles.get(flag) ?? []).join(', ')}`,
   );
   if (held.length === rows.length && held.some(({ flags }) => flags.includes('blocked')))
     throw await failure(report, 'failed', 'the change was saved but cannot take effect yet', reasons);

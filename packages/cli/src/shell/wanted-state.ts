@@ -3,6 +3,7 @@
  * necessarily reached it: a stop may have failed, a node may be offline, or a resource may be unmanaged.
  */
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
+import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import { resourceIdOf } from '@systole/cib';
 import type { Draft } from '@systole/language/draft/draft';
 import { membersOf } from '@systole/language/model/items';
@@ -52,8 +53,8 @@ const placesOf = (report: StatusReport, subject: Subject): number =>
     .filter((row) => isOf(row, subject) && isKnownToRun(row))
     .reduce((sum, { nodes }) => sum + nodes.length, 0);
 
-const described = ({ id, role, nodes }: ResourceRow): string =>
-  nodes.length === 0 ? `${id} is ${role}` : `${id} is ${role} on ${nodes.join(', ')}`;
+const described = ({ id, role, nodes }: ResourceRow, names: ResourceNames): string =>
+  `${names.of(id)} is ${role}${nodes.length === 0 ? '' : ` on ${nodes.join(', ')}`}`;
 
 const concerning =
   (subjects: readonly Subject[]): WantedState['concerns'] =>
@@ -88,7 +89,14 @@ const idsOf = (subjects: readonly Subject[]): readonly string[] => subjects.map(
 
 export function stopped(subjects: readonly Subject[]): WantedState {
   const concerns = concerning(subjects);
-  return { concerns, resources: idsOf(subjects), unmet: (report) => concerns(report).filter(isActive).map(described) };
+  return {
+    concerns,
+    resources: idsOf(subjects),
+    unmet: (report) =>
+      concerns(report)
+        .filter(isActive)
+        .map((row) => described(row, namesIn(report))),
+  };
 }
 
 /**
@@ -103,18 +111,21 @@ export function started(
   const concerns = concerning(subjects);
   const unmet = (report: StatusReport): readonly string[] => {
     const services = servicesOf(report);
+    const names = namesIn(report);
     const missing = subjects.flatMap((subject) => {
+      const name = names.of(subject.id);
       const places = placesOf(report, subject);
       const { state } = services.get(subject.id) ?? {};
-      if (state === 'crash-loop') return [`${subject.id} is in a crash loop`];
-      if (isUnhealthy(report, subject.id)) return [`${subject.id} is running, but its health check fails`];
-      if (places === 0) return [`${subject.id} is not running`];
+      if (state === 'crash-loop') return [`${name} is in a crash loop`];
+      if (isUnhealthy(report, subject.id))
+        return [`${names.checkedBy(subject.id)} is running, but its health check fails`];
+      if (places === 0) return [`${name} is not running`];
       const earlier = isRestart && before !== undefined ? placesOf(before, subject) : 0;
-      return places < earlier ? [`${subject.id} has ${places} of ${earlier} instances running`] : [];
+      return places < earlier ? [`${name} has ${places} of ${earlier} instances running`] : [];
     });
     const failed = concerns(report)
       .filter((row) => row.failed)
-      .map((row) => `${row.id} has failed${row.nodes.length === 0 ? '' : ` on ${row.nodes.join(', ')}`}`);
+      .map((row) => `${names.of(row.id)} has failed${row.nodes.length === 0 ? '' : ` on ${row.nodes.join(', ')}`}`);
     const cloned = subjects.filter(({ isCloned }) => isCloned);
     return [...missing, ...failed, ...(before === undefined ? [] : newFailures(cloned, before, report))];
   };
@@ -141,7 +152,7 @@ export function notLost(ids: readonly string[]): WantedState {
   const unmet: WantedState['unmet'] = (report) =>
     [...servicesOf(report).values()]
       .filter((service) => ids.includes(service.name) && isUnavailable(service))
-      .map(({ name }) => `${name} is not running`);
+      .map(({ name }) => `${namesIn(report).of(name)} is not running`);
   return { concerns, unmet };
 }
 
@@ -155,18 +166,18 @@ export function withoutFailures(subjects: readonly Subject[], node: string | und
     unmet: (report) => [
       ...report.failures
         .filter((one) => subjects.some(({ id }) => isFailureOf(one, id)) && isThere([one.node]))
-        .map(describeFailure),
+        .map((one) => describeFailure(one, namesIn(report))),
       ...concerns(report)
         .filter((row) => row.failed && isThere(row.nodes) && !report.failures.some((one) => isFailureOf(one, row.id)))
-        .map((row) => `${described(row)} and has failed`),
+        .map((row) => `${described(row, namesIn(report))} and has failed`),
     ],
   };
 }
 
 const isFailureOf = ({ resource }: FailureRow, id: string): boolean => resourceIdOf(resource) === resourceIdOf(id);
 
-const describeFailure = ({ resource, node, operation, reason }: FailureRow): string =>
-  `${operation} of ${resource} on ${node} failed${reason === undefined ? '' : `: ${reason}`}`;
+const describeFailure = ({ resource, node, operation, reason }: FailureRow, names: ResourceNames): string =>
+  `${names.operation(resource, operation)} of ${names.of(resource)} on ${node} failed${reason === undefined ? '' : `: ${reason}`}`;
 
 /** Describes the failures whose count has increased since `before`. */
 function newFailures(subjects: readonly Subject[], before: StatusReport, after: StatusReport): readonly string[] {
@@ -175,7 +186,7 @@ function newFailures(subjects: readonly Subject[], before: StatusReport, after: 
   return after.failures
     .filter((one) => subjects.some(({ id }) => isFailureOf(one, id)))
     .filter((one) => one.count > (before.failures.find((each) => isSame(each, one))?.count ?? 0))
-    .map(describeFailure);
+    .map((one) => describeFailure(one, namesIn(after)));
 }
 
 /** At least one instance is promoted or, if `isWanted` is false, none is. */
@@ -186,7 +197,7 @@ export function promoted(subjects: readonly Subject[], isWanted: boolean): Wante
     resources: idsOf(subjects),
     unmet: (report) => {
       const there = concerns(report).filter(({ role }) => /^(?:Promoted|Promoting|Demoting)$/.test(role));
-      if (!isWanted) return there.map(described);
+      if (!isWanted) return there.map((row) => described(row, namesIn(report)));
       return there.some((row) => row.role === 'Promoted' && isKnownToRun(row))
         ? []
         : [`${subjects.map(({ id }) => id).join(', ')} is not promoted on any node`];
@@ -200,6 +211,7 @@ export function emptied(nodes: readonly string[]): WantedState {
     resources.filter((row) => isActive(row) && row.nodes.some((node) => nodes.includes(node)));
   return {
     concerns,
-    unmet: (report) => concerns(report).map((row) => `${row.id} is still running on ${row.nodes.join(', ')}`),
+    unmet: (report) =>
+      concerns(report).map((row) => `${namesIn(report).of(row.id)} is still running on ${row.nodes.join(', ')}`),
   };
 }

@@ -131,6 +131,19 @@ const blocked = running.map((each) =>
   each.id === 'c' ? { ...each, failed: true, flags: ['blocked', 'failed'] } : each,
 );
 
+test('warnings and errors name the service and its program', async () => {
+  const partOf = { service: 'shop', kind: 'program', name: 'haproxy' } as const;
+  const standbyProblems = [{ resource: 'a', node: 'n2', text: 'its check fails' }];
+  const cluster = () => ({
+    ...clusterOf({ resources: [row('a', 'n1', { partOf })] }),
+    previewResilience: () => Promise.resolve({ lowered: [], standbyProblems }),
+  });
+  const { error } = await run('--wait node standby n1', cluster());
+  expect(error).toContain('warning: shop would move to n2, but its check fails');
+  expect(error).toContain("shop's haproxy is still running on n1");
+  expect((await run('--wait resource stop a', cluster())).error).toContain("shop's haproxy is Started on n1");
+});
+
 describe.concurrent('a command that waits', () => {
   test.each([
     ['--wait resource stop a', { resources: without('a') }],

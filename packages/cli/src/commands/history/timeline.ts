@@ -1,5 +1,6 @@
 /** `systole history events`, `transitions` and `info`: the merged event history of all nodes. */
-import type { HistoryTopic } from '@systole/api';
+import type { HistoryTopic, StatusReport } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { counted } from '@systole/kernel';
 import { table } from '../../render/table.ts';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
@@ -9,6 +10,7 @@ import {
   type TimelineRow,
   type TransitionRecord,
   transitionsIn,
+  withPartName,
 } from '@systole/diagnostics/history/timeline';
 import type { Context } from '../../shell/context.ts';
 import { type HistoryFilter, applyFilter } from '../../shell/history-filter.ts';
@@ -31,16 +33,24 @@ export async function timeline(
 export async function events(context: Context, args: readonly string[]): Promise<void> {
   const since = args[0] === undefined ? undefined : readSince(args[0], Date.now());
   const words = since === undefined ? args : args.slice(1);
-  const rows = (await timeline(context, since, context.filter)).filter((row) =>
-    words.every((word) => concerns(row, word)),
+  const logged = await timeline(context, since, context.filter);
+  const status = await context.client.status();
+  const names = namesIn(status);
+  // The ID `address` must not select the addresses of other services.
+  const matches = (row: TimelineRow, word: string): boolean =>
+    concerns(row, word) || (names.partOf(word) === undefined && concerns(withPartName(row, names), word));
+  const rows = logged.filter((row) => words.every((word) => matches(row, word)));
+  const all = onlineMembers(status);
+  context.answer(rows, () =>
+    rows.length === 0 ? 'no events found' : table(rows.map((row) => eventCells(withPartName(row, names), all))),
   );
-  const all = await memberCount(context);
-  context.answer(rows, () => (rows.length === 0 ? 'no events found' : table(rows.map((row) => eventCells(row, all)))));
 }
 
+const onlineMembers = ({ nodes }: StatusReport): number =>
+  nodes.filter(({ state, kind }) => state === 'online' && kind === 'member').length;
+
 /** Returns the number of online members, which is how many nodes could have reported an event. */
-export const memberCount = async (context: Context): Promise<number> =>
-  (await context.client.status()).nodes.filter(({ state, kind }) => state === 'online' && kind === 'member').length;
+export const memberCount = async (context: Context): Promise<number> => onlineMembers(await context.client.status());
 
 /** Formats an event as table cells. Node names are omitted if `all` members reported it. */
 export const eventCells = (row: TimelineRow, all: number): readonly string[] => [

@@ -1,4 +1,5 @@
 /** `systole resource move`, `ban`, `clear` and `relocate`. */
+import { namesIn, type ResourceNames } from '@systole/api/resource-names';
 import { type Cib, describeUnreachable, reachabilityIn, servicesOfConfiguration } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { Draft } from '@systole/language/draft/draft';
@@ -19,9 +20,11 @@ const readTarget = async (context: Context, args: readonly string[]): Promise<ed
 
 export async function move(context: Context, args: readonly string[]): Promise<void> {
   const { configuration } = await context.client.cib();
-  const target = await readTarget(context, edits.withMovedResource(new Draft(configuration), args));
+  const moving = edits.withMovedResource(new Draft(configuration), args);
+  const status = await context.client.status();
+  const target = edits.readTarget(moving, operationFacts(context, status));
   const { id, node = '', isTemporary } = target;
-  if (edits.isThereAlready(target)) return context.remark(`${id} is already on ${node}`);
+  if (edits.isThereAlready(target)) return context.remark(`${namesIn(status).of(id)} is already on ${node}`);
   const moved = [id, ...namesWithin(new Draft(configuration), [id])];
   // A primary has to move with any other part of its service.
   const service = servicesOfConfiguration(configuration).find((one) => one.ids.includes(id));
@@ -67,7 +70,8 @@ export async function move(context: Context, args: readonly string[]): Promise<v
   const cib = await liveCib(context);
   const constraints = cib.configuration.constraints.filter((each) => !ids.includes(each.id));
   if (constraints.length === cib.configuration.constraints.length) return;
-  const effects = await effectsOf(cib, { ...cib.configuration, constraints });
+  const { configuredNames } = await import('@systole/diagnostics/findings/part-names');
+  const effects = await effectsOf(cib, { ...cib.configuration, constraints }, configuredNames(cib.configuration));
   context.remark(
     `${ids.join(', ')} remains in effect, because without it the cluster would: ${effects.join('; ')}. Remove it with: systole resource clear ${id}`,
   );
@@ -88,9 +92,13 @@ function warnIfUnreachable(context: Context, cib: Cib, name: string, node: strin
 }
 
 /** Describes how running resources would be interrupted. */
-async function effectsOf(cib: Cib, configuration: Cib['configuration']): Promise<readonly string[]> {
+async function effectsOf(
+  cib: Cib,
+  configuration: Cib['configuration'],
+  names?: ResourceNames,
+): Promise<readonly string[]> {
   const { disturbances, textsOf } = await import('@systole/diagnostics/decision/plan');
-  return textsOf(disturbances(cib, { ...cib, configuration }, present()));
+  return textsOf(disturbances(cib, { ...cib, configuration }, present(), names));
 }
 
 const bannedFrom = (id: string, node: string): WantedState => ({
@@ -109,7 +117,9 @@ function placedElsewhere({ id, node, at }: edits.Target, hasInstances: boolean):
       const places = edits.placesOf(resources, id);
       if (hasInstances && node !== undefined && places.includes(node)) return [];
       if (places.length > 0 && places.every(isAsked)) return [];
-      return [`${id} ${places.length === 0 ? 'is not running' : `is on ${places.join(', ')}`}`];
+      return [
+        `${namesIn({ resources }).of(id)} ${places.length === 0 ? 'is not running' : `is on ${places.join(', ')}`}`,
+      ];
     },
   };
 }

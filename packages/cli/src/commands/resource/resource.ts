@@ -1,5 +1,6 @@
 /** `systole resource`, except for moves (`move.ts`) and parameter values (`values.ts`). */
 import type { ResourceRow, StatusReport } from '@systole/api';
+import { namesIn } from '@systole/api/resource-names';
 import { failCountName, namedResources, type OperationRecord, resourceIdOf } from '@systole/cib';
 import { rowsNamed } from '@systole/diagnostics/findings/names';
 import { formatSpan, formatTime } from '@systole/diagnostics/text/time';
@@ -178,7 +179,7 @@ export async function restart(context: Context, ids: readonly string[]): Promise
   const left = notRestarted(begun.cib.status, after.status, namesWithin(draft, resources));
   if (left.length > 0) {
     const { stallsOfRestart } = await import('@systole/diagnostics/decision/stalled-restart');
-    const unmet = left.map(({ id, node }) => `${id} was not stopped on ${node}`);
+    const unmet = left.map(({ id, node }) => `${namesIn(before).of(id)} was not stopped on ${node}`);
     throw await unreached(context, [...stallsOfRestart(begun.cib.configuration, after, present()), ...unmet]);
   }
   const { needReachable, restartsWith } = await import('../../shell/restart-results.ts');

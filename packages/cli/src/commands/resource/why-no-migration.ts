@@ -1,6 +1,7 @@
 /** Explains why a move would stop and start a resource instead of live-migrating it. */
 import { present } from '../../host/time-zone.ts';
 import { type Cib, policyInput, resourceIdOf } from '@systole/cib';
+import { configuredNames } from '@systole/diagnostics/findings/part-names';
 import { type PrimitiveInstance, schedule, summarize } from '@systole/pe';
 import { type AgentDescription, formatAgentName } from '@systole/ra';
 
@@ -12,12 +13,15 @@ type Describe = (agent: PrimitiveInstance['agent']) => AgentDescription | undefi
  */
 export function whyNoMigration(after: Cib, describe: Describe): readonly string[] {
   const decision = schedule(policyInput(after, 'recorded'), present());
+  const names = configuredNames(after.configuration);
   return summarize(decision).flatMap(({ change, rsc = '' }) => {
     const instance = change === 'move' ? decision.clusterState.instanceById.get(rsc) : undefined;
     if (instance?.kind !== 'primitive') return [];
     const hasAction = describe(instance.agent)?.actions.some(({ name }) => name === 'migrate_to');
     const { allowsMigration } = instance.definition.settings;
     if (hasAction !== true && !allowsMigration) return [];
+    // The service commands decide how the parts of a service move.
+    if (!allowsMigration && names.partOf(rsc) !== undefined) return [];
     const base = resourceIdOf(rsc);
     const failedOn = decision.clusterState.nodes.filter((node) =>
       node.failures.get(base)?.some(({ operation, count }) => operation.startsWith('migrate_') && count > 0),
@@ -30,6 +34,6 @@ export function whyNoMigration(after: Cib, describe: Describe): readonly string[
           : failedOn.length > 0
             ? `a migration failed on ${failedOn.map(({ name }) => name).join(', ')}: systole resource cleanup ${base}`
             : 'a resource that it depends on is also being stopped or moved';
-    return [`${rsc} would be stopped and started instead of live-migrated: ${why}`];
+    return [`${names.of(rsc)} would be stopped and started instead of live-migrated: ${why}`];
   });
 }

@@ -38,6 +38,25 @@ test('a move explains why it cannot use live migration', () => {
   expect(whyNoMigration(moving(false), () => agent('start'))).toEqual([]);
 });
 
+test('a move does not suggest live migration for the address of a service', () => {
+  const cib = moving(false);
+  const { resources } = configured(`primitive web-ip ocf:systole:vip params ip=10.0.0.1
+    primitive web-server systemd:web
+    group web web-ip web-server`);
+  const text = JSON.stringify({ ...cib, configuration: { ...cib.configuration, resources: [] } })
+    .replaceAll('"vm"', '"web-ip"')
+    .replaceAll('"heartbeat"', '"systole"')
+    .replaceAll('"VirtualDomain"', '"vip"');
+  const renamed = JSON.parse(text) as Cib;
+  const withResources = (own: typeof resources): Cib => ({
+    ...renamed,
+    configuration: { ...renamed.configuration, resources: own },
+  });
+  expect(whyNoMigration(withResources(resources), able)).toEqual([]);
+  const alone = configured('primitive web-ip ocf:systole:vip params ip=10.0.0.1').resources;
+  expect(whyNoMigration(withResources(alone), able)).toHaveLength(1);
+});
+
 test('verify suggests a migration-limit where several virtual machines may leave a node at once', () => {
   const machines = ['a', 'b', 'c'].map((id) => `primitive ${id} ocf:heartbeat:VirtualDomain meta allow-migrate=true`);
   const advice = (script: string): readonly string[] =>
