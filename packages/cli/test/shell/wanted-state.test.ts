@@ -144,6 +144,12 @@ test('warnings and errors name the service and its program', async () => {
   expect((await run('--wait resource stop a', cluster())).error).toContain("shop's haproxy is Started on n1");
 });
 
+test('a ban is reported only if it was saved', async () => {
+  expect((await run('resource ban a n2', clusterOf({}))).error).toContain('a is banned from n2');
+  const dryRun = await run('--dry-run resource ban a n2', clusterOf({}));
+  expect(dryRun).toMatchObject({ status: 0, error: expect.not.stringContaining('is banned') as string });
+});
+
 describe.concurrent('a command that waits', () => {
   test.each([
     ['--wait resource stop a', { resources: without('a') }],

@@ -153,14 +153,15 @@ export async function ban(context: Context, args: readonly string[]): Promise<vo
   const { id, until } = target;
   const node = edits.bannedNode(target);
   const command = `resource ban ${args.join(' ')}`;
-  await changeConfiguration(
+  const committed = await changeConfiguration(
     context,
     command,
     (draft) => edits.ban(draft, target),
     [],
     () => bannedFrom(id, node),
   );
-  if (until === undefined) context.remark(`${id} is banned from ${node} until you run: systole resource clear ${id}`);
+  if (committed !== undefined && until === undefined)
+    context.remark(`${id} is banned from ${node} until you run: systole resource clear ${id}`);
 }
 
 export async function clear(context: Context, args: readonly string[]): Promise<void> {
