@@ -23,6 +23,14 @@ async function beginWithTablespace(pair: LocalPair): Promise<void> {
   await pair.begin();
 }
 
+/** Waits until n2 has replayed all of the WAL, and a monitor has seen the result. */
+async function untilReplayed(pair: LocalPair): Promise<void> {
+  const end = await pair.sql('n1', "SELECT pg_logical_emit_message(true, 'flush', '')");
+  const hasReplayed = `SELECT pg_last_wal_replay_lsn() >= '${end}'`;
+  await pair.monitorUntil('n2 has replayed', async () => (await pair.sql('n2', hasReplayed)) === 't');
+  await pair.perform('n2 monitor');
+}
+
 describe('directories', options, () => {
   test('a standby does not start without its tablespace disk, and continues when it is mounted', async () => {
     await using pair = await LocalPair.open();
@@ -69,6 +77,39 @@ describe('directories', options, () => {
     expect([pair.attribute('n2', 'db-lost-files'), await pair.sql('n1', 'TABLE invoices')]).toEqual([file, '1']);
     await pair.sql('n2', 'DROP TABLE invoices');
     await pair.untilInSync('n1');
+  });
+
+  test('a standby that has lost a database is not promoted until it has rejoined', async () => {
+    await using pair = await LocalPair.open();
+    await beginWithTablespace(pair);
+    await pair.sql('n1', 'CREATE DATABASE app TABLESPACE space');
+    await untilReplayed(pair);
+    for (const path of ['base', 'base/5', 'pg_tblspc/*/PG_*/$(ls $DATA/pg_tblspc/*/PG_* | sort -n | tail -n 1)']) {
+      await pair.sh('n2', `rm -r $DATA/${path}`);
+      expect((await pair.act('n2', 'promote')).stderr).toContain('it has lost the database files in');
+      await pair.untilAttribute('n2', 'db-data-status', /DISCONNECT/);
+      await pair.untilAttribute('n2', 'replication-db', /^broken: it has lost the database files.*postgresql rejoin/);
+      await pair.sql('n1', 'INSERT INTO invoices VALUES (1)');
+      pair.setStatus('n2', 'REJOIN');
+      await pair.untilInSync('n2');
+    }
+    expect(await pair.sql('n2', 'SELECT sum(n) FROM invoices', '\\connect app')).toBe('4');
+  });
+
+  test('a standby stays in sync while databases are created, moved and dropped', async () => {
+    await using pair = await LocalPair.open();
+    await beginWithTablespace(pair);
+    for (const statement of [
+      'CREATE DATABASE app',
+      'ALTER DATABASE app SET TABLESPACE space',
+      'ALTER DATABASE app SET TABLESPACE pg_default',
+      'DROP DATABASE app',
+    ]) {
+      await pair.sql('n1', statement);
+      await untilReplayed(pair);
+      expect(pair.attribute('n2', 'replication-db')).toBe('in-sync');
+    }
+    await pair.perform('n1 demote', 'n2 promote');
   });
 
   test('a copy that does not fit beside the old data replaces it', async () => {

@@ -104,6 +104,7 @@ monitor_standby() {
 		check_admission
 	fi
 	if read_statuses; then
+		has_flag offline || check_databases
 		if ! is_current "$own_status"; then discard_receipt; elif [ "$own_status" = 'STREAMING|SYNC' ]; then write_receipt "${flushed:-0}"; fi
 		# The slot from this server's time as the primary would retain WAL.
 		[ "${has_slot:-} $own_status" != 't STREAMING|SYNC' ] || drop_slot
@@ -138,7 +139,7 @@ monitor_primary() {
 		reason "the server was started or promoted outside the cluster"
 		return "$OCF_FAILED_PROMOTED"
 	fi
-	[ $health != 0 ] || { check_admission && record_confirmed; }
+	[ $health != 0 ] || { check_admission && record_confirmed; track_databases; }
 	if read_statuses; then
 		# The running primary has every acknowledged transaction, whatever has been written to its status.
 		[ "$own_status" = LATEST ] || { exclude_peer && set_status "$self" LATEST; }
@@ -179,7 +180,9 @@ prepare_promotion() {
 	else
 		start_server || { obstacle="the server did not start: $(exit_cause FATAL)" && return 1; }
 		finish_replay
-	fi
+	fi || return
+	check_databases || { obstacle=$damage && return 1; }
+	[ "$own_status" != FORCED ] || forget_databases || { obstacle="it cannot update the markers in $disk_dir" && return 1; }
 }
 
 agent_promote() {

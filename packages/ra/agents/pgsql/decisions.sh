@@ -7,13 +7,14 @@ is_current() {
 }
 
 # decide_eligibility STATUS DATA RELIABILITY: whether this node may be promoted.
-#   DATA         intact, replaced (outside the cluster), missing or rewinding
+#   DATA         intact, replaced (outside the cluster), damaged (a database is lost), missing or rewinding
 #   RELIABILITY  reliable or unreliable: whether STATUS can be outdated
 decide_eligibility() {
 	case $1,$2,$3 in
 	*,rewinding,*) verdict=rewinding ;;
 	*,missing,*) verdict=missing ;;
 	FORCED,*) verdict=eligible ;;
+	*,damaged,*) verdict=damaged ;;
 	LATEST,intact,reliable | 'STREAMING|SYNC',intact,reliable) verdict=eligible ;;
 	LATEST,replaced,* | 'STREAMING|SYNC',replaced,*) verdict=replaced ;;
 	LATEST,* | 'STREAMING|SYNC',*) verdict=unreliable ;;

@@ -179,6 +179,8 @@ is_eligible() {
 		data_state=rewinding
 	elif ! has_usable_data; then
 		data_state=missing
+	elif is_damaged; then
+		data_state=damaged
 	elif has_flag replaced; then
 		data_state=replaced
 	else
@@ -190,6 +192,7 @@ is_eligible() {
 	eligible) return 0 ;;
 	rewinding) obstacle='the data is incomplete, because a rewind has not finished' ;;
 	missing) obstacle=${storage_problem:-$data has no usable database} ;;
+	damaged) obstacle=$damage ;;
 	stale) obstacle='it may lack acknowledged transactions' ;;
 	replaced)
 		obstacle="$data was replaced outside the cluster"

@@ -14,7 +14,10 @@ sql_everywhere() {
 	done) && echo "$rows" | sort -u
 }
 
+# A database without its directory refuses connections, so its PG_VERSION file stands for its tables.
+# shellcheck disable=SC2086 # one argument for each path
 lost_files() {
+	cataloged=$(cataloged_databases) && missing_files $cataloged || return
 	sql_everywhere "SELECT path FROM pg_class, pg_relation_filepath(oid) AS path
 		WHERE relpersistence = 'p' AND path IS NOT NULL AND (pg_stat_file(path, true)).size IS NULL"
 }

@@ -68,9 +68,10 @@ abandon_rewind() {
 	is_marked rewound && read_statuses && ! is_current "$own_status" && mark rewinding && unmark rewound
 }
 
-# So does one that has fetched a timeline that it does not belong to, as earlier releases allowed.
+# So does one that has fetched a timeline that it does not belong to, as earlier releases allowed, or that has lost a database.
 abandon_recovery() {
 	abandon_rewind && return
+	! read_statuses || check_databases || { set_flag unrecoverable; return; }
 	case $(exit_cause FATAL) in
 	*'is not a child of this server'* | *'does not contain minimum recovery point'* | *'could not locate a valid checkpoint record'*) ;;
 	*) return 1 ;;
@@ -85,7 +86,7 @@ adopt_data() {
 	clear_flag unrecoverable no-room
 	# The primary archives its own files.
 	as_owner find "$data/pg_wal/archive_status" -name '*.ready' -delete
-	as_owner touch "$data/standby.signal" && sync "$data" && unmark restoring && reset_record && mark following
+	as_owner touch "$data/standby.signal" && sync "$data" && unmark restoring && reset_record && forget_databases && mark following
 }
 
 # Prints the locations of the primary's tablespaces.

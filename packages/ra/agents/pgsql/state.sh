@@ -14,7 +14,7 @@
 #   sync       Commits wait for the standby.
 #   hung       The primary has stopped responding, so the standby is preferred.
 #   unresponsive   The standby has stopped responding, so it is killed without a shutdown.
-#   unrecoverable  The WAL mixes two histories, so the server cannot start.
+#   unrecoverable  The WAL mixes two histories, or a database is lost, so the server cannot start.
 #   compared   The WAL has been compared with that of the other node.
 #   no-room    A copy has filled the disk beside the old data.
 #   accepting  pg_hba.conf has admitted network clients since the start.

@@ -385,6 +385,88 @@ describe('directories', () => {
   });
 });
 
+describe('database directories', () => {
+  const noLogin = { refusal: 'database "postgres" does not exist' };
+
+  /** Adds a second database, and lets a monitor see it. */
+  function withDatabase(machine = standby().withServer()): Machine {
+    machine.write('data/base/16400/PG_VERSION', '15\n');
+    machine.set({ database_oids: '5 16400' });
+    machine.act('monitor');
+    return machine;
+  }
+
+  const losses = [
+    ['base', noLogin],
+    ['base/16400', {}],
+  ] as const;
+
+  test.for(losses)('a standby that loses %s stops streaming, and waits for a rejoin', ([path, state]) => {
+    const machine = withDatabase();
+    machine.remove(`data/${path}`);
+    machine.set(state);
+    machine.perform('monitor');
+    expect(machine.report).toBe(`broken: it has lost the database files in ${machine.path(`data/${path}`)}`);
+    expect(machine.attribute('n1', 'master-db')).toBe('none');
+    expect(machine.settings).toContain("primary_conninfo = ''");
+    machine.setAttribute('n1', 'db-data-status', 'DISCONNECT');
+    expect(machine.act('follow').calls).not.toMatch(/pg_basebackup|pg_rewind/u);
+    expect(machine.report).toContain('run "systole postgresql rejoin" on n1');
+    machine.setAttribute('n1', 'db-data-status', 'REJOIN');
+    machine.set({ refusal: '', database_oids: '5' });
+    machine.perform('follow').setAttribute('n1', 'db-data-status', sync);
+    expect(machine.perform('monitor').report).toBe('in-sync');
+  });
+
+  test.for(losses)('a standby that has lost %s since the last monitor is not promoted', ([path, state]) => {
+    const machine = withDatabase();
+    machine.remove(`data/${path}`);
+    machine.set(state);
+    expectRefused(machine, 'it has lost the database files in');
+  });
+
+  test('a standby that cannot start without them stays stopped, and names the remedy', () => {
+    const machine = withDatabase().perform('stop');
+    machine.remove('data/base');
+    machine.set({ start_error: 'could not open directory "base"' });
+    expect(machine.perform('start').act('follow').calls).not.toMatch(/pg_ctl|pg_basebackup/u);
+    expect(machine.report).toMatch(/^broken: it has lost the database files.*postgresql rejoin/u);
+  });
+
+  test('a directory that returns is not trusted, unless an operator forces the promotion', () => {
+    const machine = withDatabase();
+    machine.move('data/base/16400', 'elsewhere');
+    machine.perform('monitor').move('elsewhere', 'data/base/16400');
+    expectRefused(machine, 'it has lost the database files in');
+    machine.setAttribute('n1', 'db-data-status', 'FORCED');
+    machine.perform('promote');
+  });
+
+  test.for([
+    ['was dropped', { database_oids: '5' }],
+    ['may have been dropped, while the monitor cannot log in', noLogin],
+  ] as const)('a standby is promoted without a database that %s', ([, state]) => {
+    const machine = withDatabase();
+    machine.remove('data/base/16400');
+    machine.set(state);
+    expect(machine.perform('monitor').report).toBe('in-sync');
+    machine.perform('promote');
+  });
+
+  test('a standby is promoted without a directory that it never had', () => {
+    standby({ database_oids: '5 16400' }).withServer().perform('monitor', 'monitor', 'promote');
+  });
+
+  test('a primary that loses one reports it, and is still promoted after a restart', () => {
+    const machine = withDatabase(primary());
+    machine.remove('data/base/16400');
+    expect(machine.act('monitor').code).toBe(8);
+    machine.act('report');
+    expect(machine.attribute('n1', 'db-lost-files')).toBe('base/16400/PG_VERSION');
+    machine.perform('demote', 'stop', 'start', 'promote');
+  });
+});
+
 describe('a standby that cannot vouch for its data', () => {
   const tablespace = 'ssd/PG_15_1/5/16386';
 

@@ -44,9 +44,18 @@ const verdictIs =
 
 check(
   'eligibility for promotion',
-  { own_status: statuses, usable: yesNo, rewinding: yesNo, rewound: yesNo, replaced: yesNo, reliable: yesNo },
+  {
+    own_status: statuses,
+    usable: yesNo,
+    rewinding: yesNo,
+    rewound: yesNo,
+    replaced: yesNo,
+    damaged: yesNo,
+    reliable: yesNo,
+  },
   `has_usable_data() { [ $usable = yes ]; }
   is_status_reliable() { [ $reliable = yes ]; }
+  is_damaged() { [ $damaged = yes ]; }
   is_eligible`,
   {
     'only a current node is promoted': {
@@ -70,10 +79,16 @@ check(
         ['LATEST,intact,reliable', 'LATEST,intact,*'],
       ],
     },
+    'only an operator promotes a node that has lost a database': {
+      when: (one) => one.succeeds && one.damaged === 'yes',
+      must: (one) => one.own_status === 'FORCED',
+      defects: [['data_state=damaged', 'data_state=intact']],
+    },
     'a current node with intact data is promoted': {
       when: (one) =>
         isCurrent(one.own_status) &&
-        [one.usable, one.reliable, one.rewinding, one.rewound, one.replaced].join() === 'yes,yes,no,no,no',
+        [one.usable, one.reliable, one.rewinding, one.rewound, one.replaced, one.damaged].join() ===
+          'yes,yes,no,no,no,no',
       must: succeeds,
       defects: [[" | 'STREAMING|SYNC',intact,reliable", '']],
     },

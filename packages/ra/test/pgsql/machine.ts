@@ -48,6 +48,8 @@ const defaults = {
   replay: '16778240 16778240 idle',
   wal_end_here: '0/1000400',
   lost_here: '',
+  /** The databases that the catalog lists. */
+  database_oids: '5',
   source_timeline: '2',
   source_fork: '0/1000200',
   source_end: '0/1000800',
@@ -72,6 +74,7 @@ export class Machine {
     onTestFinished(() => fs.rmSync(this.root, { recursive: true }));
     for (const directory of ['data', 'primary']) {
       this.write(`${directory}/PG_VERSION`, '15\n');
+      this.write(`${directory}/base/5/PG_VERSION`, '15\n');
       this.write(`${directory}/base/5/16384`, directory);
       this.write(
         `${directory}/global/pg_control`,

@@ -75,7 +75,7 @@ const sequences: readonly Sequence[] = [
       'unmark replacing',
     ],
   },
-  { call: 'adopt_data', steps: ['sync', 'unmark restoring', 'reset_record', 'mark following'] },
+  { call: 'adopt_data', steps: ['sync', 'unmark restoring', 'reset_record', 'forget_databases', 'mark following'] },
   {
     call: 'keep_entries data "$data" old',
     steps: ['make_kept_directory', 'move_own', 'sync'],

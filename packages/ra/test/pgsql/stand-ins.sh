@@ -197,6 +197,7 @@ psql() {
 	*string_agg\(current_setting*) echo 10:10 10:10 10:10 10:10 10:10 ;;
 	'SELECT pg_is_in_recovery()') echo f ;;
 	*pg_hba_file_rules*) echo t ;;
+	*dattablespace*) for oid in $database_oids; do echo "base/$oid/PG_VERSION"; done ;;
 	'SELECT datname'*) echo app ;;
 	*pg_relation_filepath*) called psql lost-files && echo "$lost_here" ;;
 	*) called psql local "${2%%[!A-Z]*}" ;;

@@ -1,0 +1,80 @@
+# shellcheck shell=sh
+# Detects a standby that has lost the directory of a database. Such a server keeps streaming, and PostgreSQL would promote it.
+#
+# A directory is lost if it has disappeared from this node, and the catalog still lists it. One that this node never had does not count,
+# because the primary lacks it too. Directories are identified by their PG_VERSION file, because replay re-creates them without it.
+
+# The PG_VERSION files that were last seen, relative to the data directory, on one line.
+database_record=$disk_dir/databases
+# A symbolic link to the lost directory. It stays if the directory returns, because replay may have continued without it.
+loss_record=$disk_dir/lost-database
+
+# DROP DATABASE deletes the row, which sets xmax, and then the directory, before it commits.
+database_query="SELECT CASE dattablespace WHEN 1663 THEN 'base' ELSE 'pg_tblspc/' || dattablespace || '/PG_' ||
+		current_setting('server_version_num')::int / 10000 || '_' || (pg_control_system()).catalog_version_no END || '/' || oid || '/PG_VERSION'
+	FROM pg_database WHERE xmax = 0 AND datconnlimit <> -2"
+
+# Prints the PG_VERSION file of each database in the catalog. The directory of "postgres" may be the one that is lost.
+cataloged_databases() {
+	sql_if_full 3 "$database_query" || sql 3 "$database_query" dbname=template1 2>/dev/null
+}
+
+# missing_files PATH...: prints those that the data directory lacks.
+missing_files() {
+	for path; do [ -e "$data/$path" ] || echo "$path"; done
+}
+
+# Updates the record, unless a directory is lost or the catalog cannot be read yet. Sets `lost_database`, which is empty if none is lost.
+# shellcheck disable=SC2086 # one argument for each path
+track_databases() {
+	lost_database='' present_databases=''
+	for path in "$data"/base/*/PG_VERSION "$data"/pg_tblspc/*/PG_*/*/PG_VERSION; do
+		[ ! -e "$path" ] || present_databases="${present_databases:+$present_databases }${path#"$data"/}"
+	done
+	read -r known_databases 2>/dev/null <"$database_record" || known_databases=''
+	[ "$present_databases" != "$known_databases" ] || return 0
+	# The files are checked before and after the catalog is read, because a database may be dropped or created meanwhile.
+	vanished=$(missing_files $known_databases)
+	if [ -z "$vanished" ]; then
+		:
+	elif cataloged=$(cataloged_databases); then
+		lost_database=$(missing_files $vanished | grep -xF -m 1 "$cataloged" | sed 's,/PG_VERSION$,,')
+	else
+		case $known_databases,$present_databases in *,base/*) ;; base/*) lost_database=base ;; esac
+		return 0
+	fi
+	[ -n "$lost_database" ] ||
+		{ make_disk_dir && echo "$present_databases" >"$database_record.$action" && mv "$database_record.$action" "$database_record"; }
+}
+
+# Accepts the databases that the present data has.
+forget_databases() {
+	rm -f "$database_record" "$loss_record" && sync "$disk_dir" || return
+	track_databases || log "cannot write $database_record"
+}
+
+# The last primary may have the only current data, and the other statuses are an operator's decisions. A lost data directory or
+# tablespace location is handled in directories.sh.
+is_subject_to_database_check() {
+	case $own_status in 'STREAMING|SYNC' | DISCONNECT) ;; *) return 1 ;; esac
+	has_database && [ -z "$storage_problem" ]
+}
+
+# Whether this standby is known to have lost a database. Sets `damage` for the operator.
+is_damaged() {
+	[ -L "$loss_record" ] && is_subject_to_database_check && damage="it has lost the database files in $(readlink "$loss_record")"
+}
+
+# Fails if this standby has lost a database. It then stops streaming, so the primary excludes it and continues alone.
+check_databases() {
+	if ! is_damaged; then
+		# A rewind or a swap may begin during the check.
+		is_subject_to_database_check && track_databases && [ -n "$lost_database" ] && has_database || return 0
+		ln -sfn "$data/$lost_database" "$loss_record" && sync "$disk_dir"
+		damage="it has lost the database files in $data/$lost_database"
+		note "this standby cannot be promoted, because $damage"
+		report_replication broken '' "$damage"
+	fi
+	! is_marked following || { unmark following && reload_settings; }
+	return 1
+}
