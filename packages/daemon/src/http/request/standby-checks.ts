@@ -72,7 +72,17 @@ export async function problemsAhead(
   const { nodeByName } = stateOf(cluster.node.cib, { now: cluster.wall(), timeZone: cluster.timeZone });
   const runs = (node: string, primitives: readonly string[]): boolean =>
     nodeByName.get(node)?.running.some(({ configId }) => primitives.includes(configId)) === true;
-  return problems.filter(({ primitives, node }) =>
+  const isPromoted = (node: string, primitives: readonly string[]): boolean =>
+    nodeByName.get(node)?.running.some(({ configId, role }) => role === 'Promoted' && primitives.includes(configId)) ===
+    true;
+  // After an edit on the standby, the primary has the older files and is reported as the node that differs.
+  const atDestination = (problem: StandbyProblem): StandbyProblem => {
+    const { kind, primitives, node } = problem;
+    if (kind !== 'files' || stoppedNode !== '' || !isPromoted(node, primitives)) return problem;
+    const promotion = arrivals.find((one) => primitives.includes(one.resource) && runs(one.node, primitives));
+    return { ...problem, node: promotion?.node ?? node };
+  };
+  return problems.map(atDestination).filter(({ primitives, node }) =>
     arrivals.some((arrival) => {
       // The clients of a clone move to another instance, and either one may be reported as the one that differs.
       const ends = [stoppedNode, arrival.node];
