@@ -7,6 +7,7 @@ import type { Logger } from '@systole/linux/system/log';
 import { stateOf } from '@systole/procedures/services';
 import { compareReports } from '@systole/status/standby/compare-reports';
 import { hasStandbyChecks } from '@systole/status/standby/configured-checks';
+import { problemsOnArrival } from '@systole/status/standby/problems-on-arrival';
 import {
   formatProblems,
   publishedProblems,
@@ -70,26 +71,11 @@ export async function problemsAhead(
   if (arrivals === undefined || problems.length === 0) return problems;
   const { stoppedNode = '' } = operation;
   const { nodeByName } = stateOf(cluster.node.cib, { now: cluster.wall(), timeZone: cluster.timeZone });
-  const runs = (node: string, primitives: readonly string[]): boolean =>
-    nodeByName.get(node)?.running.some(({ configId }) => primitives.includes(configId)) === true;
-  const isPromoted = (node: string, primitives: readonly string[]): boolean =>
-    nodeByName.get(node)?.running.some(({ configId, role }) => role === 'Promoted' && primitives.includes(configId)) ===
-    true;
-  // After an edit on the standby, the primary has the older files and is reported as the node that differs.
-  const atDestination = (problem: StandbyProblem): StandbyProblem => {
-    const { kind, primitives, node } = problem;
-    if (kind !== 'files' || stoppedNode !== '' || !isPromoted(node, primitives)) return problem;
-    const promotion = arrivals.find((one) => primitives.includes(one.resource) && runs(one.node, primitives));
-    return { ...problem, node: promotion?.node ?? node };
-  };
-  return problems.map(atDestination).filter(({ primitives, node }) =>
-    arrivals.some((arrival) => {
-      // The clients of a clone move to another instance, and either one may be reported as the one that differs.
-      const ends = [stoppedNode, arrival.node];
-      const isBetweenInstances = ends.includes(node) && ends.every((end) => runs(end, primitives));
-      return isBetweenInstances || (arrival.node === node && primitives.includes(arrival.resource));
-    }),
-  );
+  return problemsOnArrival(problems, {
+    arrivals,
+    stoppedNode,
+    runningOn: (node) => nodeByName.get(node)?.running ?? [],
+  });
 }
 
 /** Checks periodically while this node is the DC of an idle cluster. */
