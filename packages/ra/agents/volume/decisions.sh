@@ -11,7 +11,7 @@
 #   continued_alone   set if the metadata of a Consistent copy shows that it has written without its peer
 #   shared_position   a position that both copies had, until a claim has stored it in the record
 #   unconfirmed       set until the last writes before the peer left have been compared with its copy
-#   peer_stale        set from a claim until a resynchronization begins, or this disk is seen in sync with the peer's
+#   peer_stale        set from a claim or a disconnect until a resynchronization begins, or this disk is seen in sync with the peer's
 #   comparing         set while a comparison is running
 #   verdict           what judge_copy has decided, or empty
 
@@ -26,6 +26,12 @@ peer_is_current() {
 # DRBD calls an outdated peer UpToDate if the source's disk fails just before their resynchronization begins.
 has_only_stale_peer() {
 	[ "$holder $peer_stale" = 'self yes' ] && ! has_disk
+}
+
+# Copies that reconnect without differences need no resynchronization. One that the peer has refused is not followed by a claim.
+must_correct_peer_stale() {
+	[ "$disk" = UpToDate ] || return 1
+	if [ -n "$peer_stale" ]; then peer_is_current; else [ "$role $suspended" = 'Primary no' ] && ! is_connected; fi
 }
 
 # A comparison has found blocks that differ.

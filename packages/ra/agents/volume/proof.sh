@@ -40,10 +40,15 @@ note_shared_position() {
 	fi
 }
 
-# Copies that reconnect without differences need no resynchronization.
-note_peer_in_sync() {
-	[ "$disk" = UpToDate ] && peer_is_current || return 0
-	forget peer-stale
+# Corrects `peer_stale` from what this monitor sees. That may be older than a handler's claim, so it looks again under the lock.
+note_peer_state() {
+	! must_correct_peer_stale || with_record_lock correct_peer_stale || log "cannot update $runtime/peer-stale"
+}
+
+correct_peer_stale() {
+	read_state || return
+	must_correct_peer_stale || return 0
+	if [ -n "$peer_stale" ]; then forget peer-stale; else true >"$runtime/peer-stale"; fi
 }
 
 # The former primary may leave before the next monitor, as it does for a reboot.

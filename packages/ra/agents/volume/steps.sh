@@ -241,7 +241,7 @@ converge() {
 	update_configuration
 	refresh_quorum_mode
 	note_shared_position
-	note_peer_in_sync
+	note_peer_state
 	advance || return 0
 	schedule_comparison
 	publish

@@ -168,6 +168,34 @@ describe('a primary that loses its disk while it has the record', () => {
     expect([node.run('stop').code, node.cluster.holder]).toEqual([0, 'n1']);
   });
 
+  test('keeps the record although a slow monitor had seen both disks in sync before the claim', () => {
+    const runtime = 'run/resource-agents/volume-wiki';
+    // The fence-peer handler begins its claim during the monitor, and has finished it when the monitor gets the lock.
+    const node = primary()
+      .advanceClock(60)
+      .before('corosync-quorumtool *', {
+        drbd: disconnected,
+        cluster: recordFor('n1'),
+        shell: `: >${runtime}/peer-stale`,
+      })
+      .before('flock *', { shell: `rm -f ${runtime}/shared-position` });
+    expect(node.run('monitor').calls).toContainEqual(expect.stringMatching(/^corosync-quorumtool/u));
+    expect([node.clearHooks().set({ drbd: diskless }).run('monitor').code, node.cluster.holder]).toEqual([9, 'n1']);
+  });
+
+  test('keeps the record if the link fails while a monitor notes that both disks are in sync', () => {
+    const node = reconnected().set({ drbd: inSync });
+    node.before('flock *', { drbd: disconnected }, { last: 1 }).run('monitor');
+    expect([node.clearHooks().set({ drbd: diskless }).run('monitor').code, node.cluster.holder]).toEqual([9, 'n1']);
+  });
+
+  test('keeps the record if the peer had refused an earlier resynchronization', () => {
+    const node = reconnected();
+    expect(node.handler('before-resync-source').code).toBe(0);
+    expect(node.set({ drbd: { ...disconnected, peerDisk: 'Inconsistent' } }).run('monitor').code).toBe(8);
+    expect([node.set({ drbd: diskless }).run('monitor').code, node.cluster.holder]).toEqual([9, 'n1']);
+  });
+
   test('hands over after a resynchronization that no monitor has seen', () => {
     const node = reconnected();
     expect(node.handler('before-resync-source').code).toBe(0);

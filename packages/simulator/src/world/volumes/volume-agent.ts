@@ -163,6 +163,13 @@ export class VolumeAgent {
     if (device?.backing !== undefined && isPeerCurrent(device))
       this.#sharedPosition = device.role === 'Primary' ? positionOf(device.backing) : undefined;
     if (device?.disk === 'UpToDate' && isPeerCurrent(device)) this.#isPeerStale = false;
+    if (
+      device?.disk === 'UpToDate' &&
+      device.role === 'Primary' &&
+      !device.isSuspended &&
+      device.connection !== 'Connected'
+    )
+      this.#isPeerStale = true;
     const facts = yield* this.#advance();
     if (facts !== undefined) yield* this.#publish(facts);
   }

@@ -19,7 +19,7 @@ export interface VolumeFacts extends Readonly<DeviceState> {
   readonly hasSharedPosition?: boolean;
   /** The last writes before the peer left have not been compared with its copy yet. */
   readonly isUnconfirmed?: boolean;
-  /** This node has claimed the record, and has not begun a resynchronization or been in sync since. */
+  /** This node has claimed the record or lost its peer, and has not begun a resynchronization or been in sync since. */
   readonly isPeerStale?: boolean;
   readonly isComparing?: boolean;
   /** DRBD knows of blocks that differ from the peer's. */
