@@ -251,12 +251,15 @@ describe('a node that requests its own fencing', () => {
 
   describe('and whose successor asks before the executor has confirmed it', () => {
     /** alpha is off. Its executor, beta, still receives its last heartbeats, and delta no longer does. */
-    function askedEarly(): VirtualFencers {
+    function askedEarly(isReportDelayed = false): VirtualFencers {
       const fencers = cluster(power('fence_quick', { pcmk_host_list: 'alpha' }));
       fencers.give('alpha', { type: 'fence', requestId: 'own', target: 'alpha', ...reboot });
       fencers.runFor(500);
       fencers.remove('alpha');
+      // Nothing is delivered between the loss of the sequencer and the next view.
+      if (isReportDelayed) fencers.cut.add('beta>delta');
       fencers.runFor(2000);
+      fencers.cut.clear();
       const view = { type: 'membersChanged', members: ['beta', 'delta'], isQuorate: true } as const;
       fencers.give('beta', { ...view, heard: ['alpha'] });
       fencers.give('delta', view);
@@ -265,8 +268,8 @@ describe('a node that requests its own fencing', () => {
       return fencers;
     }
 
-    test('is powered off only once', () => {
-      const fencers = askedEarly();
+    test.for([false, true])('is powered off only once (the report that it is off is delayed: %s)', (isDelayed) => {
+      const fencers = askedEarly(isDelayed);
       fencers.members(['beta', 'delta']);
       expect(fencers.answer('again')).toMatchObject({ outcome: 'ok', executor: 'beta' });
       fencers.run();

@@ -228,8 +228,9 @@ export class Requests {
   }
 
   /**
-   * Whether a member has powered off a previous DC at that DC's request, and is about to confirm it. The operation then
-   * waits for the confirmation, for at most `placeWaitMs`, so that it does not reset a machine that is booting.
+   * Whether a member has begun to power off a previous DC at that DC's request. The operation then waits for the
+   * confirmation, for at most `placeWaitMs`, so that it does not reset a machine that is booting. The report that the
+   * machine is off may arrive just as late, because that DC was usually the sequencer.
    */
   #expectsConfirmation({ target, client }: Pick<Fence, 'target' | 'client'>): boolean {
     const { powerOns } = this.#provider();
@@ -238,8 +239,8 @@ export class Requests {
       powerOns.all().some((record) => {
         const event = this.#context.history.get(record.operation);
         const isUnconfirmed = event !== undefined && event.state !== 'ok' && sameName(event.originator, target);
-        const isOff = record.state === 'due' && sameName(record.target, target);
-        return isOff && isUnconfirmed && this.#context.isMember(record.owner);
+        const isActing = (record.state === 'switchingOff' || record.state === 'due') && sameName(record.target, target);
+        return isActing && isUnconfirmed && this.#context.isMember(record.owner);
       })
     );
   }
