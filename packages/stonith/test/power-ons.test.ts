@@ -274,6 +274,17 @@ describe('a node that requests its own fencing', () => {
       expect(fencers.answer('again')).toMatchObject({ outcome: 'ok', executor: 'beta' });
       fencers.run();
       expect(fencers.actions).toEqual(['fence_quick off alpha @beta', 'fence_quick on alpha @beta']);
+      // A second operation would interrupt the power-on.
+      expect(fencers.fencer('beta').history()).toHaveLength(1);
+    });
+
+    test('is not powered off again if it rejoins meanwhile', () => {
+      const fencers = askedEarly();
+      fencers.members(['alpha', 'beta', 'delta']);
+      fencers.giveAll({ type: 'memberJoined', node: 'alpha', incarnation: 2, isConflictFree: true });
+      expect(fencers.answer('again')).toMatchObject({ outcome: 'refused' });
+      fencers.run();
+      expect(fencers.actions.filter((line) => line.includes(' off '))).toHaveLength(1);
     });
 
     test('is fenced again if the confirmation does not arrive', () => {

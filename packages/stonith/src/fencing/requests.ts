@@ -32,6 +32,8 @@ const placeTimer = 'stonith/place/';
  */
 const remoteWaitMs = ({ timeoutMs }: Fence): number => Math.max(1000, 3 * timeoutMs);
 
+/** Maximum wait for the confirmation of a previous DC's own fencing. */
+const confirmationWaitMs = 1000;
 const postponedTimer = 'stonith/postponed/';
 
 interface Begun extends Pick<Fence, 'target' | 'action'> {
@@ -55,7 +57,7 @@ export class Requests {
   #outlived: readonly string[] = [];
   /** Requests queued because concurrent fencing is disabled. */
   #queue: readonly Fence[] = [];
-  /** Operators' power-off requests that wait for a power-on in progress, by request id. */
+  /** Requests that wait for a power-on in progress or for a confirmation, by request id. */
   readonly #postponed = new Map<string, Fence>();
   readonly #failedAttempts = new FailedAttempts();
 
@@ -65,24 +67,47 @@ export class Requests {
     this.#makeId = idMaker(context.options.random);
   }
 
-  /**
-   * A device may take a while to execute `on`, and reports "off" until then. An operator's `off` would succeed without
-   * doing anything, and the machine would boot afterwards, so it waits. Automatic fencing never does.
-   */
   request(input: Fence): void {
-    const { requestId, target, action, isManual, timeoutMs } = input;
-    if (isManual !== true || action !== 'off' || !this.#provider().powerOns.isDue(target)) {
+    const { requestId, timeoutMs } = input;
+    const isWaitingForOn = this.#awaitsPowerOn(input);
+    if (!isWaitingForOn && !this.#awaitsConfirmation(input)) {
       this.#fence(input);
       return;
     }
     this.#postponed.set(requestId, input);
-    this.#context.emit({ type: 'startTimer', id: `${postponedTimer}${requestId}`, delayMs: timeoutMs });
+    const delayMs = isWaitingForOn ? timeoutMs : confirmationWaitMs;
+    this.#context.emit({ type: 'startTimer', id: `${postponedTimer}${requestId}`, delayMs });
   }
 
-  /** Continues the requests whose power-on has ended. Must be called at the end of each step. */
+  /**
+   * A device may take a while to execute `on`, and reports "off" until then. An operator's `off` would succeed without
+   * doing anything, and the machine would boot afterwards, so it waits. Automatic fencing never does.
+   */
+  #awaitsPowerOn({ target, action, isManual }: Fence): boolean {
+    return isManual === true && action === 'off' && this.#provider().powerOns.isDue(target);
+  }
+
+  /**
+   * Whether a member has begun to power off a previous DC at that DC's request. A second operation would reset the machine
+   * while it boots. The wait ends as soon as the target is heard again, so that its return can still cancel the fencing.
+   */
+  #awaitsConfirmation({ target, action, client }: Fence): boolean {
+    const { history, isQuorate } = this.#context;
+    if (client !== 'te' || action === 'on' || !isQuorate || this.#context.isAlive(target)) return false;
+    const { powerOns } = this.#provider();
+    return powerOns.all().some((record) => {
+      const event = history.get(record.operation);
+      const isUnconfirmed = event !== undefined && event.state !== 'ok' && sameName(event.originator, target);
+      // If that DC was the sequencer, the report that it is off arrives as late as the confirmation.
+      const isActing = (record.state === 'switchingOff' || record.state === 'due') && sameName(record.target, target);
+      return isActing && isUnconfirmed && this.#context.isMember(record.owner);
+    });
+  }
+
+  /** Continues the requests that have nothing left to wait for. Must be called at the end of each step. */
   resumePostponed(): void {
-    for (const { requestId, target } of this.#postponed.values())
-      if (!this.#provider().powerOns.isDue(target)) this.#resume(requestId);
+    for (const input of this.#postponed.values())
+      if (!this.#awaitsPowerOn(input) && !this.#awaitsConfirmation(input)) this.#resume(input.requestId);
   }
 
   #resume(requestId: string): void {
@@ -221,37 +246,14 @@ export class Requests {
     this.#context.emit({ type: 'startTimer', id: `${placeTimer}${id}`, delayMs: placeWaitMs });
   }
 
-  /** Called when an operation's announcement has been delivered with no equivalent one before it. */
+  /** Starts an operation once its announcement has been delivered with no equivalent one before it. */
   placed(id: string): void {
-    const request = this.#operations.get(id)?.request;
-    if (request !== undefined && !this.#expectsConfirmation(request)) this.#start(id);
-  }
-
-  /**
-   * Whether a member has begun to power off a previous DC at that DC's request. The operation then waits for the
-   * confirmation, for at most `placeWaitMs`, so that it does not reset a machine that is booting. The report that the
-   * machine is off may arrive just as late, because that DC was usually the sequencer.
-   */
-  #expectsConfirmation({ target, client }: Pick<Fence, 'target' | 'client'>): boolean {
-    const { powerOns } = this.#provider();
-    return (
-      client === 'te' &&
-      powerOns.all().some((record) => {
-        const event = this.#context.history.get(record.operation);
-        const isUnconfirmed = event !== undefined && event.state !== 'ok' && sameName(event.originator, target);
-        const isActing = (record.state === 'switchingOff' || record.state === 'due') && sameName(record.target, target);
-        return isActing && isUnconfirmed && this.#context.isMember(record.owner);
-      })
-    );
-  }
-
-  #start(id: string): void {
     if (!this.#unplaced.delete(id)) return;
     this.#context.emit({ type: 'stopTimer', id: `${placeTimer}${id}` });
     this.#operations.get(id)?.begin();
   }
 
-  /** Merges local operations that have not started into an equivalent remote one that came first. */
+  /** Merges local operations that have not started into an equivalent remote one that was announced first. */
   #giveWayTo({ target, action, originator }: FencingEvent): void {
     for (const { request } of this.#operations.values()) {
       const { id } = request;
@@ -460,7 +462,7 @@ export class Requests {
       return true;
     }
     if (id.startsWith(placeTimer)) {
-      this.#start(id.slice(placeTimer.length));
+      this.placed(id.slice(placeTimer.length));
       return true;
     }
     for (const operation of this.#operations.values()) {
@@ -495,7 +497,6 @@ export class Requests {
       return;
     }
     this.#context.ended(event);
-    if (this.#context.confirmations.of(event.target, this.#context.now) === event) this.#giveWayTo(event);
     this.#context.emit({ type: 'stopTimer', id: `${remoteTimer}${event.id}` });
     const { outcome = 'failed', devices, executor, reason, setbacks } = event;
     for (const fence of this.#take(event.id)) {
