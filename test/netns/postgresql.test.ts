@@ -67,6 +67,35 @@ describe('the PostgreSQL pair', { ...skipIf(tooSlow, noPair), timeout }, () => {
     await until('the file is used', async () => (await pair.sql(standby, 'SHOW work_mem')) === '5MB', timeout, 500);
   });
 
+  test('fails over to a standby that has lost one database, keeps the other copy, and repairs it on request', async () => {
+    await using pair = await PostgresqlPair.open();
+    const { primary, standby } = await pair.expectRedundancy();
+    await pair.sql(primary, 'CREATE DATABASE other');
+    const oid = await pair.sql(primary, "SELECT oid FROM pg_database WHERE datname = 'other'");
+    const directory = `${data}/base/${oid}`;
+    const loseDatabase = async (): Promise<void> => {
+      const isTracked = `grep -q base/${oid}/ /var/lib/pgsql/systole-pgsql/databases`;
+      await pair.sh(standby, `until ${isTracked}; do sleep 1; done; rm -r ${directory}`);
+      await pair.untilReplication(standby, /broken.*lost the database files.*postgresql rejoin/);
+    };
+
+    await loseDatabase();
+    expect(await pair.lab.trySystole(primary, ['resource', 'move', 'database', standby])).toMatchObject({ code: 1 });
+    expect(await pair.lab.systole(standby, '--force', 'postgresql', 'rejoin')).toContain('is the synchronous standby');
+    await pair.expectRedundancy(primary);
+    await pair.untilReplication(standby, /in-sync/);
+    expect(await pair.lab.trySystole(standby, ['--force', 'postgresql', 'rejoin'])).toMatchObject({ code: 1 });
+
+    await loseDatabase();
+    await pair.lab.systole(primary, 'configure', 'property', 'fencing-action=off');
+    await pair.lab.powerOff(primary);
+    await pair.expectNoLoss();
+    await pair.untilPrints(standby, 'status', /has lost files of tables/);
+    await pair.cluster.boot(primary);
+    await pair.untilReplication(primary, /in-sync|streaming from|broken.*has lost files/);
+    expect(await pair.sh(primary, `cat ${directory}/PG_VERSION`)).toContain('15');
+  });
+
   test('reports an outage, and keeps its roles, while both servers reject all clients', async () => {
     await using pair = await PostgresqlPair.open();
     await pair.expectRedundancy();

@@ -68,6 +68,7 @@ tend_standby() {
 	fi
 	[ "$own_status" != 'STREAMING|SYNC' ] || clear_flag hung copy-after
 	if is_eligible; then
+		! cause=$(database_loss) || replay_state=broken replay_cause=$cause
 		offer_promotion
 		report_replication "${replay_state:-in-sync}" "${replay_lag:-}" "${replay_cause:-}"
 		has_flag offline || ${needs_repair:-false} || { [ "$own_status" = 'STREAMING|SYNC' ] && ! is_marked following; } || return 0
@@ -182,7 +183,6 @@ prepare_promotion() {
 		finish_replay
 	fi || return
 	check_databases || { obstacle=$damage && return 1; }
-	[ "$own_status" != FORCED ] || forget_databases || { obstacle="it cannot update the markers in $disk_dir" && return 1; }
 }
 
 agent_promote() {
@@ -210,6 +210,8 @@ agent_promote() {
 	set_flag promoted
 	promote_server || fail "the promotion failed: $(exit_cause FATAL)" || return
 	! is_marked restoring || { unmark restoring && reload_settings; }
+	# A database that is still lost when this server becomes a standby again is detected again.
+	[ ! -L "$loss_record" ] || rm -f "$loss_record"
 	start_job checkpoint
 	offer_promotion
 	report_replication ''

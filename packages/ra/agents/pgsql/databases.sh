@@ -8,6 +8,8 @@
 database_record=$disk_dir/databases
 # A symbolic link to the lost directory. It stays if the directory returns, because replay may have continued without it.
 loss_record=$disk_dir/lost-database
+# Lower numbers are reserved for the objects that initdb creates.
+first_user_oid=16384
 
 # DROP DATABASE deletes the row, which sets xmax, and then the directory, before it commits.
 database_query="SELECT CASE dattablespace WHEN 1663 THEN 'base' ELSE 'pg_tblspc/' || dattablespace || '/PG_' ||
@@ -61,20 +63,39 @@ is_subject_to_database_check() {
 }
 
 # Whether this standby is known to have lost a database. Sets `damage` for the operator.
-is_damaged() {
+has_lost_database() {
 	[ -L "$loss_record" ] && is_subject_to_database_check && damage="it has lost the database files in $(readlink "$loss_record")"
 }
 
-# Fails if this standby has lost a database. It then stops streaming, so the primary excludes it and continues alone.
+# Whether any remaining database has a table that initdb did not create.
+has_user_tables() {
+	for path in "$data"/base/*/[1-9]????* "$data"/pg_tblspc/*/PG_*/*/[1-9]????*; do
+		! is_number "${path##*/}" || [ "${path##*/}" -lt $first_user_oid ] || [ ! -e "${path%/*}/PG_VERSION" ] || return 0
+	done
+	return 1
+}
+
+# Whether a promotion would do more harm than good: this standby has nothing left to serve, or it would serve a database whose
+# directory was absent during replay. With any other loss, it remains the last resort for the other databases.
+is_damaged() {
+	has_lost_database && { [ -e "$loss_record/PG_VERSION" ] || ! has_user_tables; }
+}
+
+# Prints the loss and its remedy.
+database_loss() {
+	has_lost_database && echo "$damage; check its disk, then run \"systole postgresql rejoin\" on $self"
+}
+
+# Records a new loss. Fails if this standby is damaged. It then stops streaming, so the primary excludes it and continues alone.
 check_databases() {
-	if ! is_damaged; then
+	if ! has_lost_database; then
 		# A rewind or a swap may begin during the check.
 		is_subject_to_database_check && track_databases && [ -n "$lost_database" ] && has_database || return 0
 		ln -sfn "$data/$lost_database" "$loss_record" && sync "$disk_dir"
-		damage="it has lost the database files in $data/$lost_database"
-		note "this standby cannot be promoted, because $damage"
-		report_replication broken '' "$damage"
+		note "this standby has lost the database files in $data/$lost_database"
+		report_replication broken '' "$(database_loss)"
 	fi
+	is_damaged || return 0
 	! is_marked following || { unmark following && reload_settings; }
 	return 1
 }

@@ -7,7 +7,7 @@ is_current() {
 }
 
 # decide_eligibility STATUS DATA RELIABILITY: whether this node may be promoted.
-#   DATA         intact, replaced (outside the cluster), damaged (a database is lost), missing or rewinding
+#   DATA         intact, replaced (outside the cluster), damaged (see is_damaged), missing or rewinding
 #   RELIABILITY  reliable or unreliable: whether STATUS can be outdated
 decide_eligibility() {
 	case $1,$2,$3 in

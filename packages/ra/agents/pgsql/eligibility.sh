@@ -219,7 +219,7 @@ may_resume() {
 
 # Publishes the promotion score of an eligible node.
 offer_promotion() {
-	if has_flag hung || [ "${replay_state:-}" = broken ] || impairment >/dev/null; then
+	if has_flag hung || [ "${replay_state:-}" = broken ] || has_lost_database || impairment >/dev/null; then
 		set_score "$self" $last_resort_score
 	elif [ "$own_status" = 'STREAMING|SYNC' ]; then
 		set_score "$self" $standby_score

@@ -216,7 +216,7 @@ follow_primary() {
 	if [ "$own_status" = REJOIN ]; then
 		copy_primary 'an operator has added or rejoined it'
 	elif is_damaged; then
-		report_replication broken '' "$damage; check its disk, then run \"systole postgresql rejoin\" on $self"
+		report_replication broken '' "$(database_loss)"
 	elif ! has_usable_data || ! read_control_file; then
 		copy_primary "${storage_problem:-it has no usable data}"
 	elif [ "$system_id" != "$primary_id" ]; then

@@ -388,9 +388,13 @@ describe('directories', () => {
 describe('database directories', () => {
   const noLogin = { refusal: 'database "postgres" does not exist' };
 
-  /** Adds a second database, and lets a monitor see it. */
+  const table = 'data/base/5/16384';
+
+  /** Adds a second database, which has the only user table, and lets a monitor see it. */
   function withDatabase(machine = standby().withServer()): Machine {
     machine.write('data/base/16400/PG_VERSION', '15\n');
+    machine.move(table, 'data/base/16400/16384');
+    machine.write('data/base/5/13391', 'a catalog');
     machine.set({ database_oids: '5 16400' });
     machine.act('monitor');
     return machine;
@@ -406,7 +410,7 @@ describe('database directories', () => {
     machine.remove(`data/${path}`);
     machine.set(state);
     machine.perform('monitor');
-    expect(machine.report).toBe(`broken: it has lost the database files in ${machine.path(`data/${path}`)}`);
+    expect(machine.report).toContain(`broken: it has lost the database files in ${machine.path(`data/${path}`)};`);
     expect(machine.attribute('n1', 'master-db')).toBe('none');
     expect(machine.settings).toContain("primary_conninfo = ''");
     machine.setAttribute('n1', 'db-data-status', 'DISCONNECT');
@@ -425,6 +429,39 @@ describe('database directories', () => {
     expectRefused(machine, 'it has lost the database files in');
   });
 
+  test('a standby that has tables in another database keeps streaming, as the last resort', () => {
+    const machine = withDatabase();
+    machine.write(table, 'rows');
+    machine.remove('data/base/16400');
+    machine.perform('monitor', 'follow', 'monitor');
+    expect(machine.report).toMatch(/^broken: it has lost the database files in .*16400;.*postgresql rejoin/u);
+    expect(machine.attribute('n1', 'master-db')).toBe('1');
+    expect(machine.settings).not.toContain("primary_conninfo = ''");
+    expect(machine.perform('stop', 'start').attribute('n1', 'master-db')).toBe('1');
+    machine.perform('promote').act('report');
+    expect(machine.attribute('n1', 'db-lost-files')).toBe('base/16400/PG_VERSION');
+  });
+
+  test.for([
+    ['is broken again', '5 16400', /^broken: it has lost/u],
+    ['is in sync if that database has been dropped', '5', /^in-sync$/u],
+  ] as const)('a standby that was promoted without a database, and then demoted, %s', ([, oids, report]) => {
+    const machine = withDatabase();
+    machine.write(table, 'rows');
+    machine.remove('data/base/16400');
+    machine.perform('monitor', 'promote').set({ database_oids: oids });
+    machine.act('monitor');
+    machine.perform('demote', 'stop').setAttribute('n1', 'db-data-status', sync);
+    machine.setAttribute('n2', 'db-data-status', 'LATEST');
+    expect(machine.perform('start', 'monitor').report).toMatch(report);
+  });
+
+  test('tables that replay has re-created in a lost directory do not count', () => {
+    const machine = withDatabase();
+    machine.remove('data/base/16400/PG_VERSION');
+    expectRefused(machine, 'it has lost the database files in');
+  });
+
   test('a standby that cannot start without them stays stopped, and names the remedy', () => {
     const machine = withDatabase().perform('stop');
     machine.remove('data/base');
@@ -435,6 +472,7 @@ describe('database directories', () => {
 
   test('a directory that returns is not trusted, unless an operator forces the promotion', () => {
     const machine = withDatabase();
+    machine.write(table, 'rows');
     machine.move('data/base/16400', 'elsewhere');
     machine.perform('monitor').move('elsewhere', 'data/base/16400');
     expectRefused(machine, 'it has lost the database files in');

@@ -79,7 +79,7 @@ check(
         ['LATEST,intact,reliable', 'LATEST,intact,*'],
       ],
     },
-    'only an operator promotes a node that has lost a database': {
+    'only an operator promotes a damaged node': {
       when: (one) => one.succeeds && one.damaged === 'yes',
       must: (one) => one.own_status === 'FORCED',
       defects: [['data_state=damaged', 'data_state=intact']],

@@ -9,7 +9,7 @@ import { commit, liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
 import { awaitPrimary, awaitStandby } from './await-role.ts';
-import { attributeOf, findPair, isCurrent, type Pair, primaryOf, setDataStatus } from './pair.ts';
+import { attributeOf, findPair, isCurrent, type Pair, primaryOf, replicationOf, setDataStatus } from './pair.ts';
 
 interface Situation {
   readonly cib: Cib;
@@ -105,14 +105,16 @@ export async function promote(context: Context, args: readonly string[]): Promis
   );
 }
 
-function decideRejoin({ report, draft, pair }: Situation): string {
+function decideRejoin({ cib, report, draft, pair }: Situation): string {
   const { self, peer } = pair;
   if (primaryOf(report, pair) !== peer || attributeOf(draft, pair, peer, 'data-status') !== 'LATEST')
     throw new SystoleError(
       'refused',
       `${peer} is not running as the primary, so ${self} may have the only current data`,
     );
-  if (isCurrent(draft, pair, self)) throw new SystoleError('refused', `${self} is already a synchronous standby`);
+  // A standby that has lost a database may still be streaming.
+  if (isCurrent(draft, pair, self) && replicationOf(cib, pair)?.startsWith('broken') !== true)
+    throw new SystoleError('refused', `${self} is already a synchronous standby`);
   setDataStatus(draft, pair, self, 'REJOIN');
   return `${pair.server.data} on ${self} will be replaced with a copy from ${peer}. Transactions that only ${self} has will be lost.`;
 }
