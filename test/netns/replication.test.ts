@@ -70,7 +70,8 @@ test('a broken replica is reported, alerted and waited for', options, async () =
 
   const standby = lab.trySystole('n1', ['--wait', 'node', 'standby', 'n1']);
   await replicate('n2', 'in-sync');
-  expect((await standby).code).toBe(0);
+  const drained = await standby;
+  expect(drained.code, drained.stderr).toBe(0);
   await shows(/Promoted +n2/);
 
   await replicate('n3', 'in-sync');

@@ -168,8 +168,8 @@ end_forced_promotion() {
 
 vote() {
 	if may_be_promoted; then
-		report_replication in-sync
 		if is_promotion_forced; then set_score $primary_score; else set_score $replica_score; fi
+		report_replication in-sync
 	else
 		set_score -INFINITY
 		override="systole node attribute $self set $name-data-status FORCED"
