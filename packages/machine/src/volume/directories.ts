@@ -17,8 +17,9 @@ import {
 import { dirname } from 'node:path';
 import type { Ownership } from '@systole/api';
 import type { DataDirectories, GuardedUnits } from '@systole/procedures/task';
+import { parentsOf } from '../system/parents.ts';
 import { attempt, ifPresent, run } from './programs.ts';
-import { isEmpty, isPrepared, parentsOf } from './survey.ts';
+import { isEmpty, isPrepared } from './survey.ts';
 
 export function syncDirectory(path: string): void {
   const descriptor = openSync(path, 'r');

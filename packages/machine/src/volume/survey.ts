@@ -1,9 +1,10 @@
 /** Reports whether this machine can hold a copy of a volume, and what the service's directories contain. It changes nothing. */
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statfsSync, statSync } from 'node:fs';
 import { release } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { join, relative } from 'node:path';
 import type { DirectoryFacts, StorageSurvey, StorageSurveyRequest } from '@systole/api';
 import { defined } from '@systole/kernel';
+import { parentsOf } from '../system/parents.ts';
 import { attachedDisks, inspectDisk, spareDisks } from './disks.ts';
 import { attempt, ifPresent, isInstalled } from './programs.ts';
 import { mounts, type OpenFile, openFiles, writersOf } from './usage.ts';
@@ -52,10 +53,6 @@ const accountsIn = (file: string): Readonly<Record<string, number>> =>
       Number(id),
     ]),
   );
-
-/** The directories above a path, from the top down, without the root. */
-export const parentsOf = (path: string): readonly string[] =>
-  dirname(path) === '/' ? [] : [...parentsOf(dirname(path)), dirname(path)];
 
 export const isEmpty = (path: string): boolean => ifPresent(() => readdirSync(path).length) === 0;
 

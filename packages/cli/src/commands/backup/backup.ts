@@ -4,6 +4,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import process from 'node:process';
 import { emptyCib, exportCib } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
+import { parentsOf } from '@systole/machine/system/parents';
 import { parse } from 'yaml';
 import type { Context } from '../../shell/context.ts';
 import { nodeFilePath } from '../../shell/node-file.ts';
@@ -65,10 +66,6 @@ function collectFiles(context: Context, path: string, settings: string, output: 
 
 /** The directories on the paths to the files, whose modes may be all that protects them. Parents come first. */
 function directoriesOf(files: readonly ArchivedFile[], directory: string): readonly ArchivedEntry[] {
-  const parentsOf = (path: string): readonly string[] => {
-    const parent = dirname(path);
-    return parent === path || parent === '/' ? [] : [...parentsOf(parent), parent];
-  };
   const bases = { settings: directory, secrets: secretsDirectory, absolute: '/' };
   const entries = [{ place: 'settings', path: 'systole.yaml' } as const, ...files].flatMap(({ place, path }) =>
     parentsOf(path).map((parent) => [join(bases[place], parent), { place, path: parent }] as const),

@@ -1,8 +1,8 @@
 /** Tests whether the user of a service may enter its working directory. */
 import { readFile, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { ignoreCodes } from '@systole/kernel';
 import { type UserIds, userIds } from '@systole/linux/system/cluster-user';
+import { parentsOf } from '@systole/machine/system/parents';
 import { runFile } from '@systole/machine/system/run-file';
 
 /** An attempt starts a process. It is repeated because groups and ACLs may change without a change of the modes. */
@@ -44,9 +44,6 @@ const system: AccessSources = {
     ),
 };
 
-const withParents = (path: string): readonly string[] =>
-  dirname(path) === path ? [path] : [path, ...withParents(dirname(path))];
-
 export class DirectoryAccess {
   readonly #sources: AccessSources;
   readonly #attempts = new Map<string, { readonly at: number; readonly stamp: string; readonly isDenied: boolean }>();
@@ -60,7 +57,7 @@ export class DirectoryAccess {
     const ids = userIds(user, await this.#sources.readPasswd());
     if (ids === undefined) return false;
     const restricted: Permissions[] = [];
-    for (const path of withParents(directory)) {
+    for (const path of [...parentsOf(directory), directory]) {
       const found = await this.#sources.permissionsOf(path);
       if (found === undefined) return false;
       const { mode, uid, gid } = found;

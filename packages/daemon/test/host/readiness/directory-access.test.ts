@@ -1,4 +1,6 @@
-import { expect, test } from 'vitest';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { needs, skipIf } from '../../../../../test/support/needs.ts';
 import { DirectoryAccess } from '../../../src/host/readiness/directory-access.ts';
 
 /** /srv has these permissions, and all other directories are open. */
@@ -36,4 +38,14 @@ test('changed permissions are tried immediately', async () => {
   expect(await isDeniedAt(0)).toBe(true);
   Object.assign(state, { mode: 0o750, isDenied: false });
   expect(await isDeniedAt(1)).toBe(false);
+});
+
+test.for([
+  [0o750, true],
+  [0o705, false],
+] as const)('mode %i is tried as a real user', skipIf(needs('root', 'setpriv').unmet), async ([mode, isDenied]) => {
+  const directory = mkdtempSync('/tmp/systole-access-');
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  chmodSync(directory, mode);
+  expect(await new DirectoryAccess().isDenied('nobody', directory, 0)).toBe(isDenied);
 });
