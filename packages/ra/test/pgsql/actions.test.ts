@@ -410,7 +410,8 @@ describe('database directories', () => {
     machine.remove(`data/${path}`);
     machine.set(state);
     machine.perform('monitor');
-    expect(machine.report).toContain(`broken: it has lost the database files in ${machine.path(`data/${path}`)};`);
+    const remedy = 'check its disk, then run "systole postgresql rejoin" on n1';
+    expect(machine.report).toBe(`broken: it has lost the database files in ${machine.path(`data/${path}`)}; ${remedy}`);
     expect(machine.attribute('n1', 'master-db')).toBe('none');
     expect(machine.settings).toContain("primary_conninfo = ''");
     machine.setAttribute('n1', 'db-data-status', 'DISCONNECT');
