@@ -97,7 +97,7 @@ export interface ClusterSettings {
   /** How kernels report that part of a service has exited. If absent, only the next monitor detects it. */
   readonly hints?: HintKind;
   readonly resources: readonly ResourceSettings[];
-  /** `rsc_defaults allow-duplicates=true`, which fence devices inherit too. All `resources` must allow duplicates. */
+  /** `rsc_defaults allow-duplicates=true`, which fence devices inherit too. Resources with state opt out. */
   readonly duplicatesByDefault?: boolean;
   /** Resources have `self-healing` instead of a `failure-timeout`. */
   readonly selfHealing?: boolean;
