@@ -4,7 +4,7 @@
 commit=$(git rev-parse --short=12 --quiet --verify "${COMMIT:-HEAD}^{commit}") ||
   { echo "\"${COMMIT:-HEAD}\" is not a commit of this repository. Check the variable COMMIT." >&2 && exit 64; }
 results=${SYSTOLE_CI_COPY_RESULTS:-$PWD/.ci/results}
-node=node_modules/.bin/node
+node=node
 export TEST_TIER=full
 unset COMMIT RECORD TEST_SEED
 

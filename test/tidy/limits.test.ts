@@ -31,7 +31,7 @@ function bound(path: string): unknown {
 
 type Votes = Readonly<Record<string, { readonly maximum: number }>>;
 /** The key pattern of a record that accepts any name. */
-const anyName = '^.*$';
+const anyName = String.raw`^[\s\S]*$`;
 
 const inUnit = (bytes: number): string => (bytes >= 1024 * 1024 ? `${bytes / 1024 / 1024} MiB` : `${bytes / 1024} KiB`);
 

@@ -1,5 +1,5 @@
 /** Random configuration changes and agent failures while resources are running. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { StartedServices } from '../support/started-services.ts';
 

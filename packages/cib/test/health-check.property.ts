@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { parseHealthCheck } from '@systole/ra/health-check-attribute';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { perform } from '../../ra/checks/perform.ts';
 import { healthCheck } from '../src/options/health-check-type.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MAX_XML_DEPTH } from '../src/xml/element.ts';
 import { parsePlain } from '../src/xml/plain.ts';

@@ -16,7 +16,7 @@ import {
 } from '@systole/cib';
 import { clusterOptionsOf } from '@systole/language/model/cluster-options';
 import { fromConfiguration } from '@systole/language/model/items';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readClusterState } from '../../../test/support/engine.ts';
 import { featureSet } from '../../crm/src/contract/feature-set.ts';

@@ -2,7 +2,7 @@
  * Under any sequence of faults, no kernel starts a lockspace while a machine outside its membership may still write.
  * Once all nodes are back, every mount makes progress.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Cluster, membersOf } from './cluster.ts';
 

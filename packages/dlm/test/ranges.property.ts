@@ -1,5 +1,5 @@
 /** Compares byte-range locks with a model that tracks each byte. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { close, conflict, type FileRanges, lock, noRanges, unlock } from '../src/ranges.ts';
 

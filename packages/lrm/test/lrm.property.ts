@@ -1,5 +1,5 @@
 /** Invariants of the LRM under any interleaving of requests, results, cancellations and daemon crashes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { endedOf, execute, VirtualHost } from './virtual-host.ts';
 

@@ -1,7 +1,7 @@
 /** Properties of every decision, checked on random clusters with many constraints and failures. */
 import { type Cib, importCib } from '@systole/cib';
 import { type Decision, type Instance, type Node, type TransitionAction } from '@systole/pe';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { schedule, simulate } from './support/checked.ts';
 import { randomCib } from './support/random-cib.ts';

@@ -1,5 +1,5 @@
 /** Invariants of fencing under failing devices, lost messages and membership changes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { FenceAction } from '../src/index.ts';
 import { type Agent, description, device, level, usualActions, VirtualFencers } from './virtual-fencers.ts';

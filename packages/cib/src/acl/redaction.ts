@@ -6,31 +6,29 @@ import { hidden, maskValue, secretNamePattern as secretName, withoutValues } fro
 
 export function withoutSecrets(text: string, known: readonly string[] = []): string {
   // Known values first: a pattern would cut one that contains a space in two.
-  return (
-    withoutValues(text, known)
-      .replace(new RegExp(`(name="${secretName}"[^>]*?\\svalue=")[^"]*`, 'gi'), `$1${hidden}`)
-      .replace(new RegExp(`(value=")[^"]*("[^>]*?\\sname="${secretName}")`, 'gi'), `$1${hidden}$2`)
-      .replace(
-        new RegExp(
-          `(\\\\*"name\\\\*":\\s*\\\\*"${secretName}\\\\*",\\s*\\\\*"value\\\\*":\\s*\\\\*")(?:[^"\\\\]|\\\\(?!"[,}]).)*`,
-          'gi',
-        ),
-        `$1${hidden}`,
-      )
-      .replace(new RegExp(`("${secretName}":\\s*")(?:[^"\\\\]|\\\\.)*`, 'gi'), `$1${hidden}`)
-      // `resource param db set passwd VALUE`, `configure set db.passwd VALUE`
-      .replace(
-        new RegExp(
-          `(\\bset ${secretName} )((?:"(?:[^"\\\\]|\\\\.)*"'[^']*')*"(?:[^"\\\\]|\\\\.)*"|'[^']*'|[^\\s"\\\\]+)`,
-          'gi',
-        ),
-        `$1${hidden}`,
-      )
-      .replace(
-        new RegExp(`(\\b${secretName}=)(\\\\?"(?:[^"\\\\]|\\\\[^"]|\\\\"(?=[^\\s,}]))*"?|'[^']*'|[^\\s"\\\\]+)`, 'gi'),
-        `$1${hidden}`,
-      )
-  );
+  return withoutValues(text, known)
+    .replace(new RegExp(`(name="${secretName}"[^>]*?\\svalue=")[^"]*`, 'gi'), `$1${hidden}`)
+    .replace(new RegExp(`(value=")[^"]*("[^>]*?\\sname="${secretName}")`, 'gi'), `$1${hidden}$2`)
+    .replace(
+      new RegExp(
+        `(\\\\*"name\\\\*":\\s*\\\\*"${secretName}\\\\*",\\s*\\\\*"value\\\\*":\\s*\\\\*")(?:[^"\\\\]|\\\\(?!"[,}]).)*`,
+        'gi',
+      ),
+      `$1${hidden}`,
+    )
+    .replace(new RegExp(`("${secretName}":\\s*")(?:[^"\\\\]|\\\\.)*`, 'gi'), `$1${hidden}`)
+    // `resource param db set passwd VALUE`, `configure set db.passwd VALUE`
+    .replace(
+      new RegExp(
+        `(\\bset ${secretName} )((?:"(?:[^"\\\\]|\\\\.)*"'[^']*')*"(?:[^"\\\\]|\\\\.)*"|'[^']*'|[^\\s"\\\\]+)`,
+        'gi',
+      ),
+      `$1${hidden}`,
+    )
+    .replace(
+      new RegExp(`(\\b${secretName}=)(\\\\?"(?:[^"\\\\]|\\\\[^"]|\\\\"(?=[^\\s,}]))*"?|'[^']*'|[^\\s"\\\\]+)`, 'gi'),
+      `$1${hidden}`,
+    );
 }
 
 /** `password: value` and `Authorization: Bearer value`, but not `/etc/passwd: busy` or `credentials: No such process`. */

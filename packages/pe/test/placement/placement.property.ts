@@ -25,11 +25,11 @@ const runs = { numRuns: 60 };
 describe('in every cluster', () => {
   test('the order of nodes and constraints in the configuration does not matter', () => {
     fc.assert(
-      fc.property(seeds, fc.infiniteStream(fc.nat()), (seed, stream) => {
+      fc.property(seeds, fc.iterator(fc.nat(), { minLength: Infinity }), (seed, stream) => {
         const cib = cibOf(seed, false);
         const shuffle = <T>(list: readonly T[]): readonly T[] =>
           list
-            .map((value) => ({ value, key: stream.next().value }))
+            .map((value) => ({ value, key: stream.next().value ?? 0 }))
             .toSorted((a, b) => a.key - b.key)
             .map(({ value }) => value);
         const { configuration } = cib;

@@ -42,7 +42,7 @@ async function verdict(instance = 'rules'): Promise<string> {
   const { code, stdout } = await tryRun([join(import.meta.dirname, '../../checks/bin/check-ipvs')], { environment });
   return `${code} ${stdout}`.trim();
 }
-const eventually = () => expect.poll(verdict, { timeout: 20_000, interval: 200 });
+const eventually = () => expect.poll(() => verdict(), { timeout: 20_000, interval: 200 });
 const slow = { timeout: 60_000 };
 
 test('the check fails while no real server passes, and when the checker hangs', slow, async () => {

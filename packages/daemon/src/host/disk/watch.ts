@@ -68,7 +68,7 @@ export class DiskWatch {
       });
       const watched: Watched = { disk, worker };
       worker.on('message', (message: FromWatchThread) => this.#handle(watched, message));
-      worker.on('error', (error) => events.died(error));
+      worker.on('error', (error: Error) => events.died(error));
       return watched;
     });
   }

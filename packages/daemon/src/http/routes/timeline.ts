@@ -14,7 +14,7 @@ const rowsMax = 1000;
 const levels = { info: ['info', 'warn', 'error'], warn: ['warn', 'error'], error: ['error'] } as const;
 
 /** @throws SystoleError if the parameter is not a non-negative number. */
-function numberIn(query: Readonly<Record<string, string>>, name: string): number | undefined {
+function numberIn(query: Readonly<Record<string, string | undefined>>, name: string): number | undefined {
   const text = query[name];
   if (text === undefined) return undefined;
   const value = text.trim() === '' ? Number.NaN : Number(text);

@@ -1,6 +1,6 @@
 /** Nodes with skewed clocks revoke sessions while they are partitioned, restart and lose messages. */
 import { revocationsMax } from '@systole/api';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { ConsolePeers, type KnownConsoles } from '../../../src/host/console/console-peers.ts';
 import type { SessionToken } from '../../../src/http/sessions/session-token.ts';
