@@ -190,8 +190,8 @@ class Run {
   }
 }
 
-test('never runs a resource twice, and converges to the configuration', () => {
-  fc.assert(
+test('never runs a resource twice, and converges to the configuration', async () => {
+  await fc.assert(
     fc.property(fc.array(move, { minLength: 2, maxLength: 25 }), (moves) => {
       const run = new Run();
       for (const one of moves) run.move(one);

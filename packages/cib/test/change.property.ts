@@ -17,8 +17,8 @@ const cibs: fc.Arbitrary<Cib> = fc
   )
   .map((tags) => ({ ...emptyCib, configuration: { ...emptyCib.configuration, tags } }));
 
-test('for any two CIBs, applying their diff gives the second, and its inverse restores the first', () => {
-  fc.assert(
+test('for any two CIBs, applying their diff gives the second, and its inverse restores the first', async () => {
+  await fc.assert(
     fc.property(cibs, cibs, (before, after) => {
       const change = diff(before, after);
       const there = applyChange(before, change);

@@ -44,10 +44,10 @@ test('a well-formed URL with documented options is accepted, and its check evalu
   );
 });
 
-test('no accepted value is invalid for the checker', () => {
+test('no accepted value is invalid for the checker', async () => {
   const scheme = fc.constantFrom('', 'http://', 'https://', 'tcp://', 'TCP://', 'ftp://', ' http://');
   const rest = fc.array(fc.oneof(textOf('a : 80 0 99999 [::1] / @ % ? = status= port='), option), { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(scheme, rest, (start, words) => {
       const value = start + words.join(' ');
       return !isAccepted(value) || parseHealthCheck(value).kind !== 'invalid';

@@ -21,9 +21,9 @@ function parsed(root: XmlOutput): Element {
   return tree.value;
 }
 
-test('the patch between two documents turns the first into the second', () => {
+test('the patch between two documents turns the first into the second', async () => {
   const document = children(1).map((content) => parsed({ name: 'cib', attributes: {}, children: content }));
-  fc.assert(
+  await fc.assert(
     fc.property(document, document, (before, after) => {
       const patch = parsed({ name: 'diff', attributes: {}, children: patchChanges(before, after) });
       const result = parsed(before);

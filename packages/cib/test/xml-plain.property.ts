@@ -60,9 +60,9 @@ test('after any single edit, the plain parser agrees with the full parser or def
   }
 });
 
-test('the same holds after several edits', () => {
+test('the same holds after several edits', async () => {
   const edit = fc.tuple(fc.nat(plain.length), fc.nat(12), fc.constantFrom(...insertions));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(edit, { minLength: 2, maxLength: 3 }), (edits) => {
       expectSameAsFully(edits.reduce((text, one) => edited(text, ...one), plain));
     }),

@@ -97,8 +97,8 @@ const cibWith = (options: readonly AttributeSet[]): Cib => ({
 
 const now = Date.UTC(2026, 0, 1);
 
-test('the policy engine, controller, fencer, sites, access control, shell and verify read the same values', () => {
-  fc.assert(
+test('the policy engine, controller, fencer, sites, access control, shell and verify read the same values', async () => {
+  await fc.assert(
     fc.property(optionSets, (sets) => {
       const cib = cibWith(sets);
       const { configuration } = cib;
@@ -133,9 +133,9 @@ test('the policy engine, controller, fencer, sites, access control, shell and ve
   );
 });
 
-test('a value that is set under any name takes effect', () => {
+test('a value that is set under any name takes effect', async () => {
   const unconditional = optionSets.map((sets) => sets.filter(({ rule }) => rule === undefined));
-  fc.assert(
+  await fc.assert(
     fc.property(unconditional, pair, (sets, { name, value }) => {
       const { configuration } = cibWith(withAssignment(sets, { name, value, table: clusterOptions }));
       expect(readClusterOptions(configuration).written(name)).toBe(value);
@@ -143,12 +143,12 @@ test('a value that is set under any name takes effect', () => {
   );
 });
 
-test("the alias that Pacemaker's programs are shown is never stored", () => {
+test("the alias that Pacemaker's programs are shown is never stored", async () => {
   const stored = (cib: Cib): unknown => {
     const imported = importCib(exportCib(cib));
     return imported.ok ? imported.value.cib.configuration.options : expect.fail(imported.error.message);
   };
-  fc.assert(
+  await fc.assert(
     fc.property(optionSets, (sets) => {
       expect(stored(withFencingAlias(cibWith(sets)))).toEqual(stored(cibWith(sets)));
     }),

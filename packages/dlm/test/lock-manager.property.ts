@@ -75,11 +75,11 @@ function perform(cluster: Cluster, one: Action): void {
   }
 }
 
-test('a lockspace never excludes a machine that may still write, and all mounts eventually make progress', () => {
+test('a lockspace never excludes a machine that may still write, and all mounts eventually make progress', async () => {
   const runs = fc
     .integer({ min: 2, max: 4 })
     .chain((size) => fc.tuple(fc.constant(size), fc.array(action(size), { maxLength: 40 })));
-  fc.assert(
+  await fc.assert(
     fc.property(runs, ([size, actions]) => {
       const cluster = new Cluster(names.slice(0, size), (node, start) => {
         const { space } = start;

@@ -37,8 +37,8 @@ const modelOf = ({ held }: FileRanges): Model =>
     ]),
   );
 
-test('byte-range locks match a per-byte model', () => {
-  fc.assert(
+test('byte-range locks match a per-byte model', async () => {
+  await fc.assert(
     fc.property(fc.array(request, { maxLength: 40 }), (requests) => {
       let file = noRanges;
       const model: Model = new Map(owners.map((owner) => [owner, Array.from({ length: bytes }, () => '')]));
@@ -70,8 +70,8 @@ test('byte-range locks match a per-byte model', () => {
   );
 });
 
-test('waiters are granted as soon as nothing conflicts, and held locks never conflict', () => {
-  fc.assert(
+test('waiters are granted as soon as nothing conflicts, and held locks never conflict', async () => {
+  await fc.assert(
     fc.property(fc.array(request, { maxLength: 40 }), (requests) => {
       let file = noRanges;
       for (const [index, { what, owner, from, length, isExclusive }] of requests.entries()) {

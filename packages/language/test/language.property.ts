@@ -17,8 +17,8 @@ const value = fc
 const pairs = fc.uniqueArray(fc.tuple(name, value), { selector: ([key]) => key, minLength: 1, maxLength: 4 });
 
 describe('quoting', () => {
-  test('any quoted text parses back as one word', () => {
-    fc.assert(
+  test('any quoted text parses back as one word', async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         expect(readText(`word ${quote(text)}`).statements[0]?.words.map((word) => word.text)).toEqual(['word', text]);
       }),
@@ -27,9 +27,9 @@ describe('quoting', () => {
 });
 
 describe('printing', () => {
-  test('printing and loading gives the same configuration', () => {
+  test('printing and loading gives the same configuration', async () => {
     const primitive = fc.record({ params: pairs, meta: pairs, interval: fc.integer({ min: 1, max: 99 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.tuple(name, primitive), { selector: ([id]) => id, minLength: 2, maxLength: 5 }),
         (list) => {
@@ -53,7 +53,7 @@ describe('printing', () => {
 });
 
 describe('rollback', () => {
-  test('restores the draft exactly, after any edits', () => {
+  test('restores the draft exactly, after any edits', async () => {
     const id = fc.constantFrom('a', 'b', 'c', 'g', 'h', 'l', 'x');
     const statement = fc.oneof(
       fc.tuple(id, id).map(([one, two]) => `group ${one} ${two}`),
@@ -67,7 +67,7 @@ describe('rollback', () => {
     const begin = configured(
       'node n1\nprimitive a Dummy params n=0\nprimitive b Dummy\nprimitive c Dummy\ngroup g a b\ntag t g c',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(statement, { maxLength: 6 }),
         fc.array(statement, { minLength: 1, maxLength: 6 }),

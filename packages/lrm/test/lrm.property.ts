@@ -112,8 +112,8 @@ class Node {
 const runs = { numRuns: 500 };
 
 describe('under any interleaving', () => {
-  test('a resource never has two agents running', () => {
-    fc.assert(
+  test('a resource never has two agents running', async () => {
+    await fc.assert(
       fc.property(fc.array(anyMove, { maxLength: 60 }), (moves) => {
         const node = new Node();
         for (const move of moves) {
@@ -129,8 +129,8 @@ describe('under any interleaving', () => {
     );
   });
 
-  test('every one-time operation since the restart gets exactly one result', () => {
-    fc.assert(
+  test('every one-time operation since the restart gets exactly one result', async () => {
+    await fc.assert(
       fc.property(fc.array(anyMove, { maxLength: 60 }), (moves) => {
         const node = new Node();
         for (const move of moves) node.move(move);
@@ -145,8 +145,8 @@ describe('under any interleaving', () => {
     );
   });
 
-  test('no recurring operation runs after a stop until it is requested again', () => {
-    fc.assert(
+  test('no recurring operation runs after a stop until it is requested again', async () => {
+    await fc.assert(
       fc.property(fc.array(anyMove, { maxLength: 40 }), (moves) => {
         const node = new Node();
         for (const move of moves) node.move(move);
@@ -159,8 +159,8 @@ describe('under any interleaving', () => {
     );
   });
 
-  test('nothing is pending once all processes have finished, and record ids are unique', () => {
-    fc.assert(
+  test('nothing is pending once all processes have finished, and record ids are unique', async () => {
+    await fc.assert(
       fc.property(fc.array(anyMove, { maxLength: 60 }), (moves) => {
         const node = new Node();
         for (const move of moves) node.move(move);
@@ -175,8 +175,8 @@ describe('under any interleaving', () => {
     );
   });
 
-  test('a restarted daemon reports ready exactly once, after its old agents have exited and all probes are done', () => {
-    fc.assert(
+  test('a restarted daemon reports ready exactly once, after its old agents have exited and all probes are done', async () => {
+    await fc.assert(
       fc.property(fc.array(anyMove, { maxLength: 40 }), (moves) => {
         const node = new Node();
         for (const move of moves) node.move(move);

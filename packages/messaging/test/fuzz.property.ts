@@ -19,8 +19,8 @@ const kind = fc.constantFrom('application', 'departure', 'baseChange');
 const entry = fc.record({ local: number, service, kind, first: fc.boolean(), last: fc.boolean(), bytes });
 
 describe('the decoder', () => {
-  test('is total over random bytes', () => {
-    fc.assert(
+  test('is total over random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (input) => {
         decodeFrames(input);
         readHeader(input);
@@ -29,9 +29,9 @@ describe('the decoder', () => {
     );
   });
 
-  test('is total over mutations of valid frames', () => {
+  test('is total over mutations of valid frames', async () => {
     const encoded = oneOfEach.map(encodeFrame);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat({ max: encoded.length - 1 }),
         fc.array(fc.tuple(fc.nat({ max: 400 }), fc.nat({ max: 255 })), { maxLength: 6 }),
@@ -45,8 +45,8 @@ describe('the decoder', () => {
     );
   });
 
-  test('round-trips encoded frames', () => {
-    fc.assert(
+  test('round-trips encoded frames', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.record({ rank: fc.nat({ max: 31 }), entry }), { maxLength: 5 }),
         view,
@@ -103,8 +103,8 @@ describe('an engine', () => {
     );
   };
 
-  test('survives anything that an authenticated member sends', () => {
-    fc.assert(
+  test('survives anything that an authenticated member sends', async () => {
+    await fc.assert(
       fc.property(fc.boolean(), fc.gen(), (isSequencer, gen) => {
         const theatre = new PuppetTheatre([1, 2, 3]);
         const tag = theatre.join(2, isSequencer ? [1, 2, 3] : [2, 1, 3]);
@@ -121,8 +121,8 @@ describe('an engine', () => {
     );
   });
 
-  test('keeps working while garbage floods every node', () => {
-    fc.assert(
+  test('keeps working while garbage floods every node', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 120 }), { minLength: 5, maxLength: 30 }), (garbage) => {
         const cluster = settledCluster({ nodes: 3 });
         const since = cluster.machine(1).views.length;

@@ -35,8 +35,8 @@ const complete = (partial: { graph: number[]; self: number; present: number; quo
   enough: (mask) => 2 * bitCount(mask) > nodes,
 });
 
-test('the target is the best clique containing this node: by retained members or quorum, then size, then lowest ids', () => {
-  fc.assert(
+test('the target is the best clique containing this node: by retained members or quorum, then size, then lowest ids', async () => {
+  await fc.assert(
     fc.property(inputs, (partial) => {
       const input = complete(partial);
       const score = (mask: number): number[] => [
@@ -57,8 +57,8 @@ test('the target is the best clique containing this node: by retained members or
   );
 });
 
-test('no node is taken from a reachable peer that cannot join too, unless that creates a quorum', () => {
-  fc.assert(
+test('no node is taken from a reachable peer that cannot join too, unless that creates a quorum', async () => {
+  await fc.assert(
     fc.property(
       inputs,
       fc.array(fc.tuple(fc.nat({ max: 127 }), fc.boolean()), { minLength: nodes, maxLength: nodes }),

@@ -55,8 +55,8 @@ function reversed(cib: Cib): Cib {
 }
 
 describe('a decision', () => {
-  it('does not depend on the order of unordered collections', () => {
-    fc.assert(
+  it('does not depend on the order of unordered collections', async () => {
+    await fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         const cib = cibOf(seed, isRich);
         expect(realActions(decide(reversed(cib)))).toEqual(realActions(decide(cib)));
@@ -65,8 +65,8 @@ describe('a decision', () => {
     );
   });
 
-  it('does not modify its input', () => {
-    fc.assert(
+  it('does not modify its input', async () => {
+    await fc.assert(
       fc.property(seeds, (seed) => {
         const cib = cibOf(seed, true);
         const before = JSON.stringify(cib);
@@ -77,8 +77,8 @@ describe('a decision', () => {
     );
   });
 
-  it('passes the plan checker', () => {
-    fc.assert(
+  it('passes the plan checker', async () => {
+    await fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         expect(() => decide(cibOf(seed, isRich))).not.toThrow();
       }),
@@ -86,8 +86,8 @@ describe('a decision', () => {
     );
   });
 
-  it('never makes a resource multiply active', () => {
-    fc.assert(
+  it('never makes a resource multiply active', async () => {
+    await fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         const { before, after } = simulate(cibOf(seed, isRich), { now });
         const single = new Set(
@@ -100,7 +100,7 @@ describe('a decision', () => {
     );
   });
 
-  it('does not permute the instances of an anonymous clone', () => {
+  it('does not permute the instances of an anonymous clone', async () => {
     const check = (cib: Cib): void => {
       const { clusterState, placement } = decide(cib);
       for (const clone of clusterState.instances) {
@@ -117,7 +117,7 @@ describe('a decision', () => {
         expect(places, clone.id).toEqual(homes);
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(seeds, (seed) => {
         let cib = cibOf(seed, false);
         for (let round = 0; round < 2; round += 1) {
@@ -131,8 +131,8 @@ describe('a decision', () => {
     );
   });
 
-  it('converges: executing it leads to an empty transition within a few rounds', () => {
-    fc.assert(
+  it('converges: executing it leads to an empty transition within a few rounds', async () => {
+    await fc.assert(
       fc.property(seeds, (seed) => {
         let cib = cibOf(seed, false);
         for (let round = 0; round < 4; round += 1) {

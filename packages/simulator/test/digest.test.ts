@@ -9,8 +9,8 @@ const digestOf = (value: unknown): number => new Digester().digest([value]);
 const copied = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
 const changed = (value: object, change: object): object => ({ ...value, ...change });
 
-test('digests are equal exactly if the values serialize equally', () => {
-  fc.assert(
+test('digests are equal exactly if the values serialize equally', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.jsonValue({ maxDepth: 3 }), { minLength: 2 }), (values) => {
       const texts = new Set(values.map((value) => JSON.stringify(value)));
       expect(new Set(values.map((value) => digestOf(copied(value)))).size).toBe(texts.size);

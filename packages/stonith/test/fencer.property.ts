@@ -119,8 +119,8 @@ function play({ devices, levels, requests, cuts, departures, watchdogMs, seed }:
 const runs = { numRuns: 300 };
 
 describe('under any device and network faults', () => {
-  test('every request is answered exactly once', () => {
-    fc.assert(
+  test('every request is answered exactly once', async () => {
+    await fc.assert(
       fc.property(scenario, (one) => {
         const { fencers, asked } = play(one);
         const answers = fencers.effects.flatMap(({ effect }) =>
@@ -132,8 +132,8 @@ describe('under any device and network faults', () => {
     );
   });
 
-  test('success requires a successful device or an expired watchdog timeout', () => {
-    fc.assert(
+  test('success requires a successful device or an expired watchdog timeout', async () => {
+    await fc.assert(
       fc.property(scenario, (one) => {
         const { fencers, asked } = play(one);
         for (const { effect, atMs } of fencers.effects) {
@@ -167,8 +167,8 @@ describe('under any device and network faults', () => {
     );
   });
 
-  test('a level succeeds only with all its devices', () => {
-    fc.assert(
+  test('a level succeeds only with all its devices', async () => {
+    await fc.assert(
       fc.property(scenario, (one) => {
         const { fencers } = play(one);
         const levels = one.levels
@@ -185,8 +185,8 @@ describe('under any device and network faults', () => {
     );
   });
 
-  test('no timer, process or pending operation is left at the end', () => {
-    fc.assert(
+  test('no timer, process or pending operation is left at the end', async () => {
+    await fc.assert(
       fc.property(scenario, (one) => {
         const { fencers } = play(one);
         const departed = new Set(one.departures.map(({ who }) => who));

@@ -48,9 +48,9 @@ export const hasBeenObeyed = ({ status }: Cib): boolean =>
 export const hasGuestNodes = (configuration: Configuration): boolean =>
   clusterOption(configuration, 'systole-guest-nodes');
 
-/** A private member does not survive `{ ...input }`, so an edited input has to be built again. */
+/** A protected member does not survive `{ ...input }`, so an edited input has to be built again. */
 declare class Complete {
-  private readonly isPolicyInput: true;
+  protected readonly isPolicyInput: true;
 }
 
 /** A CIB with everything that the policy engine needs to know. Only `policyInput` produces one. */

@@ -23,8 +23,8 @@ const seeds = fc.integer({ min: 0, max: 1_000_000 });
 const runs = { numRuns: 60 };
 
 describe('in every cluster', () => {
-  test('the order of nodes and constraints in the configuration does not matter', () => {
-    fc.assert(
+  test('the order of nodes and constraints in the configuration does not matter', async () => {
+    await fc.assert(
       fc.property(seeds, fc.iterator(fc.nat(), { minLength: Infinity }), (seed, stream) => {
         const cib = cibOf(seed, false);
         const shuffle = <T>(list: readonly T[]): readonly T[] =>
@@ -47,8 +47,8 @@ describe('in every cluster', () => {
     );
   });
 
-  test('mandatory colocations and anti-colocations are satisfied', () => {
-    fc.assert(
+  test('mandatory colocations and anti-colocations are satisfied', async () => {
+    await fc.assert(
       fc.property(seeds, (seed) => {
         const { constraints, placement } = placeAll(cibOf(seed, false));
         for (const { dependent, primary, score, nodeAttribute } of constraints.colocations) {
@@ -64,8 +64,8 @@ describe('in every cluster', () => {
     );
   });
 
-  test('a clone respects clone-node-max and promoted-max', () => {
-    fc.assert(
+  test('a clone respects clone-node-max and promoted-max', async () => {
+    await fc.assert(
       fc.property(seeds, fc.boolean(), (seed, isRich) => {
         const { placement, clusterState } = placeAll(cibOf(seed, isRich));
         for (const clone of clusterState.instances) {

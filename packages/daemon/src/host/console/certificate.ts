@@ -80,7 +80,7 @@ async function ensureAuthority(
   const secret = existing === undefined ? await makeKey() : createPrivateKey(existing.key);
   const key = pem(secret);
   // The same key yields the same name on all nodes, so trusting any node's authority certificate covers every node.
-  const print = tokenDigest(createPublicKey(secret).export({ type: 'spki', format: 'pem' }).toString()).slice(0, 8);
+  const print = tokenDigest(createPublicKey(secret).export({ type: 'spki', format: 'pem' })).slice(0, 8);
   const name = `Systole ${plainName(cluster)}${print}`;
   const certificate = await withKeyFiles(async (file) => {
     const config = await file(
@@ -130,7 +130,7 @@ const subject = (name: string): string =>
  */
 const plainName = (cluster: string): string => (/^[\w.-]{1,32}$/.test(cluster) ? `${cluster} ` : '');
 
-const pem = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString();
+const pem = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' });
 
 function isGood(certificate: string, authority: string, { names }: Holder, now: number): boolean {
   const read = new X509Certificate(certificate);

@@ -15,8 +15,8 @@ const versions = fc.array(fc.jsonValue({ maxDepth: 2 }), { minLength: 1, maxLeng
   return fc.array(value, { minLength: 2, maxLength: 6 });
 });
 
-test('applying each delta reproduces each version, including its field order', () => {
-  fc.assert(
+test('applying each delta reproduces each version, including its field order', async () => {
+  await fc.assert(
     fc.property(versions, (all) => {
       const copies: unknown[] = [];
       for (const [at, version] of all.entries()) {
