@@ -42,8 +42,8 @@ export const buildNamesPackage = (): Promise<string> => packed('names', 'debian'
 /** Builds the RPM, like `npm run package:rpm`. */
 export const buildRpm = (): Promise<string> => packed('rpm');
 
-/** The commit of the latest release, 0.7.0. */
-const released = '58dbb12c';
+/** The commit of the latest release, 0.8.0. */
+const released = 'b78b0953';
 
 /** Where the tests that need root keep what is slow to build and does not change. */
 export const labCache = '/var/cache/systole-lab';

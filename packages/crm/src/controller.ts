@@ -304,9 +304,14 @@ export class Controller implements Subsystem<CrmInput, CrmEffect> {
     return ending !== undefined && this.#agreement.commonFeatureSet >= knowsStatelessOnly ? ending : undefined;
   }
 
+  /** Whether every member has the behavior that a gate of `feature-set.ts` names. */
+  supports(gate: number): boolean {
+    return this.#agreement.commonFeatureSet >= gate;
+  }
+
   /** Whether all members support sharing which alerts were delivered. */
   get sharesAlerts(): boolean {
-    return this.#agreement.commonFeatureSet >= sharesAlerts;
+    return this.supports(sharesAlerts);
   }
 
   get sharesFencingRecords(): boolean {

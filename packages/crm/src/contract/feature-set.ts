@@ -1,10 +1,14 @@
 /**
- * The feature set of this release. Increment it whenever a message or its effect on the CIB changes.
+ * The feature set of this release, the oldest one that it works with, and the gates between the two.
  *
- * Each constant below is the first feature set with a given behaviour. All members must apply a message identically, so
- * a behaviour takes effect only when every member supports it.
+ * All members must apply a replicated message identically, so a change to that waits for the last member's upgrade. To
+ * declare such a gate, export a constant whose value is the number in `featureSet`, and test it with
+ * `Controller.supports(gate)`, or with `commonFeatureSet >= gate` inside this package. A gate is deleted after its release.
  */
-export const featureSet = 15;
+export const featureSet = 16;
+
+/** The only other release that may be a member. */
+export const previousRelease = { version: '0.8.0', featureSet: 15 } as const;
 
 /** Losing a migration's record also clears the resource's history on its target (`status/open-migrations.ts`). */
 export const keepsMigrationsOpen = 2;
