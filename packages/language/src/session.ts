@@ -14,7 +14,8 @@ import { changedItems, selectItems } from './draft/select.ts';
 import { didYouMean } from './text/suggest.ts';
 import { placeOf, readText, type Statement } from './text/words.ts';
 import { ignoredText, overridesIn, withAgentState } from './draft/agent-state.ts';
-import { keepSelfHealing } from './draft/self-healing-default.ts';
+import { keptText, withoutOverriddenDefault, withProtections } from './draft/protections.ts';
+import { refuseLostStorage } from './draft/storage-ties.ts';
 
 export interface SessionHost {
   /** Reads a file, or standard input for `-`. @throws LanguageProblem if it cannot be read. */
@@ -143,13 +144,14 @@ export class Session {
   #load({ isXml, method, path }: Extract<Edit, { type: 'load' }>): void {
     const text = this.#readFile(path.text, path.place);
     const live = this.#draft.items;
-    const file = this.load(text, path.text, method, isXml || /^\s*(?:<\?xml|<cib|<configuration)/.test(text));
+    const { file, kept } = this.load(text, path.text, method, isXml || /^\s*(?:<\?xml|<cib|<configuration)/.test(text));
     const loaded = new Set(this.#draft.items);
     const { items, ignored } = withAgentState(live, [...loaded], overridesIn(file, method === 'update'));
     for (const item of items) if (!loaded.has(item)) this.#draft.update(item);
     const left = new Set(items.map(({ id }) => id));
     this.#draft.remove([...loaded].filter(({ id }) => !left.has(id)).map(({ id }) => id));
     for (const what of ignored) this.#draft.remark(ignoredText(what));
+    if (kept.length > 0) this.#draft.remark(keptText(kept));
   }
 
   #readFile(path: string, place: Place): string {
@@ -163,15 +165,23 @@ export class Session {
     }
   }
 
-  /** Merges the definitions of a text into the draft. */
-  load(text: string, name: string, method: 'replace' | 'update' | 'push', isXml = false): readonly Item[] {
+  /** Merges the definitions of a text into the draft. Returns them, and the protections that were kept although it omits them. */
+  load(
+    text: string,
+    name: string,
+    method: 'replace' | 'update' | 'push',
+    isXml = false,
+  ): { readonly file: readonly Item[]; readonly kept: readonly string[] } {
     const items = isXml
       ? itemsOfXml(text, name, (note) => this.#draft.remark(note))
       : itemsOfText(text, name, this.#draft.nodeNames);
     const before = this.#draft.items;
     this.#draft.load(items, method);
-    keepSelfHealing(this.#draft, before, items);
-    return items;
+    const loaded = new Set(this.#draft.items);
+    const { items: result, kept } = withProtections(before, withoutOverriddenDefault([...loaded], items));
+    refuseLostStorage(before, result, name);
+    for (const item of result) if (!loaded.has(item)) this.#draft.update(item);
+    return { file: items, kept };
   }
 
   /** Pipes the selected items through a program as text, and loads the result. */

@@ -11,7 +11,12 @@ function load(base: Configuration, text: string, method: 'update' | 'replace'): 
   return session;
 }
 const updated = (base: Configuration, text: string): Configuration => load(base, text, 'update').draft.finish();
-const applied = (base: Configuration, text: string) => declaredState(base, load(base, text, 'replace').draft.items);
+function applied(base: Configuration, text: string) {
+  const session = new Session(base, { readFile: () => '' });
+  const { kept } = session.load(text, 'file.crm', 'replace');
+  const { configuration, preserved } = declaredState(base, session.draft.items);
+  return { configuration, preserved: [...kept, ...preserved] };
+}
 const printed = (configuration: Configuration): string => {
   const items = fromConfiguration(configuration);
   return printItems(items, items).replaceAll(/\s*\\\n\s*/g, ' ');
@@ -46,9 +51,13 @@ describe('a file that the cluster matches changes nothing', () => {
   });
 });
 
-test('definitions and settings that the file omits are removed', () => {
+test('definitions and settings that the file omits are removed, but not its fencing', () => {
   const { configuration } = applied(first, 'primitive a ocf:systole:dummy params x=3');
-  expect(printed(configuration).trim().split('\n').slice(2)).toEqual(['primitive a ocf:systole:dummy params x=3']);
+  expect(printed(configuration).trim().split('\n').slice(2)).toEqual([
+    'primitive p stonith:fence_dummy',
+    'primitive a ocf:systole:dummy params x=3',
+    'fencing_topology n1: p',
+  ]);
 });
 
 describe('operational state', () => {

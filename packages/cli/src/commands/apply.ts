@@ -3,6 +3,7 @@ import type { Cib } from '@systole/cib';
 import { describePlan, renderPlan } from '@systole/diagnostics/decision/plan';
 import { SystoleError } from '@systole/kernel';
 import { ignoredText } from '@systole/language/draft/agent-state';
+import { keptText } from '@systole/language/draft/protections';
 import { declaredState } from '@systole/language/edits/declared-state';
 import { isResource } from '@systole/language/model/items';
 import { Session } from '@systole/language/session';
@@ -19,6 +20,8 @@ interface Comparison {
   readonly before: Cib;
   readonly after: Cib;
   readonly preserved: readonly string[];
+  /** The protections among `preserved`. */
+  readonly protections: readonly string[];
   readonly hasResources: boolean;
 }
 
@@ -26,12 +29,18 @@ async function compare(context: Context, file: string): Promise<Comparison> {
   const text = host(context).readFile(file);
   const before = await liveCib(context);
   const session = new Session(before.configuration, host(context));
-  session.load(text, file === '-' ? 'standard input' : file, 'replace', /^\s*</.test(text));
+  const loaded = session.load(text, file === '-' ? 'standard input' : file, 'replace', /^\s*</.test(text));
   const { items, remarks } = session.draft;
   const { configuration, preserved, ignored } = declaredState(before.configuration, items);
   for (const remark of [...remarks, ...ignored.map(ignoredText)]) context.remark(remark);
   const after = configuration === before.configuration ? before : { ...before, configuration };
-  return { before, after, preserved, hasResources: items.some(isResource) };
+  return {
+    before,
+    after,
+    preserved: [...loaded.kept, ...preserved],
+    protections: loaded.kept,
+    hasResources: loaded.file.some(isResource),
+  };
 }
 
 const factsOf = ({ before, after, preserved }: Comparison) => ({
@@ -62,7 +71,7 @@ export async function diff(context: Context, [file = '']: readonly string[]): Pr
 
 export async function apply(context: Context, [file = '']: readonly string[]): Promise<void> {
   const comparison = await compare(context, file);
-  const { before, after, hasResources } = comparison;
+  const { before, after, protections, hasResources } = comparison;
   const { isDryRun, isForced } = context.options;
   // An empty file is more likely a failed template or redirection than a request to stop every service.
   if (!hasResources && !isForced && before.configuration.resources.some(({ kind }) => kind !== 'template'))
@@ -78,6 +87,7 @@ export async function apply(context: Context, [file = '']: readonly string[]): P
     await warnOfRiskyChange(context, before, after);
     if (!(await context.confirm('Apply these changes?'))) return;
   }
+  if (protections.length > 0) context.remark(keptText(protections));
   const committed = await commit(context, `apply ${file}`, before, after);
   const summary = facts.changes.map(({ change, kind, id }) => `${change} ${kind} ${id}\n`).join('');
   context.answer(

@@ -1,7 +1,7 @@
 /**
  * Computes the configuration that a file declares, for `systole apply` and `systole diff`.
  *
- * The file owns the definitions: whatever it omits is removed. It does not own operational state, which operators and agents
+ * The file owns the definitions: whatever it omits is removed, except the protections of `draft/protections.ts`. It does not own operational state, which operators and agents
  * change while the cluster runs. That is preserved unless the file sets it explicitly, and the state of agents even then.
  */
 import {

@@ -63,7 +63,7 @@ function execute(session: Session, statement: Statement, line: string, facts: Fa
     const [id = ''] = args;
     // The console edits an existing definition by sending it back modified.
     if (isDefinition(word) && session.draft.find(id) !== undefined)
-      session.load(line.replace(/^[ \t]*configure\s+/m, ''), statement.source.name, 'update');
+      session.edit([], line.replace(/^[ \t]*configure\s+/m, ''), statement.source.name);
     else session.execute({ ...statement, words: statement.words.slice(1) });
     return;
   }

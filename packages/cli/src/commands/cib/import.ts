@@ -14,6 +14,8 @@ import { saveShadow } from '../history/transition.ts';
 import { importOptions } from '../../options/configure.ts';
 import { extractOptions } from '../../shell/command-options.ts';
 import { ignoredText, replacementOf } from '@systole/language/draft/agent-state';
+import { keptText, withProtections } from '@systole/language/draft/protections';
+import { fromConfiguration, toConfiguration } from '@systole/language/model/items';
 
 /**
  * Given a CIB in Pacemaker XML, replaces the live configuration but keeps the cluster's own status and nodes. Given a
@@ -63,8 +65,17 @@ export function readXml(context: Context, file: string, text: string): Cib {
   return cib;
 }
 
+/** The imported resources keep Pacemaker's handling of failures, so the live resource defaults are not among the protections. */
+async function withLiveProtections(context: Context, cib: Cib): Promise<Cib> {
+  const live = fromConfiguration({ ...(await context.client.cib()).configuration, resourceDefaults: [] });
+  const { items, kept } = withProtections(live, fromConfiguration(cib.configuration));
+  if (kept.length === 0) return cib;
+  context.remark(keptText(kept));
+  return { ...cib, configuration: toConfiguration(items, cib.configuration) };
+}
+
 async function takeOver(context: Context, file: string, cib: Cib): Promise<void> {
-  const after = await configurationAfter(context, cib);
+  const after = await configurationAfter(context, await withLiveProtections(context, cib));
   if (after === undefined) return;
   if (cib.status.nodes.length > 0) await (await import('./adopt.ts')).warnOfLoss(context, file, cib, after);
   await commit(context, `cib import ${file}`, after.live, after.cib, undefined, 'import');
