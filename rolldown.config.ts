@@ -1,5 +1,5 @@
 /**
- * Bundles the programs and agents into `dist/`, which runs with only Node.js 24. It has the same directory layout as the
+ * Bundles the programs and agents into `dist/`, which runs with only Node.js 26. It has the same directory layout as the
  * checkout, so relative paths work in both.
  */
 import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -152,9 +152,6 @@ const assemble: Plugin = {
   name: 'assemble',
   writeBundle: () => {
     for (const path of copied) cpSync(join(import.meta.dirname, path), join(dist, path), { recursive: true });
-    // After an upgrade in place, a daemon of release 0.7.0 still runs its tasks from this path.
-    mkdirSync(join(dist, 'packages/cli/src'), { recursive: true });
-    writeFileSync(join(dist, 'packages/cli/src/task.js'), "import '../../machine/src/task.js';\n");
     mkdirSync(join(dist, 'bin'), { recursive: true });
     const manifest = { name: 'systole', version, private: true, type: 'module', license: 'Apache-2.0' };
     writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
@@ -172,7 +169,7 @@ rmSync(dist, { recursive: true, force: true });
 const nodeBuild = (input: Readonly<Record<string, string>>, plugins: readonly Plugin[]): BuildOptions => ({
   input,
   platform: 'node',
-  external: ['koffi'], // optional, and native
+  external: ['koffi'], // native
   plugins: [stampVersion, threads, builtins, ...plugins],
   // None of our modules is imported only for its side effects, so one whose exports are unused can be left out.
   treeshake: { moduleSideEffects: (id) => (id.includes('/node_modules/') ? undefined : false) },

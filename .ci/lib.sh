@@ -4,7 +4,6 @@
 commit=$(git rev-parse --short=12 --quiet --verify "${COMMIT:-HEAD}^{commit}") ||
   { echo "\"${COMMIT:-HEAD}\" is not a commit of this repository. Check the variable COMMIT." >&2 && exit 64; }
 results=${SYSTOLE_CI_COPY_RESULTS:-$PWD/.ci/results}
-node=node
 export TEST_TIER=full
 unset COMMIT RECORD TEST_SEED
 
@@ -83,8 +82,8 @@ select_parts() {
 
 # Prints a line for each set-up of the service fault table: its name, its kind, and whether the gate runs all its faults.
 list_setups() {
-  [ -x $node ] || { echo 'Run "npm install" first.' >&2 && exit 1; }
-  $node --input-type=module -e "
+  [ -d node_modules ] || { echo 'Run "npm install" first.' >&2 && exit 1; }
+  node --input-type=module -e "
     const { setups, fullyGated } = await import('./test/service-faults/table.ts');
     for (const one of setups)
       console.log(one.name, one.kernels || one.startMs ? 'heavy' : 'light', fullyGated.includes(one) ? 'all' : 'sample');"

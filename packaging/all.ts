@@ -1,7 +1,8 @@
 /**
- * `npm run package:all`: builds the Debian packages and RPMs for every architecture, and their SHA256SUMS.
+ * `npm run package:all`: builds the Debian packages and RPMs for this machine and for each given Node.js executable, and their
+ * SHA256SUMS.
  *
- *   node packaging/all.ts [--out DIRECTORY] [--quick]
+ *   node packaging/all.ts [--out DIRECTORY] [--quick] [NODE...]
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -9,9 +10,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import process from 'node:process';
 import { readOptions } from './options.ts';
-import { architectures } from './runtime.ts';
 
-const { out, isQuick } = readOptions();
+const { out, node, isQuick, operands } = readOptions();
 
 function build(script: string, ...args: readonly string[]): string {
   const options = ['--out', out, ...(isQuick ? ['--quick'] : [])];
@@ -25,7 +25,7 @@ function build(script: string, ...args: readonly string[]): string {
 
 const files = ['rpm', 'debian'].flatMap((format) => [
   build('names.ts', format),
-  ...architectures.map(({ debian }) => build(`${format}.ts`, '--arch', debian)),
+  ...[node, ...operands].map((executable) => build(`${format}.ts`, '--node', executable)),
 ]);
 const lines = files.map(
   (file) => `${createHash('sha256').update(readFileSync(file)).digest('hex')}  ${basename(file)}\n`,

@@ -14,6 +14,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  realpathSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -24,7 +25,7 @@ import process from 'node:process';
 import { gzipSync } from 'node:zlib';
 import { notice, packageNotice } from './licenses.ts';
 import { manPages } from './man-pages.ts';
-import { type Architecture, type Runtime, runtimeFor } from './runtime.ts';
+import type { Runtime } from './runtime.ts';
 import { manifestVersion } from './version.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -66,19 +67,18 @@ type Writer = (path: string, content: string | Buffer, mode?: number) => void;
  * removes it. @returns the result of `pack`.
  */
 export function withContents<Result>(
-  architecture: Architecture,
+  runtime: Runtime,
   directories: InstallDirectories,
   pack: (tree: string) => Result,
 ): Result {
-  const runtime = runtimeFor(architecture);
   const tree = mkdtempSync(join(tmpdir(), 'systole-package-'));
   try {
     programs(tree, directories);
-    nativePrograms(tree, architecture, runtime);
+    nativePrograms(tree, runtime);
     completions(writerTo(tree), directories);
     copy(tree, 'packaging/monitoring', '/usr/share/systole/monitoring');
     copy(tree, 'packaging/needrestart.conf', needrestartFile);
-    documents(tree, runtime);
+    documents(tree);
     return pack(tree);
   } finally {
     rmSync(tree, { recursive: true, force: true });
@@ -107,7 +107,7 @@ function programs(tree: string, { units }: InstallDirectories): void {
   copy(tree, 'dist/package.json', `${home}/package.json`);
   for (const name of commands) {
     const program = readFileSync(join(dist, 'bin', name), 'utf8');
-    const text = program.replace(/(?<=\$\{systole_node:-)node/u, `${home}/bin/node`);
+    const text = program.replace(' exec node ', ` exec ${home}/bin/node `);
     if (text === program) throw new Error(`cannot find where dist/bin/${name} starts Node.js`);
     writeFileSync(at(tree, `${home}/bin/${name}`), text, { mode: 0o755 });
   }
@@ -127,15 +127,17 @@ function programs(tree: string, { units }: InstallDirectories): void {
   }
 }
 
-function nativePrograms(tree: string, { node: name }: Architecture, runtime: Runtime): void {
-  copy(tree, join(runtime.node, 'bin', 'node'), `${home}/bin/node`);
-  // koffi is a native module and cannot be bundled. Real-time scheduling and fast agent start depend on it.
+function nativePrograms(tree: string, runtime: Runtime): void {
+  const name = runtime.architecture.node;
+  copy(tree, realpathSync(runtime.node), `${home}/bin/node`);
+  // koffi is a native module and cannot be bundled.
   for (const file of globSync(['package.json', '{,src/**/}*.{js,cjs}'], { cwd: koffi, exclude: ['cnoke.cjs'] }))
     copy(tree, join(koffi, file), `${home}/node_modules/koffi/${file}`);
   for (const file of ['package.json', 'index.js', `linux_${name}/koffi.node`])
     copy(tree, join(runtime.koffi, file), `${home}/node_modules/@koromix/koffi-linux-${name}/${file}`);
   // The shell's code cache is specific to the Node.js that wrote it. Without it, the shell only starts more slowly.
-  if (name !== process.arch) for (const file of globSync(join(tree, home, 'packages/shell/*.compiled'))) rmSync(file);
+  if (runtime.node !== process.execPath)
+    for (const file of globSync(join(tree, home, 'packages/shell/*.compiled'))) rmSync(file);
 }
 
 function completions(write: Writer, { zsh }: InstallDirectories): void {
@@ -146,7 +148,7 @@ function completions(write: Writer, { zsh }: InstallDirectories): void {
   write('/usr/share/fish/vendor_completions.d/systole.fish', script('fish'));
 }
 
-function documents(tree: string, runtime: Runtime): void {
+function documents(tree: string): void {
   const write = writerTo(tree);
   const directory = '/usr/share/doc/systole';
   for (const path of ['README.md', 'CHANGELOG.md', 'NOTICE', 'SECURITY.md', 'docs', 'examples'])
@@ -155,7 +157,7 @@ function documents(tree: string, runtime: Runtime): void {
     `${directory}/copyright`,
     `${copyright}\nLICENSES in this directory has the licenses of all included software.\n`,
   );
-  write(`${directory}/LICENSES`, licenses(runtime));
+  write(`${directory}/LICENSES`, licenses());
   for (const [path, roff] of manPages(release)) write(`/usr/share/man/${path}.gz`, gzipSync(roff, { level: 9 }));
 }
 
@@ -165,15 +167,15 @@ Licensed under the Apache License, Version 2.0. Debian has its text in
 /usr/share/common-licenses/Apache-2.0.
 `;
 
-/** The main licenses of Node.js and the libraries in its executable. Its LICENSE file has the complete list. */
+/** The main licenses of Node.js and the libraries in its executable. `node/LICENSE` has the complete list; not every installation of Node.js includes that file. */
 const nodeLicense = 'MIT AND Apache-2.0 AND BSD-2-Clause AND BSD-3-Clause AND ISC AND Unicode-3.0 AND Zlib';
 
 /** The notices of the build, and those of the native programs that a package adds to it. */
-const licenses = (runtime: Runtime): string =>
+const licenses = (): string =>
   [
     readFileSync(join(dist, 'LICENSES'), 'utf8'),
     packageNotice(koffi),
     // These are compiled into koffi's native module.
     ...['node-addon-api', 'node-api-headers'].map((name) => notice(name, 'MIT', join(koffi, 'vendor', name))),
-    notice('Node.js', nodeLicense, runtime.node),
+    notice('Node.js', nodeLicense, join(import.meta.dirname, 'node')),
   ].join('');

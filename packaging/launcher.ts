@@ -9,8 +9,7 @@ const rejectNodeConfiguration =
 
 /**
  * A shebang line portably takes only one argument, so the file starts as a shell script whose second line is a no-op in JavaScript.
- * `packaging/npm/launch` sources it with the two variables set, to select the bundled Node.js. Without `--`, Node.js would read
- * `--env-file` even after the script's name.
+ * Without `--`, Node.js would read `--env-file` even after the script's name.
  */
 export const launcher = (environment = '', nodeOptions = ''): string =>
-  `#!/bin/sh\n':' //; ${rejectNodeConfiguration} ${environment} exec "\${systole_node:-node}" ${nodeOptions} -- "\${systole_script:-$0}" "$@"`;
+  `#!/bin/sh\n':' //; ${rejectNodeConfiguration} ${environment} exec node ${nodeOptions} -- "$0" "$@"`;

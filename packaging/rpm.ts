@@ -1,27 +1,30 @@
 /**
  * `npm run package:rpm`: builds the RPM for Fedora, RHEL and SUSE, and prints its path. Requires rpmbuild.
  *
- *   node packaging/rpm.ts [--arch amd64|arm64] [--out DIRECTORY] [--quick]
+ *   node packaging/rpm.ts [--node PATH] [--out DIRECTORY] [--quick]
  */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { description, needrestartFile, version, withContents } from './contents.ts';
+import { libraryDependencies } from './dependencies.ts';
 import { licenseExpression } from './licenses.ts';
 import { readOptions } from './options.ts';
 import { buildRpm } from './rpmbuild.ts';
+import { runtimeOf } from './runtime.ts';
 
-const { architecture, out, isQuick } = readOptions();
+const { node, out, isQuick } = readOptions();
+const runtime = runtimeOf(node);
 
 const licenseDirectory = '/usr/share/licenses/systole';
 const directories = { units: '/usr/lib/systemd/system', zsh: '/usr/share/zsh/site-functions' };
-const file = withContents(architecture, directories, (tree) => {
+const file = withContents(runtime, directories, (tree) => {
   cpSync(join(import.meta.dirname, 'selinux'), join(tree, 'usr/lib/systole/selinux'), { recursive: true });
   // Minimal installations omit the documentation, but keep files that are marked as licenses.
   for (const name of ['LICENSES', 'NOTICE'])
     cpSync(join(tree, 'usr/share/doc/systole', name), join(tree, licenseDirectory, name));
   const license = licenseExpression(readFileSync(join(tree, licenseDirectory, 'LICENSES'), 'utf8'));
-  return buildRpm(tree, { name: 'systole', architecture: architecture.rpm, spec: specification(license) }, out);
+  return buildRpm(tree, { name: 'systole', architecture: runtime.architecture.rpm, spec: specification(license) }, out);
 });
 process.stdout.write(`${file}\n`);
 
@@ -33,9 +36,9 @@ Release: 1
 Summary: ${description.summary}
 License: ${license}
 URL: ${description.homepage}
-# Node.js and its modules are bundled: do not derive dependencies from them, and do not strip them.
+# Scripts and examples must not add dependencies, and the bundled Node.js must not be stripped.
 AutoReqProv: no
-Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6()(64bit), (iproute or iproute2)
+Requires: ${libraryDependencies(runtime.files).rpm.join(', ')}, (iproute or iproute2)
 Recommends: resource-agents, fence-agents, gawk, openssl
 %global _binary_payload ${isQuick ? 'w0.gzdio' : 'w7.xzdio'}
 %global debug_package %{nil}

@@ -1,48 +1,47 @@
-/** Node.js and koffi's native module for a package's architecture. Those of another architecture come from the npm registry. */
+/** The native programs of a package: a Node.js executable, and koffi's module for the same architecture. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import process from 'node:process';
+import { type ElfFile, readElf } from './elf.ts';
 import { manifestVersion } from './version.ts';
 
 const modules = join(import.meta.dirname, '..', 'node_modules');
 
 /** The architectures that have official Node.js builds, with the names that packages use. */
-export const architectures = [
-  { node: 'x64', debian: 'amd64', rpm: 'x86_64' },
-  { node: 'arm64', debian: 'arm64', rpm: 'aarch64' },
+const architectures = [
+  { machine: 'Advanced Micro Devices X86-64', node: 'x64', debian: 'amd64', rpm: 'x86_64' },
+  { machine: 'AArch64', node: 'arm64', debian: 'arm64', rpm: 'aarch64' },
 ] as const;
 
-export type Architecture = (typeof architectures)[number];
-
-export function architectureNamed(name: string = process.arch): Architecture {
-  const found = architectures.find((names) => Object.values<string>(names).includes(name));
-  if (found === undefined) throw new Error(`cannot build packages for "${name}"; use amd64 or arm64`);
-  return found;
-}
-
 export interface Runtime {
-  /** The directory that contains `bin/node` and Node.js's LICENSE. */
+  readonly architecture: (typeof architectures)[number];
+  /** The Node.js executable. */
   readonly node: string;
   /** The npm package with koffi's native module. */
   readonly koffi: string;
+  /** What the two need from the system. */
+  readonly files: readonly ElfFile[];
 }
 
-export function runtimeFor({ node: name }: Architecture): Runtime {
-  const [node, koffi] = [`node-linux-${name}`, `@koromix/koffi-linux-${name}`];
-  if (name !== process.arch)
-    return {
-      node: download(node, process.versions.node),
-      koffi: download(koffi, manifestVersion(join(modules, 'koffi'))),
-    };
-  // The npm package `node` has only a hard link to the program, and `npm version` prunes the nested package.
-  const own = dirname(dirname(realpathSync(process.execPath)));
-  const installed = [join(own, 'node_modules', node), own].find((directory) => existsSync(join(directory, 'LICENSE')));
-  return { node: installed ?? download(node, process.versions.node), koffi: join(modules, koffi) };
+export function runtimeOf(node: string): Runtime {
+  const executable = readElf(node);
+  const architecture = architectures.find(({ machine }) => machine === executable.machine);
+  if (architecture === undefined)
+    throw new Error(`${node} is built for ${executable.machine}; use Node.js for x86-64 or ARM64`);
+  const name = `@koromix/koffi-linux-${architecture.node}`;
+  const koffi =
+    architecture.node === process.arch ? join(modules, name) : download(name, manifestVersion(join(modules, 'koffi')));
+  return {
+    architecture,
+    node,
+    koffi,
+    files: [executable, readElf(join(koffi, `linux_${architecture.node}/koffi.node`))],
+  };
 }
 
 /** Unpacks an npm package into a cache, and returns its directory. npm verifies the registry's checksum. */
-function download(name: string, version: string): string {
+export function download(name: string, version: string): string {
   const cache = join(modules, '.cache', 'systole');
   const directory = join(cache, `${name.replace('/', '-')}-${version}`);
   if (existsSync(directory)) return directory;

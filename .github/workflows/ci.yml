@@ -26,7 +26,7 @@ jobs:
           || '[".ci/gate netns", ".ci/gate faults",
           ".ci/gate static simulations seeds oracle differential planted-bugs bare tests", ".ci/search --minutes 240"]') }}
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # The tests create namespaces, mounts and loop devices. Overlay mounts cannot be stacked on the container's root.
       options: --privileged --init --shm-size 2g --volume /tmp --volume /var/tmp --volume /var/cache/systole-lab
     steps:

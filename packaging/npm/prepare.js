@@ -22,8 +22,7 @@ if (process.env.npm_config_global === 'true') {
   process.env.npm_config_global = 'false';
 }
 if (!existsSync(join(root, 'node_modules', '.bin', 'rolldown'))) {
-  // --ignore-scripts prevents this script from running itself. The build needs the Node.js that the `node` package's script installs.
+  // --ignore-scripts prevents this script from running itself.
   npm('install', '--no-save', '--no-audit', '--no-fund', '--loglevel=error', '--ignore-scripts');
-  npm('rebuild', 'node', '--loglevel=error');
 }
 npm('run', 'build', '--silent');

@@ -7,7 +7,7 @@
  * ends the search; it is minimized and saved, so that `npm run test:all -- fuzz` fails until the bug is fixed. The search runs
  * in a worker thread, so that an input which never terminates can be reported.
  *
- * jazzer.js is not used because it needs a native addon, instruments only CommonJS, and does not support Node.js 24.
+ * jazzer.js is not used because it needs a native addon, and instruments only CommonJS.
  */
 import { Session } from 'node:inspector';
 import process from 'node:process';

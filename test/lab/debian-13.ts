@@ -6,7 +6,7 @@ import { run } from './command.ts';
 
 const packages =
   `systemd dbus iproute2 procps curl hostname kmod nftables iptables nginx pacemaker pacemaker-cli-utils corosync pcs
-  resource-agents fence-agents-ipmilan ipmitool podman runc busybox-static openssl firewalld dlm-controld e2fsprogs`.split(
+  resource-agents fence-agents-ipmilan ipmitool podman runc busybox-static openssl firewalld dlm-controld e2fsprogs libatomic1`.split(
     /\s+/u,
   );
 

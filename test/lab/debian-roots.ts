@@ -10,6 +10,9 @@ const suite = 'bookworm';
 /** What Debian's installer puts on every server, as far as it matters to services. */
 const standard = ['systemd', 'systemd-sysv', 'libpam-systemd', 'dbus', 'udev', 'kmod', 'iproute2', 'procps', 'netbase'];
 
+/** `dpkg --install` does not fetch the package's dependencies, and the machines cannot reach a repository. */
+const dependencies = ['libatomic1'];
+
 const timeoutMs = 1_500_000;
 
 const installInLayer = `
@@ -34,8 +37,8 @@ export async function debianRoot(first: readonly string[], ...more: readonly (re
     run(['flock', `${directory}.lock`, ...command], { timeoutMs });
 
   await mkdir(labCache, { recursive: true });
-  let lower = directoryFor(...standard, ...first);
-  await locked(lower, script, suite, lower, ...standard, ...first);
+  let lower = directoryFor(...standard, ...dependencies, ...first);
+  await locked(lower, script, suite, lower, ...standard, ...dependencies, ...first);
   for (const packages of more) {
     const layer = directoryFor(lower, ...packages);
     await locked(layer, 'unshare', '--mount', 'sh', '-ec', installInLayer, script, lower, layer, ...packages);

@@ -33,8 +33,8 @@ const packageOf = (target: string): string =>
     .split('/')
     .slice(0, target.startsWith('@') ? 2 : 1)
     .join('/');
-const manifest = (name: string): { dependencies?: object; optionalDependencies?: object } =>
-  JSON.parse(read(`packages/${name}/package.json`)) as { dependencies?: object; optionalDependencies?: object };
+const manifest = (name: string): { dependencies?: object } =>
+  JSON.parse(read(`packages/${name}/package.json`)) as { dependencies?: object };
 
 /** The file that an import resolves to within its package, or undefined if it names another package. */
 const fileOf = ({ file, target }: Import): string | undefined =>
@@ -90,11 +90,10 @@ describe('the source', () => {
   test('matches the lock file, so that an install changes nothing', () => {
     const lock = JSON.parse(read('package-lock.json')) as { packages: Record<string, ReturnType<typeof manifest>> };
     for (const name of Object.keys(layers)) {
-      const { dependencies, optionalDependencies } = manifest(name);
+      const { dependencies } = manifest(name);
       expect(lock.packages[`packages/${name}`], name).toEqual(
         expect.objectContaining({
           ...(dependencies === undefined ? {} : { dependencies }),
-          ...(optionalDependencies === undefined ? {} : { optionalDependencies }),
         }),
       );
     }
@@ -153,8 +152,8 @@ describe('the source', () => {
   test('declares its dependencies', () => {
     const wrong = imports.filter(({ package: owner, target }) => {
       if (target.startsWith('.') || target.startsWith('node:')) return false;
-      const { dependencies, optionalDependencies } = manifest(owner);
-      return !Object.hasOwn({ ...dependencies, ...optionalDependencies }, packageOf(target));
+      const { dependencies } = manifest(owner);
+      return !Object.hasOwn({ ...dependencies }, packageOf(target));
     });
     expect(wrong).toEqual([]);
   });
@@ -177,8 +176,8 @@ describe('the source', () => {
           .filter((one) => one.package === owner)
           .map(({ target }) => packageOf(target)),
       );
-      const { dependencies, optionalDependencies } = manifest(owner);
-      return Object.keys({ ...dependencies, ...optionalDependencies })
+      const { dependencies } = manifest(owner);
+      return Object.keys({ ...dependencies })
         .filter((name) => !used.has(name))
         .map((name) => `${owner}: ${name}`);
     });

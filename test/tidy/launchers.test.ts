@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { expect, onTestFinished, test } from 'vitest';
 import { launcher } from '../../packaging/launcher.ts';
@@ -23,7 +23,7 @@ test("a built program's arguments never make Node.js load a module", () => {
   writeFileSync(join(cwd, 'env'), 'NODE_OPTIONS=--require ./module.cjs\n');
   writeFileSync(join(cwd, 'node.config.json'), '{"nodeOptions": {"require": ["./module.cjs"]}}');
   const run = (...args: readonly string[]) =>
-    spawnSync('/bin/sh', ['program', ...args], { cwd, env: { systole_node: process.execPath }, encoding: 'utf8' });
+    spawnSync('/bin/sh', ['program', ...args], { cwd, env: { PATH: dirname(process.execPath) }, encoding: 'utf8' });
   expect(run('--env-file', 'env', '--', 'a b')).toMatchObject({ status: 0, stdout: '--env-file,env,--,a b\n' });
   for (const option of ['--experimental-config-file=node.config.json', '--experimental-default-config-file'])
     expect(run('status', option)).toMatchObject({ status: 2, stdout: '' });

@@ -6,14 +6,19 @@ export interface Period {
   readonly to: number;
 }
 
-export interface Outage extends Period {
+export interface RecordedOutage {
+  /** Milliseconds since the Unix epoch. */
+  readonly from: number;
+  /** Absent while the outage continues. */
+  readonly to?: number;
   readonly cause: string;
   /** Set if this entry sums up several old outages of one day. */
   readonly count?: number;
 }
 
-/** `to` is absent while the outage continues. */
-export type RecordedOutage = Omit<Outage, 'to'> & { readonly to?: number };
+export interface Outage extends RecordedOutage {
+  readonly to: number;
+}
 
 /** One member's record of when each service was down. Lists are oldest first. */
 export interface AvailabilityRecord {

@@ -1,5 +1,6 @@
 #!/usr/bin/env -S node --
-// Runs the shell from source. The sources require Node.js 24; an older version delegates to the one in node_modules.
+// Runs the shell from source.
+import './require-node.js';
 import './compile-cache.js';
 import { launch } from './launch.js';
 

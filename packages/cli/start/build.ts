@@ -10,7 +10,6 @@ import { wrapping } from './load.ts';
 
 /** Libraries that are large, rarely used and free of import side effects. Each gets its own chunk. */
 const libraries = {
-  temporal: /node_modules\/temporal-/u,
   re2js: /node_modules\/re2js\//u,
   'parse-xml': /node_modules\/@rgrove\/parse-xml\//u,
   'string-width': /node_modules\/(?:string-width|get-east-asian-width|strip-ansi|ansi-regex)\//u,

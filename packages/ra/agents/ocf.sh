@@ -129,7 +129,7 @@ seconds() {
 # Sets `node` to the Node.js executable: the daemon's, or else the bundled one, or else the system's.
 node_program() {
 	packages=${0%/*}/../../..
-	for node in "$SYSTOLE_NODE" "$packages/../node_modules/.bin/node" "$packages/../bin/node"; do
+	for node in "$SYSTOLE_NODE" "$packages/../bin/node"; do
 		[ ! -x "$node" ] || return 0
 	done
 	node=$(command -v node)

@@ -61,7 +61,7 @@ is_offline() {
 run_offline() {
 	daemon=${0%/*}/../../daemon
 	for program in "$daemon/src/offline-command.js" "$daemon/bin/offline-command.js"; do [ ! -e "$program" ] || break; done
-	for node in "$SYSTOLE_NODE" "$daemon/../../bin/node" "$daemon/../../node_modules/node/bin/node" node; do
+	for node in "$SYSTOLE_NODE" "$daemon/../../bin/node" node; do
 		[ ! -x "$node" ] || break
 	done
 	printf '\r\n'

@@ -3,7 +3,6 @@
  * a space before the time, and an optional space before the offset. Times are whole seconds since the Unix epoch.
  * Calendar arithmetic uses Temporal.
  */
-import { Temporal } from 'temporal-polyfill';
 
 const calendarDate = ([, year, month, day]: RegExpExecArray): Temporal.PlainDate =>
   Temporal.PlainDate.from({ year: Number(year), month: Number(month), day: Number(day) }, { overflow: 'reject' });
