@@ -129,18 +129,15 @@ function omitted(include: readonly string[]): readonly string[] {
 /** V8's coverage is imprecise for cached code. */
 const compileCache = process.argv.includes('--coverage') ? [] : ['test/support/compile-cache.ts'];
 
-/** Tests that replace a module, which needs Vite's module runner. */
-const mocking = ['packages/daemon/test/host/messaging/udp.test.ts'];
-
 const project = (name: string, include: readonly string[], testTimeout = 30 * seconds) => ({
   test: {
     name,
     // Files share a process and its module cache. Loading the modules for each file takes longer than the tests.
     isolate: false,
     // Node.js runs the TypeScript sources itself, which is faster than transforming them with Vite.
-    experimental: { viteModuleRunner: include === mocking, nodeLoader: false },
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     include: [...include],
-    exclude: [...omitted(include), ...omittedByTier, ...(include === mocking ? [] : mocking)],
+    exclude: [...omitted(include), ...omittedByTier],
     setupFiles: [...compileCache, 'test/support/fixed-seed.ts'],
     testTimeout: mode === 'background' ? 1800 * seconds : testTimeout,
     hookTimeout: mode === 'background' ? 1800 * seconds : testTimeout,
@@ -214,7 +211,6 @@ export default defineConfig({
             ),
           ]
         : kinds.map(([name, include, timeout]) => project(name, include, timeout))),
-      project('unit-mocks', mocking),
       rootProject('netns', ['test/netns/**/*.test.ts'], {
         exclude: [...alone, ...omittedByTier],
         maxWorkers: 3,

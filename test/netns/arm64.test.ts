@@ -74,6 +74,6 @@ describe('ARM64', skipIf(tooSlow, notHere), () => {
       500,
     );
     const own = lab.log.filter(({ node }) => node === 'n2').map(({ msg }) => msg);
-    expect(own.filter((text) => /koffi|slower path|unsupported architecture/u.test(text))).toEqual([]);
+    expect(own.filter((text) => /kernel events are unavailable/u.test(text))).toEqual([]);
   });
 });

@@ -92,9 +92,7 @@ describe('the source', () => {
     for (const name of Object.keys(layers)) {
       const { dependencies } = manifest(name);
       expect(lock.packages[`packages/${name}`], name).toEqual(
-        expect.objectContaining({
-          ...(dependencies === undefined ? {} : { dependencies }),
-        }),
+        expect.objectContaining(dependencies === undefined ? {} : { dependencies }),
       );
     }
   });

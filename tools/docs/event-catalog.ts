@@ -1,7 +1,6 @@
 /** Every event that the daemons log, with its meaning in Markdown. `npm run docs` publishes these tables and checks them against the source. */
 
 export const eventCatalog: Readonly<Record<string, string>> = {
-  'access.blind': 'The daemon cannot identify the users who connect to its socket.',
   'access.ended': 'Console sessions were revoked.',
   'access.linked': 'A console sign-in link was created.',
   'access.refused': 'A request or sign-in was denied.',
@@ -38,7 +37,6 @@ export const eventCatalog: Readonly<Record<string, string>> = {
   'console.certificate': 'The configured TLS certificate is about to expire, or cannot be used.',
   'console.failed': 'The web console or the monitoring port has a problem.',
   'controller.state': 'The controller changed its state (debug).',
-  'daemon.launching': 'Fast agent start is unavailable, so the daemon forks instead.',
   'daemon.ready': 'The daemon is ready for requests.',
   'daemon.scheduling': 'Reports whether the heartbeat thread has real-time priority.',
   'daemon.settings': 'The configuration file contains a probable mistake.',

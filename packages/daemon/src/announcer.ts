@@ -31,8 +31,7 @@ function letGo(): void {
 const ignore = (): undefined => undefined;
 
 async function main([action, ...args]: readonly string[]): Promise<number> {
-  const { calls: sockets, problem } = await packetSockets();
-  if (sockets === undefined) throw new Error(problem);
+  const sockets = await packetSockets();
   const announcer = new Announcer('agent', sockets, {
     problem: ignore,
     restored: ignore,

@@ -10,8 +10,8 @@ import type { DaemonConfiguration } from '../configuration/configuration.ts';
 import { type Announcements, serveAnnouncements } from './announcer/announcement-directory.ts';
 import type { Logger } from '@systole/linux/system/log';
 
-/** Starts serving the agents' address announcements. Returns undefined if the agents must send them themselves. */
-export const startAnnouncer = (log: Logger): Promise<Announcements | undefined> =>
+/** Starts serving the agents' address announcements. */
+export const startAnnouncer = (log: Logger): Promise<Announcements> =>
   serveAnnouncements(join(agentStateDirectory(), 'announcements'), log);
 
 /** Builds the agent paths. `packages` is the directory that contains Systole's own agents. */

@@ -58,16 +58,10 @@ export async function serveAndRun(configuration: DaemonConfiguration, started: S
   const { node } = daemon;
   const { socketGroup } = configuration;
   const identity = await Identity.create({
-    isPrivate: socketGroup === undefined,
     ownUid: process.getuid?.() ?? 0,
     now: () => systemClock.now(),
   });
   const passwords = new Passwords({ group: socketGroup, groupsOf: (user) => identity.groupsOf(user) });
-  if (!identity.isSure) {
-    const text =
-      'koffi is not installed: members of api.group cannot be identified, and with enable-acl=true they have no permissions';
-    log.warn({ event: 'access.blind' }, text);
-  }
   const record = (subsystem: string, ...[level, event, text, fields]: Parameters<Backend['record']>): void => {
     log[level]({ subsystem, event, ...fields }, text);
     daemon.events.add({ at: daemon.wall(), level, subsystem, event, text, fields });

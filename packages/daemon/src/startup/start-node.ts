@@ -9,7 +9,6 @@ import { kernelEvents } from '@systole/linux/native/kernel-events';
 import { nativeLaunch } from '@systole/linux/native/launch';
 import { resetChildPriority } from '@systole/linux/native/realtime';
 import { bootToken } from '@systole/linux/processes/boot-token';
-import { launchByFork } from '@systole/linux/processes/launch';
 import { readSecrets } from '@systole/linux/processes/secrets';
 import { rememberBoot } from '@systole/linux/system/boot';
 import { fileVersion, firstExisting, readdirBounded } from '@systole/linux/system/bounded-files';
@@ -213,13 +212,7 @@ export async function startNode(
     },
     now: systemClock.now(),
   });
-  const { calls: launch = launchByFork, problem: whyByFork } = await nativeLaunch();
-  if (whyByFork !== undefined) {
-    log.info(
-      { event: 'daemon.launching' },
-      `posix_spawn is unavailable, so agents are started with fork: ${whyByFork}`,
-    );
-  }
+  const launch = await nativeLaunch();
   const dialer = new RemoteDialer(
     configuration.wireName,
     keys,
@@ -260,7 +253,7 @@ export async function startNode(
   });
   const tasks = new TaskRunner({ ...configuration, packages });
   const answers = new Answers(places);
-  const addressProber = announcer?.openProber((input) => later.daemon?.give(input));
+  const addressProber = announcer.openProber((input) => later.daemon?.give(input));
   const daemon = new Daemon({
     clientProber,
     addressProber,

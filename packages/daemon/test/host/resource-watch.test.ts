@@ -55,7 +55,7 @@ describe('the exit of a service', skipIf(needs('root').unmet), () => {
   // Each case has its own mark, because a child that outlives its service still carries it.
   test.each([
     ['by the kernel', 4322, kernelEvents],
-    ['by polling, without koffi', 4323, () => Promise.resolve({ calls: undefined })],
+    ['by polling', 4323, () => Promise.resolve({ calls: undefined })],
   ])("is detected %s, while exits of its children and of the agent's other jobs are ignored", async (_, mark, open) => {
     const { calls: events } = await open();
     const reports: string[] = [];

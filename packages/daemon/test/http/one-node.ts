@@ -229,7 +229,7 @@ export class OneNode {
           inputs: this.inputs,
           availability: () => Promise.resolve({ observed: [], services: [] }),
           standbyChecks: { reply: () => Promise.resolve(undefined) },
-          addressProber: undefined,
+          addressProber: { test: () => Promise.resolve([]) },
           reloader: { reply: () => Promise.resolve(undefined) },
           surveyor: {
             storage: { reply: (_question, work) => work() },

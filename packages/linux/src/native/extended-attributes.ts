@@ -1,7 +1,7 @@
 /** Reads a file's extended attributes, which include its ACLs and capabilities. Node does not expose them. */
 import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
-import { callC, type Native } from './library.ts';
+import { callC } from './library.ts';
 
 /** The kernel's limit for a value, and for a list of names. */
 const bytesMax = 65_536;
@@ -11,7 +11,7 @@ export type ReadAttributes = (path: Buffer) => ReadonlyMap<string, string>;
 
 const terminated = (text: Buffer): Buffer => Buffer.concat([text, Buffer.alloc(1)]);
 
-export const extendedAttributes = (): Promise<Native<ReadAttributes>> =>
+export const extendedAttributes = (): Promise<ReadAttributes> =>
   callC((c, koffi) => {
     const list = c.func('long llistxattr(const void *, void *, size_t)');
     const get = c.func('long lgetxattr(const void *, const void *, void *, size_t)');

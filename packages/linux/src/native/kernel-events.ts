@@ -1,10 +1,9 @@
 /**
- * Kernel notifications of process exits and of changes to addresses and mounts, none of which Node exposes. Requires
- * the optional package koffi. One thread of Node's pool waits for all of them in `epoll_wait`, at no CPU cost.
+ * Kernel notifications of process exits and of changes to addresses and mounts, none of which Node exposes. One thread of Node's pool waits for all of them in `epoll_wait`, at no CPU cost.
  */
 import { close as closeAside, closeSync, openSync } from 'node:fs';
 import process from 'node:process';
-import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Native } from './library.ts';
+import { type Call, callC, ifAvailable, type Koffi, type Library, type Native } from './library.ts';
 import { openNetworkEvents } from './network-events.ts';
 
 /** From <sys/epoll.h> and <asm-generic/unistd.h>. */
@@ -39,12 +38,11 @@ export interface KernelEvents {
   readonly close: () => void;
 }
 
-/** Returns the kernel event source, or the reason why it is unavailable. */
-export const kernelEvents = (): Promise<Native<KernelEvents>> => callC(listenThrough);
+/** Returns the kernel event source, or the reason why it is unavailable, such as a kernel before Linux 5.3. */
+export const kernelEvents = (): Promise<Native<KernelEvents>> => ifAvailable(callC(listenThrough));
 
 /** @throws Error if the kernel lacks a required system call. */
 function listenThrough(c: Library, koffi: Koffi): KernelEvents {
-  mustBeUsualLayout(koffi);
   const system: Call = c.func('long syscall(long, int, uint32_t)');
   const createEventFile: Call = c.func('int eventfd(uint32_t, int)');
   const write: Call = c.func('long write(int, const void *, size_t)');

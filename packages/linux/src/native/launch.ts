@@ -1,5 +1,5 @@
 /**
- * Starts programs with `posix_spawn`. Requires the optional package koffi. The child shares the daemon's memory until
+ * Starts programs with `posix_spawn`. The child shares the daemon's memory until
  * it calls exec, so the cost does not depend on the daemon's size. `processes/launch.ts` explains why that matters.
  *
  * Node's own handler also receives SIGCHLD. Each handler reaps only the processes that it started. One signal may cover
@@ -8,9 +8,8 @@
 import { constants } from 'node:os';
 import { Socket } from 'node:net';
 import { getSystemErrorName } from 'node:util';
-import { isMainThread } from 'node:worker_threads';
 import { discarder, type Launch, launchByFork, notStarted, type Output, type ProgramEnd } from '../processes/launch.ts';
-import { type Call, callC, type Native } from './library.ts';
+import { type Call, callC } from './library.ts';
 
 /** From <fcntl.h>, <spawn.h> and <sys/wait.h> of Linux and glibc. */
 const readWrite = 2;
@@ -29,11 +28,9 @@ const structureBytes = 512;
 
 type SpawnCalls = Readonly<ReturnType<typeof declareSpawn>>;
 
-/** Returns the `posix_spawn` launcher, or the reason why it is unavailable. */
-export async function nativeLaunch(): Promise<Native<Launch>> {
-  if (!isMainThread) return { problem: 'only the main thread receives SIGCHLD' };
-  return callC((c) => launchBy(declareSpawn((declaration) => c.func(declaration))));
-}
+/** Returns the `posix_spawn` launcher. Only the main thread can use it, because only that one receives SIGCHLD. */
+export const nativeLaunch = (): Promise<Launch> =>
+  callC((c) => launchBy(declareSpawn((declaration) => c.func(declaration))));
 
 function declareSpawn(call: (declaration: string) => Call) {
   return {

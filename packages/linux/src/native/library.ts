@@ -1,9 +1,7 @@
 /**
- * Loads C libraries through the optional package koffi. Every C call is declared through this file, so a missing koffi
- * or a missing function is handled the same way everywhere: `problem` gives the reason, and the caller falls back.
+ * Loads C libraries through koffi. The declarations in this directory lay out C structures for a 64-bit little-endian
+ * machine, which both supported architectures are.
  */
-import { endianness } from 'node:os';
-import process from 'node:process';
 import type koffi from 'koffi';
 import { errorText } from '../system/error-text.ts';
 
@@ -12,29 +10,20 @@ export type Call = (...values: readonly unknown[]) => number;
 export type Koffi = typeof koffi;
 export type Library = ReturnType<Koffi['load']>;
 
+/** Loads a library, and calls `declare` to declare its functions. */
+export async function callC<T>(declare: (c: Library, koffi: Koffi) => T, library = 'libc.so.6'): Promise<T> {
+  const { default: koffi } = await import('koffi');
+  return declare(koffi.load(library), koffi);
+}
+
 /** Either an interface built on C functions, or the reason why it is unavailable. */
 export type Native<T> =
   | { readonly calls: T; readonly problem?: undefined }
   | { readonly calls?: undefined; readonly problem: string };
 
-/**
- * Loads a library and calls `declare`, which declares its functions and may throw. A `library` of null means the Node
- * executable itself.
- */
-export async function callC<T>(
-  declare: (c: Library, koffi: Koffi) => T,
-  library: string | null = 'libc.so.6',
-): Promise<Native<T>> {
-  try {
-    const { default: koffi } = await import('koffi');
-    return { calls: declare(koffi.load(library), koffi) };
-  } catch (error) {
-    return { problem: errorText(error) };
-  }
-}
-
-/** Guards code that lays out C structures manually. @throws Error unless the machine is 64-bit and little-endian. */
-export function mustBeUsualLayout(koffi: Koffi): void {
-  if (koffi.sizeof('void *') !== 8 || endianness() !== 'LE')
-    throw new Error(`unsupported architecture: ${process.arch}`);
-}
+/** For calls that need a library that may not be installed, or that the kernel may refuse. */
+export const ifAvailable = <T>(loading: Promise<T>): Promise<Native<T>> =>
+  loading.then(
+    (calls) => ({ calls }),
+    (error: unknown) => ({ problem: errorText(error) }),
+  );

@@ -1,6 +1,6 @@
-/** Netlink notifications of changes to this machine's interfaces and addresses. Requires the optional package koffi. */
+/** Netlink notifications of changes to this machine's interfaces and addresses. */
 import { constants } from 'node:os';
-import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Native } from './library.ts';
+import { type Call, callC, ifAvailable, type Koffi, type Library, type Native } from './library.ts';
 
 /** From <sys/socket.h> and <linux/rtnetlink.h>. */
 const netlinkFamily = 16;
@@ -22,11 +22,10 @@ export interface NetworkEvents {
 }
 
 /** Subscribes to the notifications, or returns the reason why they are unavailable. */
-export const networkEvents = (): Promise<Native<NetworkEvents>> => callC(openNetworkEvents);
+export const networkEvents = (): Promise<Native<NetworkEvents>> => ifAvailable(callC(openNetworkEvents));
 
 /** @throws Error if the netlink socket cannot be opened. */
 export function openNetworkEvents(c: Library, koffi: Koffi): NetworkEvents {
-  mustBeUsualLayout(koffi);
   const socket: Call = c.func('int socket(int, int, int)');
   const bind: Call = c.func('int bind(int, const void *, uint32_t)');
   const receive: Call = c.func('long recv(int, void *, size_t, int)');

@@ -1,12 +1,12 @@
 /**
- * Link-layer sockets (AF_PACKET), which Node lacks. Requires the optional package koffi. The kernel writes the
+ * Link-layer sockets (AF_PACKET), which Node lacks. The kernel writes the
  * link-layer header, so the same code works on Ethernet, VLANs, bonds, bridges and InfiniBand.
  *
  * Closing a packet socket blocks for milliseconds. The sending socket therefore stays open, and listening sockets are
  * closed in Node's thread pool.
  */
 import { close as closeAside } from 'node:fs';
-import { callC, type Koffi, type Library, type Native } from './library.ts';
+import { callC, type Koffi, type Library } from './library.ts';
 import { declareSocketCalls, packetsMax, socketFlags, socketLevel } from './socket-calls.ts';
 
 /** From <sys/socket.h> and <linux/if_packet.h>. */
@@ -49,7 +49,7 @@ function linkAddress(interfaceIndex: number, protocol: number, hardware: Uint8Ar
 }
 
 /** Returns the packet socket interface, or the reason why it is unavailable. */
-export const packetSockets = (): Promise<Native<PacketSockets>> => callC(declareSockets);
+export const packetSockets = (): Promise<PacketSockets> => callC(declareSockets);
 
 /** @throws Error if packet sockets cannot be opened. */
 function declareSockets(c: Library, koffi: Koffi): PacketSockets {

@@ -1,5 +1,5 @@
 /** Verifies passwords with PAM. A check can take seconds and blocks the calling process. */
-import { callC, type Call, type Native } from './library.ts';
+import { callC, ifAvailable, type Call, type Native } from './library.ts';
 
 /** From <security/pam_appl.h>. */
 const silent = 0x8000;
@@ -25,46 +25,48 @@ export type CheckPassword = (service: string, user: string, password: string, fr
 export const pamLibrary = 'libpam.so.0';
 
 export const passwordCheck = (): Promise<Native<CheckPassword>> =>
-  callC((pam, koffi) => {
-    const c = koffi.load('libc.so.6');
-    // PAM frees the responses, so they must come from the C allocator.
-    const allocate = c.func('void *calloc(size_t, size_t)');
-    const copy = c.func('void *strdup(const char *)');
-    const conversation = koffi.proto('int systole_conversation(int, void *, void *, void *)');
-    koffi.struct('systole_pam_conv', { conv: koffi.pointer(conversation), data: 'void *' });
-    const start = pam.func('int pam_start(const char *, const char *, systole_pam_conv *, _Out_ void **)');
-    const setItem = pam.func('int pam_set_item(void *, int, const char *)');
-    const authenticate = pam.func('int pam_authenticate(void *, int)') as Call;
-    const checkAccount = pam.func('int pam_acct_mgmt(void *, int)') as Call;
-    const end = pam.func('int pam_end(void *, int)') as Call;
-    const explain = pam.func('const char *pam_strerror(void *, int)');
+  ifAvailable(
+    callC((pam, koffi) => {
+      const c = koffi.load('libc.so.6');
+      // PAM frees the responses, so they must come from the C allocator.
+      const allocate = c.func('void *calloc(size_t, size_t)');
+      const copy = c.func('void *strdup(const char *)');
+      const conversation = koffi.proto('int systole_conversation(int, void *, void *, void *)');
+      koffi.struct('systole_pam_conv', { conv: koffi.pointer(conversation), data: 'void *' });
+      const start = pam.func('int pam_start(const char *, const char *, systole_pam_conv *, _Out_ void **)');
+      const setItem = pam.func('int pam_set_item(void *, int, const char *)');
+      const authenticate = pam.func('int pam_authenticate(void *, int)') as Call;
+      const checkAccount = pam.func('int pam_acct_mgmt(void *, int)') as Call;
+      const end = pam.func('int pam_end(void *, int)') as Call;
+      const explain = pam.func('const char *pam_strerror(void *, int)');
 
-    return (service, user, password, from) => {
-      const answer = (count: number, messages: unknown, responses: unknown): number => {
-        const given: unknown = allocate(count, responseBytes);
-        for (let at = 0; at < count; at += 1) {
-          const message: unknown = koffi.decode(messages, at * pointerBytes, 'void *');
-          const style: unknown = koffi.decode(message, 'int');
-          const text = style === promptHidden ? password : style === promptShown ? user : undefined;
-          if (text !== undefined) koffi.encode(given, at * responseBytes, 'void *', copy(text));
+      return (service, user, password, from) => {
+        const answer = (count: number, messages: unknown, responses: unknown): number => {
+          const given: unknown = allocate(count, responseBytes);
+          for (let at = 0; at < count; at += 1) {
+            const message: unknown = koffi.decode(messages, at * pointerBytes, 'void *');
+            const style: unknown = koffi.decode(message, 'int');
+            const text = style === promptHidden ? password : style === promptShown ? user : undefined;
+            if (text !== undefined) koffi.encode(given, at * responseBytes, 'void *', copy(text));
+          }
+          koffi.encode(responses, 'void *', given);
+          return given === null ? conversationFailed : success;
+        };
+        const conv = koffi.register(answer, koffi.pointer(conversation));
+        const handles: unknown[] = [null];
+        try {
+          let code = start(service, user, { conv, data: null }, handles) as number;
+          if (code !== success) return `pam_start failed (${code})`;
+          const [handle] = handles;
+          code = setItem(handle, remoteHostItem, from) as number;
+          if (code === success) code = authenticate(handle, silent | noEmptyPassword);
+          if (code === success) code = checkAccount(handle, silent);
+          const problem = wrong.includes(code) ? 'wrong name or password' : String(explain(handle, code));
+          end(handle, code);
+          return code === success ? undefined : problem;
+        } finally {
+          koffi.unregister(conv);
         }
-        koffi.encode(responses, 'void *', given);
-        return given === null ? conversationFailed : success;
       };
-      const conv = koffi.register(answer, koffi.pointer(conversation));
-      const handles: unknown[] = [null];
-      try {
-        let code = start(service, user, { conv, data: null }, handles) as number;
-        if (code !== success) return `pam_start failed (${code})`;
-        const [handle] = handles;
-        code = setItem(handle, remoteHostItem, from) as number;
-        if (code === success) code = authenticate(handle, silent | noEmptyPassword);
-        if (code === success) code = checkAccount(handle, silent);
-        const problem = wrong.includes(code) ? 'wrong name or password' : String(explain(handle, code));
-        end(handle, code);
-        return code === success ? undefined : problem;
-      } finally {
-        koffi.unregister(conv);
-      }
-    };
-  }, pamLibrary);
+    }, pamLibrary),
+  );

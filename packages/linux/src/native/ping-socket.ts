@@ -1,7 +1,7 @@
-/** Sends ICMP echo requests on raw sockets, which Node lacks. Requires the optional package koffi, and `CAP_NET_RAW`. */
+/** Sends ICMP echo requests on raw sockets, which Node lacks. Requires `CAP_NET_RAW`. */
 import { randomBytes } from 'node:crypto';
 import { closeSync } from 'node:fs';
-import { callC, type Koffi, type Library, type Native } from './library.ts';
+import { callC, type Koffi, type Library } from './library.ts';
 import { declareSocketCalls, packetsMax, socketFlags, socketLevel } from './socket-calls.ts';
 
 /** From <sys/socket.h>, <netinet/in.h>, RFC 792 and RFC 4443. */
@@ -20,7 +20,7 @@ interface Ping {
 /** Sends one request through the interface. `address` has 4 or 16 bytes. @throws Error with the system's error code. */
 export type SendPing = (address: Uint8Array, interfaceName: string) => Ping;
 
-export const pingSockets = (): Promise<Native<SendPing>> => callC(declarePing);
+export const pingSockets = (): Promise<SendPing> => callC(declarePing);
 
 /** The Internet checksum (RFC 1071). */
 export function checksum(bytes: readonly number[]): number {

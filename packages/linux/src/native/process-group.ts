@@ -1,13 +1,11 @@
 /**
- * Bindings for Corosync's libraries: `libcpg` for process groups and `libcmap` for its configuration. Requires the
- * optional package koffi.
+ * Bindings for Corosync's libraries: `libcpg` for process groups and `libcmap` for its configuration.
  *
  * These calls block for as long as Corosync is stalled, so they are made only in a dedicated process
  * (`daemon/src/host/corosync`).
  */
 import type { GroupMember, ProcessGroupEvent } from '@systole/messaging';
-import { errorText } from '../system/error-text.ts';
-import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Native } from './library.ts';
+import { type Call, callC, ifAvailable, type Koffi, type Library, type Native } from './library.ts';
 
 /** From <corosync/corotypes.h>, <corosync/cpg.h> and <poll.h>. */
 const done = 1;
@@ -61,19 +59,11 @@ export interface ProcessGroupLibrary {
 }
 
 export async function processGroupLibrary(): Promise<Native<ProcessGroupLibrary>> {
-  try {
-    const { default: koffi } = await import('koffi');
-    koffi.config({ sync_stack_size: stackBytes }); // must be set before any library is loaded
-  } catch (error) {
-    return { problem: errorText(error) };
-  }
+  const { default: koffi } = await import('koffi');
+  koffi.config({ sync_stack_size: stackBytes }); // must be set before any library is loaded
   const system = await callC(declareSystem);
-  if (system.problem !== undefined) return system;
-  const groups = await callC(declareGroups, 'libcpg.so.4');
-  if (groups.problem !== undefined) return groups;
-  const map = await callC(declareMap, 'libcmap.so.4');
-  if (map.problem !== undefined) return map;
-  return { calls: { ...system.calls, join: groups.calls, facts: map.calls } };
+  const libraries = Promise.all([callC(declareGroups, 'libcpg.so.4'), callC(declareMap, 'libcmap.so.4')]);
+  return await ifAvailable(libraries.then(([join, facts]) => ({ ...system, join, facts })));
 }
 
 function declareSystem(c: Library): Pick<ProcessGroupLibrary, 'wait' | 'dieWithParent'> {
@@ -94,7 +84,6 @@ function declareSystem(c: Library): Pick<ProcessGroupLibrary, 'wait' | 'dieWithP
 }
 
 function declareGroups(c: Library, koffi: Koffi): ProcessGroupLibrary['join'] {
-  mustBeUsualLayout(koffi);
   const pointerToAddresses = 'const void *, size_t';
   const deliver = koffi.proto('void (uint64_t, const void *, uint32_t, uint32_t, const void *, size_t)');
   const change = koffi.proto(`void (uint64_t, const void *, ${[1, 2, 3].map(() => pointerToAddresses).join(', ')})`);

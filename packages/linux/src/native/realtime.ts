@@ -1,6 +1,6 @@
 /**
  * Gives the calling thread real-time scheduling, so that it runs on time on a busy machine. This requires permission
- * (LimitRTPRIO or root) and the optional package koffi. A cluster also works without it, but takes longer to
+ * (LimitRTPRIO or root). A cluster also works without it, but takes longer to
  * distinguish a busy peer from a dead one, because every node announces its own stalls.
  *
  * Children inherit neither the real-time class (SCHED_RESET_ON_FORK) nor the niceness that the unit file gives the
@@ -30,8 +30,7 @@ const niceness = -20;
 
 /** Sets the calling thread's scheduling policy. Returns why that failed, or undefined on success. */
 async function schedule(policy: number, atPriority: number): Promise<string | undefined> {
-  const { calls: setScheduler, problem } = await callC((c) => c.func('int sched_setscheduler(int, int, void *)'));
-  if (setScheduler === undefined) return `koffi cannot be used: ${problem}`;
+  const setScheduler = await callC((c) => c.func('int sched_setscheduler(int, int, void *)'));
   const result: unknown = setScheduler(0, policy | resetOnFork, new Int32Array([atPriority]));
   return result === 0
     ? undefined
@@ -40,7 +39,7 @@ async function schedule(policy: number, atPriority: number): Promise<string | un
 
 /**
  * Prevents processes and threads that the calling thread starts from inheriting its raised priority. Returns whether
- * that succeeded; it requires koffi.
+ * that succeeded.
  */
 export const resetChildPriority = async (): Promise<boolean> => (await schedule(other, 0)) === undefined;
 

@@ -1,6 +1,6 @@
 /** The C library's socket functions, for the kinds of socket that Node lacks. */
 import { getSystemErrorName } from 'node:util';
-import { type Call, type Koffi, type Library, mustBeUsualLayout } from './library.ts';
+import { type Call, type Koffi, type Library } from './library.ts';
 
 /** From <sys/socket.h>: SOCK_NONBLOCK and SOCK_CLOEXEC, and SOL_SOCKET. */
 export const socketFlags = 0o4000 | 0o2000000;
@@ -15,7 +15,6 @@ interface SocketCalls extends Readonly<Record<'socket' | 'bind' | 'setOption' | 
 }
 
 export function declareSocketCalls(c: Library, koffi: Koffi): SocketCalls {
-  mustBeUsualLayout(koffi);
   return {
     socket: c.func('int socket(int, int, int)'),
     bind: c.func('int bind(int, const void *, uint32_t)'),

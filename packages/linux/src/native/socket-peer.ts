@@ -1,6 +1,6 @@
 /** Reads the user id of a Unix socket's peer with SO_PEERCRED, which Node does not expose. */
 import type { Socket } from 'node:net';
-import { callC, type Native } from './library.ts';
+import { callC } from './library.ts';
 
 /** From <asm-generic/socket.h>. `struct ucred` holds the pid, uid and gid, four bytes each. */
 const solSocket = 1;
@@ -10,7 +10,7 @@ const ucredBytes = 12;
 /** Returns undefined if the socket is closed or has no peer credentials. */
 export type ReadUid = (socket: Socket) => number | undefined;
 
-export const peerUid = (): Promise<Native<ReadUid>> =>
+export const peerUid = (): Promise<ReadUid> =>
   callC((c) => {
     const getOption = c.func('int getsockopt(int, int, int, void *, void *)');
     return (socket) => {

@@ -1,6 +1,5 @@
 /**
- * The socket calls that Node lacks for an idle node's heartbeats. Requires the optional package koffi. IPv6 links, and
- * systems without koffi, use Node's sockets.
+ * The socket calls that Node lacks for an idle node's heartbeats. IPv6 links use Node's sockets.
  *
  * Each socket can have a companion socket for non-urgent datagrams (`datagram-sorting.ts`), whose arrival times the
  * kernel records.
@@ -9,7 +8,7 @@ import { isIPv4 } from 'node:net';
 import { getSystemErrorName } from 'node:util';
 import { type Address, byteSource } from '@systole/messaging';
 import { declareSorting } from './datagram-sorting.ts';
-import { type Call, callC, type Koffi, type Library, mustBeUsualLayout, type Native } from './library.ts';
+import { type Call, callC, type Koffi, type Library } from './library.ts';
 
 /** From <sys/socket.h>, <netinet/in.h> and <netinet/udp.h> of Linux. */
 const inet = 2;
@@ -57,10 +56,10 @@ export interface NativeUdp {
   readonly receive: (socket: number) => readonly ReceivedDatagram[];
 }
 
-let loading: Promise<Native<NativeUdp>> | undefined;
+let loading: Promise<NativeUdp> | undefined;
 
-/** Returns the calls, which all links share, or the reason why they are unavailable. */
-export const nativeUdp = (): Promise<Native<NativeUdp>> => (loading ??= callC(declareUdp));
+/** Returns the calls, which all links share. */
+export const nativeUdp = (): Promise<NativeUdp> => (loading ??= callC(declareUdp));
 
 function socketAddress(host: string, port: number): Uint8Array {
   const bytes = new Uint8Array(16);
@@ -72,7 +71,6 @@ function socketAddress(host: string, port: number): Uint8Array {
 }
 
 function declareUdp(c: Library, koffi: Koffi): NativeUdp {
-  mustBeUsualLayout(koffi);
   const socket: Call = c.func('int socket(int, int, int)');
   const close: Call = c.func('int close(int)');
   const bind: Call = c.func('int bind(int, const void *, uint32_t)');

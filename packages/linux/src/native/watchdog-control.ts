@@ -1,7 +1,7 @@
 /**
  * The ioctl calls of the watchdog driver, which Node lacks. Each takes the file descriptor of an open watchdog device.
  */
-import { callC, type Native } from './library.ts';
+import { callC } from './library.ts';
 
 /** From <linux/watchdog.h>. */
 const setTimeoutRequest = 0xc0045706;
@@ -19,7 +19,7 @@ export interface WatchdogControl {
   readonly stopsWhenClosed: (file: number) => boolean;
 }
 
-export const watchdogControl = (): Promise<Native<WatchdogControl>> =>
+export const watchdogControl = (): Promise<WatchdogControl> =>
   callC((c) => {
     const ioctl = c.func('int ioctl(int, unsigned long, _Inout_ int *)');
     const ask = (file: number, request: number, value: Int32Array): boolean => {

@@ -30,17 +30,13 @@ function exists(pid: number): boolean {
   }
 }
 
-const { calls: launchNatively, problem } = await nativeLaunch();
+const launchNatively = await nativeLaunch();
 
-/** Both launchers must behave identically. koffi is a development dependency, so both are available. */
-const ways: readonly (readonly [string, Launch | undefined])[] = [
+/** Both launchers must behave identically. */
+const ways: readonly (readonly [string, Launch])[] = [
   ['by fork', launchByFork],
   ['natively', launchNatively],
 ];
-
-test('both launchers are available', () => {
-  expect(problem).toBeUndefined();
-});
 
 test('a natively started program has the usual open file limit, and can raise it', async () => {
   const { stdout } = await new Promise<ProcessEnded>((resolve) =>
@@ -55,7 +51,7 @@ test('a natively started program has the usual open file limit, and can raise it
 function runInDaemon(script: string, isNative: boolean, environment: NodeJS.ProcessEnv = {}): string {
   const program = `const { ProcessRunner } = await import('${import.meta.resolve('../../src/processes/process-runner.ts')}');
     const { nativeLaunch } = await import('${import.meta.resolve('../../src/native/launch.ts')}');
-    const launch = ${isNative} ? (await nativeLaunch()).calls : undefined;
+    const launch = ${isNative} ? await nativeLaunch() : undefined;
     new ProcessRunner(({ stdout }) => process.stdout.write(stdout), undefined, launch).start(${JSON.stringify(shell(script))});`;
   const options = { encoding: 'utf8', env: { ...process.env, ...environment } } as const;
   return spawnSync(process.execPath, ['--input-type=module', '-e', program], options).stdout.trim();
@@ -111,7 +107,6 @@ describe.each(ways)('the process runner, starting programs %s', (_, launch) => {
   });
 
   test("captures a process's output even if the runner is busy when it exits", async () => {
-    if (launch === undefined) throw new Error(problem);
     // Another process holds the pipe open, and the exit is seen before the pipe is first read.
     const script = 'sleep 5 & echo $! >&2; echo why >&2; exit 1';
     const deaf: Launch = (program, ended) => {

@@ -4,14 +4,12 @@ import { extendedAttributes } from '@systole/linux/native/extended-attributes';
 
 const chunkBytes = 1024 * 1024;
 
-/** Without native calls, only `cp` vouches for the extended attributes. */
-const { calls: readExtended } = await extendedAttributes();
+const readExtended = await extendedAttributes();
 
 /** The other extended attributes belong to a file system or a security module, and are not copied unchanged. */
 const portable = /^(?:user\.|trusted\.(?!SGI_)|system\.posix_acl_|security\.capability$)/;
 
 function hasSameExtendedAttributes(from: Buffer, to: Buffer): boolean {
-  if (readExtended === undefined) return true;
   const [a, b] = [readExtended(from), readExtended(to)];
   return [...a.keys(), ...b.keys()].every((name) => !portable.test(name) || a.get(name) === b.get(name));
 }

@@ -47,19 +47,17 @@ test('a copy keeps hard links and holes, and any later difference is found', () 
 });
 
 test('a copy keeps extended attributes, and a difference in them is found', async ({ skip }) => {
-  const { calls: set } = await callC((c) =>
-    c.func('int setxattr(const char *, const char *, const char *, size_t, int)'),
-  );
+  const set = await callC((c) => c.func('int setxattr(const char *, const char *, const char *, size_t, int)'));
   const root = temporaryDirectory();
   const [from, to] = [join(root, 'data'), join(root, 'copy')];
   mkdirSync(from);
-  skip(set?.(from, 'user.note', 'a', 1, 0) !== 0, 'extended attributes are unavailable');
+  skip(set(from, 'user.note', 'a', 1, 0) !== 0, 'extended attributes are unavailable');
   copyTree(from, to);
   expect(differenceOf(from, to)).toBeUndefined();
-  set?.(to, 'user.note', 'b', 1, 0);
+  set(to, 'user.note', 'b', 1, 0);
   expect(differenceOf(from, to)).toMatch(/extended attribute of/);
-  set?.(to, 'user.note', 'a', 1, 0);
-  set?.(to, 'user.other', '', 0, 0);
+  set(to, 'user.note', 'a', 1, 0);
+  set(to, 'user.other', '', 0, 0);
   expect(differenceOf(from, to)).toMatch(/extended attribute of/);
 });
 

@@ -19,17 +19,10 @@ export interface Announcements {
   readonly openProber: (give: (input: AddressInput) => void) => AddressProber;
 }
 
-/** Serves the directory for as long as the process runs. Returns undefined if announcing is not possible. */
-export async function serveAnnouncements(directory: string, log: Logger): Promise<Announcements | undefined> {
-  const cannot = (problem: string): undefined => {
-    const text = `the daemon cannot announce floating IP addresses, so their agents will do it: ${problem}`;
-    log.info({ event: 'announcer.absent' }, text);
-    return undefined;
-  };
-  const { calls: sockets, problem } = await packetSockets();
-  if (sockets === undefined) return cannot(problem);
-  const pings = await pingSockets();
-  if (pings.calls === undefined) return cannot(pings.problem);
+/** Serves the directory for as long as the process runs. */
+export async function serveAnnouncements(directory: string, log: Logger): Promise<Announcements> {
+  const sockets = await packetSockets();
+  const sendPing = await pingSockets();
   const announcer = new Announcer('daemon', sockets, {
     problem: (address, text) => log.warn({ event: 'address.problem', address }, text),
     restored: (address, text) => log.warn({ event: 'address.restored', address }, text),
@@ -45,7 +38,7 @@ export async function serveAnnouncements(directory: string, log: Logger): Promis
   const openProber: Announcements['openProber'] = (give) =>
     new AddressProber({
       sockets,
-      sendPing: pings.calls,
+      sendPing,
       give,
       announceAgain: (resource) => announcer.announceAgain(join(directory, resource)),
       silence: (resource) => announcer.silence(join(directory, resource)),
@@ -63,7 +56,8 @@ export async function serveAnnouncements(directory: string, log: Logger): Promis
     writeFileSync(join(directory, '.served'), '');
     return { directory, openProber };
   } catch (error) {
-    cannot(errorText(error));
+    const text = `the daemon cannot announce floating IP addresses, so their agents will do it: ${errorText(error)}`;
+    log.info({ event: 'announcer.absent' }, text);
     return { directory: undefined, openProber };
   }
 }

@@ -62,7 +62,7 @@ interface CollectorParts {
   readonly standbyChecks: { readonly reply: () => Promise<GatheredPart['standby']> };
   readonly surveyor: StorageSource & { readonly reply: (request: ServiceSurveyRequest) => Promise<ServiceSurvey> };
   readonly reloader: { readonly reply: (request: ServiceReloadRequest) => Promise<GatheredPart['reload']> };
-  readonly addressProber: Pick<AddressProber, 'test'> | undefined;
+  readonly addressProber: Pick<AddressProber, 'test'>;
   readonly tasks: Pick<TaskRunner, 'query'>;
   readonly answerConsole: (notice: ConsoleNotice) => Promise<ConsoleNotice>;
   readonly probeRemote: (wanted: Extract<ClusterQuery, { what: 'remote' }>) => Promise<RemoteReach>;
@@ -74,7 +74,7 @@ const ordersFor = (self: string, orders: readonly TakeoverOrder[]): readonly Tak
 /** An address that has moved during the test proves nothing. */
 async function probeTests({ node, addressProber }: CollectorParts): Promise<Pick<GatheredPart, 'probes'>> {
   const isElsewhere = (resource: string): boolean => isActiveOnlyElsewhere(node.cib, node.self, resource);
-  const tests = (await addressProber?.test(isElsewhere)) ?? [];
+  const tests = await addressProber.test(isElsewhere);
   return { probes: tests.filter(({ resource }) => isElsewhere(resource)) };
 }
 

@@ -3,7 +3,7 @@ import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { fail, ok, type Result } from '@systole/kernel';
 import type { Principal } from '../../http/sessions/sign-in.ts';
-import { callC } from '@systole/linux/native/library';
+import { callC, ifAvailable } from '@systole/linux/native/library';
 import { pamLibrary } from '@systole/linux/native/pam';
 import { endProtection } from '@systole/linux/processes/oom-protection';
 import { clusterUser } from '@systole/linux/system/cluster-user';
@@ -39,9 +39,9 @@ export class Passwords {
     this.#options = options;
   }
 
-  /** Whether password sign-in is available. It requires PAM and koffi. */
+  /** Whether password sign-in is available. It requires PAM. */
   get areTaken(): Promise<boolean> {
-    this.#isThere ??= callC(() => true, pamLibrary).then(({ calls }) => calls === true);
+    this.#isThere ??= ifAvailable(callC(() => true, pamLibrary)).then(({ calls }) => calls === true);
     return this.#isThere;
   }
 

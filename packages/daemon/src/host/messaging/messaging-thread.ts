@@ -39,7 +39,6 @@ import type {
 } from './thread-protocol.ts';
 import { collectIfQuick, freeMemory } from '@systole/linux/system/free-memory';
 import { networkEvents } from '@systole/linux/native/network-events';
-import { nativeUdp } from '@systole/linux/native/udp';
 import { becomeRealtime } from '@systole/linux/native/realtime';
 import { writeLastRecording, writeRecording } from './recordings.ts';
 import { stateDirectoryError } from '../storage/record-store.ts';
@@ -458,12 +457,10 @@ async function start(data: MessagingThreadData): Promise<void> {
     take = (later) => loop.take(later);
     for (const early of messagesBefore.splice(0)) loop.take(early);
   });
-  const reason = (await nativeUdp()).problem;
-  const slower = reason === undefined ? '' : `; using a slower path for datagrams: ${reason}`;
   freeMemory(); // no heartbeat is due yet, and at normal priority this delays no other real-time thread
   const scheduling = isRealtime ? await becomeRealtime() : 'ordinary, as configured';
   setInterval(collectIfQuick, collectEveryMs).unref();
-  post({ type: 'started', status: engine.status(systemClock.now()), scheduling: `${scheduling}${slower}` });
+  post({ type: 'started', status: engine.status(systemClock.now()), scheduling });
 }
 
 try {

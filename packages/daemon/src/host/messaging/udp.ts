@@ -60,7 +60,7 @@ interface Bound {
   readonly via: Datagram['via'];
   /** The companion socket for non-urgent datagrams. */
   aside: number | undefined;
-  /** The native calls for this socket, if available. */
+  /** The native calls for an IPv4 socket. */
   native: { readonly calls: NativeUdp; readonly descriptor: number } | undefined;
 }
 
@@ -193,7 +193,7 @@ async function bind(
   events: UdpEvents,
 ): Promise<Bound> {
   const isShared = via === 'multicast';
-  const calls = isIPv4(address) ? (await nativeUdp()).calls : undefined;
+  const calls = isIPv4(address) ? await nativeUdp() : undefined;
   const socket = createSocket({ type: isIPv6(address) ? 'udp6' : 'udp4', reuseAddr: isShared, lookup: lookUp });
   const bound: Bound = { socket, via, native: undefined, aside: undefined };
   try {

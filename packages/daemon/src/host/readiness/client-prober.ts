@@ -4,7 +4,6 @@ import { networkInterfaces } from 'node:os';
 import { canonicalHost } from '@systole/cib';
 import { defined } from '@systole/kernel';
 import { halfOpenSockets, type OpenHalfOpen } from '@systole/linux/native/half-open';
-import type { Native } from '@systole/linux/native/library';
 import type { SocketFinder } from '@systole/machine/survey/socket-finder';
 import { type ProbeEffect, type ProbeInput, type ProbeOutcome, type ProbeTarget, probeTimeoutMs } from '@systole/node';
 import { tryConnection } from '@systole/ra/connections';
@@ -23,7 +22,7 @@ interface ClientProberParts {
 
 export class ClientProber {
   readonly #parts: ClientProberParts;
-  #halfOpen: Promise<Native<OpenHalfOpen>> | undefined;
+  #halfOpen: Promise<OpenHalfOpen> | undefined;
   readonly #waiting: (() => void)[] = [];
   #running = 0;
   /** The steps that have failed the last time, so that a lasting problem is logged once. */
@@ -93,8 +92,8 @@ export class ClientProber {
     // Each probe is a single connection, because a firewall may limit their rate.
     const result = check === undefined ? undefined : await checkRemotely(check, { host, port }, probeTimeoutMs);
     if (result !== undefined) return outcomeOf(result);
-    const { calls: open } = await (this.#halfOpen ??= halfOpenSockets());
-    const socket = open?.(family === 6 ? 6 : 4);
+    const open = await (this.#halfOpen ??= halfOpenSockets());
+    const socket = open(family === 6 ? 6 : 4);
     // A complete connection is harmless only on a port that the health check connects to anyway.
     if (socket === undefined && check === undefined) return 'error';
     return await tryConnection({ host, port }, probeTimeoutMs, socket);

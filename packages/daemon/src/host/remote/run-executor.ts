@@ -6,7 +6,6 @@ import type { AgentPlaces } from '@systole/ra';
 import { RemoteNode } from '@systole/remote/remote-node';
 import { kernelEvents } from '@systole/linux/native/kernel-events';
 import { nativeLaunch } from '@systole/linux/native/launch';
-import { launchByFork } from '@systole/linux/processes/launch';
 import { PreviousRun } from '@systole/linux/processes/previous-run';
 import { readSecrets } from '@systole/linux/processes/secrets';
 import { RecordStore } from '../storage/record-store.ts';
@@ -38,7 +37,7 @@ export async function runExecutor({ settings, places, log, listen }: ExecutorSet
   const term = new TermRecord({ store, run: settings.run, log });
   const record = await term.load(hasBooted);
   rememberBoot(settings.run);
-  const { calls: launch = launchByFork } = await nativeLaunch();
+  const launch = await nativeLaunch();
   const { calls: events } = await kernelEvents();
 
   const remote = new RemoteNode({

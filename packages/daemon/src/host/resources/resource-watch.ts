@@ -2,7 +2,7 @@
  * Watches the components of the resources that run here, and notifies the node when one disappears: processes started
  * by their agents or by systemd, addresses, and mounts. The local resource manager decides what follows.
  *
- * Kernel events trigger the checks. Without the optional package koffi, everything is polled twice a second.
+ * Kernel events trigger the checks. If the kernel has no process file descriptors, everything is polled twice a second.
  */
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';

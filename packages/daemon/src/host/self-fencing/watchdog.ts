@@ -5,8 +5,7 @@
  * Only `feed` may restart a running countdown, but Linux also restarts it when the device is closed or opened. A holder
  * process therefore keeps the device open if the daemon dies, and the next daemon does not open it until its first feed.
  *
- * Reading and setting the timeout requires ioctl (through the optional package koffi) or sysfs. Without either, the
- * driver's timeout applies but is unknown here, so no promise that depends on it is made.
+ * If the driver does not report its timeout, no promise that depends on it is made.
  */
 import { closeSync, constants, openSync, writeSync } from 'node:fs';
 import { type WatchdogControl, watchdogControl } from '@systole/linux/native/watchdog-control';
@@ -25,12 +24,12 @@ export interface WatchdogOptions {
 
 export class Watchdog {
   readonly #options: WatchdogOptions;
-  readonly #control: WatchdogControl | undefined;
+  readonly #control: WatchdogControl;
   #holder: Holder | undefined;
   #countdownS: number | undefined;
   #file: number | undefined;
 
-  private constructor(options: WatchdogOptions, control: WatchdogControl | undefined) {
+  private constructor(options: WatchdogOptions, control: WatchdogControl) {
     this.#options = options;
     this.#control = control;
     const previous = previousHolder(options.run);
@@ -44,7 +43,7 @@ export class Watchdog {
    * opened.
    */
   static async open(options: WatchdogOptions): Promise<Watchdog> {
-    return new Watchdog(options, (await watchdogControl()).calls);
+    return new Watchdog(options, await watchdogControl());
   }
 
   /** The timeout in seconds, if known. */
@@ -72,12 +71,11 @@ export class Watchdog {
     this.#stopHolder();
     const file = openSync(path, constants.O_WRONLY);
     this.#file = file;
-    if (wantedS !== undefined) control?.setCountdown(file, wantedS);
+    if (wantedS !== undefined) control.setCountdown(file, wantedS);
     // A watchdog that stops on close does not reset a node whose processes have died, so nothing may rely on it.
-    this.#countdownS =
-      control?.stopsWhenClosed(file) === true
-        ? undefined
-        : (control?.countdownS(file) ?? (watchdogAttribute(path, 'timeout') || undefined));
+    this.#countdownS = control.stopsWhenClosed(file)
+      ? undefined
+      : (control.countdownS(file) ?? (watchdogAttribute(path, 'timeout') || undefined));
     this.#holder = startHolder(run, file, { path, wantedS, countdownS: this.#countdownS }, problem);
     return file;
   }

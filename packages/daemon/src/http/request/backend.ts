@@ -24,8 +24,6 @@ export interface Caller {
   readonly groups: readonly string[];
   /** True for root, the daemon's user and the cluster user, to whom ACLs do not apply. */
   readonly isPrivileged: boolean;
-  /** Why the caller could not be identified. Such a caller has no permissions while ACLs are enabled. */
-  readonly problem?: string;
 }
 
 export interface Backend extends StatusSources {

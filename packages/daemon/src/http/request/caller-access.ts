@@ -85,7 +85,7 @@ export class CallerAccess {
   /** Why the request would be denied. Used for plans, so nothing is logged. */
   whyNot(accessRequest: AccessRequest): string | undefined {
     const refused = this.isBound ? checkAccess(this.#backend.node.cib, this.caller, accessRequest) : undefined;
-    return refused === undefined ? undefined : (this.caller.problem ?? refusalText(this.caller, refused));
+    return refused === undefined ? undefined : refusalText(this.caller, refused);
   }
 
   /** Returns and logs the refusal, or returns undefined if the request is allowed. */
@@ -93,8 +93,8 @@ export class CallerAccess {
     if (!this.isBound) return undefined;
     const refused = checkAccess(this.#backend.node.cib, this.caller, accessRequest);
     if (refused === undefined) return undefined;
-    const { problem, user } = this.caller;
-    const message = problem === undefined ? refusalText(this.caller, refused) : problem;
+    const { user } = this.caller;
+    const message = refusalText(this.caller, refused);
     this.#backend.record('warn', 'access.refused', message, { user });
     return { ok: false, code: 'permission', message, details: { user, ...refused } };
   }

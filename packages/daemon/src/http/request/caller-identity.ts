@@ -16,11 +16,9 @@ const groupsCacheMs = 1000;
 const idTimeoutMs = 5000;
 
 export interface IdentityOptions {
-  /** Whether only root, the cluster user and the daemon's user can open the socket. */
-  readonly isPrivate: boolean;
   readonly ownUid: number;
   /** Default: ask the kernel. */
-  readonly readUid?: ReadUid | undefined;
+  readonly readUid?: ReadUid;
   readonly namesOf?: (uid: number) => Promise<Names>;
   readonly groupsOf?: (user: string) => Promise<Groups | undefined>;
   readonly now: () => number;
@@ -35,38 +33,26 @@ interface Names {
 
 export class Identity {
   readonly #options: IdentityOptions;
-  readonly #readUid: ReadUid | undefined;
+  readonly #readUid: ReadUid;
   readonly #uids = new WeakMap<Socket, number>();
   readonly #names = new Map<number, { readonly names: Promise<Names>; readonly until: number }>();
   readonly #groups = new Map<string, { readonly groups: Groups; readonly until: number }>();
 
-  private constructor(options: IdentityOptions, readUid: ReadUid | undefined) {
+  private constructor(options: IdentityOptions, readUid: ReadUid) {
     this.#options = options;
     this.#readUid = readUid;
   }
 
   static async create(options: IdentityOptions): Promise<Identity> {
-    return new Identity(options, 'readUid' in options ? options.readUid : (await peerUid()).calls);
-  }
-
-  /**
-   * False if callers cannot be identified although several users can open the socket, so that ACLs cannot be applied to
-   * them.
-   */
-  get isSure(): boolean {
-    return this.#readUid !== undefined || this.#options.isPrivate;
+    return new Identity(options, options.readUid ?? (await peerUid()));
   }
 
   /** Identifies a caller. The name that the client supplies is trusted only if the caller has full access anyway. */
   async callerOf(socket: Socket | undefined, given: string): Promise<Caller> {
     const uid = socket && this.#uidOf(socket);
     const claimed = given === '' ? await this.#ownName(uid) : given;
-    if (uid === undefined) {
-      if (this.#options.isPrivate) return { user: claimed, groups: [], isPrivileged: true };
-      const problem =
-        'the caller cannot be identified, so no permissions can be granted: install the package koffi for the daemon, or remove api.group';
-      return { user: `${claimed}?`, groups: [], isPrivileged: false, problem };
-    }
+    // The connection has been closed.
+    if (uid === undefined) return { user: `${claimed}?`, groups: [], isPrivileged: false };
     if (uid === 0 || uid === this.#options.ownUid) return { user: claimed, groups: [], isPrivileged: true };
     const { user, groups } = await this.#namesOf(uid);
     return { user, groups, isPrivileged: user === clusterUser };
@@ -95,7 +81,7 @@ export class Identity {
   #uidOf(socket: Socket): number | undefined {
     const known = this.#uids.get(socket);
     if (known !== undefined) return known;
-    const uid = this.#readUid?.(socket);
+    const uid = this.#readUid(socket);
     if (uid !== undefined) this.#uids.set(socket, uid);
     return uid;
   }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deferrablePrefix } from '@systole/messaging';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { type Datagram, Link } from '../../../src/host/messaging/udp.ts';
 
 const group = '239.255.77.9';
@@ -133,23 +133,6 @@ describe('the sockets of a link', () => {
     other.bind(link.port, '127.0.0.1');
     await expect(once(other, 'listening')).rejects.toMatchObject({ code: 'EADDRINUSE' });
     other.close();
-    link.close();
-  });
-
-  test('work without koffi, and report that it is missing', async () => {
-    const load = (): never => {
-      throw new Error('no library');
-    };
-    vi.resetModules();
-    vi.doMock('koffi', () => ({ default: { load, sizeof: () => 8 } }));
-    const fresh = await import('../../../src/host/messaging/udp.ts');
-    const { nativeUdp } = await import('../../../../linux/src/native/udp.ts');
-    const { received, events } = collector();
-    const link = await fresh.Link.open({ link: 0, address: '127.0.0.1', port, ttl: 1, isLoopback: true }, events);
-    vi.doUnmock('koffi');
-    expect(await nativeUdp()).toEqual({ problem: 'no library' });
-    link.send([{ to: { host: '127.0.0.1', port: link.port }, bytes: Buffer.from('me') }]);
-    await expect.poll(() => received.length).toBe(1);
     link.close();
   });
 

@@ -10,7 +10,6 @@ import { Identity, type IdentityOptions } from '../../../src/http/request/caller
 const socket = new BareSocket();
 const known = async (uid: number | undefined, options: Partial<IdentityOptions> = {}): Promise<Identity> =>
   Identity.create({
-    isPrivate: false,
     ownUid: 999,
     readUid: () => uid,
     namesOf: (asked) => Promise.resolve({ user: `user${asked}`, groups: ['ops'] }),
@@ -35,13 +34,12 @@ describe('the caller', () => {
     expect(await identity.callerOf(socket, 'x')).toMatchObject({ user: 'hacluster', isPrivileged: true });
   });
 
-  test('is unprivileged if peer credentials are unavailable, except on a root-only socket', async () => {
-    const shared = await known(undefined, { readUid: undefined });
-    expect(shared.isSure).toBe(false);
-    expect(await shared.callerOf(socket, 'bob')).toMatchObject({ isPrivileged: false, problem: expect.any(String) });
-    const own = await known(undefined, { readUid: undefined, isPrivate: true });
-    expect(own.isSure).toBe(true);
-    expect(await own.callerOf(socket, 'bob')).toMatchObject({ user: 'bob', isPrivileged: true });
+  test('is unprivileged if the kernel does not identify them', async () => {
+    expect(await (await known(undefined)).callerOf(socket, 'root')).toEqual({
+      user: 'root?',
+      groups: [],
+      isPrivileged: false,
+    });
   });
 
   test('is looked up again when the cache entry expires', async () => {
@@ -76,12 +74,11 @@ describe('the caller', () => {
     await new Promise<void>((resolve) => server.listen(path, resolve));
     const client = connect(path);
     const mine = process.getuid?.() ?? 0;
-    const identity = await Identity.create({ isPrivate: false, ownUid: mine, now: () => 0 });
+    const identity = await Identity.create({ ownUid: mine, now: () => 0 });
     const caller = await identity.callerOf(await accepted, 'me');
     client.destroy();
     server.close();
     rmSync(directory, { recursive: true });
-    expect(identity.isSure).toBe(true);
     expect(caller).toEqual({ user: 'me', groups: [], isPrivileged: true });
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Adds, edits and deletes real servers through generic netlink, up to 64 with one system call. Requires the optional package
- * koffi. ipvsadm, which opens a socket for each command, handles everything else.
+ * Adds, edits and deletes real servers through generic netlink, up to 64 with one system call.
+ * ipvsadm, which opens a socket for each command, handles everything else.
  */
 import { existsSync, readSync, writeSync } from 'node:fs';
 import { endianness } from 'node:os';
@@ -29,7 +29,7 @@ export class IpvsSocket {
     this.#family = familyOf(reply);
   }
 
-  /** @returns undefined on a kernel without IPVS. @throws Error if koffi or netlink is unavailable. */
+  /** @returns undefined on a kernel without IPVS. @throws Error if netlink is unavailable. */
   static async open(): Promise<IpvsSocket | undefined> {
     if (!existsSync('/proc/net/ip_vs') || endianness() !== 'LE') return undefined;
     const { default: koffi } = await import('koffi');
