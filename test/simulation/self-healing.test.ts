@@ -1,7 +1,7 @@
 /** Applications crash or cannot start, and no operator helps. */
 import type { Cib } from '@systole/cib';
 import { failingApplicationsPlan, type Fault, run, shipped, type Subject } from '@systole/simulator';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { plan } from './plan.ts';
 
 test.for([1, 3])('failing applications keep every law in seed %i', (seed) => {
@@ -60,4 +60,27 @@ test('a crashing service whose stop fails gets two nodes fenced, even without se
   const lines = transcript.lines(0, Number.MAX_SAFE_INTEGER);
   expect(lines.filter((line) => line.includes('(reboot): the stop'))).toHaveLength(2);
   expect(lines.join('\n')).toContain('fencing has not helped');
+});
+
+describe.for([true, false])('a promotion that fails once, with self-healing=%s', (selfHealing) => {
+  const db = { id: 'db', kind: 'promotable', members: [], stickiness: 100, migrationThreshold: 0 } as const;
+  const failsOnce = plan(
+    [[0, { kind: 'agent', fault: { kind: 'fails', resource: 'db-p', operation: 'promote' }, forMs: 600 }]],
+    { nodes: 1, fencing: false, resources: [db], hasFixedScores: true, selfHealing, loadMs: 0 },
+  );
+
+  test('is retried although no promotion score changes', () => {
+    expect(run(failsOnce, shipped).violation).toBeUndefined();
+  });
+
+  test('breaks S24 if the recovery is not followed by another plan', () => {
+    const schedule: Subject['schedule'] = (cib, at) => {
+      const outcome = shipped.schedule(cib, at);
+      if (outcome.type === 'failed') return outcome;
+      const { needsFollowUp: _ignored, ...transition } = outcome.transition;
+      return { ...outcome, transition };
+    };
+
+    expect(run(failsOnce, { ...shipped, schedule }).violation?.text).toMatch(/next plan has db-p_promote_0/u);
+  });
 });

@@ -49,7 +49,7 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
   const recheck = [retry, ...rolls.map(resumptionOf), ...timeouts].reduce(earlier, other);
   const isProvisional = state.primitives.some(changesMachine);
   const needsFollowUp = plan.steps.some(
-    ({ instance }) => rolls.length > 0 || (instance && cloneOf(instance)?.isHotStandby),
+    ({ instance }) => rolls.length > 0 || (instance !== undefined && decidesNextPlan(instance)),
   );
   return {
     transition: {
@@ -69,6 +69,11 @@ export function schedule(cib: PolicyInput, options: ScheduleOptions): Decision {
     recheck,
   };
 }
+
+/** A hot standby instance may begin to serve. An instance whose promotion has failed may be promoted again once it is recovered. */
+const decidesNextPlan = (instance: Instance): boolean =>
+  cloneOf(instance)?.isHotStandby === true ||
+  (instance.kind === 'primitive' && instance.roleLimit?.role === 'Unpromoted');
 
 const earlier = (one: Recheck | undefined, other: Recheck | undefined): Recheck | undefined =>
   (other?.at ?? Infinity) < (one?.at ?? Infinity) ? other : one;

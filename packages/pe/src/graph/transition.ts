@@ -13,7 +13,7 @@ export interface Transition {
   readonly pending?: readonly PendingDependents[];
   /** More work follows from this transition's stops, and can be planned only after them. */
   readonly isProvisional?: true;
-  /** The results of this transition decide which hot standby instances are serving, which calls for another plan. */
+  /** The results of this transition decide which instances are serving or may be promoted, which calls for another plan. */
   readonly needsFollowUp?: true;
   /** The tests of hot standby instances, which time out at `recheckBy`. The cluster is not idle during them. */
   readonly watches?: readonly Watch[];

@@ -46,7 +46,7 @@ import { allowingLeases } from './resources/s1-with-leases.ts';
 import { exclusiveWithoutFencing } from './resources/s1-without-fencing.ts';
 import { asStarted } from './resources/s15-as-started.ts';
 import { acceptsNewestTerm, sparesReachable, staysOnItsNode, stopsWhenOrdered } from './resources/s18-remote-nodes.ts';
-import { idleOnlyWhenDone } from './resources/s24-idle.ts';
+import { idleOnlyWhenDone, idlePlanIsEmpty } from './resources/s24-idle.ts';
 import { nothingWaitsNeedlessly } from './resources/s29-no-waiting.ts';
 import { keepsDeadlines } from './resources/s31-deadlines.ts';
 import { keepsPrerequisites } from './resources/s35-prerequisites.ts';
@@ -116,6 +116,7 @@ const lawsFor = (settings: ClusterSettings): readonly Law[] => [
   sparesReturnedNodes(),
   asStarted(),
   idleOnlyWhenDone(),
+  idlePlanIsEmpty(),
   fencesOneAtMost(),
   ...graceLaws(settings),
   slownessIsHarmless(settings),

@@ -49,6 +49,7 @@ export function failingApplicationsPlan(seed: number): FaultPlan {
     nodes,
     selfHealing: true,
     alerts: true,
+    ...(share(seed, 'fixedScores') < 0.3 && { hasFixedScores: true }),
     resources: [
       { ...tuned('web0'), kind: 'primitive' },
       { ...tuned('web1'), kind: 'primitive', with: 'web0' },

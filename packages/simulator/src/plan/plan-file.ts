@@ -249,6 +249,7 @@ const settingsShape = Type.Object({
   isMiswired: flag,
   fenceDevices: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 })),
   fenceDelay: Type.Optional(oneOf(...fenceDelays)),
+  hasFixedScores: flag,
   graceMs: Type.Optional(ms),
   hints: Type.Optional(oneOf(...hintKinds)),
   noQuorumPolicy: oneOf('stop', 'freeze', 'demote', 'suicide', 'ignore'),

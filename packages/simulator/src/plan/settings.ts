@@ -80,6 +80,8 @@ export interface ClusterSettings {
    * resource.
    */
   readonly fenceDelay?: FenceDelay;
+  /** Agents set one promotion score, and leave it when they stop. No attribute changes during a recovery, so none causes a new plan. */
+  readonly hasFixedScores?: boolean;
   /** `fencing-grace`. Default: none. */
   readonly graceMs?: number;
   readonly noQuorumPolicy: 'stop' | 'freeze' | 'demote' | 'suicide' | 'ignore';

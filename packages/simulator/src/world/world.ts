@@ -164,7 +164,7 @@ export class World {
       bootsOf: (machine) => machines.get(machine).boots,
     });
     const agents = new Agents(seed, services, hypervisors);
-    const replicas = new Replicas();
+    const replicas = new Replicas(this.settings.hasFixedScores === true);
     const checks = new HealthChecks(services, agents, () => this.now);
     const fence = new FenceDevices(seed, {
       names: [...ids, ...remoteIds].map(machineName),

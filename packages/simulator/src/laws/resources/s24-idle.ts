@@ -1,8 +1,9 @@
 /**
- * S24: a DC becomes idle only when nothing is left to do. The periodic recheck runs every 15 s in the simulator and
- * would hide a missed trigger, which with the default interval would delay recovery by 15 minutes.
+ * S24: a DC becomes idle only when nothing is left to do. A missed trigger delays a recovery until the periodic recheck,
+ * which is 15 minutes by default. In the simulator, an earlier recheck or the next fault would hide it.
  */
 import { type Cib, policyInput } from '@systole/cib';
+import { transientAttributes } from '@systole/crm';
 import { type Epoch, epoch } from '@systole/kernel';
 import { schedule, type TransitionAction } from '@systole/pe';
 import { DEADTIME_MS, type Law, wasSeen } from '../shared/law.ts';
@@ -60,6 +61,8 @@ const isRepeatedStop = ({ operation, resource }: TransitionAction, { status }: C
     ),
   );
 
+const retriedEvents: ReadonlySet<string> = new Set(['fencing.failed', 'fencing.refused', 'operation.refused']);
+
 const nameOf = ({ key, node }: TransitionAction): string => `${key} on ${node}`;
 
 export function idleOnlyWhenDone(): Law {
@@ -103,12 +106,52 @@ export function idleOnlyWhenDone(): Law {
         effect.fields['on'] === 'recheck'
       )
         state.isRechecking = true;
-      state.isRetrying ||= ['fencing.failed', 'fencing.refused', 'operation.refused'].includes(effect.event);
+      state.isRetrying ||= retriedEvents.has(effect.event);
       if (effect.event === 'grace.started') state.inGrace.add(String(effect.fields['node']));
       if (effect.event === 'grace.ended' || effect.event === 'grace.returned')
         state.inGrace.delete(String(effect.fields['node']));
       const started = effect.event === 'transition.started' ? Number(effect.fields['actions']) : 0;
       return state.left.length > 0 && started > state.others ? late(state.left) : undefined;
+    },
+  };
+}
+
+interface Planner {
+  cib?: Cib;
+  /** The policy engine's last input. */
+  asked?: { readonly cib: Cib; readonly at: Epoch };
+  /** As in `IdleState`, since that input. */
+  isRetrying?: boolean;
+}
+
+/** The work that a new plan would contain, at the time of the last one. */
+function workLeft({ cib, asked, isRetrying }: Planner): readonly string[] {
+  if (cib === undefined || asked === undefined || isRetrying === true) return [];
+  // A node that shuts down is told so until it has left, and that causes another plan.
+  if (cib.status.nodes.some((state) => transientAttributes(state).has('shutdown'))) return [];
+  const input = policyInput({ ...asked.cib, status: cib.status }, 'recorded');
+  const { actions } = schedule(input, { now: asked.at, timeZone: 'UTC' }).transition;
+  return actions.filter((action) => isWork(action) && !isRepeatedStop(action, cib)).map(nameOf);
+}
+
+/** The DC plans no more after a transition that went as expected, so that transition must have been the last one needed. */
+export function idlePlanIsEmpty(): Law {
+  const planners = new Map<number, Planner>();
+  return {
+    id: 'S24',
+    statement: 'the next plan of an idle cluster is empty',
+    see: (event, world) => {
+      if (event.type !== 'seen' || event.seen.part !== 'crm') return undefined;
+      const { effect } = event.seen;
+      const planner = planners.getOrInsert(event.daemon, {});
+      if (effect.type === 'cibChanged') planner.cib = effect.after;
+      if (effect.type === 'schedule') Object.assign(planner, { asked: effect, isRetrying: false });
+      if (effect.type === 'report') planner.isRetrying ||= retriedEvents.has(effect.event);
+      if (effect.type !== 'send' || effect.message.type !== 'settled') return undefined;
+      const left = effect.message.volatile === undefined ? workLeft(planner) : [];
+      return left.length === 0
+        ? undefined
+        : `${world.nameOf(event.machine)} became idle, but its next plan has ${left.slice(0, 8).join(', ')}`;
     },
   };
 }

@@ -28,6 +28,7 @@ export function promotionScore(
   const score = operation === 'stop' && code === exitCode.ok ? null : scoreOf[code];
   if (score === undefined || (operation !== 'start' && operation !== 'stop' && operation !== 'monitor'))
     return undefined;
+  if (replicas.hasFixedScores && score !== scoreOf[exitCode.ok]) return undefined;
   const resource = resourceIdOf(definitionIn({ argv, environment }).instance);
   const isReplica = code === exitCode.ok && operation !== 'stop';
   const fault = isReplica ? replicas.faultOf(machine, resource) : undefined;

@@ -6,6 +6,12 @@ type ReplicationFault = Extract<Fault, { kind: 'replication' }>;
 export class Replicas {
   readonly #faults = new Set<ReplicationFault>();
   readonly #reporting = new Set<string>();
+  /** See `ClusterSettings.hasFixedScores`. */
+  readonly hasFixedScores: boolean;
+
+  constructor(hasFixedScores: boolean) {
+    this.hasFixedScores = hasFixedScores;
+  }
 
   add(fault: ReplicationFault): void {
     this.#faults.add(fault);
