@@ -99,9 +99,20 @@ describe('an operator', skipIf(notHere), () => {
     const told = async (): Promise<StatusReport> => (await cluster.status('n2')) as unknown as StatusReport;
     const setOption = (value: string) => lab.trySystole('n2', ['configure', 'property', `batch-limit=${value}`]);
 
-    // With two of three disks full, a change is refused without blocking anything else.
-    const fill = ['sh', '-c', 'cat /dev/zero >/run/state/filler; true'];
-    await Promise.all(['n1', 'n3'].map((node) => lab.machine(node).run(...fill)));
+    const fill = (before = '') =>
+      Promise.all(
+        ['n1', 'n3'].map((node) =>
+          lab.machine(node).run('sh', '-c', `${before} cat /dev/zero >>/run/state/filler; true`),
+        ),
+      );
+    await fill();
+    const usesReserve = async () =>
+      /n1: the disk .*is full, so .* reserved space/.test(await lab.systole('n2', 'status'));
+    await lab.until('the full disk is reported', usesReserve, 20_000);
+    expect(await setOption('6')).toMatchObject({ code: 0 });
+
+    // With two of three disks full and without a reserve, a change is refused without blocking anything else.
+    await fill('for spare in /run/state/reserve-*; do mv $spare /run/state/taken-${spare##*/}; done;');
     await lab.until('all know it', async () => (await told()).changesRefused !== undefined, 20_000);
     expect(await setOption('7')).toMatchObject({ code: 1, stderr: expect.stringMatching(/n1: the disk .*is full/) });
     expect(await lab.systole('n2', 'status')).toMatch(/ERROR +the configuration cannot be changed/);

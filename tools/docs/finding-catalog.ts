@@ -21,7 +21,7 @@ export const findingCatalog: Readonly<Record<string, string>> = {
   'dc.none': 'No DC has been elected yet.',
   'daemon.outdated': 'The installed package has another version than the running daemon. Restart the daemon.',
   'disk.failed': "Writes to a node's state disk fail.",
-  'disk.full': "A node's state disk is full.",
+  'disk.full': "A node's state disk is full, and its reserved space cannot hold the configuration.",
   'disk.hung': "A write to a node's state disk has not finished within 15 s.",
   'disk.nearlyFull': "A node's state disk has less than 100 MiB and 10 % free, or almost no free inodes.",
   'disk.slow': "A node's state disk is slow.",

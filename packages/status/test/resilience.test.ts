@@ -11,7 +11,7 @@ import { analyzeLosses } from '../src/resilience/losses.ts';
 import { formatReadiness, type Readiness } from '../src/resilience/readiness.ts';
 import { risksOf } from '../src/resilience/risks.ts';
 import { loweredLosses, summarizeLosses } from '../src/resilience/summary.ts';
-import { cluster, edited, factsOf, fence, names, present, web } from './resilience-support.ts';
+import { cluster, edited, factsOf, fence, names, present, replicated, web } from './resilience-support.ts';
 
 const lossesOf = (facts: LossFacts): Promise<readonly Loss[]> =>
   analyzeLosses(facts, (given, node) => Promise.resolve(strandedServices(given, node, present)));
@@ -380,4 +380,24 @@ test('a release that a deploy has rejected is a weak point, because another inst
   const fixes = (configuration: Cib['configuration']) =>
     risksOf(factsOf({ ...cib, configuration })).filter(({ fix }) => fix.endsWith('systole service deploy shop'));
   expect([fixes(cib.configuration).length, fixes(draft.finish()).length]).toEqual([0, 1]);
+});
+
+describe('a state disk that cannot store changes', () => {
+  const withFullDisk = (cib: Cib): Cib =>
+    withAttributeUpdate(cib, { node: 'n2', values: { '#disk-problem': 'the disk under /state is full' } });
+  const fatalLosses = async (cib: Cib): Promise<readonly string[]> =>
+    (await analyze(cib)).flatMap(({ kind, name, isSurvived, problems }) =>
+      isSurvived || kind !== 'node' ? [] : `${name}: ${problems[0]?.text}`,
+    );
+
+  test('keeps a replicated database from surviving the loss of any other node', async () => {
+    expect(await fatalLosses(replicated({}))).toEqual([]);
+    expect(await fatalLosses(withFullDisk(replicated({})))).toEqual(
+      ['n1', 'n3'].map((node) => `${node}: db could not fail over, because n2 cannot store configuration changes`),
+    );
+  });
+
+  test('does not affect other services', async () => {
+    expect(await fatalLosses(withFullDisk(cluster([fence, ...web])))).toEqual([]);
+  });
 });

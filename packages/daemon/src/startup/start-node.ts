@@ -322,7 +322,11 @@ export async function startNode(
       (error) => log.warn({ event: 'record.failed', err: error }, 'could not write corosync.conf for pcs'),
     ),
   );
-  const disk = new DiskWatch({ directory: configuration.state, saveProblem: () => daemon.saveProblem });
+  const disk = new DiskWatch({
+    directory: configuration.state,
+    saveProblem: () => daemon.saveProblem,
+    reserve: () => store.reserve('cib'),
+  });
   const metrics = ownMetrics({
     node,
     disk,

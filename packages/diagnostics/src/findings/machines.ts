@@ -23,7 +23,7 @@ export function storageAdvice({ nodes }: StatusReport): string {
     const disk = diskOf(node);
     return disk === undefined || disk.state === 'slow' ? [] : [diskAdvice[disk.state](node.name)];
   });
-  return [...steps, 'resources keep running and are still recovered'].join('; ');
+  return [...steps, 'until then, replicated databases and volumes cannot fail over'].join('; ');
 }
 
 function diskFinding(node: NodeRow, { changesRefused }: StatusReport): readonly StatusFinding[] {
@@ -65,7 +65,7 @@ function warningFindings({
       ...common,
       code: 'disk.nearlyFull',
       text: `node ${name}: ${lowDiskSpace}`,
-      advice: `${diskAdvice.full(name)}; once it is full, ${name} cannot store configuration changes`,
+      advice: diskAdvice.full(name),
     });
   if (fullRunDirectory !== undefined)
     found.push({

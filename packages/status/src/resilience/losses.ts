@@ -8,6 +8,7 @@ import { listed, type LossFacts, membersIn } from './loss-facts.ts';
 import { type Missing, missingSoftware } from './missing-software.ts';
 import { drainProblems, placementProblems, predictionInput } from './placement.ts';
 import { deviceLoss, linkLoss, quorumProblems } from './quorum.ts';
+import { storageProblems } from './state-disks.ts';
 
 /** Asks the policy engine; it may answer from another process. */
 export type Predict = (cib: Cib, lostNode: string) => Promise<StrandedServices>;
@@ -44,6 +45,7 @@ export class NodeLosses {
     if (others.length > 0) {
       if (coverage.isEnabled && !needsOnlyANode && !coverage.canFence(name)) problems.push(coverage.problemOf(name));
       problems.push(...placementProblems(facts, name, stranded, this.#missing));
+      problems.push(...storageProblems(facts, name, others));
     }
     return {
       kind: 'node',

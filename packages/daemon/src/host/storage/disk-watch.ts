@@ -8,6 +8,7 @@ import type { DiskHealth } from '@systole/crm';
 import { type DiskProbe, DiskVerdict } from '@systole/node';
 import { systemClock } from '@systole/linux/system/clock';
 import { errorText } from '@systole/linux/system/error-text';
+import { isOutOfSpace } from './reserve.ts';
 
 /** Free space required beyond the current records, for a growing configuration and the journal. */
 const spareBytes = 256 * 1024;
@@ -55,16 +56,19 @@ async function timeWrite(directory: string): Promise<number> {
 
 type Probe = DiskProbe & { readonly lowSpace?: string | undefined };
 
-export async function probeDisk(directory: string): Promise<Probe> {
+/** `reserve` is `DiskWatchParts.reserve`. */
+export async function probeDisk(directory: string, reserve: () => Promise<boolean>): Promise<Probe> {
   try {
     // The write comes first: a read-only file system may well be full too, and freeing space would not help.
     const tookMs = await timeWrite(directory);
+    const isReserved = await reserve();
     const space = await statfs(directory);
-    if (!(await hasRoom(directory, space))) return { type: 'full' };
-    return { type: 'written', tookMs, lowSpace: describeLowSpace(directory, space) };
+    if (await hasRoom(directory, space))
+      return { type: 'written', tookMs, lowSpace: describeLowSpace(directory, space) };
+    const lowSpace = `the disk under ${directory} is full, so configuration changes are saved in reserved space`;
+    return isReserved ? { type: 'written', tookMs, lowSpace } : { type: 'full' };
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOSPC' || code === 'EDQUOT') return { type: 'full' };
+    if (isOutOfSpace(error)) return { type: 'full' };
     return { type: 'failed', error: errorText(error).replace(/, \w+( '.*')?$/u, '') };
   }
 }
@@ -73,8 +77,10 @@ interface DiskWatchParts {
   readonly directory: string;
   /** The error of the last attempt to save a record, or undefined if it succeeded. */
   readonly saveProblem: () => string | undefined;
+  /** Sets space aside for the CIB, and returns whether that can be saved without any other. */
+  readonly reserve: () => Promise<boolean>;
   /** Default: `probeDisk`. */
-  readonly probe?: (directory: string) => Promise<Probe>;
+  readonly probe?: typeof probeDisk;
 }
 
 /** A write that takes this long has probably blocked the services on that disk for longer than their checks allow. */
@@ -115,11 +121,11 @@ export class DiskWatch {
 
   /** Starts a probe, unless the previous one is still running. Resolves once `health` is up to date. */
   async check(): Promise<void> {
-    const { directory, saveProblem, probe = probeDisk } = this.#parts;
+    const { directory, saveProblem, reserve, probe = probeDisk } = this.#parts;
     if (this.#probingSince !== undefined)
       return this.#verdict.take({ type: 'waiting', forMs: systemClock.now() - this.#probingSince });
     this.#probingSince = systemClock.now();
-    const result = await probe(directory);
+    const result = await probe(directory, reserve);
     this.#lowSpace = result.type === 'written' ? result.lowSpace : undefined;
     this.#probingSince = undefined;
     if (result.type === 'written') this.#lastFlushMs = result.tookMs;

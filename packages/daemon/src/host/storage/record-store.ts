@@ -14,6 +14,7 @@ import {
   temporarySuffix,
 } from '@systole/node';
 import { readDisk, readFiles } from './read-disk.ts';
+import { isOutOfSpace, Reserve } from './reserve.ts';
 import { flushDirectory } from '@systole/linux/system/replace-file';
 
 export type Loaded =
@@ -22,6 +23,12 @@ export type Loaded =
   | { readonly type: 'missing' }
   /** The record is truncated or corrupt. `previous` is its last older version, if that is readable. */
   | { readonly type: 'damaged'; readonly message: string; readonly previous?: string | undefined };
+
+interface Stored {
+  readonly serial: number;
+  readonly isIntact: boolean;
+  readonly bytes: number;
+}
 
 /** The format of the directory as a whole. Increase it when an earlier release could not interpret the contents. */
 const directoryFormat = 'systole-state/1';
@@ -37,7 +44,10 @@ export class RecordStore {
   /** The content of the waiting save, by name. */
   readonly #waiting = new Map<string, string>();
   /** What is on disk, by name. */
-  readonly #stored = new Map<string, { readonly serial: number; readonly isIntact: boolean }>();
+  readonly #stored = new Map<string, Stored>();
+  /** The records that have a reserve, and whether it sufficed when it was last filled. */
+  readonly #reserves = new Map<string, { readonly reserve: Reserve; isSufficient: boolean }>();
+  readonly #writing = new Set<string>();
   /** The previous run's temporary files. Later ones belong to others who write to the directory. */
   readonly #leftovers: readonly string[];
   #prepared: Promise<void> | undefined;
@@ -80,10 +90,32 @@ export class RecordStore {
       .then(() => {
         const newest = this.#waiting.get(name) ?? content;
         this.#waiting.delete(name);
-        return this.#write(name, newest);
+        this.#writing.add(name);
+        return this.#write(name, newest).finally(() => this.#writing.delete(name));
       });
     this.#last.set(name, turn);
     return turn;
+  }
+
+  /**
+   * Sets space aside for a record, or more if it has grown. Returns whether it can now be saved on a full disk. During a
+   * save, which may take long, the previous answer is returned.
+   */
+  async reserve(name: string): Promise<boolean> {
+    const kept = this.#reserves.getOrInsertComputed(name, () => ({
+      reserve: new Reserve(this.#directory, name),
+      isSufficient: false,
+    }));
+    if (this.#writing.has(name) || this.#waiting.has(name)) return kept.isSufficient;
+    const turn = (this.#last.get(name) ?? Promise.resolve())
+      .catch(() => undefined)
+      .then(async () => {
+        const { bytes } = await this.#storedAs(name);
+        kept.isSufficient = await kept.reserve.fill(bytes, filesOfRecord(join(this.#directory, name)));
+      });
+    this.#last.set(name, turn);
+    await turn;
+    return kept.isSufficient;
   }
 
   /** Resolves once all saves requested so far have succeeded or failed. */
@@ -109,8 +141,12 @@ export class RecordStore {
   async read(name: string): Promise<RecordRead> {
     const path = join(this.#directory, name);
     const read = readRecord(path, await readFiles(filesOfRecord(path)));
-    this.#stored.set(name, { serial: read.serial, isIntact: read.isIntact });
+    this.#stored.set(name, storedFrom(read));
     return read;
+  }
+
+  async #storedAs(name: string): Promise<Stored> {
+    return this.#stored.get(name) ?? storedFrom(await this.read(name));
   }
 
   async #write(name: string, text: string): Promise<void> {
@@ -119,32 +155,43 @@ export class RecordStore {
       this.#prepared = undefined; // retried with the next record
       throw error;
     });
-    const stored = this.#stored.get(name) ?? (await this.read(name));
+    const stored = await this.#storedAs(name);
     const serial = stored.serial + 1;
     const path = join(this.#directory, name);
     const temporaries = copiesOf(path).map((copy) => copy + temporarySuffix);
     const bytes = encodeRecord({ text, serial });
     const written = await Promise.allSettled(temporaries.map((one) => write(one, bytes)));
+    const reserve = this.#reserves.get(name)?.reserve;
     const failed = written.find((one) => one.status === 'rejected');
     if (failed !== undefined) {
       // A partial file would only waste space on a full disk.
       await Promise.allSettled(temporaries.map((one) => unlink(one)));
-      throw failed.reason;
+      if (!isOutOfSpace(failed.reason) || (await reserve?.write(temporaries, bytes)) !== true) throw failed.reason;
     }
     // If a rename fails, the next save must find out what is left.
     this.#stored.delete(name);
-    for (const [from, to] of renamesOf(path, stored.isIntact))
+    for (const [from, to] of renamesOf(path, stored.isIntact)) {
+      await reserve?.reclaim(to, bytes.length);
       await rename(from, to).catch(from === path ? ignoreCodes('ENOENT') : undefined);
+    }
     await flushDirectory(this.#directory);
-    this.#stored.set(name, { serial, isIntact: true });
+    this.#stored.set(name, { serial, isIntact: true, bytes: bytes.length });
   }
 
   /** Writes the directory's format file and removes the previous run's temporary files. */
   async #prepare(): Promise<void> {
     for (const name of this.#leftovers) await unlink(join(this.#directory, name)).catch(ignoreCodes('ENOENT'));
-    await write(join(this.#directory, formatFile), Buffer.from(`${directoryFormat}\n`));
+    const [path, format] = [join(this.#directory, formatFile), Buffer.from(`${directoryFormat}\n`)];
+    // Writing it again would need a free block.
+    if (!format.equals((await readDisk(path)) ?? new Uint8Array())) await write(path, format);
   }
 }
+
+const storedFrom = ({ serial, isIntact, found }: RecordRead): Stored => ({
+  serial,
+  isIntact,
+  bytes: found.type === 'present' ? Buffer.byteLength(found.content) : 0,
+});
 
 /** The error for a caller that cannot start without durable storage. */
 export const stateDirectoryError = (directory: string, error: Error): SystoleError =>

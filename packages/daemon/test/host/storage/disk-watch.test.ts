@@ -8,16 +8,18 @@ import { describeLowSpace, DiskWatch, probeDisk } from '../../../src/host/storag
 import type { NameProblem } from '../../../../node/src/index.ts';
 import { type DiskProbe, DiskVerdict } from '../../../../node/src/storage/disk-verdict.ts';
 
+const reserve = (): Promise<boolean> => Promise.resolve(true);
+
 afterEach(() => vi.useRealTimers());
 
 test('a probe writes to the disk, and reports the error if it cannot', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'probe-'));
   try {
-    expect(await probeDisk(directory)).toMatchObject({ type: 'written' });
+    expect(await probeDisk(directory, reserve)).toMatchObject({ type: 'written' });
   } finally {
     rmSync(directory, { recursive: true });
   }
-  expect(await probeDisk(directory)).toEqual({ type: 'failed', error: 'ENOENT: no such file or directory' });
+  expect(await probeDisk(directory, reserve)).toEqual({ type: 'failed', error: 'ENOENT: no such file or directory' });
 });
 
 test('a disk is nearly full if little space is left, both in bytes and as a share, or almost no inode', () => {
@@ -54,7 +56,7 @@ describe('the verdict', () => {
 
 test('a failed save of a record counts even if the probe succeeds', async () => {
   const probe = (): Promise<DiskProbe> => Promise.resolve({ type: 'written', tookMs: 1 });
-  const watch = new DiskWatch({ directory: '/state', saveProblem: () => 'EIO: i/o error', probe });
+  const watch = new DiskWatch({ directory: '/state', reserve, saveProblem: () => 'EIO: i/o error', probe });
   await watch.check();
   expect(watch.health).toEqual({
     state: 'failed',
@@ -72,7 +74,12 @@ test('a problem is logged once, and published until the members know it', async 
     networkFindings: () => [],
     pendingRestart: () => Promise.resolve(undefined),
     self: 'n1',
-    disk: new DiskWatch({ directory: '/state', saveProblem: () => undefined, probe: () => Promise.resolve(probed) }),
+    disk: new DiskWatch({
+      directory: '/state',
+      reserve,
+      saveProblem: () => undefined,
+      probe: () => Promise.resolve(probed),
+    }),
     nameProblems: () => names,
     cib: () => emptyCib,
     setAttributes: (values) => Promise.resolve(published.push(values)),
