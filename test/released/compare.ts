@@ -1,7 +1,9 @@
 /**
- * Compares the interfaces that users and other releases rely on (fields, types, words, bytes) with their JSON
- * recordings in `recorded/`. A release may add to them. It must not remove or change anything, because a script, a
- * stored file or an older node depends on it.
+ * Compares interfaces (fields, types, words, bytes) with their JSON recordings in `recorded/`.
+ *
+ *   RECORD=1         records additions to what the manual documents
+ *   RECORD=break     also records removals and changes, which need an upgrade step in the changelog
+ *   RECORD=release   also records the internal formats, which are otherwise those of the previous release
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -68,21 +70,36 @@ const pathOf = (name: string): string => join(import.meta.dirname, 'recorded', `
 export const recorded = (name: string): Fields =>
   existsSync(pathOf(name)) ? (JSON.parse(readFileSync(pathOf(name), 'utf8')) as Fields) : {};
 
-const isRecording = process.env['RECORD'] === '1';
+const mode = process.env['RECORD'] ?? '';
 
-/** Checks `now` against the recording in `NAME.json`. @param reader - Who would break if something were removed. */
+/** Compares the serialized form, which has no undefined fields. */
+const serialized = (value: unknown): Json => JSON.parse(JSON.stringify(value)) as Json;
+
+const record = (name: string, value: Json): void =>
+  writeFileSync(pathOf(name), `${JSON.stringify(value, undefined, 2)}\n`);
+
+/** Checks a documented interface against `NAME.json`. @param reader - Who would break if something were removed. */
 export function expectKept(name: string, now: unknown, reader: string, { isInput = false } = {}): void {
-  // Compare the serialized form, which has no undefined fields.
-  const seen = JSON.parse(JSON.stringify(now)) as Json;
+  const seen = serialized(now);
+  if (mode === 'break') return record(name, seen);
   const before = recorded(name);
   const isFirst = Object.keys(before).length === 0;
   const { broken, added } = compare(before, seen, { isInput: isInput && !isFirst });
   expect(
     broken,
-    `This breaks ${reader}. Restore it: internal names may change, but released interfaces may not. If it must change, keep the ` +
-      `old form beside the new one. Only if it never worked, correct test/released/recorded/${name}.json by hand and note that in CHANGELOG.md`,
+    `This breaks ${reader}. If users gain from it, add the upgrade step to CHANGELOG.md, and run: RECORD=break npm test -- test/released`,
   ).toEqual([]);
-  if (isRecording) writeFileSync(pathOf(name), `${JSON.stringify(seen, undefined, 2)}\n`);
+  if (mode === '1' || mode === 'release') record(name, seen);
   else
     expect(added, 'This is an addition, which is allowed. Record it: RECORD=1 npm test -- test/released').toEqual([]);
+}
+
+/** Checks an internal format against that of the previous release in `NAME.json`. Additions need no recording. */
+export function expectCompatible(name: string, now: unknown): void {
+  const seen = serialized(now);
+  if (mode === 'release') return record(name, seen);
+  expect(
+    compare(recorded(name), seen).broken,
+    `The previous release reads this during a rolling upgrade, or after a downgrade. If it does not need the field, delete that from test/released/recorded/${name}.json`,
+  ).toEqual([]);
 }

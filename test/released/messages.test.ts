@@ -1,6 +1,6 @@
 /**
  * The messages between nodes and the records on disk. Clusters are upgraded node by node, and a node may be downgraded,
- * so each release must read what the other has written.
+ * so this release and the previous one must each read what the other has written.
  */
 import { checkMessage as checkControllerMessage } from '@systole/crm';
 import { decodeReport, decodeVerdict } from '@systole/quorum';
@@ -9,24 +9,22 @@ import { ClusterQueries, readClusterQuery } from '../../packages/node/src/routin
 import { readEnvelope } from '../../packages/node/src/routing/submissions.ts';
 import { checkMessage as checkFencerMessage } from '../../packages/stonith/src/contract/check-message.ts';
 import { expect, test } from 'vitest';
-import { expectKept, recorded } from './compare.ts';
+import { expectCompatible, recorded } from './compare.ts';
 import { arbiter, messages, queries, records } from './examples.ts';
 
-const nodes = 'nodes of the release before, in a cluster that is upgraded node by node';
-
 test('messages between nodes keep their fields', () => {
-  expectKept('messages', { messages, queries, arbiter }, nodes);
+  expectCompatible('messages', { messages, queries, arbiter });
 });
 
 test('records on disk keep their fields', () => {
-  expectKept('records', records, 'the state folder of every node that is upgraded, or goes back to the release before');
+  expectCompatible('records', records);
 });
 
 test('a cluster query uses the same messages as before', () => {
   const [asking, asked] = [new ClusterQueries('n1'), new ClusterQueries('n2')];
   const question = asking.ask('r1', queries.events, ['n1', 'n2']).messages;
   const answer = asked.collected('n1/1', 'n1', 'packed').messages;
-  expectKept('cluster-query', { question, answer }, nodes);
+  expectCompatible('cluster-query', { question, answer });
 });
 
 const bytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
@@ -50,13 +48,13 @@ test.for(
   Object.entries(sent).flatMap(([to, kinds]) =>
     Object.entries(kinds).map(([kind, message]) => [to, kind, message] as const),
   ),
-)('%s understands %s as it was released', ([to, , message]) => {
+)('%s understands %s as the previous release sends it', ([to, , message]) => {
   expect(readEnvelope(bytes({ to, message }))).toEqual({ to, message });
   const read = readers[to]?.(message);
   expect([message, { ok: true, value: message }]).toContainEqual(read);
 });
 
-test('cluster queries and arbiter datagrams are understood as they were released', () => {
+test('cluster queries and arbiter datagrams are understood as the previous release sends them', () => {
   for (const query of Object.values(asked)) expect(readClusterQuery(query)).toEqual(query);
   expect(decodeReport(bytes(told['report']))).toEqual(told['report']);
   expect(decodeVerdict(bytes(told['verdict']))).toEqual(told['verdict']);

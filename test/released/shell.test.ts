@@ -1,4 +1,4 @@
-/** The commands, arguments, options and exit statuses of the shell and the helper programs, which scripts rely on. */
+/** The documented commands, arguments, options and exit statuses of the shell and the helper programs, which scripts rely on. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type StatusReport, statusOfCode } from '@systole/api';
@@ -26,18 +26,10 @@ const present = (fields: Readonly<Record<string, Json>>): Json =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => Object.keys(value as object).length > 0));
 
 /** Arguments are identified by position, because their names in the help may change. Their choices may not. */
-const describeCommand = ({
-  aliases = [],
-  arguments: given,
-  summary,
-  details = '',
-  usage = [],
-  options = [],
-  examples = [],
-}: Command): Json => ({
+const describeCommand = ({ aliases = [], arguments: given, usage = [], options = [] }: Command): Json => ({
   ...(present({
     'aliases?': each(aliases),
-    'options?': optionsIn([summary, details, ...usage, ...options.flat(), ...examples].join(' ')),
+    'options?': optionsIn([...usage, ...options.map(([syntax]) => syntax)].join(' ')),
   }) as object),
   ...Object.fromEntries(
     given.map(({ kind, isOptional, isRepeated }, at) => [
@@ -53,12 +45,14 @@ const describeCommand = ({
 const describeLevel = ({ aliases = [], children, alone }: Level): Json => ({
   ...(present({ 'aliases?': each(aliases), 'alone?': each(alone === undefined ? [] : ['yes']) }) as object),
   ...Object.fromEntries(
-    children.map((entry) => [`${entry.word}?`, isLevel(entry) ? describeLevel(entry) : describeCommand(entry)]),
+    children
+      .filter((entry) => entry.isHidden !== true)
+      .map((entry) => [`${entry.word}?`, isLevel(entry) ? describeLevel(entry) : describeCommand(entry)]),
   ),
 });
 
 test('the shell keeps its commands, arguments and options', () => {
-  const options = optionsIn(optionHelp.flat().join(' '));
+  const options = optionsIn(optionHelp.map(([syntax]) => syntax).join(' '));
   expectKept('shell', { options, commands: describeLevel(root) }, 'scripts and habits', { isInput });
 });
 
