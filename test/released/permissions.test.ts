@@ -20,7 +20,6 @@ const reviewed = {
     'getResilience',
     'previewResilience',
     'listConfigurations',
-    'getFeatures',
     'getFencingHistory',
     'listDevices',
     'listEvents',

@@ -53,10 +53,3 @@ test('a release that only its own node can reach is tried on one standby, howeve
     /service deploy[^\n]*is unreachable on (\w+): it listens on 127.0.0.1:80[^]*service deploy[^\n]*is unreachable on \1/,
   );
 });
-
-test('in a mixed cluster, the daemons finish the restart of a killed command, and release its turn', () => {
-  const killed = deploy(1, { killedAfter: 4, isDrivenByCommand: true });
-  const { violation, text } = outcomeOf([20, killed], [70, deploy(2, { mustSucceed: true, isDrivenByCommand: true })]);
-  expect(violation).toBeUndefined();
-  expect(text).toMatch(/killed[^]*resource restart standby \(done\)/);
-});

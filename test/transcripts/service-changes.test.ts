@@ -6,7 +6,7 @@ import { type DrivenClaim, newProcedure, progressOf } from '@systole/procedures/
 import type { Reply, Request } from '@systole/procedures/driven-requests';
 import { Driver } from '@systole/procedures/driven/driver';
 import { planChange, stagesOf } from '@systole/services/definition/change-plan';
-import { changeClaim, deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
+import { deployClaim, planRoll } from '@systole/services/steps/begin-deploy';
 import { kinds } from '@systole/services/steps/kinds';
 import { describe, expect, test } from 'vitest';
 import { added, change, service, surveyed } from '../../packages/services/test/definition/support.ts';
@@ -83,7 +83,7 @@ function set(cluster: ScriptedCluster, line: string) {
   const request = change(cib.configuration, line);
   const stages = stagesOf(cib.configuration, request, surveyed(request));
   const input = planChange(cib, { now: cluster.wall, timeZone: 'UTC' }, request, surveyed(request), stages);
-  const claim = changeClaim(input, line, 'n1');
+  const claim = { kind: 'service-set', node: 'n1', command: line, input };
   const { interim, ...result } = drive(cluster, claim);
   const expected = result.cause === undefined ? stages.final : cib.configuration;
   expect(cluster.cib.configuration).toEqual(expected);
@@ -104,11 +104,11 @@ function install(cluster: ScriptedCluster, address: string): void {
 }
 
 /** Returns the nodes on which the server was stopped, in order. */
-function deploy(cluster: ScriptedCluster, address: string, options: { node?: string; hasEarlierMembers?: true } = {}) {
+function deploy(cluster: ScriptedCluster, address: string, options: { node?: string } = {}) {
   const cib = withQuorum(cluster.cib, true);
   const plan = planRoll(cib, { now: cluster.wall, timeZone: 'UTC' }, { name: 'web', minUptimeMs: 1000, ...options });
   install(cluster, address);
-  const { cause, actions } = drive(cluster, deployClaim(cib, plan, 'n1'));
+  const { cause, actions } = drive(cluster, deployClaim(plan, 'n1'));
   const stopped = actions.filter((one) => one.startsWith('stop web-server')).map((one) => one.slice(-2));
   return { cause, stopped, banned: unreachableNodes(cluster.run(2000).cib.configuration, 'web') };
 }
@@ -171,9 +171,9 @@ describe('a stateless service', () => {
     expect([cluster.where('web-server'), cluster.callsOf('migrate_from').length]).toEqual([nodes, moves]);
   });
 
-  test('has an unreachable instance banned while a member runs an earlier release, until the next deploy', () => {
-    const cluster = web();
-    expect(deploy(cluster, '127.0.0.1', { hasEarlierMembers: true })).toMatchObject({ banned: ['n2'] });
+  test('has an unreachable instance banned while the probes are off, until the next deploy', () => {
+    const cluster = web().configure('rsc_defaults client-probes=false').run(10_000);
+    expect(deploy(cluster, '127.0.0.1')).toMatchObject({ banned: ['n2'] });
     expect(deploy(cluster, '*')).toEqual({ stopped: ['n3', 'n1'], banned: [] });
     expect(cluster.where('web-server')).toEqual(nodes);
   });

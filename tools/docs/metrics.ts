@@ -17,11 +17,9 @@ export function metricSections(): Sections {
   const cluster = new Registry();
   const sources = { own: new Registry(), listen: () => undefined };
   createClusterMetrics(sources as unknown as Parameters<typeof createClusterMetrics>[0], cluster);
-  const isDeprecated = ({ help }: Metric): boolean => /^deprecated/iu.test(help);
   return {
     cluster: metricTable(metricsOf(cluster)),
-    node: metricTable(metricsOf(node).filter((metric) => !isDeprecated(metric))),
-    deprecated: metricTable(metricsOf(node).filter(isDeprecated)),
+    node: metricTable(metricsOf(node)),
   };
 }
 

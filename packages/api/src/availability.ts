@@ -37,7 +37,7 @@ export interface Availability {
   readonly since: number;
   /** Of the measured time; 0 if there is none. */
   readonly percent: number;
-  /** The time after `since` for which there is data. Absent in earlier releases. */
+  /** The time after `since` for which there is data. */
   readonly measuredMs?: number;
   /** The periods after `since` without data. */
   readonly gaps?: readonly Period[];

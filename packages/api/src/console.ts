@@ -66,8 +66,8 @@ export interface KnownHello {
   /** When `mayDo` expires, in milliseconds since the Unix epoch. */
   readonly doUntil?: number;
   readonly nodes: readonly NodeConsole[];
-  /** The interval of `alive` messages in the status stream. Absent in older releases, where it is 5 seconds. */
-  readonly heartbeatMs?: number;
+  /** The interval of `alive` messages in the status stream. */
+  readonly heartbeatMs: number;
 }
 
 export interface NodeConsole {
@@ -199,8 +199,6 @@ export interface Plan {
   readonly refusal?: string;
   /** The draft begins a restart, move or relocation, whose temporary changes the cluster removes by itself. */
   readonly isTemporary?: true;
-  /** A follow-up draft for the client to apply. Only releases before 0.4.0 send it. */
-  readonly finish?: { readonly draft: Draft; readonly when: 'stopped' | 'idle' };
   /** A draft that reverts this one, if undoing the configuration change would not. */
   readonly back?: Draft;
 }
@@ -291,7 +289,7 @@ export interface Availabilities {
 
 export interface Changes {
   /** Oldest first. */
-  /** `undoEpoch` is the configuration before the first commit of the row's command. Release 0.6.0 omits it. */
+  /** `undoEpoch` is the configuration before the first commit of the row's command. */
   readonly changes: readonly (ConfigurationRow & { readonly undoEpoch?: number })[];
 }
 

@@ -41,7 +41,7 @@ export interface ConfigurationRow {
   readonly at: number;
   readonly user: string;
   readonly command?: string;
-  /** What kind of command it was. Absent before release 0.8.0. */
+  /** What kind of command it was. */
   readonly origin?: Origin;
   /** The run of a procedure that the change was a step of. */
   readonly procedure?: ProcedureRun;

@@ -2,7 +2,6 @@
 export * from './client.ts';
 export * from './console.ts';
 export * from './console-notice.ts';
-export { selectMetrics } from './deprecated-metrics.ts';
 export type * from './dependencies.ts';
 export type * from './explanation.ts';
 export type * from './history.ts';

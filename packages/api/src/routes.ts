@@ -79,7 +79,6 @@ const fenceTimeoutMs = 4 * 3_600_000;
 /** Members have 8 s to reply, and compressing the replies is slow on a busy machine. */
 const gatherTimeoutMs = 30_000;
 
-/** `override` is not in the body, because daemons of an earlier release reject unknown fields. */
 const overridable = parameters<{ override?: Override | undefined }>({
   override: '`force` or `import`, to accept a change that validation would refuse.',
 });
@@ -152,7 +151,6 @@ export const routes = {
     path: '/v1/cib/change',
     summary: 'Apply edits to the configuration',
     permission: 'targets',
-    // Earlier releases ignore an unknown parameter, but refuse an unknown field of the body.
     parameters: parameters<{ override?: Override | undefined; origin?: string | undefined }>({
       ...overridable.descriptions,
       origin:
@@ -391,7 +389,7 @@ export const routes = {
     summary: 'Collect information from all members',
     permission: 'read',
     parameters: parameters<MemberQuery>({
-      what: '`events`, `files` (for a report), `inputs` (list of policy engine inputs), `input` (one of them), `likeness` (versions, settings and agents), `probes` (ARP test, from 0.8.0 on) or `remote` (connection test).',
+      what: '`events`, `files` (for a report), `inputs` (list of policy engine inputs), `input` (one of them), `likeness` (versions, settings and agents), `probes` (ARP test) or `remote` (connection test).',
       since: 'Earliest time, in milliseconds since the Unix epoch.',
       topic: 'For `events`: return only what `availability`, `failovers`, `transitions` or the `timeline` needs.',
       transition: 'For `input`: ID of the transition.',
@@ -481,18 +479,6 @@ export const routes = {
     response: json<Gathered>(),
     timeoutMs: gatherTimeoutMs,
   },
-  getFeatures: {
-    method: 'GET',
-    path: '/v1/features',
-    summary: 'Get the features that work only once all members have been upgraded',
-    permission: 'read',
-    response: json<{
-      runsTasks: boolean;
-      derivesVolumeSecrets?: boolean;
-      testsProbes?: boolean;
-      testsRestarts?: boolean;
-    }>(),
-  },
   fetchReplicationLogin: {
     method: 'POST',
     path: '/v1/postgresql/login',
@@ -526,7 +512,6 @@ export const routes = {
     path: '/metrics',
     summary: 'Get Prometheus metrics; cluster metrics are served only on the monitoring port',
     permission: 'none',
-    parameters: parameters<{ deprecated?: boolean }>({ deprecated: '`false` omits deprecated metrics.' }),
     mediaType: 'text/plain',
     monitoring: 'also',
   },

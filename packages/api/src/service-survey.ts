@@ -7,7 +7,7 @@ import { strictObject } from './strict-object.ts';
 /**
  * `stop` ends a copy that was running before the service was added. If the service cannot be added, `restore` starts that
  * copy again, and `reset` clears what the attempt has left on another node. `disable` keeps a unit from starting at boot,
- * and `enable` undoes that. Release 0.6.0 does not know `enable`.
+ * and `enable` undoes that.
  */
 export type ServiceAction = 'stop' | 'restore' | 'reset' | 'disable' | 'enable';
 
@@ -25,9 +25,9 @@ export interface ServiceSurveyRequest {
   readonly address?: string;
   /** A health check URL to request once. */
   readonly url?: string;
-  /** TCP ports to connect to once. Release 0.6.0 ignores a request that has this field. */
+  /** TCP ports to connect to once. */
   readonly connect?: readonly { readonly host: string; readonly port: number }[];
-  /** Directories and disks to inspect. Release 0.6.0 ignores a request that has this field, or `listen`. */
+  /** Directories and disks to inspect. */
   readonly storage?: StorageSurveyRequest;
   /** A TCP port on which to accept connections for a few seconds, to test a firewall. Zero closes it again. */
   readonly listen?: number;
@@ -72,7 +72,7 @@ export interface ServiceSurvey {
   readonly actionProblem?: string;
   /** Listening TCP sockets. */
   readonly listeners: readonly ServiceListener[];
-  /** With `connect`: the TCP and UDP sockets of the service's own processes. Absent if they are unknown, and before release 0.8.0. */
+  /** With `connect`: the TCP and UDP sockets of the service's own processes. Absent if they are unknown. */
   readonly sockets?: readonly ServiceSocket[];
   /** Why the request to `url` has failed. */
   readonly checkProblem?: string;
@@ -99,13 +99,13 @@ export interface ServiceListener {
 export interface Installation {
   /** Why the service cannot start on this node. */
   readonly problems: readonly string[];
-  /** The path that each problem is about, if it is about a missing file. Release 0.7.0 does not report them. */
+  /** The path that each problem is about, if it is about a missing file. */
   readonly missingPaths?: Readonly<Record<string, string>>;
   readonly warnings: readonly string[];
   readonly isRunning: boolean;
   /** The unit is enabled, or the Compose project has containers. */
   readonly isSetUp: boolean;
-  /** The unit's real name, which differs from the requested one for an alias. Earlier releases do not report it. */
+  /** The unit's real name, which differs from the requested one for an alias. */
   readonly unitId?: string;
   /** The unit file is outside systemd's directories, which only have a symbolic link to it. */
   readonly isLinked?: true;
@@ -116,9 +116,9 @@ export interface Installation {
   readonly namedFiles: readonly string[];
   /** A digest of each file or directory that appears to be the service's configuration. */
   readonly configuration: Readonly<Record<string, string>>;
-  /** A digest of each file and directory in `configuration`, without its children. Releases before 0.8.0 do not report them. */
+  /** A digest of each file and directory in `configuration`, without its children. */
   readonly configurationFiles?: Readonly<Record<string, string>>;
-  /** The directories on this node's own disks in which the service keeps state. Release 0.6.0 does not report them. */
+  /** The directories on this node's own disks in which the service keeps state. */
   readonly stateDirectories?: readonly string[];
   readonly networks: readonly { readonly nic: string; readonly address: string; readonly prefix: number }[];
   /** The hardware address of another host that responds for `address`. */

@@ -15,10 +15,10 @@ export interface StandbyResult {
   readonly isRunning: boolean;
   /** The command failed, or the files could not be read. */
   readonly failure?: { readonly kind: 'command' | 'unreadable'; readonly text: string };
-  /** The command failed beside a running instance of a hot standby. Releases before 0.8.0 ignore this. */
+  /** The command failed beside a running instance of a hot standby. */
   readonly restartFailure?: string;
   readonly files?: readonly FileFacts[];
-  /** The other files that `files` refer to, such as certificates. Release 0.6.0 does not report them. */
+  /** The other files that `files` refer to, such as certificates. */
   readonly referencedFiles?: readonly FileFacts[];
 }
 

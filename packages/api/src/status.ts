@@ -19,7 +19,7 @@ export interface StatusReport {
   readonly cluster: string;
   /** The node that produced the report. */
   readonly node: string;
-  /** The version of that node's daemon. Absent before 0.4.0. */
+  /** The version of that node's daemon. */
   readonly version?: string;
   /** The time zone in which this node evaluates rule dates without an offset. */
   readonly timeZone?: string;
@@ -31,7 +31,7 @@ export interface StatusReport {
   readonly cibVersion: string;
   readonly nodes: readonly NodeRow[];
   readonly resources: readonly ResourceRow[];
-  /** The resources, grouped into services. Absent in reports from earlier releases. */
+  /** The resources, grouped into services. */
   readonly services?: readonly ServiceRow[];
   /** Live migrations in progress. Absent if there are none. `orderedBy` is the DC that started the migration. */
   readonly moving?: readonly {
@@ -99,7 +99,7 @@ export interface StatusReport {
    * there are none.
    */
   readonly outdatedCopies?: readonly OutdatedCopies[];
-  /** The clones that restart one node at a time. Absent if there are none, and until all members are upgraded. */
+  /** The clones that restart one node at a time. Absent if there are none. */
   readonly hotStandbys?: readonly string[];
   /** Those among them that have outdated instances. Absent if there are none. */
   readonly rollingRestarts?: readonly RollingRestart[];
@@ -117,9 +117,9 @@ export interface StatusReport {
   readonly messages: readonly { readonly level: 'error' | 'warning'; readonly text: string }[];
   /** Set if the report has been filtered by the caller's ACL roles. */
   readonly isPartial?: true;
-  /** All findings, most severe first. Absent in reports from earlier releases. */
+  /** All findings, most severe first. */
   readonly troubles?: readonly StatusFinding[];
-  /** The findings, grouped by cause, most severe first. Absent in reports from earlier releases. */
+  /** The findings, grouped by cause, most severe first. */
   readonly incidents?: readonly Incident[];
 }
 
@@ -373,7 +373,7 @@ export interface ResourceRow {
   readonly isPassive?: true;
   /** For a running, unpromoted instance whose agent reports it, and for both copies of a replicated volume. */
   readonly replication?: Replication;
-  /** The state of the primitive, over all its instances. Absent in reports from earlier releases. */
+  /** The state of the primitive, over all its instances. */
   readonly serviceState?: 'up' | 'unknown' | 'crash-loop' | 'changing' | 'no-primary' | 'down' | 'unwanted';
   /** For a service that is not up, the probes that failed. They have no fail count. */
   readonly failedProbes?: readonly { readonly node: string; readonly reason: string }[];
@@ -533,20 +533,20 @@ export interface NetworkReport {
   readonly timing: { readonly heartbeatMs: number; readonly suspectMs: number; readonly suspectMaxMs: number };
   /** Set if Corosync carries the cluster's traffic. */
   readonly isOverCorosync?: true;
-  /** The configured nodes. Absent in earlier releases, as is `quorum`. */
-  readonly members?: readonly {
+  /** The configured nodes. */
+  readonly members: readonly {
     readonly name: string;
     readonly isOnline: boolean;
     /** The configured votes. They count once the node has joined. */
     readonly votes: number;
-    /** Whether the other members would lose quorum if this one left now. Absent in release 0.4.0. */
+    /** Whether the other members would lose quorum if this one left now. */
     readonly isNeededForQuorum?: boolean;
     /** Quorum depends on a witness's lease that this member holds. If it fails, the others must wait for the lease to expire. */
     readonly holdsWitnessLease?: boolean;
     /** The known addresses, by link number. */
     readonly addresses: Readonly<Record<string, string>>;
   }[];
-  readonly quorum?: {
+  readonly quorum: {
     /** The setting that gives quorum to a partition without a majority of the nodes' votes, if there is one. */
     readonly tieRule?: 'two_node' | 'auto_tie_breaker' | 'last_man_standing' | 'allow_downscale';
     readonly device?: 'arbiter' | 'disk' | 'http';

@@ -118,7 +118,7 @@ export interface TakeoverFacts {
   readonly saved?: SavedCluster;
   /** Whether the machine has rebooted since `saved`. If so, Pacemaker's saved resource state is no longer valid. */
   readonly hasRebooted?: boolean;
-  /** Which of sbd's functions the daemon provides. Absent in earlier releases. */
+  /** Which of sbd's functions the daemon provides. */
   readonly selfFencing?: { readonly hasWatchdog: boolean; readonly hasDisks: boolean };
   /** Present after a keepalived step. Without one, it holds only the saved state, if there is any. */
   readonly keepalived?: KeepalivedFacts;

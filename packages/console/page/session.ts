@@ -33,8 +33,8 @@ export interface SessionState {
 
 /** The status is stale after this many heartbeat intervals without data. */
 const missedHeartbeatsMax = 3;
-/** The heartbeat interval of daemons that do not report theirs. */
-const legacyHeartbeatMs = 5000;
+/** Until the daemon has reported its heartbeat interval. */
+const initialHeartbeatMs = 5000;
 /** After the browser itself was busy, data that is already queued gets this long to be processed. */
 const recheckMs = 100;
 /** A TCP connection to a machine that lost power never closes, so a silent one is abandoned after this long. */
@@ -176,7 +176,7 @@ export class Session {
   }
 
   get #staleAfterMs(): number {
-    return missedHeartbeatsMax * (this.#state.hello?.heartbeatMs ?? legacyHeartbeatMs);
+    return missedHeartbeatsMax * (this.#state.hello?.heartbeatMs ?? initialHeartbeatMs);
   }
 
   #restartStaleTimer(): void {

@@ -1,6 +1,6 @@
 /** The endpoints for Prometheus, uptime monitors and load balancers. They have their own port and their own token. */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { type ConsoleSettings, type OpenToAll, routes, selectMetrics } from '@systole/api';
+import { type ConsoleSettings, type OpenToAll, routes } from '@systole/api';
 import { type Context, Hono } from 'hono';
 import type { DaemonClient, DaemonAnswer } from './daemon.ts';
 
@@ -54,7 +54,7 @@ export function monitoringApp({ settings, ask, own, now }: Sources): Hono {
     if (answer === undefined) return context.text(`${isDown()}\n`, 503);
     return send(context, {
       ...answer,
-      body: `${selectMetrics(answer.body, context.req.query('deprecated'))}\n${own()}`,
+      body: `${answer.body}\n${own()}`,
     });
   });
   app.get(paths.health, async (context) => {

@@ -2,7 +2,6 @@
  * `--drain`: takes an online node out of the cluster from another node. The resources move while the node is still a
  * member, so the outage is that of a planned move.
  */
-import { isFenceDevice } from '@systole/api/resource-rows';
 import { call, type ClusterSettings, type Observation, type Steps } from './host.ts';
 import { firstOf } from './obstacles.ts';
 import { isOnline, refused, type Run } from './run.ts';
@@ -45,10 +44,8 @@ export function* planDrain(run: Run, node: string): Steps<DrainPlan> {
 /** Needs the turn. The plan is made again before the node stops, because moving the resources can take minutes. */
 export function* drain(run: Run, node: string): Steps {
   const before = yield* run.observe();
-  // A daemon of release 0.4.0 watches only these.
-  const services = runningOn(before, node).flatMap((row) => (isFenceDevice(row) ? [] : row.rsc));
-  const watched = { ...watching(before), services: services.join(' '), ...run.procedure?.data };
-  yield* moveServices(run, node, run.options.isForced ? { down: undefined, services: '' } : watched);
+  const watched = { ...watching(before), ...run.procedure?.data };
+  yield* moveServices(run, node, run.options.isForced ? { down: undefined } : watched);
   const { needsVote } = yield* planDrain(run, node);
   const seen = yield* run.observe();
   if (needsVote) {

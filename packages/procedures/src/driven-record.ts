@@ -38,8 +38,6 @@ export interface Progress<Memory = object> {
 export interface DrivenClaim extends Pick<TurnClaim, 'kind' | 'node' | 'command'> {
   /** Every node derives the same steps from it. */
   readonly input: unknown;
-  /** For a member of release 0.7.0: the hot standby that it restarts itself, and that its policy engine must leave alone. */
-  readonly rolls?: string | undefined;
 }
 
 interface Author extends Pick<TurnClaim, 'runId' | 'user' | 'holder'> {
@@ -53,13 +51,13 @@ export const startTimeoutS = 60;
 
 /** `now` is Unix time in milliseconds. */
 export function newProcedure(
-  { input, rolls, ...claim }: DrivenClaim,
+  { input, ...claim }: DrivenClaim,
   { runId, user, holder, ...author }: Author,
   now: number,
 ): Procedure {
   const startedAt = Math.floor(now / 1000);
   const stored = { ...claim, runId, user, holder, startedAt, deadline: startedAt + startTimeoutS, step: startingStep };
-  const data = { input: JSON.stringify(input), rolls, override: author.isForced === true ? 'force' : undefined };
+  const data = { input: JSON.stringify(input), override: author.isForced === true ? 'force' : undefined };
   return withProgress(withData(stored, data), { position: 0 });
 }
 

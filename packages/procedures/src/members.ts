@@ -174,7 +174,7 @@ function* remove(run: Run, request: MemberRequest, plan: MemberPlan): Steps<Memb
     if (quorum.enablesTwoNode) yield* run.changeSettings(twoNodeMode);
     return { ...plan, ...quorum };
   } catch (error) {
-    // The node is removed by now, so a refusal, for example during a rolling upgrade, must not fail the command.
+    // The node is removed by now, so a refusal must not fail the command.
     if (!(error instanceof SystoleError)) throw error;
     yield* call('remark', `warning: could not enable two-node mode: ${error.message}`);
     return { ...plan, enablesTwoNode: false, pair: 'bothNeeded' };

@@ -72,8 +72,6 @@ export class Run {
   procedure: Procedure | undefined;
   /** The CIB version after the last step. */
   version = '';
-  /** A daemon of an earlier release refuses to store the turn. */
-  #isStored = true;
   #isAborting = false;
 
   constructor(options: RunOptions) {
@@ -105,7 +103,7 @@ export class Run {
 
   /** A daemon that has just started may not have the newest CIB yet. */
   #isCurrent(seen: Observation): boolean {
-    return this.#isStored && seen.status.quorate && isOnline(seen, seen.status.node);
+    return seen.status.quorate && isOnline(seen, seen.status.node);
   }
 
   /** Observes the cluster before a procedure starts. @throws SystoleError if it cannot have the turn. */
@@ -155,12 +153,7 @@ export class Run {
     // A resumed procedure passes the guard again, and is not blamed for earlier failures.
     const fresh = withData(claimed.value, { leaving: undefined, outageSince: undefined });
     const procedure = { ...fresh, startedAt, deadline: deadlineOf(wall, isTemporary(fresh) ? this.timeoutMs : 0) };
-    try {
-      yield* call('change', diff(cib, withProcedure(cib, procedure)), `${claim.command}: ${procedure.step}`);
-    } catch (error) {
-      if (!(error instanceof SystoleError) || error.code !== 'invalid') throw error;
-      this.#isStored = false;
-    }
+    yield* call('change', diff(cib, withProcedure(cib, procedure)), `${claim.command}: ${procedure.step}`);
     this.procedure = procedure;
   }
 
@@ -209,7 +202,7 @@ export class Run {
     if (this.procedure === undefined) return;
     const seen = yield* observe;
     const { cib, wall } = seen;
-    const own = this.#isStored ? cib.status.procedure : this.procedure;
+    const own = cib.status.procedure;
     if (own?.runId !== this.options.runId) {
       if (!this.#isCurrent(seen)) throw new SystoleError('noQuorum', 'this node has no quorum');
       this.procedure = undefined;
@@ -217,7 +210,7 @@ export class Run {
     }
     const next = update(cib, own, wall);
     invariant((next.status.procedure ?? own).runId === own.runId, 'a run updates or releases only its own turn');
-    const change = diff(cib, this.#isStored ? next : withProcedure(next, cib.status.procedure));
+    const change = diff(cib, next);
     this.version = yield* call('change', change, `${own.command}: ${text}`);
     this.procedure = next.status.procedure;
   }

@@ -33,16 +33,9 @@ function isUnhealthy({ name, servers }: Service, { instancesByConfigId }: Cluste
   return sick.length > 0 && servers.every((server) => sick.some(({ node }) => node.name === server));
 }
 
-/**
- * The services that have gone down during the procedure. `data.down` lists those that were down before or may stop. A drain of
- * release 0.4.0 lists the ones to watch instead, in `data.services`.
- */
-export function lostServices(
-  { data: { down, services = '' } = {} }: Procedure,
-  state: ClusterState,
-): readonly string[] {
-  const listed = new Set((down ?? services).split(' '));
-  return downIn(state).filter((name) => (down === undefined ? listed.has(name) : !listed.has(name)));
+/** The services that have gone down during the procedure. `data.down` lists those that may be; without it, all may. */
+export function lostServices({ data: { down } = {} }: Procedure, state: ClusterState): readonly string[] {
+  return down === undefined ? [] : downIn(state).filter((name) => !down.split(' ').includes(name));
 }
 
 /** The resources whose start or promotion has failed during the procedure, unless they were down before it. */

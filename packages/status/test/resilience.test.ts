@@ -200,10 +200,8 @@ describe('a node that cannot be fenced', () => {
     expect(found).toMatch(/^Would not survive the loss of n1: .*fence has failed on n2, n3/);
   });
 
-  test('may be unknown to the device, or lack its agent on the others', async () => {
+  test('may lack its agent on the others', async () => {
     const cib = cluster([fence]);
-    const unknown = reporting({ n1: { unknownHosts: [{ device: 'fence', nodes: ['n2'] }] } });
-    expect(await weakPoints(factsOf(cib, unknown))).toEqual([expect.stringMatching(/loss of n2: .*does not know it/)]);
     const missing = { missing: [{ what: 'stonith:fence_dummy', agent: 'stonith:fence_dummy' }] };
     expect(await weakPoints(factsOf(cib, reporting({ n2: missing, n3: missing })))).toEqual([
       expect.stringMatching(/loss of n1: .*install fence_dummy on n2, n3/),
@@ -285,7 +283,7 @@ describe('in a pair', () => {
     const mail = ['primitive mail ocf:heartbeat:mail', 'location only mail -inf: n2'];
     const n2: Readiness = {
       missing: [{ what: '/usr/sbin/nginx', resource: 'web' }],
-      enabledUnits: [{ unit: 'nginx.service', resource: 'web' }],
+      unitHazards: [{ unit: 'nginx.service', resource: 'web', kind: 'boot', detail: 'nginx.service' }],
       isDisabledAtBoot: true,
     };
     const found = await pair([`${fence} params pcmk_host_list=n1`, ...site, ...mail], [], reporting({ n2 }));

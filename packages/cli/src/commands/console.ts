@@ -52,7 +52,7 @@ export async function revokeSessions(context: Context, args: readonly string[]):
   const later =
     ended.unreached.length === 0
       ? ''
-      : `\nnot yet applied on ${ended.unreached.join(', ')}: offline nodes apply it when they rejoin, and nodes on an older release when they are upgraded`;
+      : `\nnot yet applied on ${ended.unreached.join(', ')}: offline nodes apply it when they rejoin`;
   context.answer(ended, `signed ${ended.user ?? 'all users'} out of the console${later}`);
 }
 

@@ -78,7 +78,7 @@ async function checkRemote(context: Context, { node, server, port }: Address): P
       node,
       member,
       isReached: false,
-      text: 'no response (the member may be running an older release)',
+      text: 'no response',
     })),
   ].toSorted((a, b) => (a.member < b.member ? -1 : 1));
 }
@@ -92,7 +92,7 @@ async function checkGuest(context: Context, address: Address, machine: string): 
   return (await checkRemote(context, address)).filter(({ member }) => hosts.has(member));
 }
 
-function words({ remote, problem = 'unknown (the member may be running an older release)' }: GatheredPart): string {
+function words({ remote, problem = 'unknown' }: GatheredPart): string {
   if (remote === undefined) return problem;
   if (remote.problem !== undefined) return `UNREACHABLE: ${remote.problem}`;
   const { holder, heardMs = 0, durationMs } = remote;

@@ -9,7 +9,7 @@ import { localTimeZone } from '@systole/kernel';
 
 let known: string | undefined;
 
-/** Records the daemon's time zone. Older daemons do not report one. */
+/** Records the daemon's time zone. */
 export function setTimeZone(timeZone: string | undefined): void {
   known = timeZone ?? known;
 }

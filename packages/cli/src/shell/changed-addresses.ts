@@ -23,7 +23,7 @@ export async function checkChangedAddresses(
   const { resources } = await context.client.status();
   for (const change of changes) {
     const { id, service, ip } = change;
-    // The daemon may be of an earlier release, or the user may not be permitted to inspect the nodes.
+    // The user may not be permitted to inspect the nodes.
     const nodes = (await surveyAddress(context, service, ip).catch(ignoreRequestError)) ?? [];
     if (nodes.length === 0) context.remark(`note: no node could check the new address of ${id}`);
     const { problems, isRefused } = judgeAddress(change, nodes, resources);

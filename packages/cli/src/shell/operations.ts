@@ -1,10 +1,9 @@
 /** Runs a restart, move or relocation. The cluster finishes it, so the shell only begins it and waits. */
-import { type Cib, diff, formatVersion, pendingOperations, withMoveKept, withoutOperations } from '@systole/cib';
+import { pendingOperations } from '@systole/cib';
 import { factsOf, type OperationFacts, type OperationStatus } from '@systole/language/edits/operation';
 import { operationTimeoutMs } from '@systole/language/edits/restart';
 import { liveCib } from './change.ts';
 import type { Context } from './context.ts';
-import { present } from '../host/time-zone.ts';
 import { waitForResult } from './wait.ts';
 import type { WantedState } from './wanted-state.ts';
 
@@ -23,19 +22,6 @@ export function withoutWaiting(context: Context): Context {
 /** @throws SystoleError `timedOut`, or `failed` if the cluster does not reach the wanted state. */
 export async function untilFinished(context: Context, wanted?: WantedState): Promise<void> {
   const { waitMs = operationTimeoutMs } = context.options;
-  // An idle cluster has finished its operations, unless its daemon has not been restarted since an upgrade from 0.3.0.
-  const isDone = async (): Promise<boolean> => {
-    const cib = await liveCib(context);
-    const [operation] = pendingOperations(cib.configuration);
-    if (operation === undefined) return true;
-    const { transition, cibVersion } = await context.client.status();
-    if (transition.state !== 'idle' || cibVersion !== formatVersion(cib.version)) return false;
-    const after: Cib = { ...cib, configuration: withoutOperations(cib.configuration, [operation]) };
-    const { disturbances } = await import('@systole/diagnostics/decision/plan');
-    const isKept = operation.kind === 'move' && disturbances(cib, after, present()).length > 0;
-    const finished = isKept ? { ...cib, configuration: withMoveKept(cib.configuration, operation) } : after;
-    await context.client.change(diff(cib, finished), { command: `resource ${operation.kind} (done)` });
-    return false;
-  };
+  const isDone = async (): Promise<boolean> => pendingOperations((await liveCib(context)).configuration).length === 0;
   await waitForResult(context, waitMs, { wanted, isDone });
 }

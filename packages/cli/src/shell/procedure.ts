@@ -16,12 +16,7 @@ export type Host<Of = ProcedureHost> = {
     : never;
 };
 
-export async function clusterSettings(context: Context): Promise<ClusterSettings> {
-  const { members, quorum, ...network } = await context.client.getNetwork();
-  if (members === undefined || quorum === undefined)
-    throw new SystoleError('refused', 'the running daemon is too old for this command; upgrade and restart it');
-  return { ...network, members, quorum };
-}
+export const clusterSettings = (context: Context): Promise<ClusterSettings> => context.client.getNetwork();
 
 /** The default timeout of procedures that wait for a machine to boot. */
 export const bootTimeoutMs = 900_000;

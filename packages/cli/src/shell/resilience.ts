@@ -19,7 +19,7 @@ import { ignoreRequestError } from './failure.ts';
 const warningsMax = 3;
 
 /**
- * The analysis is advisory, and must not make a command fail: the daemon may be of an earlier release, or the user may
+ * The analysis is advisory, and must not make a command fail: the user may
  * read only part of the configuration. If the daemon is unavailable, the command's own request reports that.
  */
 const ifOffered = <T>(answer: Promise<T>): Promise<T | undefined> => answer.catch(ignoreRequestError);

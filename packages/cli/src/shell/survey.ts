@@ -29,7 +29,7 @@ async function gather({ client }: Context, request: ServiceSurveyRequest) {
 export async function survey(context: Context, request: ServiceSurveyRequest): Promise<Replies> {
   const { parts, missing } = await gather(context, request);
   const sorted = parts.toSorted((a, b) => (a.node < b.node ? -1 : 1));
-  const silent = 'it did not respond, or runs an earlier release';
+  const silent = 'it did not respond';
   return {
     nodes: sorted.flatMap(({ node, service }) => (service === undefined ? [] : { node, ...service })),
     missing: [

@@ -21,12 +21,23 @@ const nodes = [
   { name: 'n2', kind: 'member', state: 'offline' },
 ];
 const lockspaces = [{ name: 'data', members: ['n1', 'n3'], waitsFor: { what: 'proof', nodes: ['n3'], forMs: 0 } }];
-const status = { cluster: 'web', node: 'n1', nodes, lockspaces, resources: [], messages: [] };
+const status = {
+  cluster: 'web',
+  node: 'n1',
+  cibVersion: '0.0.0',
+  transition: { state: 'idle' },
+  quorum: { state: 'held' },
+  nodes,
+  lockspaces,
+  resources: [],
+  messages: [],
+};
 const cib = { ...emptyCib, status: { nodes: [{ id: 'n1', transientAttributes: [], history: [] }], tickets: [] } };
 const posted: string[] = [];
 const daemon = createServer(({ method, url = '' }, response) => {
   if (method === 'POST' && url !== routes.previewResilience.path) posted.push(url);
-  response.end(JSON.stringify(url === routes.getCib.path ? { cib } : status));
+  if (url === routes.getNetwork.path) response.end(JSON.stringify({ members: [], quorum: {} }));
+  else response.end(JSON.stringify(url === routes.getCib.path ? { cib } : status));
 });
 
 beforeAll(() => once(daemon.listen(socket), 'listening'));

@@ -1,6 +1,14 @@
 /** A command that does not reach its goal reports that and exits with an error. */
 import type { FailureRow, ResourceRow, StatusReport } from '@systole/api';
-import { applyChange, type Change, type Cib, emptyCib, formatVersion, pendingOperations } from '@systole/cib';
+import {
+  applyChange,
+  type Change,
+  type Cib,
+  emptyCib,
+  formatVersion,
+  pendingOperations,
+  withoutOperations,
+} from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import { afterAll, describe, expect, test } from 'vitest';
 import { topOf } from '../../src/interpreter/command-tree.ts';
@@ -92,7 +100,12 @@ function clusterOf(...worlds: readonly World[]) {
     },
     setAttributes: () => next({}),
     cleanUp: () => next({}),
-    waitUntilIdle: () => Promise.resolve({ isIdle: world().isBusy !== true }),
+    waitUntilIdle: () => {
+      const [isIdle, pending] = [world().isBusy !== true, pendingOperations(cib.configuration)];
+      if (!isIdle || pending.length === 0) return Promise.resolve({ isIdle });
+      cib = { ...cib, configuration: withoutOperations(cib.configuration, pending) };
+      return next({ isIdle });
+    },
   };
 }
 
@@ -232,7 +245,6 @@ describe.concurrent('a command that waits', () => {
   });
 });
 
-// The fake cluster finishes no operation, like a daemon that has not been restarted since an upgrade.
 describe.concurrent('a restart', () => {
   test('completes when everything is running again', async () => {
     const cluster = clusterOf({}, { resources: without('a') }, {});

@@ -15,6 +15,5 @@ export async function pendingRestart(packages: string): Promise<PendingRestart |
   } catch {
     return undefined; // the package manager is replacing the file
   }
-  // Releases up to 0.3.0 have no version in this file.
-  return installed === version ? undefined : { running: version, installed: installed ?? '0.3.0 or earlier' };
+  return installed === undefined || installed === version ? undefined : { running: version, installed };
 }

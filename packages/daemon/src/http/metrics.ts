@@ -43,18 +43,17 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
   const messaging = () => node.messagingStatus(now());
   const registry = new Registry();
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: loopWatchMs });
+  // These gauges break Prometheus's naming rules, and are the sums of others.
+  for (const what of ['handles', 'requests', 'resources']) registry.removeSingleMetric(`nodejs_active_${what}_total`);
   const gauge = (name: string, help: string, labels: readonly string[], read: (gauge: Gauge) => void): void =>
     void new Gauge(collected(registry, name, help, labels, read));
   const counter = (name: string, help: string, labels: readonly string[], read: (counter: Counter) => void): void =>
     void new Counter(collected(registry, name, help, labels, read));
   const simple = (name: string, help: string, read: () => number): void =>
     gauge(name, help, [], (one) => one.set(read()));
-  /** Registers `NAME_seconds`, and the deprecated `NAME_milliseconds`. */
+  /** Registers `NAME_seconds`, for a value in milliseconds. */
   const duration = (name: string, help: string, labels: readonly string[], read: (set: SetDuration) => void): void => {
     gauge(`${name}_seconds`, help, labels, (one) => read((values, ms) => one.set(values, ms / 1000)));
-    gauge(`${name}_milliseconds`, `deprecated: use systole_${name}_seconds`, labels, (one) =>
-      read((values, ms) => one.set(values, ms)),
-    );
   };
 
   simple('quorate', '1 if this node has quorum', () => Number(node.controller.state.quorum === 'held'));
@@ -65,13 +64,9 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
   simple('cib_epoch', 'epoch of the configuration, which increases with each change', () => node.cib.version.epoch);
   const transitions = (): number => node.controller.transitions.records.at(-1)?.number ?? 0;
   counter('dc_transitions_total', 'transitions executed by this node as DC', [], (one) => one.inc(transitions()));
-  simple('transitions_total', 'deprecated: use systole_dc_transitions_total', transitions);
   const messagingCounts = () => Object.entries(messaging().counters);
   counter('messaging_events_total', 'events counted by messaging', ['event'], (one) => {
     for (const [event, value] of messagingCounts()) one.inc({ event }, value);
-  });
-  gauge('messaging_total', 'deprecated: use systole_messaging_events_total', ['counter'], (one) => {
-    for (const [name, value] of messagingCounts()) one.set({ counter: name }, value);
   });
   duration('peer_silence', 'time since a peer was last heard from', ['peer'], (set) => {
     for (const peer of messaging().peers) {
@@ -133,9 +128,6 @@ export function ownMetrics({ node, now, disk, unresolvedNames, counters }: Sourc
   gauge('host_duration_seconds', 'durations measured by the daemon, such as its longest turn', ['measure'], (one) => {
     for (const [name, ms] of Object.entries(counters()))
       if (isDuration(name)) one.set({ measure: name.slice(0, -2) }, ms / 1000);
-  });
-  gauge('host_total', 'deprecated: use systole_host_events_total', ['counter'], (one) => {
-    for (const [name, value] of Object.entries(counters())) one.set({ counter: name }, value);
   });
   return registry;
 }

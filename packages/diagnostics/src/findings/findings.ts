@@ -2,7 +2,6 @@
 import type { StatusReport, StatusFinding } from '@systole/api';
 import { namesIn } from '@systole/api/resource-names';
 import { listed, printable, sh } from '@systole/kernel';
-import { isBuiltVersion, version } from '@systole/kernel/version';
 import { endMaintenance, startAll, removeConstraint } from '@systole/language/edits/remedies';
 import { formatSpan, formatTime } from '../text/time.ts';
 import { noFacts, type FindingFacts } from './facts.ts';
@@ -13,7 +12,7 @@ import { interruptionFindings, slowStartFindings } from './interruptions.ts';
 import { configurationFindings } from './invalid-configuration.ts';
 import { localDataNotes } from './local-data.ts';
 import { lockWaits } from './lock-waits.ts';
-import { machineFindings, outdatedDaemon, storageAdvice } from './machines.ts';
+import { machineFindings, storageAdvice } from './machines.ts';
 import { groupNames } from './names.ts';
 import { networkFindings } from './network.ts';
 import {
@@ -37,13 +36,9 @@ import { preventionAdvice } from './unit-hazards.ts';
 import { reachabilityFindings } from './unreachable-services.ts';
 import { startingNotes, waitingNotes } from './waiting-actions.ts';
 
-/** Returns the findings that the daemon reported, or derives them if it is an older release that reports none. */
-export function statusFindings(report: StatusReport, now: number): readonly StatusFinding[] {
-  const found = report.troubles ?? collectFindings(report, now);
-  // A daemon before 0.4.0 does not know that it is outdated, but the newly installed shell does.
-  if (report.version !== undefined || !isBuiltVersion()) return found;
-  return [...found, outdatedDaemon(report.node, { running: '0.3.0 or earlier', installed: version })];
-}
+/** The findings that the daemon reported. A report that it has not completed yet has none, so they are derived. */
+export const statusFindings = (report: StatusReport, now: number): readonly StatusFinding[] =>
+  report.troubles ?? collectFindings(report, now);
 
 /** Returns all findings, most severe first. `now` is Unix time in milliseconds. */
 export function collectFindings(

@@ -19,7 +19,7 @@ import type { SocketFinder } from './socket-finder.ts';
 
 /** Quick work is finished in the same reply. The member that asks waits 8 s, much of which a busy node needs to start processes. */
 const replyWithinMs = 1500;
-/** Release 0.6.0 asks only once, so the first reply waits for most of the 8 s. */
+/** The first reply to a full survey waits for most of the 8 s, which usually saves a second request. */
 const inspectionWaitMs = 6000;
 /** How long the result of a disk inspection is kept, while the command waits for other nodes. */
 const storageKeptMs = 120_000;

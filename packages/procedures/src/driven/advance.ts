@@ -204,7 +204,7 @@ function entered(
   if (action === undefined) {
     const unsuccessful = isUndone ? 'rolled back' : 'failed';
     const ended = { ...procedure, step: isForward ? 'finished' : unsuccessful, deadline: after(endedMs) };
-    const data = { remains: undefined, rolls: undefined, input: undefined, ban: undefined };
+    const data = { remains: undefined, input: undefined, ban: undefined };
     return withProgress(withData(ended, data), {
       ...progress,
       hasEnded: true,
@@ -214,7 +214,5 @@ function entered(
   const step = `${isUndone ? 'rolling back: ' : ''}${text ?? action.text}`;
   const remains = (isForward ? steps[progress.position]?.remains : undefined) ?? procedure.data?.['remains'];
   const deadline = after((action.timeoutMs ?? defaultTimeoutMs) + marginMs);
-  // Release 0.7.0 executes the tasks of `postgresql setup` only if it is the procedure's node.
-  const node = action.node === procedure.holder ? procedure.holder : procedure.node;
-  return withProgress(withData({ ...procedure, node, step, deadline }, { remains, ban: banOf(steps)?.id }), progress);
+  return withProgress(withData({ ...procedure, step, deadline }, { remains, ban: banOf(steps)?.id }), progress);
 }

@@ -1,6 +1,6 @@
 /**
- * Executes the steps of a driven procedure in its command, for clusters whose daemons cannot. The progress is not stored, so
- * nothing continues if the command dies.
+ * Executes the steps of a driven procedure in its command, if the user may not store it or another procedure has the turn. Nothing
+ * continues if the command dies.
  */
 import {
   applyChange,
@@ -18,13 +18,10 @@ import { type DrivenClaim, newProcedure, type Progress, progressOf, withProgress
 import type { Situation } from '../driven-steps.ts';
 import { call, type Observation, type Steps } from '../host.ts';
 import type { Run } from '../run.ts';
-import { waitForTurn } from '../take-out.ts';
 import type { Kinds, Report } from './advance.ts';
 import { Driver, isRefusal, stepOrigin } from './driver.ts';
 
 const pollMs = 200;
-/** A run that has the turn renews it this often. `supervise.ts` releases it soon after the renewals end. */
-const renewMs = 10_000;
 
 const situationOf = ({ cib, status, settings, remaining, wall }: Observation, procedure: Procedure): Situation => ({
   cib: withProcedure(withQuorum(cib, true), procedure),
@@ -37,7 +34,7 @@ const situationOf = ({ cib, status, settings, remaining, wall }: Observation, pr
 export function* driveHere(run: Run, claim: DrivenClaim, kinds: Kinds): Steps<Progress> {
   const driver = new Driver(claim.node, kinds);
   let procedure = newProcedure(claim, { ...run.options, holder: claim.node }, (yield* run.observe()).wall);
-  for (let renewAt = 0; ;) {
+  for (;;) {
     const progress = progressOf(procedure) ?? { position: 0 };
     if (progress.hasEnded === true) return progress;
     const seen = yield* run.observe();
@@ -47,10 +44,6 @@ export function* driveHere(run: Run, claim: DrivenClaim, kinds: Kinds): Steps<Pr
       const { rollback } = progress;
       if (rollback === undefined) throw new SystoleError('timedOut', problem);
       throw new SystoleError('failed', `${rollback.cause}\nThe rollback is incomplete: ${problem}`);
-    }
-    if (seen.now >= renewAt) {
-      renewAt = seen.now + renewMs;
-      yield* run.renew();
     }
     const next = seen.status.quorate ? driver.next(situationOf(seen, procedure)) : undefined;
     if (next !== undefined && 'request' in next)
@@ -96,16 +89,4 @@ function* commit(
     }
     return isRefusal(error.code, error.details) && { problem: error.message };
   }
-}
-
-/** The same with the turn, stored as release 0.6.0 stores that of a deploy, so that its daemons release it if the command dies. */
-export function* driveHereWithTurn(run: Run, claim: DrivenClaim, kinds: Kinds): Steps<Progress> {
-  const { kind, node, command } = claim;
-  // A claim of the same kind on the same node would take over the deploy of another service.
-  const isOther = ({ cib: { status } }: Observation): boolean =>
-    status.procedure?.kind === kind && status.procedure.command !== command;
-  if (isOther(yield* run.observe())) yield* call('progress', `waiting for the ${kind} of another service`);
-  yield* run.until(`the ${kind} of another service`, (seen) => !isOther(seen));
-  yield* waitForTurn(run, { kind, node, command });
-  return yield* run.thenRelease(driveHere(run, claim, kinds));
 }

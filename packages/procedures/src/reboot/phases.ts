@@ -1,6 +1,5 @@
 /**
- * The stored state of `systole node reboot`, which is the procedure that holds the cluster-wide turn. Shells and daemons of release
- * 0.4.0 use the same phases. Such a shell acts once per step, so a step's text must not change within a phase that the shell performs.
+ * The stored state of `systole node reboot`, which is the procedure that holds the cluster-wide turn.
  *
  *   draining → updating → updated → rebooting or restarting → checking → syncing
  *                 └──────────── nothing needs a restart ────────┘

@@ -125,7 +125,6 @@ export function planAddition(
   configuration: Configuration,
   name: string,
   outside: readonly OutsideCopies[],
-  canEnable: boolean,
 ): ServiceAddition {
   const { tops, ids } = serviceNamed(configuration, name);
   return {
@@ -134,7 +133,7 @@ export function planAddition(
     tops,
     ids,
     outside,
-    canEnable,
+    canEnable: true,
     endpoints: endpointsOf(configuration, name),
   };
 }

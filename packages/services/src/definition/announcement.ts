@@ -9,8 +9,6 @@ export interface Announcement {
   /** The nodes that can run the service. */
   readonly nodes: readonly string[];
   readonly outside: readonly OutsideCopies[];
-  /** Members of release 0.6.0 cannot enable a unit again, so it is then disabled last. */
-  readonly disablesFirst: boolean;
   readonly volumeSteps?: readonly string[] | undefined;
 }
 
@@ -36,16 +34,11 @@ function describePlacement(
 }
 
 /** Each step continues the sentence "The command will". */
-export function describeSteps({
-  settings,
-  nodes,
-  outside,
-  disablesFirst,
-  volumeSteps = [],
-}: Announcement): readonly string[] {
+export function describeSteps({ settings, nodes, outside, volumeSteps = [] }: Announcement): readonly string[] {
   const shown = withoutSecretSettings(settings);
   const { disable, stop } = describeOutside(outside);
-  const start = [
+  return [
+    ...disable,
     ...stop,
     ...volumeSteps,
     ...(shown.needs.length === 0 ? [] : [`start the service only after ${shown.needs.join(' and ')}`]),
@@ -53,5 +46,4 @@ export function describeSteps({
     ...(shown.fastFailoverMs === undefined ? [] : ['let it fail over without waiting for fencing']),
     ...(shown.check === undefined ? [] : [`check its health with ${shown.check}`]),
   ];
-  return disablesFirst ? [...disable, ...start] : [...start, ...disable];
 }

@@ -31,10 +31,8 @@ export function comparedFiles(nodes: readonly SurveyedNode[]): ComparedFiles {
   const all = nodes.map(({ installation }) => installation);
   const roots = all.map(({ configuration }) => configuration);
   const files = all.flatMap(({ configurationFiles }) => (configurationFiles === undefined ? [] : [configurationFiles]));
-  // Earlier releases report only whole directories, and look for fewer of them.
-  const older = all.flatMap((one) => (one.configurationFiles === undefined ? [one.configuration] : []));
-  const found = pathsIn(older.length > 0 ? older : roots);
-  const changed = older.length > 0 ? [] : pathsIn(files).filter((path) => differs(files, path));
+  const found = pathsIn(roots);
+  const changed = pathsIn(files).filter((path) => differs(files, path));
   const differing = outermost(
     found
       .filter((root) => differs(roots, root))

@@ -28,19 +28,6 @@ export function aliasedUnit(
   );
 }
 
-/** The nodes on which the unit is enabled. Earlier releases would uninstall a linked unit, so they are `skipped`. */
-export function nodesToDisable(nodes: readonly SurveyedNode[]): {
-  readonly enabled: readonly string[];
-  readonly skipped: readonly string[];
-} {
-  const isLinked = nodes.some(({ installation }) => installation.isLinked === true);
-  const { safe = [], unsafe = [] } = Object.groupBy(
-    nodes.filter(({ installation }) => installation.isSetUp),
-    ({ installation }) => (isLinked && installation.unitId === undefined ? 'unsafe' : 'safe'),
-  );
-  return { enabled: safe.map(({ node }) => node), skipped: unsafe.map(({ node }) => node) };
-}
-
 /** Nothing is known about the copies of a command. */
 export function outsideCopies(target: ServiceSurveyRequest, nodes: readonly SurveyedNode[]): readonly OutsideCopies[] {
   if (target.command !== undefined) return [];
@@ -50,7 +37,7 @@ export function outsideCopies(target: ServiceSurveyRequest, nodes: readonly Surv
   const copies = {
     target,
     running: where(({ isRunning }) => isRunning),
-    enabled: isUnit ? nodesToDisable(nodes).enabled : [],
+    enabled: isUnit ? where(({ isSetUp }) => isSetUp) : [],
     unused: where(({ isRunning, isSetUp }) => !isRunning && (isUnit || !isSetUp)),
     problems: [...new Set(nodes.flatMap(({ installation }) => installation.problems))],
   };

@@ -210,7 +210,7 @@ export function serviceData(
   if (configured === undefined) return undefined;
   const place = placeOf(configured, observed);
   const { storage, directories: paths, note, isInferred } = place;
-  // Release 0.7.0 reported `none` if no data was found, so JSON and the metrics keep that value.
+  // JSON and the metrics report `none` also if no data was found.
   const word = isUnknown(place) ? 'unknown' : storage;
   const directories = paths.map((path) => printable(path));
   const details = [listed(directories), note ?? ''].filter((part) => part !== '').join(', ');

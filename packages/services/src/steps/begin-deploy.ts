@@ -16,7 +16,6 @@ import { crashDetectionMs, operationTimeouts } from '../parts.ts';
 import { endpointsOf } from './clients.ts';
 import { planDeploy } from './restart-order.ts';
 import type { RollPlan } from './restart-plan.ts';
-import type { ServiceChange } from './steps.ts';
 
 interface DeployRequest {
   readonly name: string;
@@ -24,8 +23,6 @@ interface DeployRequest {
   readonly node?: string | undefined;
   /** How long a restarted copy must keep passing its check before it counts as working. */
   readonly minUptimeMs?: number | undefined;
-  /** A member runs release 0.7.0 or earlier, and with it the DC, whose rolling restart tests no instance. */
-  readonly hasEarlierMembers?: boolean;
 }
 
 /** Longer than two monitor intervals of a hot standby. */
@@ -40,13 +37,13 @@ export const isHotStandby = ({ configuration }: Cib, name: string): boolean =>
 
 /** `cib` must say whether the cluster has quorum. @throws SystoleError if the service cannot be restarted now. */
 export function planRoll(cib: Cib, present: Present, request: DeployRequest): RollPlan {
-  const { name, node, minUptimeMs, hasEarlierMembers = false } = request;
+  const { name, node, minUptimeMs } = request;
   const nodes = planDeploy(stateOf(cib, present), name, node);
   const { startMs, stopMs } = operationTimeouts(cib.configuration, name);
   const endpoints = endpointsOf(cib.configuration, name);
   // With the client probes turned off, only a restart in place can test the instances.
   const isTestable = endpoints.addresses.length === 0 || reachabilityIn(cib).some(({ service }) => service === name);
-  const isLeftToEngine = isHotStandby(cib, name) && isTestable && !hasEarlierMembers;
+  const isLeftToEngine = isHotStandby(cib, name) && isTestable;
   return {
     endpoints,
     nodes,
@@ -57,14 +54,13 @@ export function planRoll(cib: Cib, present: Present, request: DeployRequest): Ro
 }
 
 /** `node` is the member that drives the deploy. */
-export function deployClaim(cib: Cib, plan: RollPlan, node: string): DrivenClaim {
+export function deployClaim(plan: RollPlan, node: string): DrivenClaim {
   const { name } = plan.endpoints;
-  const rolls = isHotStandby(cib, name) && plan.method === undefined ? name : undefined;
-  return { kind: 'deploy', node, command: sh`service deploy ${name}`, input: plan, rolls };
+  return { kind: 'deploy', node, command: sh`service deploy ${name}`, input: plan };
 }
 
 /**
- * The CIB in which the deploy has begun. All members must run tasks (feature set 14).
+ * The CIB in which the deploy has begun.
  *
  * @throws SystoleError if the service cannot be restarted now, or another procedure has the turn.
  */
@@ -74,19 +70,7 @@ export function beginDeploy(
   request: DeployRequest,
   { node, ...author }: Pick<TurnClaim, 'runId' | 'user' | 'node'>,
 ): Cib {
-  const claim = deployClaim(cib, planRoll(cib, present, request), node);
+  const claim = deployClaim(planRoll(cib, present, request), node);
   if (cib.status.procedure !== undefined) throw turnIsTaken(cib.status.procedure);
   return withProcedure(cib, newProcedure(claim, { ...author, holder: node }, present.now));
-}
-
-/**
- * `earlierDc` is the DC, if it runs release 0.7.0. Its policy engine would not test the restarted instances, but its own procedure does,
- * so it drives the change of a hot standby.
- */
-export function changeClaim(change: ServiceChange, command: string, node: string, earlierDc?: string): DrivenClaim {
-  const { name, running } = change;
-  const claim = { kind: 'service-set', node, command, input: change };
-  if (running?.roll === undefined || earlierDc === undefined) return claim;
-  const { method: _method, ...roll } = running.roll;
-  return { ...claim, node: earlierDc, input: { ...change, running: { ...running, roll } }, rolls: name };
 }

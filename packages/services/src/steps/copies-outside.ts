@@ -76,9 +76,9 @@ const briefly = ({ lasted }: ServiceRound): boolean => lasted('offline') < absen
 
 /**
  * Returns the copies to the state in which they were found. Each order is harmless if its step was never reached, and a node
- * that has rebooted in between needs all of them. `canEnable` requires daemons that know the order `enable`.
+ * that has rebooted in between needs all of them.
  */
-export const restoring = (all: readonly OutsideCopies[], canEnable: boolean): readonly ServiceAction[] => [
+export const restoring = (all: readonly OutsideCopies[]): readonly ServiceAction[] => [
   ...all.flatMap((copies) =>
     // If the only copies were on nodes that are offline, nothing else would ever start the service again.
     undoing(
@@ -89,7 +89,7 @@ export const restoring = (all: readonly OutsideCopies[], canEnable: boolean): re
     ),
   ),
   ...all.flatMap((copies) =>
-    undoing(copies, ['enable', canEnable ? copies.enabled : []], ['enabling', 'was not enabled again'], briefly),
+    undoing(copies, ['enable', copies.enabled], ['enabling', 'was not enabled again'], briefly),
   ),
   ...all.flatMap((copies) => undoing(copies, ['reset', copies.unused], ['resetting', 'was not reset'], () => false)),
 ];
@@ -105,15 +105,14 @@ export function stopping(copies: OutsideCopies, timeoutMs: number): readonly Ser
   return copies.running.length === 0 ? [] : [{ text, decide, timeoutMs }];
 }
 
-/** Unless a rollback could enable the unit again, the steps never fail. */
-export function disabling(copies: OutsideCopies, isReversible: boolean): readonly ServiceStep[] {
+export function disabling(copies: OutsideCopies): readonly ServiceStep[] {
   const { target, enabled } = copies;
   const unit = labelOf(copies);
   const disable = (round: ServiceRound): ServiceDecision => {
     const result = order(round, copies, 'disable', enabled);
     if ('request' in result) return result;
     // That node would start a second copy when it boots.
-    if (isReversible && result.offline.length > 0)
+    if (result.offline.length > 0)
       return { cause: `cannot disable ${unit} on ${result.offline.join(', ')}: the node is offline` };
     return { ...done, warnings: problemsIn(result).map((problem) => `${unit} is still enabled ${problem}`) };
   };
@@ -132,7 +131,7 @@ export function disabling(copies: OutsideCopies, isReversible: boolean): readonl
     const text =
       `${target.name} cannot be restarted or moved since ${unit} was disabled:${problems.map((one) => `\n  ${one}`).join('')}\n` +
       'Install the unit file again without enabling it (systemctl link FILE).';
-    return isReversible ? { cause: text } : { ...done, warnings: [text] };
+    return { cause: text };
   };
   if (enabled.length === 0) return [];
   return [

@@ -17,7 +17,7 @@ export interface Reachability {
   /** Another node could connect to the checked port at that node's own address. */
   readonly isOpenAtNode: boolean;
   readonly isOpenAtAddress: boolean;
-  /** The ports, such as `53/udp`, on which the service's own sockets answered on a floating address. Absent before release 0.8.0. */
+  /** The ports, such as `53/udp`, on which the service's own sockets answered on a floating address. */
   readonly servedPorts?: Readonly<Partial<Record<AddressFamily, readonly string[]>>>;
   /** Those of them that a standby opens only when the address arrives. */
   readonly bindsOnArrival?: readonly string[];
@@ -52,8 +52,6 @@ export interface Restart {
 }
 
 export interface Roll {
-  /** Unused, but a member of release 0.7.0 that continues the procedure requires it. */
-  readonly begun: readonly [];
   /** The verified nodes, each with the start that it must keep. */
   readonly restarted: Readonly<Record<string, string>>;
   readonly current?: Restart | Pick<Restart, 'node' | 'at'>;

@@ -1,6 +1,6 @@
 /**
  * Judges from a service's own sockets whether an instance would answer on the floating address. A connection to a standby cannot
- * show that, because it goes to the node's own address. Members of earlier releases report no sockets, and pass.
+ * show that, because it goes to the node's own address.
  */
 import { answersOn, bindingOf, type ServiceSocket } from '@systole/cib';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';

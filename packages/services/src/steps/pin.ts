@@ -1,6 +1,6 @@
 /**
  * Keeps a service that runs on one node at a time on that node while it is changed. A failed start would otherwise move it away
- * from its data. The ban of the other nodes also expires, in case an earlier release abandons the procedure.
+ * from its data. The ban of the other nodes also expires, in case the procedure is abandoned.
  */
 import type { Change } from '@systole/cib';
 import { applying, lifting } from '@systole/procedures/driven-steps';

@@ -20,7 +20,7 @@ export interface RollPlan {
   readonly timeoutMs: number;
   /**
    * For a hot standby, the policy engine restarts all instances (`roll`), or the client probes judge the only one that is restarted
-   * (`probes`). Absent for any other service, and for a deploy that gets no verdicts: the probes are off, or a member runs release 0.7.0.
+   * (`probes`). Absent for any other service, and if the probes are off.
    */
   readonly method?: 'roll' | 'probes';
 }

@@ -44,7 +44,7 @@ class RestartInPlace {
   constructor(plan: RollPlan, round: ServiceRound) {
     this.#plan = plan;
     this.#round = round;
-    this.#roll = round.memory.roll ?? { begun: [], restarted: {} };
+    this.#roll = round.memory.roll ?? { restarted: {} };
     this.#service = serviceNamed(round.cib.configuration, plan.endpoints.name);
     this.#copies = copiesOf(round.state, this.#service);
   }
@@ -96,7 +96,7 @@ class RestartInPlace {
     };
   }
 
-  /** The failures of a broken copy belong to an earlier release, and would delay its start. */
+  /** The failures of a broken copy belong to the code that is being replaced, and would delay its start. */
   #stopped(current: Restart): ServiceDecision {
     if (current.wasServing) return this.#continue({ ...current, phase: 'starting' });
     const mine = this.#copiesOn(current.node);
@@ -132,7 +132,7 @@ class RestartInPlace {
     const verified = node === undefined || this.#verify(node);
     if (verified !== true || !isStable) return verified === true ? undefined : verified;
     const restarted = { ...this.#roll.restarted, [started.node]: started.start ?? '' };
-    return { ...this.#continue(current), memory: { roll: { begun: [], restarted } } };
+    return { ...this.#continue(current), memory: { roll: { restarted } } };
   }
 
   /** Without a verdict, the address could fail over to an unreachable instance. It is therefore banned, unless it is the last one. */
@@ -151,7 +151,7 @@ class RestartInPlace {
     };
   }
 
-  /** A copy that had recovered from an earlier release by itself still has that release's failures. */
+  /** A copy that had recovered from an earlier deploy by itself still has that deploy's failures. */
   #finish(): ServiceDecision {
     const restarted = this.#copies.filter(({ node }) => node in this.#roll.restarted);
     if (this.#isCleaned) {

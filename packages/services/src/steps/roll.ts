@@ -34,15 +34,8 @@ const noticeMs = 1000;
 
 const instanceTimeoutMs = ({ timeoutMs, minUptimeMs }: RollPlan): number => timeoutMs + minUptimeMs + verdictWaitMaxMs;
 
-/** Release 0.7.0 restarted the instances itself, and left no record of which starts precede the change. */
-const interrupted: Failure = {
-  code: 'refused',
-  cause: 'an upgrade of Systole has interrupted the change; repeat the command',
-};
-
 /** Refuses a roll that would interrupt the service, and records which starts it replaces. */
 function prepare(round: ServiceRound, plan: RollPlan, primitives: readonly string[] = []): ServiceDecision {
-  if (plan.method !== 'roll') return interrupted;
   const { cib, state, present } = round;
   const service = serviceNamed(cib.configuration, plan.endpoints.name);
   if (awaitsNeededService(round, service.name)) return undefined;
@@ -58,7 +51,7 @@ function prepare(round: ServiceRound, plan: RollPlan, primitives: readonly strin
   const starts = copies.flatMap(({ start }) => start ?? []);
   const request = { at: present.now, calls: callsOf(cib.status, service.servers), starts, attempts: 0 };
   const known = problemsOf(state, [...new Set([...service.servers, ...primitives])]).map(({ key }) => key);
-  return { ...done, memory: { known, roll: { begun: [], restarted: {}, request } } };
+  return { ...done, memory: { known, roll: { restarted: {}, request } } };
 }
 
 /** Precedes a change of the definition, because the policy engine acts on that immediately. Records the problems of `primitives`. */

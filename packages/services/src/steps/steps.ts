@@ -51,8 +51,8 @@ export interface ServiceAddition extends Startup {
   readonly ids: readonly string[];
   /** In the order in which they start. */
   readonly outside: readonly OutsideCopies[];
-  /** All members can enable a unit again. */
-  readonly canEnable: boolean;
+  /** Only for a member with feature set 15, which otherwise disables the units last. */
+  readonly canEnable: true;
   readonly endpoints: Endpoints;
 }
 
@@ -116,8 +116,8 @@ export const checkingChange = (change: Change, undo: readonly ServiceAction[]): 
 
 /** Units are disabled before the cluster starts them, so that no node boots with a second copy. */
 export function additionSteps(addition: ServiceAddition): readonly ServiceStep[] {
-  const { name, change, tops, ids, primitives, outside, canEnable, endpoints, timeoutMs } = addition;
-  const disable = outside.flatMap((copies) => disabling(copies, canEnable));
+  const { name, change, tops, ids, primitives, outside, endpoints, timeoutMs } = addition;
+  const disable = outside.flatMap((copies) => disabling(copies));
   const remove = (draft: Draft): void => removeService(draft, ids);
   const explain = readingLog(name);
   // A concurrent command has won, and its service now owns the units.
@@ -137,18 +137,14 @@ export function additionSteps(addition: ServiceAddition): readonly ServiceStep[]
     { ...starting(addition), explain },
     { ...verifyingNewService(endpoints), explain },
   ];
-  // What cannot be undone comes last.
-  return [
-    checkingChange(change, restoring(outside, canEnable).map(unlessCreated)),
-    ...(canEnable ? [...disable, ...start] : [...start, ...disable]),
-  ];
+  return [checkingChange(change, restoring(outside).map(unlessCreated)), ...disable, ...start];
 }
 
 export function changeSteps(plan: ServiceChange): readonly ServiceStep[] {
   const { name, pin, change, finish, outside, guard, running } = plan;
   const text = `changing ${name}`;
-  const check = checkingChange(change, restoring(outside, true));
-  const disable = outside.flatMap((copies) => disabling(copies, true));
+  const check = checkingChange(change, restoring(outside));
+  const disable = outside.flatMap((copies) => disabling(copies));
   const finishing = finish === undefined ? [] : [reversible(text, finish)];
   const guarding = guard?.nodes.map((node) => guardingUnits(guard, node)) ?? [];
   if (running === undefined) return [check, ...disable, reversible(text, change), ...finishing, ...guarding];

@@ -52,8 +52,8 @@ export function replacementSteps(replacement: CopyReplacement): readonly Service
   };
   return [
     initializing(volume, copy),
-    checkingChange(change, restoring(outside, true)),
-    ...outside.flatMap((copies) => disabling(copies, true)),
+    checkingChange(change, restoring(outside)),
+    ...outside.flatMap((copies) => disabling(copies)),
     ...outside.toReversed().flatMap((copies) => stopping(copies, timeoutMs).map(announced)),
     ...(replacement.hasMountPoints ? [] : [settingAside(replacement, copy.node, parents)]),
     ...(startup === undefined ? [] : [recordingProblems(startup.name, startup.primitives)]),

@@ -165,7 +165,7 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
   const [here, elsewhere] = [only((node) => node === source.node), only((node) => node !== source.node)];
   const stop = (all: readonly OutsideCopies[]) =>
     all.toReversed().flatMap((copies) => stopping(copies, timeoutMs).map(announced));
-  const disable = (all: readonly OutsideCopies[]) => all.flatMap((copies) => disabling(copies, true));
+  const disable = (all: readonly OutsideCopies[]) => all.flatMap((copies) => disabling(copies));
   const remove = (draft: Draft): void => {
     removeService(draft, created);
     for (const one of setup.previousMeta ?? []) {
@@ -181,11 +181,11 @@ export function setupSteps(setup: VolumeSetup): readonly ServiceStep[] {
   return [
     initializing(volume, peer),
     initializing(volume, source),
-    checkingChange(change, restoring(elsewhere, true)),
+    checkingChange(change, restoring(elsewhere)),
     ...disable(elsewhere),
     ...stop(elsewhere),
     settingAside(setup, peer.node, parents),
-    checkingChange(change, restoring(here, true)),
+    checkingChange(change, restoring(here)),
     ...disable(here),
     ...stop(here),
     ...stoppingExisting(setup),

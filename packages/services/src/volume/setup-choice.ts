@@ -1,7 +1,7 @@
 /** Chooses the nodes of a new volume, finds what speaks against it, and describes the volume that would be created. */
 import type { StatusReport } from '@systole/api';
 import { clusterOption, type Configuration, type Volume, volumesOf } from '@systole/cib';
-import { defined, indented, sh } from '@systole/kernel';
+import { indented, sh } from '@systole/kernel';
 import type { ClusterSettings } from '@systole/procedures/host';
 import { refused } from '@systole/procedures/run';
 import { byText } from '../by-text.ts';
@@ -55,7 +55,6 @@ export interface SetupChoice extends SetupFacts {
 interface Fresh {
   readonly suffix: string;
   readonly ids: readonly [string, string];
-  readonly secret?: string;
 }
 
 export const foundDirectories = ({ programs }: Surveys): readonly string[] =>
@@ -137,7 +136,7 @@ export function setupObjections(choice: SetupChoice): VolumeObjections {
   return { problems, risks: project === undefined ? ownerProblems(from, to) : [] };
 }
 
-export function planSetup(choice: SetupChoice, { suffix, ids, secret }: Fresh): VolumePlan {
+export function planSetup(choice: SetupChoice, { suffix, ids }: Fresh): VolumePlan {
   const { request, storage, directories, candidates, pair, numbers } = choice;
   const [{ name, settings }, [from, to]] = [request, pair];
   const [source, peer] = [newCopy(from, diskOf(storage, from), ids[0]), newCopy(to, diskOf(storage, to), ids[1])];
@@ -149,7 +148,6 @@ export function planSetup(choice: SetupChoice, { suffix, ids, secret }: Fresh): 
     directories,
     sizeMib,
     ...numbers,
-    ...defined({ secret }),
     copies: [source, peer],
   };
   const kept = pair.filter((one) => one.storage.directories.some(({ exists }) => exists)).map(({ node }) => node);

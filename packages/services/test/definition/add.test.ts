@@ -1,5 +1,4 @@
 import { lint } from '@systole/admission/lint/lint';
-import type { Installation } from '@systole/api';
 import { recoveryClass } from '@systole/cib';
 import { describe, expect, test } from 'vitest';
 import { configured } from '../../../cli/test/support.ts';
@@ -8,7 +7,7 @@ import { comparedFiles } from '../../src/definition/compared-files.ts';
 import { comparisonWarnings } from '../../src/definition/comparison-warnings.ts';
 import { preflight, type SurveyedNode } from '../../src/definition/preflight.ts';
 import type { ServiceRequest } from '../../src/definition/request.ts';
-import { aliasedUnit, nodesToDisable, nodesWithData } from '../../src/definition/unit-installation.ts';
+import { aliasedUnit, nodesWithData } from '../../src/definition/unit-installation.ts';
 import { added, node, service, surveyed } from './support.ts';
 
 const shop = service('shop --unit shop --ip 10.0.0.100 --check http://localhost:8080/');
@@ -104,16 +103,6 @@ describe('the installation of a unit', () => {
     expect(nodesWithData('a', running('n1 n2', 'n2'), false)).toEqual(['n2']);
     expect(() => nodesWithData('a', running('n2'), false, 'n1')).toThrow('without its data');
   });
-
-  test('is not disabled by an earlier release if it is linked', () => {
-    const nodes = (more: Partial<Installation>) => [
-      node('n1', { isSetUp: true, unitId: 'shop.service', ...more }),
-      node('n2', { isSetUp: true }),
-      node('n3'),
-    ];
-    expect(nodesToDisable(nodes({ isLinked: true }))).toEqual({ enabled: ['n1'], skipped: ['n2'] });
-    expect(nodesToDisable(nodes({}))).toEqual({ enabled: ['n1', 'n2'], skipped: [] });
-  });
 });
 
 describe('the generated configuration', () => {
@@ -206,12 +195,5 @@ describe('the generated configuration', () => {
     [Array.from({ length: 11 }, (_, index) => `file${index}`), ['/etc/a']],
   ] as const)('if %j differ, leaves out %j', ([names, differing]) => {
     expect(comparedFiles(withOwnFiles(...names)).differing).toEqual(differing);
-  });
-
-  test('does not report a directory that an earlier release does not look for as a difference', () => {
-    const found = { '/etc/default/named': 'same' };
-    const all = { ...found, '/etc/bind': 'x' };
-    const nodes = [node('n1', { configuration: found }), node('n2', { configuration: all, configurationFiles: all })];
-    expect(comparedFiles(nodes)).toEqual({ compared: ['/etc/default/named'], excluded: [], differing: [] });
   });
 });

@@ -61,5 +61,5 @@ test.for([
   ],
 ] as const)('"service add %s" announces its steps in plain words', ([line, steps]) => {
   const { settings } = service(line);
-  expect(describeSteps({ settings, nodes: ['n1', 'n2'], outside: [], disablesFirst: true })).toEqual(steps);
+  expect(describeSteps({ settings, nodes: ['n1', 'n2'], outside: [] })).toEqual(steps);
 });

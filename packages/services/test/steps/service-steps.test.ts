@@ -16,7 +16,7 @@ import { banUnreachable } from '@systole/language/edits/placement';
 import { inject } from '@systole/pe';
 import { inputOf, newProcedure, progressOf, withProgress } from '@systole/procedures/driven-record';
 import type { NodeSurvey, Reply, Request } from '@systole/procedures/driven-requests';
-import { applying, editing } from '@systole/procedures/driven-steps';
+import { editing } from '@systole/procedures/driven-steps';
 import { Driver } from '@systole/procedures/driven/driver';
 import { turnIsTaken } from '@systole/procedures/run';
 import { stateOf } from '@systole/procedures/services';
@@ -197,21 +197,6 @@ describe('the rollback of service set', () => {
     const input: ServiceChange = { name: 'web', change, outside: [], running: { ...running, roll } };
     const { step, cib } = drive(begun(web, 'service-set', input), 'n1', reply);
     expect([step, cib.configuration]).toEqual(['rolled back', web.configuration]);
-  });
-
-  test('ends a change of a hot standby that release 0.7.0 has begun', () => {
-    const roll = { endpoints, nodes: names, minUptimeMs: 0, timeoutMs: 60_000 };
-    const input: ServiceChange = { name: 'web', change, outside: [], running: { ...running, roll } };
-    const { procedure } = begun(web, 'service-set', input).status;
-    const current = { node: 'n2', at: present.now, phase: 'starting', starts: [], known: [], wasServing: true };
-    const progress = { position: 6, memory: { roll: { begun: ['n2'], restarted: {}, current } } };
-    const stored = withProcedure(
-      applying(change)(web),
-      withProgress({ ...(procedure ?? expect.unreachable()) }, progress),
-    );
-    const { step, rollback, cib } = drive(stored, 'n1', reply);
-    expect([step, rollback?.cause]).toEqual(['rolled back', expect.stringContaining('an upgrade of Systole')]);
-    expect(cib.configuration).toEqual(web.configuration);
   });
 
   test('lets the service leave its node only if that is lost', () => {

@@ -8,7 +8,7 @@ import { cancel } from '@systole/procedures/cancel';
 import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-command';
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
 import type { NodeSurvey } from '@systole/procedures/driven-requests';
-import { driveHere, driveHereWithTurn } from '@systole/procedures/driven/drive-here';
+import { driveHere } from '@systole/procedures/driven/drive-here';
 import type { Observation, Steps } from '@systole/procedures/host';
 import type { Run } from '@systole/procedures/run';
 import { kinds } from '@systole/services/steps/kinds';
@@ -41,12 +41,12 @@ export class ServiceCommands {
   }
 
   command(command: ServiceCommand | VolumeCommand, driven: DrivenProcedures): void {
-    const { type, node, killedAfter, cancelledAfterMs } = command;
+    const { node, killedAfter, cancelledAfterMs } = command;
     const machine = this.#parts.machines.get(node);
     const plan = (seen: Observation): DrivenClaim => this.#plan(command, seen);
     function* steps(run: Run): Steps<Progress> {
-      if (command.type !== 'volume' && command.isDrivenByCommand === true)
-        return yield* (type === 'deploy' ? driveHereWithTurn : driveHere)(run, plan(yield* run.observe()), kinds);
+      if (command.type === 'service' && command.isDrivenByCommand === true)
+        return yield* driveHere(run, plan(yield* run.observe()), kinds);
       for (;;) {
         const holder = yield* awaitFreeTurn(run, () => true);
         try {

@@ -58,8 +58,8 @@ export function claimOf(command: ServiceCommand | VolumeCommand, { seen, ...find
 function planOf(command: ServiceCommand | VolumeCommand, context: Context): Planned {
   const { name, cib, present, status } = context;
   if (command.type === 'deploy') {
-    const request = { name, minUptimeMs: UPTIME_MS, hasEarlierMembers: command.isDrivenByCommand === true };
-    return deployClaim(cib, planRoll(cib, present, request), status.node);
+    const request = { name, minUptimeMs: UPTIME_MS };
+    return deployClaim(planRoll(cib, present, request), status.node);
   }
   if (command.type === 'volume')
     return command.replaces === undefined ? replication(context) : replacement(context, machineName(command.replaces));
@@ -90,7 +90,7 @@ function addition(context: Context): Planned {
     return { kind: 'service-replicate', node: plan.source.node, input: setupOf(cib, configuration, plan, outside) };
   }
   const homes = settings.isStateless ? [] : nodesWithData(name, outside, false);
-  const input = planAddition(cib, nearItsData(configuration, name, homes, status), name, outside, true);
+  const input = planAddition(cib, nearItsData(configuration, name, homes, status), name, outside);
   return { kind: 'service-add', input };
 }
 

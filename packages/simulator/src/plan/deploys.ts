@@ -42,7 +42,6 @@ export function deployPlan(seed: number): FaultPlan {
       forMs: ROUND_MS - 1000,
     };
     const killed = has('deployKilled', 0.4) ? { killedAfter: between(1, 4, seed, 'deployKilledAfter', round) } : {};
-    const mode = has('deployInMixedCluster', 0.2) ? { isDrivenByCommand: true } : {};
     const loss = nodeFault(
       pick(['power', 'crash', 'leave'] as const, seed, 'deployLoss', round),
       between(1, nodes, seed, 'deployVictim', round),
@@ -50,9 +49,9 @@ export function deployPlan(seed: number): FaultPlan {
     );
     return [
       ...(has('deployBad', 0.5) ? [{ at, fault: release }] : []),
-      { at: at + 1, fault: deploy(`${round}`, { ...killed, ...mode }) },
+      { at: at + 1, fault: deploy(`${round}`, killed) },
       ...(has('deployTwice', 0.4)
-        ? [{ at: at + between(1, 5000, seed, 'deployGap', round), fault: deploy(`${round}b`, mode) }]
+        ? [{ at: at + between(1, 5000, seed, 'deployGap', round), fault: deploy(`${round}b`, {}) }]
         : []),
       ...(has('deployTroubled', 0.15) ? [{ at: at + between(1, 8000, seed, 'deployLossAt', round), fault: loss }] : []),
     ];

@@ -196,7 +196,7 @@ export type ServiceCommand =
     readonly cancelledAfterMs?: number;
     /** The restarted instances pass their check, but listen only on the loopback interface. */
     readonly isUnreachable?: boolean;
-    /** As in a cluster that has members of an earlier release. */
+    /** The command executes the steps itself, as for a user who may not store a procedure. Not for a deploy. */
     readonly isDrivenByCommand?: boolean;
   };
 

@@ -175,10 +175,7 @@ export class FencingCoverage {
         reason: `fence device ${id} ${result === 'off' ? 'reports it as powered off, although it is online' : 'does not know it, or is not responding'}`,
         fix: `check the address of ${id}, and the plug of ${target} in its port or pcmk_host_map: ${test}`,
       };
-    const isUnknown = [...this.#facts.readiness.values()].some(({ unknownHosts = [] }) =>
-      unknownHosts.some((one) => one.device === id && one.nodes.includes(target)),
-    );
-    if (!isUnknown && result !== 'unlisted') return undefined;
+    if (result !== 'unlisted') return undefined;
     return {
       reason: `fence device ${id} does not know it`,
       fix: `set the port of ${target} in pcmk_host_map of ${id}, and check it: ${test}`,

@@ -17,14 +17,10 @@ export interface Readiness extends Partial<PortFacts> {
   readonly unreadyBundles?: readonly UnreadyBundle[];
   /** The results of this node's checks of fence devices, by check id (`fence-checks.ts`). */
   readonly fenceChecks?: Readonly<Record<string, FenceCheckResult>>;
-  /** The nodes that a fence device does not know. Releases up to 0.4.0 publish this instead of `fenceChecks`. */
-  readonly unknownHosts?: readonly { readonly device: string; readonly nodes: readonly string[] }[];
   readonly downLinks?: readonly { readonly link: number; readonly peer: string }[];
   /** Why this node cannot use the arbiter or witness. */
   readonly deviceProblem?: string;
   readonly unitHazards?: readonly UnitHazard[];
-  /** Units that are enabled at boot, although the cluster manages them. Releases up to 0.5.0 know only this hazard. */
-  readonly enabledUnits?: readonly { readonly unit: string; readonly resource: string }[];
   /** The working directories, programs and scripts whose paths contain a symbolic link. */
   readonly releaseLinks?: readonly { readonly path: string; readonly target: string }[];
   readonly isDisabledAtBoot?: true;
@@ -64,9 +60,7 @@ const lists = [
   'missing',
   'releaseLinks',
   'unreadyBundles',
-  'unknownHosts',
   'downLinks',
-  'enabledUnits',
   'unitHazards',
   'ports',
   'portConflicts',

@@ -112,10 +112,7 @@ function unfenceableOfflineNodes(facts: LossFacts): readonly WeakPoint[] {
 
 /** A stop that is cut short, or a repeated job, causes neither an outage nor a second copy, so only `verify` reports it. */
 function unitRisks({ readiness }: LossFacts): readonly WeakPoint[] {
-  const byNode = [...readiness].map(([name, { enabledUnits = [], unitHazards }]) => ({
-    name,
-    unitHazards: unitHazards ?? enabledUnits.map((one) => ({ ...one, kind: 'boot' as const, detail: one.unit })),
-  }));
+  const byNode = [...readiness].map(([name, { unitHazards = [] }]) => ({ name, unitHazards }));
   return describeHazards(byNode)
     .filter((hazard) => hazard.kind !== 'stopTimeout' && hazard.kind !== 'persistent' && !isInformational(hazard))
     .map(({ text, advice }) => ({ text, fix: advice }));

@@ -3,8 +3,6 @@ import type { Finding, ProbeTest } from '@systole/api';
 import type { Context } from '../../shell/context.ts';
 
 export async function addressProbes(context: Context): Promise<readonly Finding[]> {
-  // A member of an earlier release would not reply, and the query would wait for its timeout.
-  if ((await context.client.getFeatures()).testsProbes !== true) return [];
   const { parts } = await context.client.gather('probes');
   const tests = parts
     .toSorted((a, b) => (a.node < b.node ? -1 : 1))

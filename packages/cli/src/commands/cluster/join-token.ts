@@ -34,7 +34,7 @@ export interface Token {
   readonly graceMs?: number;
   /** Whether the cluster starts with `self-healing`, for the same reason. */
   readonly isSelfHealing?: boolean;
-  /** All links, and the quorum and timing settings. Earlier releases ignore this field. */
+  /** All links, and the quorum and timing settings. */
   readonly shared?: SharedSettings;
   /** Whether the cluster has already had quorum. A joining node then waits for a node that has the configuration. */
   readonly isEstablished?: boolean;

@@ -3,7 +3,7 @@ import { join as joinPath, resolve } from 'node:path';
 import { counted, formatDuration } from '@systole/kernel';
 import { initOptions, joinOptions, tokenOptions } from '../../options/cluster.ts';
 import { durationArgument } from '../../shell/arguments.ts';
-import { extractOptions, type Option, readCommandOptions } from '../../shell/command-options.ts';
+import { readCommandOptions } from '../../shell/command-options.ts';
 import { readPacked } from '../../shell/compressed-file.ts';
 import type { Context } from '../../shell/context.ts';
 import { DryRunStop } from '../../shell/dry-run.ts';
@@ -104,17 +104,8 @@ function initialGrace(given: string | undefined): { readonly ms: number; readonl
   };
 }
 
-/** Scripts pass the options of `cluster init` to `join` and `token` too, because releases up to 0.3.0 ignored them. */
-function withoutInitOptions(context: Context, args: readonly string[], own: readonly Option[]): readonly string[] {
-  const unused = initOptions.filter(([syntax]) => !own.some(([other]) => other === syntax));
-  const { values, positionals } = extractOptions(args, unused);
-  for (const name of Object.keys(values))
-    context.remark(`warning: --${name} is ignored; it is an option of cluster init`);
-  return positionals;
-}
-
 export async function join(context: Context, args: readonly string[]): Promise<void> {
-  const { values, positionals } = readCommandOptions(withoutInitOptions(context, args, joinOptions), joinOptions, {
+  const { values, positionals } = readCommandOptions(args, joinOptions, {
     allowPositionals: true,
   });
   const { 'token-file': tokenFile } = values;
@@ -157,7 +148,7 @@ async function setUp(
 
 /** Prints the join token of this machine's cluster. */
 export async function token(context: Context, args: readonly string[]): Promise<void> {
-  const { values } = readCommandOptions(withoutInitOptions(context, args, tokenOptions), tokenOptions);
+  const { values } = readCommandOptions(args, tokenOptions);
   if (values['single-use'] !== true) {
     if (values.expires !== undefined) throw new UsageError('--expires requires --single-use');
     if (values.port !== undefined) context.remark('warning: --port is ignored without --single-use');

@@ -4,7 +4,6 @@ import { clusterStopAttribute } from '@systole/cib';
 import { SystoleError } from '@systole/kernel';
 import type { Context } from '../../shell/context.ts';
 import { until } from '../../shell/until.ts';
-import { clusterSettings } from '../../shell/procedure.ts';
 import { service, untilGone } from './cluster.ts';
 
 const defaultTimeoutMs = 300_000;
@@ -12,7 +11,6 @@ const defaultTimeoutMs = 300_000;
 const members = ({ nodes }: StatusReport): StatusReport['nodes'] => nodes.filter(({ kind }) => kind === 'member');
 
 export async function stopAll(context: Context): Promise<void> {
-  await clusterSettings(context); // refuses a daemon of an earlier release, which would ignore the request
   const report = await context.client.status();
   const online = members(report).flatMap(({ name, state }) => (state === 'online' ? name : []));
   const absent = members(report).flatMap(({ name, state }) => (state === 'online' ? [] : name));

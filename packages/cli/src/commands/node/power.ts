@@ -1,5 +1,4 @@
 /** `systole node power`: switches a node's power through its fence devices, or shows its state. */
-import type { FencingMeans } from '@systole/api';
 import { SystoleError } from '@systole/kernel';
 import { needNode } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
@@ -17,11 +16,7 @@ export async function power(context: Context, args: readonly string[]): Promise<
 /** @returns 1 if no device reports the state. */
 async function showPower(context: Context, target: string): Promise<number> {
   await needNode(context, target);
-  // A daemon of an earlier release reports only its own devices.
-  const found: Partial<FencingMeans> & { readonly devices: readonly string[] } = await context.client.listDevices({
-    target,
-  });
-  const { devices: own, otherDevices = [], problem } = found;
+  const { devices: own, otherDevices, problem } = await context.client.listDevices({ target });
   if (own.length + otherDevices.length === 0)
     throw new SystoleError(
       'notFound',

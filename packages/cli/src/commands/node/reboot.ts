@@ -84,9 +84,6 @@ async function perform(context: Context, options: Options, session: Session): Pr
   const { isUpgrade, isIfNeeded, timeoutMs } = options;
   const { isForced, isDryRun } = context.options;
   const report = await context.client.status();
-  // An earlier daemon would never advance the procedure.
-  if (report.version === undefined)
-    throw new SystoleError('refused', 'node reboot needs a daemon of version 0.4.0 or later; restart the daemon first');
   const procedureRun = startRun(context);
   const { runId, user } = procedureRun.options;
   const { node } = report;

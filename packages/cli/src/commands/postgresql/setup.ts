@@ -41,7 +41,7 @@ import { admitLocally, overrideOf, printWarnings } from '../../shell/admission.t
 import { changeConfiguration, commit, liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
-import { needDrivenProcedures, runDriven } from '../../shell/driven.ts';
+import { runDriven } from '../../shell/driven.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { execute, startRun } from '../../shell/procedure.ts';
 import { awaitPrimary, awaitStandby } from './await-role.ts';
@@ -149,7 +149,6 @@ function describePrimary({ self, peer, primitive }: Pair, hasStandby: boolean): 
 }
 
 async function createPair(context: Context, cib: Cib, self: string, options: SetupOptions): Promise<string> {
-  await needDrivenProcedures(context);
   const draft = withNewPair(new Draft(cib.configuration), self, options, describeCluster(options.cluster));
   const pair = findPair(draft, self, options.cluster);
   if (pair === undefined) throw new Error('the recipe has created no PostgreSQL resource');
@@ -239,7 +238,6 @@ async function addStandby(context: Context, cib: Cib, pair: Pair, options: Setup
   const isBanned = draft.find(ban) !== undefined;
   const needsCopy = !hasRecord(primitive.id) && attributeOf(draft, pair, self, 'data-status') === 'DISCONNECT';
   const isNew = isBanned || needsCopy;
-  if (isNew) await needDrivenProcedures(context);
   const own = readHba(server);
   const state = standAloneState(server);
   const primaryHba = (await obtainLogin(context, draft, pair, isNew)) ?? own;

@@ -10,7 +10,7 @@ import { surveyedNodes } from '@systole/services/definition/objections';
 import { refuseDuplicates, type SurveyedProgram } from '@systole/services/definition/preflight';
 import type { ServiceRequest } from '@systole/services/definition/request';
 import { targetOf } from '@systole/services/definition/settings';
-import { nodesToDisable, nodesWithData, outsideCopies } from '@systole/services/definition/unit-installation';
+import { nodesWithData, outsideCopies } from '@systole/services/definition/unit-installation';
 import { serviceNamed } from '@systole/services/parts';
 import { labelOf } from '@systole/services/steps/copies-outside';
 import { withVolume } from '@systole/services/volume/definition';
@@ -83,7 +83,6 @@ async function addService(
     settings,
     nodes: surveyedNodes(surveys),
     outside,
-    disablesFirst: turn.isUpgraded,
     volumeSteps: plan?.steps,
   });
   const all = (key: 'running' | 'enabled'): readonly string[] => [...new Set(outside.flatMap((one) => one[key]))];
@@ -94,7 +93,7 @@ async function addService(
     );
   announce(context, `The command will:${indented(steps)}`);
   const status = await context.client.status();
-  const input = planAddition(cib, nearItsData(configuration, name, homes, status), name, outside, turn.isUpgraded);
+  const input = planAddition(cib, nearItsData(configuration, name, homes, status), name, outside);
   const command = commandLine('add', args, configuration);
   const claim = { kind: 'service-add', node: status.node, command, input };
   const withData = plan && {
@@ -150,12 +149,7 @@ async function warnAfterStart(
 ): Promise<void> {
   const { name, settings } = request;
   const surveys: (readonly ServiceSurvey[])[] = [];
-  for (const { program, nodes } of programs) {
-    const { skipped } = nodesToDisable(nodes);
-    if (program.kind === 'unit' && skipped.length > 0)
-      context.remark(
-        `warning: ${program.value} is still enabled on ${skipped.join(', ')}: an earlier release would remove the link to its file`,
-      );
+  for (const { program } of programs) {
     // Only a running service shows which files it writes.
     if (settings.isStateless) continue;
     const found = await survey(context, { ...targetOf(name, settings, program), isFull: true });

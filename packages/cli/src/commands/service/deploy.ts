@@ -14,7 +14,6 @@ import { durationArgument } from '../../shell/arguments.ts';
 import { liveCib } from '../../shell/change.ts';
 import { readCommandOptions } from '../../shell/command-options.ts';
 import type { Context } from '../../shell/context.ts';
-import { hasEarlierMembers } from '../../shell/driven.ts';
 import { UsageError } from '../../shell/failure.ts';
 import { execute, startRun } from '../../shell/procedure.ts';
 import { checkStandbys } from '../../shell/release-checks.ts';
@@ -32,12 +31,7 @@ export async function deploy(context: Context, args: readonly string[]): Promise
   await inTurn(context, 'deploy', async (turn) => {
     await execute(context, awaitNeededServices(startRun(context), [name]));
     const cib = await liveCib(context);
-    const plan = planRoll(cib, present(), {
-      name,
-      node: values.node,
-      minUptimeMs,
-      hasEarlierMembers: await hasEarlierMembers(context),
-    });
+    const plan = planRoll(cib, present(), { name, node: values.node, minUptimeMs });
     const service = serviceNamed(cib.configuration, name);
     await checkStandbys(context, cib, service);
     if (!service.isCloned) context.remark(`${name} runs on one node at a time, so it is unavailable while it restarts`);
@@ -48,7 +42,7 @@ export async function deploy(context: Context, args: readonly string[]): Promise
         { service: name, order: plan.nodes },
         `${name} would be restarted on ${plan.nodes.join(', then on ') || 'no node'}.`,
       );
-    const claim = deployClaim(cib, plan, (await context.client.status()).node);
+    const claim = deployClaim(plan, (await context.client.status()).node);
     // Prints the steps even without a terminal, so that the log of a pipeline shows them.
     const progress = (step: string, hasFailed: boolean): void =>
       hasFailed ? undefined : announce(context, `${step} …`);

@@ -3,7 +3,7 @@ import type { ServiceRow, StatusReport } from '@systole/api';
 import { describeAddresses, isRunning } from '@systole/api/service-rows';
 import type { ServiceParts } from '@systole/cib';
 import { defined, printableValues, SystoleError } from '@systole/kernel';
-import { serviceDefinitions, serviceRows } from '@systole/services/state/service-rows';
+import { serviceRows } from '@systole/services/state/service-rows';
 import { describeInstances } from '../../render/services.ts';
 import { table } from '../../render/table.ts';
 import type { Context } from '../../shell/context.ts';
@@ -51,9 +51,7 @@ export function describeService({ service, isCloned, addresses, activeNode, node
 
 export async function list(context: Context): Promise<void> {
   const report = await context.client.status();
-  // The daemon of an earlier release reports no services.
-  const rows =
-    report.services ?? serviceRows(serviceDefinitions((await context.client.cib()).configuration), report, Date.now());
+  const { services: rows = [] } = report;
   const hasData = rows.some(({ data }) => data !== undefined && data.storage !== 'unknown');
   const lines = printableValues(rows).map((row) => [
     row.name,

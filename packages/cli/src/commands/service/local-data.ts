@@ -12,7 +12,6 @@ import {
 } from '@systole/services/state/service-data';
 import { formatSize } from '@systole/services/volume/checks';
 import type { Context } from '../../shell/context.ts';
-import { daemonsDrive } from '../../shell/driven.ts';
 import { surveyStorage } from './volume-survey.ts';
 
 const mayLeaveData = ({ settings }: ServiceRequest, nodes: readonly ServiceSurvey[]): boolean =>
@@ -79,7 +78,7 @@ export async function askAboutLocalData(
   )
     return request;
   const question = { directories: [], disks: [], findsSpares: true };
-  const found = (await daemonsDrive(context)) ? await surveyStorage(context, name, question, []) : [];
+  const found = await surveyStorage(context, name, question, []);
   const spares = Map.groupBy(
     found.flatMap((one) => one.storage.spares),
     ({ path }) => path,

@@ -14,13 +14,11 @@ import { awaitFreeTurn, store, watchOrCancel } from '@systole/procedures/driven-
 import type { DrivenClaim, Progress } from '@systole/procedures/driven-record';
 import type { Reply, Request } from '@systole/procedures/driven-requests';
 import type { Step } from '@systole/procedures/driven-steps';
-import { driveHere, driveHereWithTurn } from '@systole/procedures/driven/drive-here';
-import { tryConnections } from '@systole/ra/connections';
+import { driveHere } from '@systole/procedures/driven/drive-here';
 import { kinds } from '@systole/services/steps/kinds';
 import type { ServiceMemory } from '@systole/services/steps/memory';
 import { present } from '../../host/time-zone.ts';
 import type { Context } from '../../shell/context.ts';
-import { daemonsDrive } from '../../shell/driven.ts';
 import { ignoreRequestError } from '../../shell/failure.ts';
 import { interrupt, onInterrupt } from '../../shell/interrupt.ts';
 import { executeOn, hostOf, startRun } from '../../shell/procedure.ts';
@@ -28,8 +26,6 @@ import { survey } from '../../shell/survey.ts';
 import { announce } from './report.ts';
 
 export interface Turn {
-  /** All members have feature set 14. */
-  readonly isUpgraded: boolean;
   /** The procedure that keeps the turn, if any. */
   readonly holder: Procedure | undefined;
 }
@@ -63,8 +59,7 @@ export async function inTurn<Result>(
   kind: string,
   attempt: (turn: Turn) => Promise<Result>,
 ): Promise<Result> {
-  const isUpgraded = await daemonsDrive(context);
-  if (!isUpgraded || context.options.isDryRun) return await attempt({ isUpgraded, holder: undefined });
+  if (context.options.isDryRun) return await attempt({ holder: undefined });
   const host = { ...hostOf(context), progress: (text: string) => announce(context, `${text} …`) };
   for (;;) {
     const holder = await executeOn(
@@ -72,7 +67,7 @@ export async function inTurn<Result>(
       awaitFreeTurn(startRun(context), (other) => !mayBypass(kind, other)),
     );
     try {
-      return await attempt({ isUpgraded, holder });
+      return await attempt({ holder });
     } catch (error) {
       if (holder !== undefined || !(error instanceof SystoleError) || !('procedure' in error.details)) throw error;
     }
@@ -82,7 +77,7 @@ export async function inTurn<Result>(
 /** Returns the final progress. Ctrl-C rolls the procedure back. */
 export async function runService(
   context: Context,
-  { isUpgraded, holder }: Turn,
+  { holder }: Turn,
   claim: DrivenClaim,
   { progress, poll, checkPermissions }: Watcher = {},
 ): Promise<Progress<ServiceMemory>> {
@@ -97,7 +92,7 @@ export async function runService(
       if (at?.rollback !== undefined) progress(text, true);
       else if (at === undefined || isAnnounced(steps, text, at)) progress(text, false);
     },
-    request: (request: Request) => fulfil(context, request, isUpgraded ? undefined : claim.node),
+    request: (request: Request) => fulfil(context, request),
     sleep: async (ms: number): Promise<void> => {
       await Promise.all([sleep(ms), poll?.()]);
       if (handled === interrupts) return;
@@ -107,19 +102,18 @@ export async function runService(
   };
   // No daemon would continue the steps, so a closed terminal or a timeout of the caller is handled like Ctrl-C.
   const onSignal = (): void => void (interrupts === 0 && interrupt());
-  const here = async (drive: typeof driveHere): Promise<Progress> => {
+  const here = async (): Promise<Progress> => {
     process.on('SIGTERM', onSignal).on('SIGHUP', onSignal);
-    return await executeOn(host, drive(startRun(context), claim, kinds)).finally(() =>
+    return await executeOn(host, driveHere(startRun(context), claim, kinds)).finally(() =>
       process.off('SIGTERM', onSignal).off('SIGHUP', onSignal),
     );
   };
   const execute = async (): Promise<Progress> => {
-    if (!isUpgraded) return await here(claim.kind === 'deploy' ? driveHereWithTurn : driveHere);
     if (holder !== undefined && mayBypass(claim.kind, holder)) {
       context.remark(
         `note: ${describeProcedure(holder)} is in progress, so the cluster cannot continue this command if it is killed`,
       );
-      return await here(driveHere);
+      return await here();
     }
     const run = startRun(context);
     try {
@@ -129,7 +123,7 @@ export async function runService(
       if (!(error instanceof SystoleError) || error.code !== 'permission' || claim.kind !== 'service-remove')
         throw error;
       checkPermissions?.();
-      return await here(driveHere);
+      return await here();
     }
     return await executeOn(host, watchOrCancel(run, run.options.runId));
   };
@@ -143,18 +137,12 @@ export async function runService(
 const isAnnounced = (steps: readonly Step[], text: string, { round = 0 }: Progress): boolean =>
   round > 0 || steps.some((step) => step.isAnnounced === true && step.text === text);
 
-/** `prober` is this node if the daemons cannot test connections, so that the command does. */
-async function fulfil(context: Context, request: Request, prober: string | undefined): Promise<Reply> {
+async function fulfil(context: Context, request: Request): Promise<Reply> {
   const { client } = context;
   const attempt = async (): Promise<Reply> => {
     switch (request.type) {
-      case 'survey': {
-        const { connect, ...rest } = request.survey;
-        if (prober === undefined || connect === undefined)
-          return { surveys: (await survey(context, request.survey)).nodes };
-        const [{ nodes }, connections] = await Promise.all([survey(context, rest), tryConnections(connect)]);
-        return { surveys: nodes.map((one) => (one.node === prober ? { ...one, connections } : one)) };
-      }
+      case 'survey':
+        return { surveys: (await survey(context, request.survey)).nodes };
       case 'logs':
         return { logs: (await client.getResourceLogs({ resource: request.resource, lines: request.lines })).logs };
       case 'cleanUp':

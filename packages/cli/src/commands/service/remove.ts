@@ -12,7 +12,6 @@ import { kinds } from '@systole/services/steps/kinds';
 import { removeService } from '@systole/services/steps/steps';
 import { changeConfiguration, isAgreed, liveCib, serviceCommand } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
-import { needDrivenProcedures } from '../../shell/driven.ts';
 import { warnOfRiskyChange } from '../../shell/resilience.ts';
 import { announcing, commandLine, inTurn, runService } from './procedure.ts';
 import { needSuccess } from './report.ts';
@@ -43,7 +42,6 @@ export async function remove(context: Context, name: string): Promise<void> {
   if (context.terminal.isInteractive && !(await context.confirm(`Stop and delete ${named.ids.join(', ')}?`))) return;
   // Only the daemons can work on the disks, so a service with a volume must wait for the turn.
   const kind = named.volume === undefined ? 'service-remove' : 'service-remove-volume';
-  if (named.volume !== undefined) await needDrivenProcedures(context);
   await inTurn(context, kind, async (turn) => {
     const [cib, status] = [await liveCib(context), await context.client.status()];
     const service = serviceNamed(cib.configuration, name);

@@ -1,5 +1,5 @@
 /** Output that the `service` commands share. */
-import { legacyReasonCode, reasonCodes } from '@systole/cib';
+import { reasonCodes } from '@systole/cib';
 import { defined, indented, printable, SystoleError } from '@systole/kernel';
 import type { Progress } from '@systole/procedures/driven-record';
 import { logEndsOf, logsSince } from '@systole/services/steps/health';
@@ -54,7 +54,7 @@ export async function needSuccess(
     for (const text of warnings) context.remark(`warning: ${text}`);
     return;
   }
-  const { cause, code = 'failed', node, reasonCode = legacyReasonCode(cause) } = rollback;
+  const { cause, code = 'failed', node, reasonCode } = rollback;
   const details = reasonCode === reasonCodes.notStarted ? await whyNotStarted(context) : logOf(progress);
   const advice = hints.get(reasonCode) ?? '';
   const result =

@@ -5,11 +5,9 @@ import { describeEffects, planChange, stagesOf } from '@systole/services/definit
 import { refuseDuplicates } from '@systole/services/definition/preflight';
 import { describeDifference, differences, readSettings } from '@systole/services/definition/settings';
 import { serviceNamed } from '@systole/services/parts';
-import { changeClaim } from '@systole/services/steps/begin-deploy';
 import { present } from '../../host/time-zone.ts';
 import { liveCib } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
-import { hasEarlierMembers, needDrivenProcedures } from '../../shell/driven.ts';
 import { checkService } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
 import { surveyNodes } from './nodes.ts';
@@ -20,8 +18,6 @@ import { grow, type Outcome, replicate } from './volume-set.ts';
 
 export async function set(context: Context, args: readonly string[]): Promise<void> {
   const [name, apply] = readChange(args);
-  // The policy engine of an earlier release would restart all instances at the same time.
-  await needDrivenProcedures(context);
   const { configuration } = await context.client.cib();
   const existing = serviceNamed(configuration, name);
   const { storage, grows, named } = apply(readSettings(configuration, existing));
@@ -57,7 +53,7 @@ export async function set(context: Context, args: readonly string[]): Promise<vo
       return context.answer({ service: name, changed: true, changes }, `The command would ${summary}`);
     announce(context, `The command will ${summary}`);
     const command = commandLine('set', args, stages.final);
-    const claim = changeClaim(input, command, status.node, (await hasEarlierMembers(context)) ? status.dc : undefined);
+    const claim = { kind: 'service-set', node: status.node, command, input };
     const progress = await runService(context, turn, claim, {
       progress: announcing(context),
     });

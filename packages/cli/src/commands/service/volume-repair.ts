@@ -18,7 +18,6 @@ import {
 } from '@systole/services/volume/replacement';
 import { changeConfiguration, liveCib, serviceCommand } from '../../shell/change.ts';
 import type { Context } from '../../shell/context.ts';
-import { needDrivenProcedures } from '../../shell/driven.ts';
 import { survey } from '../../shell/survey.ts';
 import { fencingProblem } from './checks.ts';
 import { describeService, serviceRow } from './list.ts';
@@ -36,7 +35,6 @@ export async function replaceCopy(
   given: Replacement,
 ): Promise<void> {
   const request = { ...given, device: readDevice(given.device) };
-  await needDrivenProcedures(context);
   await inTurn(context, 'service-replace-copy', async (turn) => {
     const { input, steps } = await prepare(context, request);
     const facts = { service: request.name, changed: true, node: request.to, disk: input.copy.disk };
@@ -91,7 +89,6 @@ async function prepare(context: Context, request: Replacement) {
 }
 
 export async function promote(context: Context, name: string, node: string): Promise<void> {
-  await needDrivenProcedures(context);
   const [{ configuration }, status] = [await liveCib(context), await context.client.status()];
   const service = serviceNamed(configuration, name);
   const volume = needVolume(service);

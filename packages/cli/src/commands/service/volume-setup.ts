@@ -1,5 +1,4 @@
 /** Gathers the facts for the replicated volume of `service add --data` and `service set --data`. */
-import { randomBytes } from 'node:crypto';
 import { clusterOption, type Configuration, type Volume, type VolumeCopy } from '@systole/cib';
 import { sh } from '@systole/kernel';
 import { refused } from '@systole/procedures/run';
@@ -16,7 +15,6 @@ import {
   setupObjections,
 } from '@systole/services/volume/setup-choice';
 import type { Context } from '../../shell/context.ts';
-import { needDrivenProcedures } from '../../shell/driven.ts';
 import { clusterSettings } from '../../shell/procedure.ts';
 import { fencingProblem } from './checks.ts';
 import { directoriesOf } from './volume-request.ts';
@@ -45,7 +43,6 @@ export async function planVolume(
   surveys: Surveys,
   active?: readonly string[],
 ): Promise<VolumePlan> {
-  await needDrivenProcedures(context);
   const { name } = request;
   const directories = directoriesOf(storage, projectOf(request) === undefined ? [] : foundDirectories(surveys));
   const members = (await context.client.status()).nodes.filter(({ kind }) => kind === 'member');
@@ -69,12 +66,9 @@ export async function planVolume(
     [...risks, ...(await firewallProblems(context, name, choice.numbers.port, choice.pair, nodes))],
   );
   for (const text of spaceWarnings(choice.pair[0])) context.remark(`warning: ${text}`);
-  // The agent of an earlier release needs the secret as a parameter.
-  const { derivesVolumeSecrets } = await context.client.getFeatures();
   return planSetup(choice, {
     suffix: newSuffix(),
     ids: [newCopyId(), newCopyId()],
-    ...(derivesVolumeSecrets !== true && { secret: randomBytes(24).toString('hex') }),
   });
 }
 

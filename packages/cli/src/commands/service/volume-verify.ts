@@ -44,7 +44,7 @@ async function awaitComparison(context: Context, name: string, volume: Volume, n
       await context.client.setAttributes({ node, values: { [verifyAttribute(volume.primitive)]: null } });
       throw new SystoleError(
         'timedOut',
-        `the comparison has not started. Check that ${node} has been upgraded, and that ${name} is in sync and not in maintenance: systole status`,
+        `the comparison has not started. Check that ${name} is in sync and not in maintenance: systole status`,
       );
     }
   }

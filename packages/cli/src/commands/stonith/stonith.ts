@@ -1,5 +1,5 @@
 /** `systole stonith`: lists and tests fence devices, and shows fencing levels and history. */
-import type { FencingMeans, WeakPoint } from '@systole/api';
+import type { WeakPoint } from '@systole/api';
 import { fenceDevicesIn } from '@systole/cib';
 import { confirmedManually, isOnlyByWatchdog, sh, SystoleError } from '@systole/kernel';
 import { fromConfiguration } from '@systole/language/model/items';
@@ -76,11 +76,7 @@ interface NodeFencing {
 
 /** The local daemon asks the devices that it may use, and knows the others from the configuration. */
 async function fencingOf(context: Context, node: string): Promise<NodeFencing> {
-  // A daemon of an earlier release reports only its own devices.
-  const found: Partial<FencingMeans> & { readonly devices: readonly string[] } = await context.client.listDevices({
-    target: node,
-  });
-  const { devices, otherDevices = [], hasWatchdog = false, problem } = found;
+  const { devices, otherDevices, hasWatchdog, problem } = await context.client.listDevices({ target: node });
   return { node, devices: [...devices, ...otherDevices], hasWatchdog, problem };
 }
 

@@ -63,7 +63,6 @@ test('ARP probes that get no answer are warnings', async () => {
   }));
   const context = new Context(readOptions([]).options, quietTerminal, '/nowhere');
   const client = {
-    getFeatures: () => Promise.resolve({ testsProbes: true }),
     gather: () => Promise.resolve({ parts: [{ node: 'n2', probes }], missing: [] }),
   };
   Object.defineProperty(context, 'client', { value: client });

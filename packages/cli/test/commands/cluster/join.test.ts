@@ -31,16 +31,7 @@ test(
     try {
       const made = systole('n1', '--format=json cluster init --name harbour --nodes n1,n2 --two-node');
       const { token } = JSON.parse(made.stdout) as { readonly token: string };
-      const ignored =
-        '--name=other --nodes a,b --two-node --multicast 239.1.1.1 --peers a --port 1 --corosync --fencing-grace 5s';
-      const warnings = [`cluster join ${ignored} ${token}`, `cluster token ${ignored} --interface lo`].map((line) => {
-        const { status, stderr } = systole('n2', line);
-        return [status, stderr.match(/--\S+ is ignored/g)?.length];
-      });
-      expect(warnings).toEqual([
-        [0, 8],
-        [0, 11],
-      ]);
+      expect(systole('n2', `cluster join ${token}`).status).toBe(0);
       expect(fileOf('n2', 'key')).toBe(fileOf('n1', 'key'));
       const [first, second] = ['n1', 'n2'].map(
         (node) => parse(fileOf(node, 'systole.yaml')) as Record<string, unknown>,

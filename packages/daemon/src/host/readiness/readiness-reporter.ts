@@ -174,9 +174,6 @@ export class ReadinessReporter {
       downLinks: memberFacts(node.messagingStatus(now()), (id) => node.nodeName(id)).downLinks,
       data: runs.map(({ resource, directories }) => ({ resource, directories })),
       unitHazards: hazards,
-      enabledUnits: hazards
-        .filter(({ kind, unit, detail }) => kind === 'boot' && detail === unit)
-        .map(({ unit, resource }) => ({ unit, resource })),
       ...(units.size === 0 ? {} : await this.#updates.check(own, at)),
       ...(units.size === 0 ? {} : await this.#ports.check(this.#services, node.cib, node.self, at)),
       ...defined({ deviceProblem: this.#parts.deviceProblem() }),

@@ -31,13 +31,12 @@ export async function planDeploy(
   if (hidden !== undefined) throw new SystoleError(hidden.code, hidden.message);
   const { node, status } = backend;
   if (node.controller.state.quorum !== 'held') throw new SystoleError('noQuorum', 'a deploy requires quorum');
-  if (!node.controller.runsTasks) throw new SystoleError('refused', 'finish the upgrade of Systole on all nodes first');
   const problems = await checkStandbys(backend);
   const { failures } = await status.current();
   const { cib, present } = presentOf(backend);
   const name = draft.service;
   const service = serviceNamed(cib.configuration, name);
-  const request = { name, hasEarlierMembers: !node.controller.testsRestarts };
+  const request = { name };
   const { nodes } = planRoll(cib, present, request);
   const { procedure } = cib.status;
   // A procedure that has ended keeps the turn for a few seconds, only so that its result can be read.

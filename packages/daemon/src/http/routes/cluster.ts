@@ -1,5 +1,5 @@
 /** Routes for the cluster and this member: status, messaging, quorum, network, keys, takeover and shutdown. */
-import { type Gathered, selectMetrics } from '@systole/api';
+import type { Gathered } from '@systole/api';
 import { ok } from '@systole/kernel';
 import { networkReport } from '@systole/status/network-report';
 import { unpackAnswers } from '../../host/answers/unpack-answers.ts';
@@ -16,7 +16,7 @@ export function clusterHandlers(backend: Backend) {
   const { node } = backend;
   return {
     getStatus: async ({ access }) => ok(await access.currentStatus()),
-    getMetrics: async ({ query, context }) => context.text(selectMetrics(await backend.metrics(), query.deprecated)),
+    getMetrics: async ({ context }) => context.text(await backend.metrics()),
     waitUntilIdle: async ({ query, context }) => {
       const timeout = Math.min(waitMaxMs, Math.max(0, Number(query.timeout ?? 30_000) || 0));
       return ok({ isIdle: await untilIdle(backend, timeout, context.req.raw.signal) });
@@ -39,13 +39,6 @@ export function clusterHandlers(backend: Backend) {
     proceedWithoutNodes: { forward: () => ({ type: 'quorumProceed' }) },
     forceQuorum: { forward: () => ({ type: 'quorumForce' }) },
 
-    getFeatures: () =>
-      ok({
-        runsTasks: node.controller.runsTasks,
-        testsProbes: node.controller.testsProbes,
-        testsRestarts: node.controller.testsRestarts,
-        derivesVolumeSecrets: node.controller.derivesVolumeSecrets,
-      }),
     readmitNode: { forward: ({ body }) => ({ type: 'readmit', node: body.target }) },
     takeOver: async ({ body: { orders }, access }) => {
       const answer = await access.request({ type: 'gather', question: { what: 'takeover', orders } });

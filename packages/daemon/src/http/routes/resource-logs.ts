@@ -41,6 +41,6 @@ const unqueried = (
   nodes.flatMap(({ name: node, kind, state }) => {
     if (kind !== 'member')
       return hosts.includes(node) ? { node, reason: 'logs are collected only from cluster members' } : [];
-    if (silent.includes(node)) return { node, reason: 'it did not respond, or runs an earlier release' };
+    if (silent.includes(node)) return { node, reason: 'it did not respond' };
     return state === 'offline' ? { node, reason: 'it is offline' } : [];
   });
