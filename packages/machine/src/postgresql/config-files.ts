@@ -18,9 +18,9 @@ rm -f "$1.new"
 [ ! -e "$1" ] || { cp -p "$1" "$1.new"; chmod u+w "$1.new"; }
 cat >"$1.new"
 [ ! -e "$1" ] || chmod --reference="$1" "$1.new"
-sync "$1.new"
+sync -d "$1.new"
 mv -fT "$1.new" "$1"
-sync "\${1%/*}"`;
+sync -d "\${1%/*}"`;
 
 /** Replaces or creates a file atomically. A symbolic link at `path` is replaced, not followed. */
 export function replaceConfig(server: Owned, path: string, text: string): void {

@@ -23,10 +23,10 @@ function writePasswordFile(server: LocalServer, name: string, password: string |
   const entry = entryOf(server);
   const own = password === undefined ? [] : [entry + password.replaceAll(/[\\:]/g, String.raw`\$&`)];
   const lines = [...own, ...readPasswordFile(server).filter((line) => !line.startsWith(entry))];
-  const write = lines.length === 0 ? 'rm -f "$1"' : 'cat >"$1.new" && sync "$1.new" && mv "$1.new" "$1"';
+  const write = lines.length === 0 ? 'rm -f "$1"' : 'cat >"$1.new" && sync -d "$1.new" && mv "$1.new" "$1"';
   runAs(
     server.owner,
-    ['sh', '-c', `umask 077 && cd && ${write} && sync .`, 'sh', name],
+    ['sh', '-c', `umask 077 && cd && ${write} && sync -d .`, 'sh', name],
     lines.map((line) => `${line}\n`).join(''),
   );
 }

@@ -57,8 +57,8 @@ spool_files() {
 		describe_kept "$spool" "$self had not archived these WAL files when it stopped being the primary. The agent runs archive_command for \
 them until it succeeds, and then deletes this directory. If you delete it, the WAL archive has a gap." || return
 	for file in $1; do
-		as_owner cp "$data/pg_wal/$file" "$spool/" && sync "$spool/$file" && as_owner touch "$spool/archive_status/$file.ready" &&
-			sync "$spool/archive_status" "$spool" && mark_archived "$data/pg_wal" "$file" || return
+		as_owner cp "$data/pg_wal/$file" "$spool/" && sync -d "$spool/$file" && as_owner touch "$spool/archive_status/$file.ready" &&
+			sync -d "$spool/archive_status" "$spool" && mark_archived "$data/pg_wal" "$file" || return
 	done
 }
 

@@ -51,7 +51,7 @@ track_databases() {
 
 # Accepts the databases that the present data has.
 forget_databases() {
-	rm -f "$database_record" "$loss_record" && sync "$disk_dir" || return
+	rm -f "$database_record" "$loss_record" && sync -d "$disk_dir" || return
 	track_databases || log "cannot write $database_record"
 }
 
@@ -91,7 +91,7 @@ check_databases() {
 	if ! has_lost_database; then
 		# A rewind or a swap may begin during the check.
 		is_subject_to_database_check && track_databases && [ -n "$lost_database" ] && has_database || return 0
-		ln -sfn "$data/$lost_database" "$loss_record" && sync "$disk_dir"
+		ln -sfn "$data/$lost_database" "$loss_record" && sync -d "$disk_dir"
 		note "this standby has lost the database files in $data/$lost_database"
 		report_replication broken '' "$(database_loss)"
 	fi

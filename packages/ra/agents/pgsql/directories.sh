@@ -144,7 +144,7 @@ write_stamp() {
 		as_owner touch "$1/$stamp_prefix$generation"
 	else
 		as_owner mv "$1/$stamp_prefix$stamp" "$1/$stamp_prefix$generation"
-	fi && sync "$1"
+	fi && sync -d "$1"
 }
 
 # stamp_directory NAME PATH: appends its line to `new_record`.
@@ -182,7 +182,7 @@ stamp_directories() {
 	for_each_directory stamp_directory
 	if [ "${new_record%?}" != "$(cat "$directory_record" 2>/dev/null)" ]; then
 		remove_unused_stamps
-		make_disk_dir && printf %s "$new_record" >"$directory_record.$action" && sync "$directory_record.$action" &&
+		make_disk_dir && printf %s "$new_record" >"$directory_record.$action" && sync -d "$directory_record.$action" &&
 			mv "$directory_record.$action" "$directory_record" || return
 	fi
 	echo "$checkpoint_position $links" >"$run_dir/stamped"

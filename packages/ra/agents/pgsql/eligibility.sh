@@ -72,7 +72,7 @@ store_record() {
 
 # Accepts the present data as this node's copy.
 reset_record() {
-	read_control_file && rm -f "$disk_dir/confirmed" "$receipt_file" && store_record 0 && sync "$disk_dir" && clear_flag replaced
+	read_control_file && rm -f "$disk_dir/confirmed" "$receipt_file" && store_record 0 && sync -d "$disk_dir" && clear_flag replaced
 }
 
 matches_record() {

@@ -20,7 +20,7 @@ list_entries() {
 
 # move_own KIND DIRECTORY TARGET
 move_own() {
-	as_owner mkdir -p -m 700 "$3" && list_entries own "$1" "$2" | as_owner xargs -r -d '\n' mv -t "$3" && sync "$3"
+	as_owner mkdir -p -m 700 "$3" && list_entries own "$1" "$2" | as_owner xargs -r -d '\n' mv -t "$3" && sync -d "$3"
 }
 
 # The name of this server's subdirectory in each tablespace location.
@@ -124,21 +124,21 @@ swap_directory() {
 			keep_entries "$1" "$2" "$kept_name"
 		else
 			list_entries own "$1" "$2" | as_owner xargs -r -d '\n' rm -rf
-		fi && sync "$2" && as_owner mv -T "$2/$incoming" "$2/$arriving" && sync "$2" || return
+		fi && sync -d "$2" && as_owner mv -T "$2/$incoming" "$2/$arriving" && sync -d "$2" || return
 	fi
 	[ -d "$2/$arriving" ] || return 0
 	# The primary's foreign files, such as certificates, are added, but replace nothing.
 	for entry in "$2/$arriving"/* "$2/$arriving"/.[!.]*; do
 		case ${entry##*/} in lost+found | "$incoming" | "$arriving") continue ;; esac
 		! exists "$entry" || exists "$2/${entry##*/}" || printf '%s\n' "$entry"
-	done | as_owner xargs -r -d '\n' mv -t "$2" && sync "$2" && as_owner rm -rf "$2/$arriving" && sync "$2"
+	done | as_owner xargs -r -d '\n' mv -t "$2" && sync -d "$2" && as_owner rm -rf "$2/$arriving" && sync -d "$2"
 }
 
 # swap_linked KIND LINK: does nothing unless the link still points to the new files.
 swap_linked() {
 	target=$(readlink "$2")
 	directory=${target%"/$incoming"}
-	[ "$directory" = "$target" ] || { swap_directory "$1" "$directory" && as_owner ln -sfn "$directory" "$2" && sync "${2%/*}"; }
+	[ "$directory" = "$target" ] || { swap_directory "$1" "$directory" && as_owner ln -sfn "$directory" "$2" && sync -d "${2%/*}"; }
 }
 
 swap_files() {

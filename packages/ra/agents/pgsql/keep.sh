@@ -16,7 +16,7 @@ kept_path() {
 
 # make_kept_directory PATH: its parent is listed in a file, so that it is reported until an operator deletes it.
 make_kept_directory() {
-	grep -qsxF "${1%/*}" "$disk_dir/kept" || { mkdir -p "$disk_dir" && echo "${1%/*}" >>"$disk_dir/kept" && sync "$disk_dir/kept"; } || return
+	grep -qsxF "${1%/*}" "$disk_dir/kept" || { mkdir -p "$disk_dir" && echo "${1%/*}" >>"$disk_dir/kept" && sync -d "$disk_dir/kept"; } || return
 	case $1 in */systole-kept/*) ;; *) [ -d "${1%/*}" ] || install -d -o "$owner" -g "$owner_gid" -m 700 "${1%/*}" || return ;; esac
 	as_owner mkdir -p -m 700 "$1"
 }
@@ -86,7 +86,7 @@ does not have. It may contain commits. After a failover, those are normally comm
 synchronous_commit = off. To list them, run:
   $bin/pg_waldump -p $kept -t $fork_timeline -s $(lsn "$fork") -r Transaction
 If you do not need them, delete this directory." &&
-		sync "$kept.partial"/* "$kept.partial" && as_owner mv -T "$kept.partial" "$kept" && sync "${kept%/*}" "${kept%/*/*}" || return
+		sync -d "$kept.partial"/* "$kept.partial" && as_owner mv -T "$kept.partial" "$kept" && sync -d "${kept%/*}" "${kept%/*/*}" || return
 	note "kept the WAL that $peer lacks in $kept; see the README there, and delete the directory when you no longer need it"
 }
 
@@ -124,7 +124,7 @@ keep_entries() {
 		kept=$(kept_path "$2" "$3")
 		make_kept_directory "$kept" || return
 	fi
-	move_own "$1" "$2" "$kept" && sync "${kept%/*}" "${kept%/*/*}"
+	move_own "$1" "$2" "$kept" && sync -d "${kept%/*}" "${kept%/*/*}"
 }
 
 # Makes the kept data a data directory that can be started without touching the new data.

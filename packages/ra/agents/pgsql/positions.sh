@@ -53,7 +53,7 @@ write_receipt() {
 	# The last one has the newest timeline.
 	for file in "$data"/pg_wal/$hex8"$(segment_of $(($1 - 1)))"; do :; done
 	checksum=$(page_checksum "${file##*/}" "$1") && ln -sfn "$1:${file##*/}:$checksum" "$receipt_file" || return
-	is_alive "$run_dir/receipt.pid" || start_background "$run_dir/receipt.pid" /dev/null sync "$disk_dir"
+	is_alive "$run_dir/receipt.pid" || start_background "$run_dir/receipt.pid" /dev/null sync -d "$disk_dir"
 }
 
 discard_receipt() {

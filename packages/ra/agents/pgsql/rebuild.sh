@@ -86,7 +86,7 @@ adopt_data() {
 	clear_flag unrecoverable no-room
 	# The primary archives its own files.
 	as_owner find "$data/pg_wal/archive_status" -name '*.ready' -delete
-	as_owner touch "$data/standby.signal" && sync "$data" && unmark restoring && reset_record && forget_databases && mark following
+	as_owner touch "$data/standby.signal" && sync -d "$data" && unmark restoring && reset_record && forget_databases && mark following
 }
 
 # Prints the locations of the primary's tablespaces.

@@ -97,7 +97,7 @@ may_read_archive() {
 # edit_auto_conf PATTERN SED_COMMAND: edits the matching lines of the file of ALTER SYSTEM, which overrides all others.
 edit_auto_conf() {
 	! grep -qsiE "$1" "$data/postgresql.auto.conf" ||
-		{ as_owner sed -i -E "/$1/I$2" "$data/postgresql.auto.conf" && sync "$data/postgresql.auto.conf"; }
+		{ as_owner sed -i -E "/$1/I$2" "$data/postgresql.auto.conf" && sync -d "$data/postgresql.auto.conf"; }
 }
 
 # write_settings [LINES]: the operator's postgresql.conf, or these lines, override the settings above them, but not those below.

@@ -41,7 +41,7 @@ adopt_next_password() {
 	[ -e "$next" ] && [ "$peer_status" = LATEST ] && run_sql 10 "$primary replication=true passfile=$(quoted "$next")" IDENTIFY_SYSTEM >/dev/null 2>&1 || return
 	# shellcheck disable=SC2016 # the inner shell expands these
 	as_owner sh -ec 'cd; umask 077; entry=$(head -n 1 "$1"); { printf "%s\n" "$entry"; grep -vF "${entry%:*}:" .pgpass || :; } >.pgpass.new
-		sync .pgpass.new; mv .pgpass.new .pgpass; sync .; rm "$1"' sh "$next" && note "completed an interrupted change of the replication password"
+		sync -d .pgpass.new; mv .pgpass.new .pgpass; sync -d .; rm "$1"' sh "$next" && note "completed an interrupted change of the replication password"
 }
 
 has_found_primary() {

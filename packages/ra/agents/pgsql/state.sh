@@ -37,12 +37,12 @@ make_disk_dir() {
 
 mark() {
 	is_marked "$1" || { make_disk_dir && true >"$disk_dir/$1"; } || return
-	sync "$disk_dir/$1" "$disk_dir" "${disk_dir%/*}"
+	sync -d "$disk_dir/$1" "$disk_dir" "${disk_dir%/*}"
 }
 
 unmark() {
 	for marker; do
-		! is_marked "$marker" || { rm "$disk_dir/$marker" && sync "$disk_dir"; } || return
+		! is_marked "$marker" || { rm "$disk_dir/$marker" && sync -d "$disk_dir"; } || return
 	done
 }
 

@@ -29,7 +29,7 @@ link_files() {
 	for file in "$snapshot_file" "$aof_directory" "$aof_file"; do [ ! -e "$data/$file" ] || set -- "$@" "$data/$file"; done
 	[ $# != 0 ] || return 0
 	has_room "$@" && as_user rm -rf "$target.new" && as_user mkdir "$target.new" && as_user cp -al "$@" "$target.new" &&
-		as_user rm -rf "$target" && as_user mv "$target.new" "$target" && sync "$data" || return
+		as_user rm -rf "$target" && as_user mv "$target.new" "$target" && sync -d "$data" || return
 	log "$primary may lack some of this server's data, which is kept in $target"
 }
 

@@ -69,7 +69,7 @@ write_record() {
 	fi
 	members=$self$1
 	remember_position
-	[ -z "$has_aof" ] || sync "$data/systole-position" "$data"
+	[ -z "$has_aof" ] || sync -d "$data/systole-position" "$data"
 	crm_attribute -t crm_config -s systole-replication -n "$record_property" \
 		-v "term=$term offset=$offset in-sync=$(echo "$members" | tr ' ' ,) ids=$history"
 }
