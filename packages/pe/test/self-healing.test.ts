@@ -339,3 +339,13 @@ describe('a service that keeps failing in a bundle', () => {
     expect(moves(bundle(replicas, more), 30, hosts)).toEqual([]);
   });
 });
+
+test.each([
+  ['heartbeat:redis', 'promotable=true', false],
+  ['heartbeat:pgsqlms', 'promotable=true self-healing=true', false],
+  ['heartbeat:redis', 'interleave=true', true],
+  ['systole:redis', 'promotable=true', true],
+])('a clone of ocf:%s with %s is self-healing: %s', (agent, meta, isSelfHealing) => {
+  const script = `rsc_defaults self-healing=true\nprimitive db ocf:${agent}\nclone store db meta ${meta}`;
+  expect(selfHealingGroup(configured(script), 'db') !== undefined).toBe(isSelfHealing);
+});

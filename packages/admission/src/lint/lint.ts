@@ -30,7 +30,7 @@ import { probes } from './probes.ts';
 import { noLongerStateless, recoveryWaits } from './recovery.ts';
 import { fencing, migrations, monitors, promotable, quorum } from './resources.ts';
 import { configurationViolations } from './rules.ts';
-import { unsafeRetries } from './self-healing.ts';
+import { staleRedisReplicas } from './stale-replicas.ts';
 import { serviceHazards } from './services.ts';
 import { type QuorumFacts, split } from './split.ts';
 import { sharedLocks } from './storage.ts';
@@ -93,7 +93,7 @@ function traps(configuration: Configuration, now: number, facts: LintFacts): rea
     ...serviceHazards(configuration),
     ...volumeHazards(configuration, facts),
     ...promotable(configuration.resources, checks),
-    ...unsafeRetries(configuration),
+    ...staleRedisReplicas(configuration),
     ...manualRejoins(configuration),
     ...constraints(configuration, now, facts.timeZone ?? 'UTC'),
     ...connections(configuration),

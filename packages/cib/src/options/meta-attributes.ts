@@ -87,7 +87,8 @@ export const resourceMeta = {
   'self-healing': {
     type: boolean,
     default: 'false',
-    defaultHelp: 'false; cluster init sets it in rsc_defaults',
+    defaultHelp:
+      'false; cluster init sets it in rsc_defaults; always false for PAF and a promotable ocf:heartbeat:redis',
     help: 'Confirm ambiguous monitor failures, move after three failures, retry with backoff, and forget old failures',
   },
   'migration-threshold': {

@@ -105,6 +105,8 @@ export function definePrimitive(
     isFenceDevice,
     isConnection,
     isAddress,
+    isUnsafeToRetry:
+      inherited.isPromotable && agent.provider === 'heartbeat' && ['redis', 'pgsqlms'].includes(agent.type),
     migratesByDefault:
       isRemoteConnection || (isAddress && !mustRunOnce(recovery) && parameters.every(({ rule }) => !rule)),
   };

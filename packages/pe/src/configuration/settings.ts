@@ -13,6 +13,8 @@ export interface Traits {
   readonly isFenceDevice?: boolean;
   readonly isConnection?: boolean;
   readonly isAddress?: boolean;
+  /** Its agent may bring back a crashed primary with outdated or diverged data. */
+  readonly isUnsafeToRetry?: boolean;
   readonly migratesByDefault?: boolean;
 }
 
@@ -31,7 +33,7 @@ export function readSettings(meta: Meta, traits: Traits, options: Options): Sett
     migrationThreshold: get('migration-threshold'),
     failureTimeoutMs: get('failure-timeout'),
     // A connection has its own rules for reconnecting, which fencing depends on.
-    isSelfHealing: get('self-healing') && traits.isConnection !== true,
+    isSelfHealing: get('self-healing') && traits.isConnection !== true && traits.isUnsafeToRetry !== true,
     requires: requirement(get('requires'), traits, options),
     multipleActive: get('multiple-active') ?? (isHarmlessTwice ? 'stop_unexpected' : 'stop_start'),
     allowsMigration: get('allow-migrate') ?? traits.migratesByDefault === true,

@@ -1,0 +1,18 @@
+/** Warns about the database agent that can promote outdated data. */
+import { allPrimitives, type Configuration, templatesIn } from '@systole/cib';
+import { type Finding, isYes, values } from './finding.ts';
+import { warning } from './violation.ts';
+
+export function staleRedisReplicas({ resources }: Configuration): readonly Finding[] {
+  const templates = templatesIn(resources);
+  const clones = resources.filter((one) => one.kind === 'clone' && isYes(values(one.meta, 'promotable')));
+  return allPrimitives(clones).flatMap(({ id, template = '', agent = templates.get(template)?.agent }) =>
+    agent?.provider === 'heartbeat' && agent.type === 'redis'
+      ? warning(
+          id,
+          `${id} uses ocf:heartbeat:redis, which can promote a disconnected replica; the other servers then discard their newer data`,
+          'switch to ocf:systole:redis, as examples/redis/README.md describes',
+        )
+      : [],
+  );
+}
