@@ -245,7 +245,7 @@ function lineOf(event: NotifiableEvent, { cib, hasQuorum, incidentOf, names = pl
         return {
           level: 'error',
           text: `${name} is blocked on ${node}: its ${operation} failed: ${describeOutcome(record)}; ${node} is not fenced, because ${withheld}`,
-          advice: `fix its configuration or stop it manually, then run: ${cleanUp}`,
+          advice: `fix the cause or stop it manually, then run: ${cleanUp}`,
         };
       }
       const isFatal = record.operation === 'stop';

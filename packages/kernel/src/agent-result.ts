@@ -95,6 +95,9 @@ export function describeOutcome({ exitCode, status, exitReason }: AgentResult): 
   return exitReason === undefined || exitReason === '' ? outcome : `${outcome} (${printable(exitReason)})`;
 }
 
+/** Whether a failed stop has left the service running on purpose, because of unsaved data. `stop_refused` in `ocf.sh` reports it. */
+export const isRefusedStop = (exitReason = ''): boolean => exitReason.startsWith('refused to stop: ');
+
 /** The cause, if a degraded monitor reports that its service is failing requests although a recovery would not help. */
 export const unavailableCause = (exitReason: string): string | undefined =>
   /^unavailable: (.*)/su.exec(exitReason)?.[1];

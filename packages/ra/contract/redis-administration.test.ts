@@ -1,5 +1,15 @@
 /** `ocf:systole:redis` under each shell, and with the data and settings that administrators give it. */
-import { appendFileSync, cpSync, existsSync, globSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until } from '../../../test/lab/command.ts';
@@ -53,9 +63,11 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
     await until('the key is replicated', async () => (await pair.redis(b, 'GET', 'second')) === '1', 30_000);
     // The replica's recorded offset is now ahead of the primary's.
     await pair.must(b, 'monitor');
-    await pair.redis(b, 'SHUTDOWN', 'NOSAVE');
+    await pair.crash(b);
+    // The write is accepted as if the replica's loss had not been noticed yet.
+    await pair.redis(a, 'CONFIG', 'SET', 'min-replicas-to-write', '0');
     await pair.redis(a, 'SET', 'unreplicated', '1');
-    await pair.redis(a, 'SHUTDOWN', 'NOSAVE', 'NOW');
+    await pair.crash(a);
     for (const node of [a, b]) await pair.must(node, 'stop');
     if (winner === b) {
       rmSync(disk, { recursive: true });
@@ -103,6 +115,49 @@ describe('a pair of servers', { ...skipIf(hasRedis.unmet, needs('dash').unmet), 
       expect(await pair.redis(b, 'GET', 'last')).toBe('1');
     },
   );
+
+  test('refuses writes while its lost replica could be promoted, and continues once that node is fenced', async () => {
+    const pair = await Pair.open('dash', '');
+    await pair.replicate();
+    expect(await pair.redis(a, 'SET', 'before', '1')).toBe('OK');
+    writeFileSync(join(pair.work, `${b}.unclean`), '');
+    await pair.crash(b);
+    await until('writes are refused', async () => (await pair.redis(a, 'SET', 'x', '1')) !== 'OK', 30_000);
+    expect(await pair.act(a, 'monitor')).toMatchObject({ code: 191, stderr: expect.stringContaining('fenced') });
+    expect(await pair.redis(a, 'SET', 'during', '1')).toContain('NOREPLICAS');
+    rmSync(join(pair.work, `${b}.unclean`));
+    expect((await pair.act(a, 'monitor')).code).toBe(8);
+    expect(await pair.redis(a, 'SET', 'after', '1')).toBe('OK');
+  });
+
+  test('keeps the last server that cannot save running, and stops it once it can', async () => {
+    const pair = await Pair.open('dash', '');
+    await pair.replicate();
+    await pair.redis(a, 'SET', 'unsaved', '1');
+    await pair.must(a, 'demote');
+    const snapshots = [a, b].map((node) => join(pair.work, node, 'dump.rdb'));
+    for (const path of snapshots) {
+      rmSync(path, { force: true });
+      mkdirSync(path);
+    }
+    await pair.must(b, 'stop');
+    expect(await pair.act(a, 'stop')).toMatchObject({ code: 1, stderr: expect.stringContaining('refused to stop: ') });
+    for (const path of snapshots) rmSync(path, { recursive: true });
+    await pair.must(a, 'stop', 'start');
+    expect(await pair.redis(a, 'GET', 'unsaved')).toBe('1');
+  });
+
+  test('enables the append-only file for existing data, which then survives a crash', async () => {
+    const pair = await Pair.open('dash', 'appendonly no');
+    await pair.seed(a, 'old');
+    pair.parameters['appendonly'] = 'true';
+    await pair.replicate();
+    await pair.monitorUntil(() => readFileSync(join(pair.work, `${a}.conf`), 'utf8').endsWith('appendonly yes\n'));
+    await pair.redis(a, 'SET', 'new', '1');
+    await pair.crash(a);
+    await pair.must(a, 'stop', 'start');
+    expect(await pair.redis(a, 'MGET', 'old', 'new')).toBe('1\n1');
+  });
 
   test('works without the default user, and saves its data although SHUTDOWN is disabled', async () => {
     const user = `masteruser admin\nuser admin on ${JSON.stringify(`>${password}`)} ~* &* +@all\nuser default off`;

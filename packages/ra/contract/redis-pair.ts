@@ -24,11 +24,23 @@ case $mode in
 *) printf %s "$value" >"$name@$node";;
 esac`;
 
+/** A node is unclean while the file NODE.unclean exists. */
+export const nodesTool = (nodes: readonly string[]): string => `#!/bin/sh
+for node in ${nodes.join(' ')}; do
+  [ -e "\${0%/*}/$node.unclean" ] && unclean=true || unclean=false
+  echo "<node name=\\"$node\\" pending=\\"false\\" unclean=\\"$unclean\\"/>"
+done`;
+
+/** `REDIS_PROGRAMS` selects another release, or Valkey: it names a directory with `redis-server` and `redis-cli`. */
+const searchPath = [process.env['REDIS_PROGRAMS'] ?? [], '/usr/bin', '/bin'].flat().join(':');
+
 export const [a, b] = ['127.0.0.2', '127.0.0.3'] as const;
 export const password = 'se "cret';
 
 export class Pair {
   readonly work = mkdtempSync(join(tmpdir(), 'systole-redis-'));
+  /** Additional parameters of the resource. */
+  readonly parameters: Record<string, string> = {};
   #port = 0;
   #login: readonly string[] = [];
 
@@ -44,6 +56,7 @@ export class Pair {
     installFor(shell, join(work, 'packages'));
     for (const tool of ['attrd_updater', 'crm_attribute'])
       writeFileSync(join(work, tool), attributeTool, { mode: 0o755 });
+    writeFileSync(join(work, 'crm_mon'), nodesTool([a, b]), { mode: 0o755 });
     const quoted = JSON.stringify(password);
     writeFileSync(join(work, 'secret.conf'), `requirepass ${quoted}\nmasterauth ${quoted}\n`);
     for (const node of [a, b]) {
@@ -60,11 +73,16 @@ export class Pair {
   }
 
   act(node: string, action: string): Promise<Finished> {
-    const parameters = { config: join(this.work, `${node}.conf`), user: userInfo().username, max_lag: '2' };
+    const parameters = {
+      config: join(this.work, `${node}.conf`),
+      user: userInfo().username,
+      max_lag: '2',
+      ...this.parameters,
+    };
     const meta = { CRM_meta_on_node: node, CRM_meta_clone_max: '2', CRM_meta_notify: 'true' };
     return tryRun([join(this.work, 'packages/ra/agents/redis/redis'), action], {
       environment: {
-        PATH: `${this.work}:/usr/bin:/bin`,
+        PATH: `${this.work}:${searchPath}`,
         HA_RSCTMP: join(this.work, `run-${node}`),
         SYSTOLE_SOCKET: join(this.work, 'socket'),
         OCF_RESOURCE_INSTANCE: 'db',
@@ -80,10 +98,15 @@ export class Pair {
   }
 
   async redis(node: string, ...words: readonly string[]): Promise<string> {
-    const environment = { PATH: '/usr/bin:/bin', REDISCLI_AUTH: password };
+    const environment = { PATH: searchPath, REDISCLI_AUTH: password };
     return (
       await tryRun(['redis-cli', '-h', node, '-p', String(this.#port), ...this.#login, ...words], { environment })
     ).stdout.trim();
+  }
+
+  async crash(node: string): Promise<void> {
+    process.kill(Number(/process_id:(\d+)/u.exec(await this.redis(node, 'INFO', 'server'))?.[1]), 'SIGKILL');
+    await until('it has exited', async () => (await this.redis(node, 'PING')) === '', 30_000);
   }
 
   attribute(name: string, node: string): string {
@@ -102,7 +125,9 @@ export class Pair {
 
   /** Leaves a snapshot with these keys, as a server from before the cluster would. */
   async seed(node: string, ...keys: readonly string[]): Promise<void> {
-    const server = tryRun(['redis-server', join(this.work, `${node}.conf`), '--appendonly', 'no']);
+    const server = tryRun(['redis-server', join(this.work, `${node}.conf`), '--appendonly', 'no'], {
+      environment: { PATH: searchPath },
+    });
     await until('it responds', async () => (await this.redis(node, 'PING')) === 'PONG', 30_000);
     for (const key of keys) await this.redis(node, 'SET', key, '1');
     await this.redis(node, 'SHUTDOWN', 'SAVE');
@@ -125,10 +150,10 @@ export class Pair {
     await until('the key is replicated', async () => (await this.redis(b, 'GET', 'old')) === '1', 30_000);
     await this.redis(b, 'CONFIG', 'SET', 'masterauth', 'wrong');
     await this.redis(b, 'CLIENT', 'KILL', 'TYPE', 'master');
-    await this.redis(a, 'SET', 'new', '1');
     await this.monitorUntil(
       () => this.attribute('replication-db', b).startsWith('broken') && this.attribute('score', b) === '-INFINITY',
     );
+    expect(await this.redis(a, 'SET', 'new', '1')).toBe('OK');
     expect(this.attribute('replication-db', b)).toContain('authentication failed');
     await this.redis(a, 'SHUTDOWN', 'NOSAVE');
     await this.must(a, 'stop');

@@ -111,6 +111,7 @@ describe('a replica that follows a primary', () => {
 
 test.for([
   ['has confirmed the writes up to the previous monitor', 'offset=500,lag=0', 'b,a'],
+  ['has further fields, as with Valkey', 'type=replica,offset=500,lag=0,more=1', 'b,a'],
   ['is behind', 'offset=499,lag=0', 'b'],
   ['has fallen silent', 'offset=500,lag=3', 'b'],
 ] as const)('a primary judges a replica that %s', async ([, state, members]) => {

@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { attributeTool } from '../contract/redis-pair.ts';
+import { attributeTool, nodesTool } from '../contract/redis-pair.ts';
 
 const agent = join(import.meta.dirname, '../agents/redis/redis');
 
@@ -46,6 +46,8 @@ export async function open(files: Files, server = 'echo; exec sleep 600') {
     'redis-cli': client,
     attrd_updater: attributeTool,
     crm_attribute: attributeTool,
+    crm_mon: nodesTool(['a', 'b', 'c']),
+    'corosync-quorumtool': '#!/bin/sh\necho Flags: 2Node Quorate',
     'redis.conf': `dir ${work}/data`,
     'data/dump.rdb': 'own data',
     'run/redis-db/pid': `${child.pid} ${started}`,
@@ -55,7 +57,7 @@ export async function open(files: Files, server = 'echo; exec sleep 600') {
   for (const [path, text] of Object.entries(all)) write(path, text);
   const read = (path: string) =>
     existsSync(join(work, path)) ? readFileSync(join(work, path), 'utf8').trim() : undefined;
-  const act = (action: string, meta = {}) => {
+  const act = (action: string, meta = {}, parameters: Files = {}) => {
     const variables = Object.entries({ on_node: 'b', clone_max: '3', ...meta });
     const env = {
       PATH: `${work}:/usr/bin:/bin`,
@@ -65,6 +67,7 @@ export async function open(files: Files, server = 'echo; exec sleep 600') {
       OCF_RESOURCE_INSTANCE: 'db',
       OCF_RESKEY_config: join(work, 'redis.conf'),
       OCF_RESKEY_user: userInfo().username,
+      ...Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
       ...Object.fromEntries(variables.map(([name, value]) => [`OCF_RESKEY_CRM_meta_${name}`, value])),
     };
     return spawnSync(agent, [action], { env, encoding: 'utf8' });

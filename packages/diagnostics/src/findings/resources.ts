@@ -68,7 +68,7 @@ function withheldFinding(
     text: `${names.of(name)} is blocked on ${node} and may still be running there; ${node} was not fenced`,
     cause: `${failed}fencing would not help: ${reason}`,
     ...sinceOf(failure),
-    advice: `fix its configuration or stop it manually on ${node}, then clean it up; to fence the node anyway: ${commandOf({ act: 'fence', node, action: 'reboot' })}`,
+    advice: `fix the cause or stop it manually on ${node}, then clean it up; to fence the node anyway: ${commandOf({ act: 'fence', node, action: 'reboot' })}`,
     about: { resource: name, node },
     cures: [cleanUp(name, node)],
   };

@@ -151,7 +151,7 @@ export interface Failure {
   /** The failed operation. Absent if the copy fails because of something else, such as its guest node. */
   readonly record: OperationRecord | undefined;
   readonly reason: string;
-  /** Why the response is `block` instead of `fence`, if fencing would only spread a configuration error. */
+  /** Why the response is `block` instead of `fence`, if fencing would only spread a configuration error, or destroy data. */
   readonly whyNotFenced?: string;
   /** Nothing is wrong with this copy. It is restarted to recover a resource inside it. */
   readonly isHealthy?: true;

@@ -1,6 +1,6 @@
 /** What a failure leads to: the response, how long it lasts, and where the resource may no longer run. */
 import { type OperationRecord, whyNotFenced } from '@systole/cib';
-import { executionStatus, exitCode as exit } from '@systole/kernel';
+import { executionStatus, exitCode as exit, isRefusedStop } from '@systole/kernel';
 import { resolveOperation } from '../configuration/operations.ts';
 import type { Ban, Failure, Node, RecordedFailure, Response } from './cluster-state.ts';
 import type { Observer } from './observer.ts';
@@ -34,6 +34,8 @@ export function judgeFailure(
 ): RecordedFailure {
   const reason = `the ${isProbe(record) ? 'probe' : record.operation} of ${observed.name} failed`;
   const response = responseTo(observer, observed, node, record);
+  if (response === 'fence' && record.operation === 'stop' && isRefusedStop(record.exitReason))
+    return { response: 'block', record, reason, whyNotFenced: 'it would destroy the unsaved data' };
   if (response !== 'fence' || node.isUnclean || node.kind === 'guest') return { response, record, reason };
   const why = whyNotFenced(observer.fencingFailures, observed.name, node.name);
   return why === undefined ? { response, record, reason } : { response: 'block', record, reason, whyNotFenced: why };

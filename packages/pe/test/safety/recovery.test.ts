@@ -15,6 +15,13 @@ test('a stop that fails because of the configuration blocks the resource instead
   expect(next(cluster).changes).toEqual([]);
 });
 
+test('a stop that the service refuses to save its data blocks it instead of fencing the node', () => {
+  const cluster = running(`${web} op stop on-fail=fence`).inject({ results: ['web_stop_0@n1=1'] });
+  const after = (exitReason: string) => next(cluster.editRecords('n1', 'web', () => ({ exitReason }))).changes;
+  expect(after('the server is still running')).toEqual(['reboot n1', 'start web n2']);
+  expect(after('refused to stop: the disk is full')).toEqual([]);
+});
+
 test('an expired shutdown lock keeps the history of its node', () => {
   const cluster = running(`${web}\nproperty shutdown-lock=true shutdown-lock-limit=1min`).setAttribute(
     'n1',

@@ -50,7 +50,8 @@ agent_start() {
 # The promotion score stays, so that a primary that is restarted in place is promoted again.
 agent_stop() {
 	stop_instance follow barrier checkpoint report || fail "cannot kill the processes of the server" || return
-	! has_usable_data || { update_record && remember_tablespaces; }
+	# Output that cannot be parsed ends only the subshell. A failed stop would get the node fenced.
+	(! has_usable_data || { update_record && remember_tablespaces; })
 	clear_flag offline promoted copy-after accepting rejecting resume-wait limits unrecoverable
 	withdraw_report
 	report_replication ''
@@ -216,11 +217,6 @@ agent_promote() {
 	offer_promotion
 	report_replication ''
 	return "$OCF_SUCCESS"
-}
-
-# is_listed NODE LIST
-is_listed() {
-	case " $2 " in *" $1 "*) ;; *) return 1 ;; esac
 }
 
 # The server restarts as a standby in the background, so that the promotion of the other node does not wait for it.

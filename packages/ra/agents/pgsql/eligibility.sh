@@ -129,11 +129,6 @@ withdraw_attribute() {
 	! has_cluster || attrd_updater -n "$name-$1" -D
 }
 
-is_two_node_mode() {
-	# If the daemon does not answer, assume the mode with fewer guarantees.
-	case $(corosync-quorumtool -s) in *2Node* | '') ;; *) return 1 ;; esac
-}
-
 # is_newer FILE OTHER: whether the file exists, and the other is older or does not exist.
 is_newer() {
 	# shellcheck disable=SC3013 # dash, bash and BusyBox have -nt

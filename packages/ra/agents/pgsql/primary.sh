@@ -41,19 +41,11 @@ create_slot() {
 		WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '$slot')" >/dev/null
 }
 
-# Whether the other node is bound by this partition's changes. In a split brain of two nodes, both sides have quorum and accept them.
-is_peer_bound() {
-	# It is a member, and so receives every change before it is acknowledged; or it has been fenced or has shut down.
-	crm_mon --output-as=xml --exclude=all --include=nodes | tr '\n' ' ' | grep -o "<node name=\"$peer\"[^>]*>" |
-		grep 'pending="false"' | grep -q 'unclean="false"' && return
-	! is_two_node_mode && policy=$(crm_attribute -t crm_config -n no-quorum-policy -G -q -d stop) && [ "$policy" != ignore ]
-}
-
 # Succeeds only if the other node can no longer be promoted.
 exclude_peer() {
 	read_statuses || return
 	! is_marked sole || is_current "$peer_status" || return 0
-	is_peer_bound || return
+	is_node_bound "$peer" || return
 	if is_current "$peer_status" || [ "$peer_status" = none ]; then
 		set_score "$peer"
 		set_status "$peer" DISCONNECT || return
@@ -62,7 +54,7 @@ exclude_peer() {
 		# An earlier attempt may not have reached the other node. Changes arrive in order, so a new one confirms it.
 		crm_attribute -N "$self" -l forever -n "$name-alone-since" -v "$(date -u +%FT%T.%NZ)" || return
 	fi
-	is_peer_bound && read_statuses && ! is_current "$peer_status"
+	is_node_bound "$peer" && read_statuses && ! is_current "$peer_status"
 }
 
 is_strict() {

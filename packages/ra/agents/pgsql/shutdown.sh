@@ -98,7 +98,7 @@ stop_instance() {
 	stop_jobs "$@" || return
 	read_clock
 	stop_server $((allowed_s - (now_ms - action_began_ms) / 1000)) || return
-	[ "$shutdown_result" != graceful ] || stamp_directories always
+	[ "$shutdown_result" != graceful ] || (stamp_directories always)
 	! is_standby || return 0
 	case $shutdown_result in
 	graceful) publish aborted-shutdown '' ;;

@@ -11,6 +11,8 @@ primary_score=1000
 replica_score=100
 # Data from before this many terms counts as older than any other.
 terms_max=8
+# The primary refuses writes when its replicas have been silent for longer than this. It outlasts a network outage of 3 s.
+ack_limit_s=4
 
 # Sets `self`, `positions`, `primary`, and the fields of the record: `term`, `floor`, `members` and `history`.
 read_cluster() {
@@ -52,7 +54,7 @@ set_score() {
 }
 
 is_member() {
-	case " $members " in *" $1 "*) return 0 ;; *) return 1 ;; esac
+	is_listed "$1" "$members"
 }
 
 # Prints the other servers that could be promoted now.
@@ -260,17 +262,91 @@ tend_primary() {
 	read_clock
 	read -r earlier_offset 2>/dev/null <"$runtime/offset" || earlier_offset=$offset
 	echo "$offset" >"$runtime/offset"
+	live=''
 	for entry in $replicas; do
-		node=${entry#ip=} node=${node%%,*}
+		read_field ip "$entry" || continue
+		node=$item
 		# Any client may call itself a replica, under any name. A silent one has an offset too.
 		case $node in */*) continue ;; esac
-		if replica_offset "$node" && [ "$acknowledged" -ge "$earlier_offset" ] && [ "${entry##*lag=}" -le 2 ] &&
+		if is_leaving "$node" || ! replica_offset "$node" || [ "$ack_age_s" -gt $ack_limit_s ]; then continue; fi
+		live="$live $node"
+		if [ "$acknowledged" -ge "$earlier_offset" ] && [ "$ack_age_s" -le 2 ] &&
 			{ is_member "$node" || attribute_values "replication-$name" | cut -d ' ' -f 1 | grep -qxF -- "$node"; }; then
 			echo "$now_ms" >"$runtime/in-sync.$node"
 		fi
 	done
 	remember_position
-	record_replicas
+	read -r awaited 2>/dev/null <"$runtime/awaited" || awaited=''
+	# While writes are refused, a lost replica does not get max_lag to return.
+	[ "$(count "$live")" -ge "$(acks_needed "$awaited")" ] || for node in $awaited; do
+		is_listed "$node" "$live" || rm -f "$runtime/in-sync.$node"
+	done
+	# A promotion shows that no other server is promoted.
+	[ "$action" = promote ] && former='' || former=$members
+	record_replicas && is_recorded=true || is_recorded=false
+	choose_awaited
+	await_replicas "$chosen"
+	$is_recorded
+}
+
+count() {
+	# shellcheck disable=SC2086 # one argument for each word
+	set -- $1
+	echo $#
+}
+
+# acks_needed REPLICAS: with the primary, this many are a majority of the servers.
+acks_needed() {
+	echo $((($(count "$1") + 1) / 2))
+}
+
+# Sets `chosen` to the replicas that writes depend on. One that could be promoted is released only when the cluster has recorded
+# that it cannot, which a primary that is cut off never achieves. After a promotion, each gets max_lag to connect.
+choose_awaited() {
+	chosen=''
+	for node in $awaited $former $current; do
+		if [ "$node" = "$self" ] || is_listed "$node" "$chosen"; then
+			continue
+		elif is_listed "$node" "$current"; then
+			is_listed "$node" "$awaited $live" || continue
+		elif $is_recorded && is_node_bound "$node"; then
+			continue
+		fi
+		chosen="$chosen${chosen:+ }$node"
+	done
+}
+
+# await_replicas REPLICAS: manages min-replicas-to-write, unless the configuration file sets it. Sets `is_unguarded` if that fails.
+await_replicas() {
+	read -r awaited 2>/dev/null <"$runtime/awaited" || awaited=''
+	[ "$1" != "$awaited" ] && [ -z "$configured_minimum" ] || return 0
+	order CONFIG SET min-replicas-max-lag $ack_limit_s && order CONFIG SET min-replicas-to-write "$(acks_needed "$1")" &&
+		echo "$1" >"$runtime/awaited" || is_unguarded=1
+}
+
+# Whether the cluster has announced the stop of this replica within max_lag.
+is_leaving() {
+	read -r announced_ms 2>/dev/null <"$runtime/leaving.$1" && [ $((now_ms - announced_ms)) -le $((max_lag * 1000)) ]
+}
+
+# is_held_elsewhere STOPPING_NODES: whether another server that is in sync has saved its data, or keeps running. Sets `is_undecided`
+# if one is still stopping. After a stop, the attribute NAME-saved is `yes` or `no`.
+is_held_elsewhere() {
+	is_undecided=''
+	read_cluster || return
+	saved=$newline$(attribute_values "$name-saved")$newline
+	running=$({ replicas_in_sync && echo "$positions" | awk '$2 == "primary" || $4 == "memory" { print $1 }'; } | xargs)
+	for node in $members; do
+		[ "$node" != "$self" ] || continue
+		case $saved in *"$newline$node yes$newline"*) return 0 ;; *"$newline$node no$newline"*) continue ;; esac
+		if is_listed "$node" "$1"; then is_undecided=1; elif is_listed "$node" "$running"; then return 0; fi
+	done
+	return 1
+}
+
+# publish_saved [yes|no]
+publish_saved() {
+	if [ -n "$1" ]; then attrd_updater -n "$name-saved" -U "$1"; else attrd_updater -n "$name-saved" -D; fi
 }
 
 # While the primary refuses the agent, the replicas report on their links. One that loses its link must still leave the record.

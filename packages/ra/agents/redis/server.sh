@@ -18,7 +18,7 @@ busy_ticks=10
 settings_in() {
 	awk '
 		{ name = tolower($1); sub(/^[ \t]*[^ \t]+[ \t]*/, ""); sub(/[ \t\r]+$/, "") }
-		name !~ /^(include|port|bind|unixsocket|dir|logfile|requirepass|masteruser|masterauth|dbfilename|append(only|filename|dirname))$/ { next }
+		name !~ /^(include|port|bind|unixsocket|dir|logfile|requirepass|masteruser|masterauth|dbfilename|append(only|filename|dirname)|min-.*-to-write)$/ { next }
 		/^\047.*\047$/ { $0 = substr($0, 2, length - 2); gsub(/\\\047/, "\047"); print name, $0; next }
 		/^".*"$/ {
 			for (rest = substr($0, 2, length - 2); at = index(rest, "\\"); rest = substr(rest, at + 2))
@@ -37,6 +37,7 @@ settings_in() {
 read_settings() {
 	port=6379 host=127.0.0.1 unixsocket='' data=/var/lib/redis logfile='' password='' username=${OCF_RESKEY_username:-}
 	replication_user='' replication_password='' wants_aof='' snapshot_file=dump.rdb aof_file=appendonly.aof aof_directory=appendonlydir
+	configured_minimum=''
 	[ -r "$config" ] || return
 	while IFS= read -r line; do
 		value=${line#* }
@@ -53,6 +54,7 @@ read_settings() {
 		appendonly\ *) wants_aof=${value#[Nn][Oo]} ;;
 		appendfilename\ *) aof_file=$value ;;
 		appenddirname\ *) aof_directory=$value ;;
+		min-*) configured_minimum=${value#0} ;;
 		esac
 	done <<END
 $(settings_in "$config")
@@ -118,10 +120,20 @@ order() {
 	return $OCF_ERR_GENERIC
 }
 
+# read_field NAME LIST: sets `item` to a value of a list such as `keys=1,expires=0`. Releases add fields anywhere.
+read_field() {
+	item=,$2
+	case $item in *",$1="*) item=${item#*",$1="} item=${item%%,*} ;; *) return 1 ;; esac
+}
+
+read_number() {
+	read_field "$@" && is_number "$item" && number=$item
+}
+
 # Reads INFO into variables. If it fails, `reply` is as `ask` has set it.
 read_info() {
 	role='' loading='' link='' upstream='' is_copying='' silent_s='' replid='' offset=0 replicas='' keys=0
-	has_aof='' is_aof_current=1 aof_size=0 cannot_save=''
+	has_aof='' is_aof_current=1 aof_size=0 cannot_save='' has_aof_error=''
 	ask INFO
 	while IFS=: read -r field value; do
 		# Every line ends with a carriage return.
@@ -135,14 +147,15 @@ read_info() {
 		master_last_io_seconds_ago) silent_s=$value ;;
 		master_replid) replid=${value%????????????????????????????????} ;;
 		master_repl_offset) offset=$value ;;
-		slave[0-9]*) replicas="$replicas $value" ;;
+		slave*) ! is_number "${field#slave}" || replicas="$replicas $value" ;;
 		aof_enabled) has_aof=${value#0} ;;
-		aof_current_size) aof_size=$((aof_size + value)) ;;
+		aof_current_size) ! is_number "$value" || aof_size=$((aof_size + value)) ;;
 		# Redis 7 counts its first base file only after a restart. Earlier versions have one file, and no manifest.
-		aof_base_size) [ ! -e "$manifest" ] || aof_size=$((aof_size - value)) ;;
+		aof_base_size) [ ! -e "$manifest" ] || ! is_number "$value" || aof_size=$((aof_size - value)) ;;
 		aof_rewrite_in_progress | aof_rewrite_scheduled) [ "$value" = 0 ] || is_aof_current='' ;;
-		rdb_last_bgsave_status | aof_last_write_status) [ "$value" = ok ] || cannot_save=1 ;;
-		db[0-9]*) value=${value#keys=} keys=$((keys + ${value%%,*})) ;;
+		rdb_last_bgsave_status) [ "$value" = ok ] || cannot_save=1 ;;
+		aof_last_write_status) [ "$value" = ok ] || cannot_save=1 has_aof_error=1 ;;
+		db*) ! { is_number "${field#db}" && read_number keys "$value"; } || keys=$((keys + number)) ;;
 		esac
 	done <<END
 $reply
@@ -150,10 +163,16 @@ END
 	[ -n "$role" ]
 }
 
-# replica_offset NODE: sets `acknowledged` to the offset that a replica has confirmed. Fails unless it is streaming.
+# replica_offset NODE: sets `acknowledged` to the offset that a replica has confirmed, and `ack_age_s`. Fails unless it is streaming.
 replica_offset() {
-	case $replicas in *" ip=$1,port=$port,state=online,offset="*) ;; *) return 1 ;; esac
-	acknowledged=${replicas##*" ip=$1,port=$port,state=online,offset="} acknowledged=${acknowledged%%,*}
+	acknowledged=''
+	# The last connection is the newest.
+	for replica in $replicas; do
+		read_field ip "$replica" && [ "$item" = "$1" ] && read_field port "$replica" && [ "$item" = "$port" ] &&
+			read_field state "$replica" && [ "$item" = online ] &&
+			read_number lag "$replica" && ack_age_s=$number && read_number offset "$replica" && acknowledged=$number
+	done
+	[ -n "$acknowledged" ]
 }
 
 # A replica of a port on which nothing can listen is read-only, and keeps its data.
@@ -190,10 +209,25 @@ launch() {
 	(umask 007 && ulimit -n "$(ulimit -Hn)" && cd / && unset OCF_RESKEY_password && start_background "$pidfile" "$runtime/output" "$@")
 }
 
-# Writes the first append-only file, once the snapshot is loaded.
+# Whether the append-only file has all the data.
+is_aof_complete() {
+	[ -n "$has_aof" ] && [ -n "$is_aof_current" ] && [ -z "$has_aof_error$loading" ]
+}
+
+# Writes the first append-only file, once the snapshot is loaded. The parameter `appendonly` changes the configuration file only
+# when that file is complete, because the next start would otherwise load a partial or an old one.
 resume_aof() {
-	[ -e "$runtime/without-aof" ] && [ -z "$loading" ] || return 0
-	order CONFIG SET appendonly yes && rm "$runtime/without-aof"
+	[ -z "$loading" ] || return 0
+	if [ -e "$runtime/without-aof" ]; then
+		order CONFIG SET appendonly yes && rm "$runtime/without-aof"
+	elif [ -n "$wants_aof" ] || ! is_true "${OCF_RESKEY_appendonly:-}"; then
+		return 0
+	elif [ -z "$has_aof" ]; then
+		order CONFIG SET appendonly yes
+	elif is_aof_complete; then
+		# shellcheck disable=SC2016 # the inner shell expands its arguments
+		as_user sh -c 'printf "\nappendonly yes\n" >>"$1" && sync -d "$1"' sh "$config" && wants_aof=yes
+	fi
 }
 
 # logged PATTERN: prints the most recent warning in the log that matches, without its timestamp.

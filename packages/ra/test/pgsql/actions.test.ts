@@ -35,7 +35,7 @@ describe('the primary', () => {
     const machine = primary();
     machine.set(gone);
     expect(machine.act('monitor').calls).toMatch(
-      inOrder('set n2 db-data-status DISCONNECT', 'sync markers/sole', 'kill -HUP'),
+      inOrder('set n2 db-data-status DISCONNECT', 'sync -d markers/sole', 'kill -HUP'),
     );
     expect(machine.settings).not.toMatch(waitsForStandby);
   });
@@ -144,7 +144,7 @@ describe('a promotion', () => {
     const machine = new Machine('LATEST', sync);
     expect(machine.act('start').calls).toMatch(inOrder('touch data/standby.signal', 'pg_ctl start'));
     const { code, calls } = machine.act('promote');
-    expect(calls).toMatch(inOrder('set n2 db-data-status DISCONNECT', 'sync markers/sole', 'pg_ctl promote'));
+    expect(calls).toMatch(inOrder('set n2 db-data-status DISCONNECT', 'sync -d markers/sole', 'pg_ctl promote'));
     expect([code, machine.attribute('n1', 'db-lost-files')]).toEqual([0, 'checking']);
   });
 

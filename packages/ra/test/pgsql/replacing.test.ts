@@ -32,7 +32,7 @@ describe('keeping', () => {
     const machine = formerPrimary();
     const { calls } = machine.act('follow');
     const rewind = 'pg_rewind .*postgres$';
-    expect(calls).toMatch(inOrder(`sync .*partial/${segment}`, 'mv -T', 'sync .*markers/rewinding', rewind));
+    expect(calls).toMatch(inOrder(`sync -d .*partial/${segment}`, 'mv -T', 'sync -d .*markers/rewinding', rewind));
     expect(machine.read(keptWal)).toContain('0/1000300 COMMIT');
     expect(machine.read(table)).toBe('primary');
     expect(machine.act('report').calls).toMatch(/^set n1 db-kept \d+:data.kept$/mu);
@@ -127,7 +127,7 @@ describe('overwriting', () => {
     const machine = formerPrimary({ failing: 'pg_rewind*postgres' });
     const { calls } = machine.act('follow');
     expect(calls).toMatch(
-      inOrder('pg_basebackup', 'pg_verifybackup', 'sync markers/replacing', 'mv -T', 'pg_ctl start'),
+      inOrder('pg_basebackup', 'pg_verifybackup', 'sync -d markers/replacing', 'mv -T', 'pg_ctl start'),
     );
     expect([machine.read(table), machine.read('markers/re[wp]*')]).toEqual(['primary', undefined]);
   });
@@ -156,7 +156,7 @@ describe('a disk that is more than half full', () => {
 
   test('the old data is deleted first, after a trial copy', () => {
     const machine = crowded({});
-    const steps = ['pg_basebackup .*blackhole', 'sync markers/rewinding', 'xargs .* rm -rf', 'pg_basebackup .* -D '];
+    const steps = ['pg_basebackup .*blackhole', 'sync -d markers/rewinding', 'xargs .* rm -rf', 'pg_basebackup .* -D '];
     expect(machine.act('follow').calls).toMatch(inOrder(...steps));
     expect(machine.read(table)).toBe('primary');
   });

@@ -109,14 +109,15 @@ const redis: Recipe = {
     { name: 'config', meaning: "the server's configuration file", kind: 'path', fallback: '/etc/redis/redis.conf' },
     ...addressParameters,
   ],
-  text: `primitive {server_id} ocf:systole:redis params config={config} \\
+  text: `primitive {server_id} ocf:systole:redis params config={config} appendonly=true \\
     meta standby-files={config} \\
     op start timeout=60s op stop timeout=120s op promote timeout=30s op demote timeout=60s op notify timeout=30s \\
     op monitor interval=3s timeout=30s op monitor interval=2s role=Promoted timeout=30s
-clone {id} {server_id} meta promotable=true notify=true promoted-max=1 interleave=true allow-duplicates=false
+clone {id} {server_id} meta promotable=true notify=true promoted-max=1 interleave=true priority=10 allow-duplicates=false
 ${primaryAddressLines}
 colocation {address_id}-with-primary inf: {address_id} {id}:Promoted
-order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false`,
+order demote-then-{address_id}-stop Optional: {id}:demote {address_id}:stop symmetrical=false
+property priority-fencing-delay=5s`,
 };
 
 const nfs: Recipe = {

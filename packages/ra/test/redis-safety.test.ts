@@ -1,0 +1,127 @@
+/** When `ocf:systole:redis` lets a primary acknowledge writes, and when it refuses to stop a server. */
+import { describe, expect, test } from 'vitest';
+import { fullId, info, type Node, open, replica } from './redis-node.ts';
+
+const record = 'systole_db_REPL_INFO@cluster';
+const members = (nodes: string) => ({ [record]: `term=2 offset=100 in-sync=${nodes} ids=new` });
+const streaming = (node: string, lag = 0) => `ip=${node},port=6379,state=online,offset=600,lag=${lag}`;
+const minimums = (node: Node) => node.read('commands')?.match(/(?<=min-replicas-to-write )\d+/gu) ?? [];
+
+describe('a primary', () => {
+  const primary = (fields: object, files: Readonly<Record<string, string>> = {}) =>
+    open({
+      'run/redis-db/promoted': '',
+      '127.0.0.1.INFO': info({ role: 'master', master_replid: fullId('new'), master_repl_offset: 600, ...fields }),
+      '127.0.0.1.SETRANGE': 'echo 0',
+      ...members('b,a'),
+      ...files,
+    });
+  // The replica was in sync a moment ago, so max_lag has not passed.
+  const awaiting = { 'run/redis-db/awaited': 'a', 'run/redis-db/in-sync.a': '9000000000000' };
+  const cutOff = { crm_attribute: '#!/bin/sh\ncase $* in *-G*) echo term=2 in-sync=b,a ids=new ;; *) exit 1 ;; esac' };
+
+  test.for([
+    ['needs its only replica', { slave0: streaming('a') }, {}, ['1']],
+    ['needs one of two replicas', { slave0: streaming('a'), slave1: streaming('c') }, members('b,a,c'), ['1']],
+    ['does not need a replica that is not in sync', { slave0: streaming('a') }, members('b'), []],
+    ['keeps needing a replica that is late', { slave0: streaming('a', 4) }, awaiting, []],
+    ['continues without a replica that is silent', { slave0: streaming('a', 5) }, awaiting, ['0']],
+    ['continues without a replica that is lost', {}, awaiting, ['0']],
+    ['waits until the node of a lost replica is fenced', {}, { ...awaiting, 'a.unclean': '' }, []],
+    ['waits until the cluster has recorded the loss', {}, { ...awaiting, ...cutOff }, []],
+    ['stops if it is cut off before a replica has connected', {}, { 'a.unclean': '' }, ['1']],
+    ['leaves a configured minimum alone', { slave0: streaming('a') }, { 'redis.conf': 'min-replicas-to-write 2' }, []],
+  ] as const)('%s', async ([, fields, files, expected]) => {
+    const node = await primary(fields, files);
+    expect([node.act('monitor').status, minimums(node)]).toEqual([8, expected]);
+  });
+
+  test('is degraded if it cannot be made to wait for its replica', async () => {
+    const node = await primary({ slave0: streaming('a') }, { '127.0.0.1.CONFIG': 'echo ERR unknown command' });
+    expect(node.act('monitor')).toMatchObject({ status: 191, stderr: expect.stringContaining('allow CONFIG SET') });
+  });
+
+  test('releases a replica before its planned stop, and needs it again afterwards', async () => {
+    const node = await primary({ slave0: streaming('a') }, { ...awaiting, 'replication-db@a': 'in-sync' });
+    node.act('notify', { notify_type: 'pre', notify_operation: 'stop', notify_stop_uname: 'a' });
+    node.act('monitor');
+    expect([minimums(node), node.read(record)]).toEqual([['0'], expect.stringContaining('in-sync=b ')]);
+    node.act('notify', { notify_type: 'post', notify_operation: 'stop', notify_stop_uname: 'a' });
+    node.act('monitor');
+    expect(minimums(node)).toEqual(['0', '1']);
+  });
+
+  test('does not inherit the minimum from an earlier promotion', async () => {
+    const server = info({ ...replica, master_replid: fullId('new'), master_repl_offset: 600 });
+    const node = await open({
+      ...awaiting,
+      '127.0.0.1.INFO': server,
+      'run/redis-db/synchronized': '',
+      'a.unclean': '',
+    });
+    expect([node.act('promote').status, minimums(node)]).toEqual([0, ['0']]);
+  });
+});
+
+describe('the stop of a server that cannot save', () => {
+  const stop = async (files: Readonly<Record<string, string>>, stopping: string, fields = {}) => {
+    const node = await open({
+      'run/redis-db/synchronized': '',
+      '127.0.0.1.INFO': info({ ...replica, ...fields }),
+      '127.0.0.1.SHUTDOWN': 'echo ERR Errors trying to SHUTDOWN. Check logs.',
+      ...files,
+    });
+    const { status, stderr } = node.act('stop', { notify_stop_uname: stopping, timeout: '2000' });
+    return { node, status, stderr };
+  };
+
+  test.for([
+    ['no other server runs', {}, 'b', {}],
+    ['the other server is not in sync', { 'db-position@a': '1 5 memory', ...members('b') }, 'b', {}],
+    ['the other server has restarted', { 'db-position@a': '2 5 snapshot' }, 'b', {}],
+    ['the other server cannot save either', { 'db-saved@a': 'no', 'db-position@a': 'primary' }, 'b', {}],
+    ['the other server is still stopping', { 'replication-db@a': 'in-sync' }, 'a b', {}],
+    ['only its own report says that it is in sync', { 'db-position@b': '2 5 memory' }, 'b', {}],
+    ['its append-only file is incomplete', {}, 'b', { aof_enabled: 1, aof_rewrite_scheduled: 1 }],
+    ['it cannot write its append-only file', {}, 'b', { aof_enabled: 1, aof_last_write_status: 'err' }],
+  ] as const)('is refused if %s', async ([, files, stopping, fields]) => {
+    const { node, status, stderr } = await stop(files, stopping, fields);
+    expect([status, node.read('db-saved@b')]).toEqual([1, 'no']);
+    expect(stderr).toContain('ocf-exit-reason:refused to stop: no other server has this data');
+    expect(node.act('monitor').status).toBe(0);
+  });
+
+  test.for([
+    ['the primary keeps running', { 'db-position@a': 'primary' }, 'b', {}],
+    ['a replica that is in sync keeps running', { 'replication-db@a': 'in-sync' }, 'b', {}],
+    ['a replica that was in sync awaits its promotion', { 'db-position@a': '2 5 memory' }, 'b', {}],
+    ['the other server has saved the data', { 'db-saved@a': 'yes' }, 'a b', {}],
+    ['its append-only file has the data', {}, 'b', { aof_enabled: 1, rdb_last_bgsave_status: 'err' }],
+  ] as const)('kills it if %s', async ([, files, stopping, fields]) => {
+    const { node, status } = await stop(files, stopping, fields);
+    expect([status, await node.signal()]).toEqual([0, 'SIGKILL']);
+  });
+});
+
+test("the statistics of Redis 8 are not taken for databases' sizes", async () => {
+  const fields = { ...replica, db0: 'expires=0,keys=3', db0_distrib_strings_sizes: '4=1', db12: 'keys=4' };
+  const node = await open({ '127.0.0.1.INFO': info(fields) });
+  expect([node.act('monitor').status, node.read('db-position@b')]).toEqual([0, '0 7 snapshot']);
+});
+
+test('a reply that breaks the parser does not fail the stop, or kill the server', async () => {
+  // The shell takes this for an invalid octal number, and exits.
+  const node = await open({ '127.0.0.1.INFO': info({ ...replica, db0: 'keys=08' }) });
+  expect([node.act('stop').status, await node.signal()]).toEqual([0, 'SIGTERM']);
+});
+
+test.for([
+  ['is off', {}, 'CONFIG SET appendonly yes', false],
+  ['is being written', { aof_enabled: 1, aof_rewrite_in_progress: 1 }, undefined, false],
+  ['is complete', { aof_enabled: 1 }, undefined, true],
+] as const)('with the parameter appendonly, and a file that %s', async ([, fields, command, isConfigured]) => {
+  const node = await open({ '127.0.0.1.INFO': info({ ...replica, ...fields }) });
+  for (const _ of [1, 2]) node.act('monitor', {}, { appendonly: 'true' });
+  expect(node.read('commands')?.match(/^CONFIG.*/mu)?.[0]).toBe(command);
+  expect(node.read('redis.conf')?.match(/^appendonly yes$/gmu)?.length).toBe(isConfigured ? 1 : undefined);
+});
