@@ -151,7 +151,7 @@ const withPeer: readonly Step[] = [
   'mount --bind $top/run/volume/data $top/run/directory',
   ['grep " 147:100 " $top/proc/self/mountinfo', /147:100 \S+|- ext4 \S+ r[ow]/u],
   ['dumpe2fs -h $top/dev/drbd100', /^Block (?:count|size): +\d+/u],
-  'mkdir $top/run/volume/new && sync $top/run/volume && blockdev --flushbufs $disk',
+  'mkdir $top/run/volume/new && sync -f $top/run/volume && blockdev --flushbufs $disk',
   ['debugfs -c -R logdump $disk', /^Journal starts at block (?=[1-9]\d*, transaction \d+$)|end of journal/u],
   "debugfs -c -R logdump $disk | grep '^Found expected sequence [0-9]*, type .*commit block'",
   'drbdsetup secondary 100',

@@ -125,7 +125,7 @@ test('for the evidence of a copy that returns', () => {
       [7, 0, 8, 9],
     ],
   });
-  const silent = (['incomplete', 'diskless', 'legacy'] as const).map((state) => ({
+  const silent = (['incomplete', 'diskless'] as const).map((state) => ({
     state,
     position: undefined,
     generations: [],

@@ -59,6 +59,7 @@ type VolumeCode =
   | 'not-promotable'
   | 'local-error'
   | 'unreachable'
+  | 'peer-running'
   | 'peer-error';
 
 /** Whether the report of a replicated volume's copy has one of these codes. */

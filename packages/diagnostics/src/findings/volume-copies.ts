@@ -23,7 +23,7 @@ export function volumeCopyAdvice({ node, replication }: VolumeCopy): string {
   }
   if (hasVolumeCode(replication, 'cannot-attach', 'local-error', 'peer-error'))
     return `fix the reported error on ${hasVolumeCode(replication, 'peer-error') ? peer : node}; the volume then recovers by itself`;
-  return hasVolumeCode(replication, 'unreachable')
+  return hasVolumeCode(replication, 'unreachable', 'peer-running')
     ? `check that the network and the firewalls allow the replication port between ${node} and ${peer}; the copies then reconnect by themselves`
     : `the copies reconnect by themselves when the volume is running on ${peer}; if it does not start there, run: ${sh`systole explain ${service}`}`;
 }

@@ -25,13 +25,13 @@ save_recent_writes() {
 	forget undisturbed
 	recall_disk
 	log_block=$(($(blockdev --getsize64 "$backing") / 4096 - 9))
-	dd if="$backing" bs=4096 skip=$log_block count=8 iflag=direct status=none >>"$recent_writes_file"
+	blockdev --flushbufs "$backing" && dd if="$backing" bs=4096 skip=$log_block count=8 status=none >>"$recent_writes_file"
 }
 
 # An operator may have promoted a restored snapshot. DRBD's bitmaps then lack what was written between the snapshot and the disconnect.
 distrust_peer_if_forced() {
 	[ "$rule_id" = "$record_id-forced" ] || return 0
-	dd if=/dev/zero bs=4096 count=1 status=none >>"$recent_writes_file" && sync "$recent_writes_file" "${recent_writes_file%/*}"
+	dd if=/dev/zero bs=4096 count=1 status=none >>"$recent_writes_file" && sync -d "$recent_writes_file" "${recent_writes_file%/*}"
 }
 
 # Prints the ranges of the saved activity logs as "FIRST_MIB END_MIB". It prints the whole volume if a log is blank or damaged.
@@ -84,11 +84,6 @@ compare_range() {
 	return 1
 }
 
-# Release 0.7.0 would keep the verification's algorithm, and then refuse to reconnect.
-can_peer_compare() {
-	[ "$peer_state" != legacy ]
-}
-
 compare_ranges() {
 	while read -r first_mib end_mib; do
 		compare_range "$first_mib" "$end_mib" && [ "$unsynced_kib" = 0 ] || return
@@ -101,7 +96,7 @@ confirm_peer() {
 
 # A copy that lacks one of the last writes before it left may lack any of them.
 compare_recent_writes() {
-	if can_peer_compare && ! { set_verify_algorithm && list_recent_ranges "$device_mib" | compare_ranges; }; then
+	if ! { set_verify_algorithm && list_recent_ranges "$device_mib" | compare_ranges; }; then
 		is_undisturbed || return
 		warn "the copy on $peer could not be confirmed to have the last writes before it left, as after restoring a snapshot; it will be copied again"
 		attempt "resynchronize $peer" peer_command invalidate-remote || return
@@ -127,12 +122,10 @@ compare_chunks() {
 
 # The monitor repairs the differences when this process has exited.
 compare_volume() {
-	if ! can_peer_compare; then
-		report_verification "failed $peer has not been upgraded yet"
-	elif set_verify_algorithm && compare_chunks; then
+	if set_verify_algorithm && compare_chunks; then
 		[ "$unsynced_kib" = 0 ] || { warn "$unsynced_kib KiB differ on $peer, and will be copied again" && step_claim; }
 		now_s=$(date +%s)
-		echo "$own_id $now_s $now_s $unsynced_kib" >"$verified_file" && sync "$verified_file"
+		echo "$own_id $now_s $now_s $unsynced_kib" >"$verified_file" && sync -d "$verified_file"
 		publish_verification
 		report_verification finished "$unsynced_kib"
 	elif is_undisturbed; then
@@ -145,8 +138,7 @@ compare_volume() {
 agent_compare() {
 	comparison=$VOLUME_COMPARISON
 	: >"$runtime/undisturbed"
-	# After a restart of its daemon, the peer has published nothing yet, and may still run release 0.7.0. The next monitor tries again.
-	read_state && read_peer_report && [ -n "$peer_state" ] || return
+	read_state || return
 	device_mib=$(((size_kib + 1023) / 1024))
 	if [ "$comparison" = recent ]; then compare_recent_writes; else compare_volume; fi
 }

@@ -160,7 +160,7 @@ choose_secondary_step() {
 # The functions from here to describe_copy decide whether a copy is the one that left. They also use these facts:
 #   position, generations   the copy's position in the journal, which may be unknown, and DRBD's four identifiers
 #   witness                 the position that both copies had when the record was claimed, if the record has one
-#   peer_state, peer_position, peer_generations   the peer's report. The state is legacy for release 0.7.0, and empty without a report
+#   peer_state, peer_position, peer_generations   the peer's report. The state is empty without a report
 #   cloned                  set if the configured disk has the ID of the peer's copy
 
 # Sets `copy_state` for this copy's report.
@@ -237,7 +237,7 @@ is_abandoned_clone() {
 #   yield     the record names this copy, but the peer's is newer
 judge_copy() {
 	verdict=connect
-	if [ "$peer_state" = legacy ] || [ "$holder $forced" = 'self yes' ]; then
+	if [ "$holder $forced" = 'self yes' ]; then
 		return
 	elif [ "$disk" = Inconsistent ]; then
 		! { is_peer_proven && is_unrelated; } || verdict=reset

@@ -34,9 +34,15 @@ has_own_id() {
 
 # Prints the devices that could have a copy. A disk can end with the same block as its last partition or logical volume, so only
 # the topmost device counts. DRBD's own devices are left out, because reading one blocks while its writes are suspended.
+#
+# A copy on a mapped device is looked for only among those. The device underneath has the same ID, but may be one path or half a mirror.
 list_disks() {
-	lsblk --raw --noheadings --paths --output NAME,SIZE,PKNAME --bytes | awk '
-		$1 !~ /^\/dev\/drbd/ && $2 > 0 { disks[$1]; parents[$3] }
+	case $own_disk:$(readlink -f "$own_disk") in
+	*/mapper/* | */dm-* | */md[0-9/-]*) names='/(mapper/|md)' ;;
+	*) names=. ;;
+	esac
+	lsblk --raw --noheadings --paths --output NAME,SIZE,PKNAME --bytes | awk -v names="$names" '
+		$1 !~ /^\/dev\/drbd/ && $1 ~ names && $2 > 0 { disks[$1]; parents[$3] }
 		END { for (disk in disks) if (!(disk in parents)) print disk }' | sort
 }
 
@@ -52,7 +58,7 @@ find_disk() {
 }
 
 remember_disk_size() {
-	{ metadata "$backing" check-resize && sync "$last_size_file" "${last_size_file%/*}"; } >&2 || log "cannot write $last_size_file"
+	{ metadata "$backing" check-resize && sync -d "$last_size_file" "${last_size_file%/*}"; } >&2 || log "cannot write $last_size_file"
 }
 
 need_disk() {
@@ -97,7 +103,7 @@ agent_initialize() {
 	# drbdmeta refuses a device number that is in use, as it is while a working disk is being replaced.
 	metadata_minor=-
 	attempt "create DRBD's metadata on $backing" metadata "$backing" create-md &&
-		attempt "label $backing" metadata "$backing" write-dev-uuid "$own_id" && attempt "flush $backing" sync "$backing" &&
+		attempt "label $backing" metadata "$backing" write-dev-uuid "$own_id" && attempt "flush $backing" sync -d "$backing" &&
 		rm -f "${last_size_file%/*}/drbd-minor--1.lkbd"
 }
 
@@ -124,7 +130,7 @@ agent_format() {
 	check_unused "$backing" && make_root || return
 	if is_blank; then
 		attempt "create a file system on $backing" mkfs.ext4 -q -F -b 4096 -m 1 -E nodiscard "$backing" "${size_mib}M" &&
-			attempt "write DRBD's metadata on $backing" mark_as_source && attempt "flush $backing" sync "$backing" || return
+			attempt "write DRBD's metadata on $backing" mark_as_source && attempt "flush $backing" sync -d "$backing" || return
 	elif ! is_first_generation; then
 		# Writes that bypass DRBD would make the copies differ.
 		refuse $OCF_ERR_GENERIC "$backing has already been replicated, and can only be mounted by the cluster" || return

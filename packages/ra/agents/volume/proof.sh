@@ -85,15 +85,10 @@ query_attribute() {
 	value=${value#*value=\"} value=${value%\"*}
 }
 
-# Sets `peer_state`, `peer_position`, `peer_generations` and `peer_problem`. This agent publishes its report before its promotion
-# score, and withdraws it afterwards. A score without a report therefore comes from release 0.7.0, which has none.
+# Sets `peer_state`, `peer_position`, `peer_generations` and `peer_problem`.
 read_peer_report() {
 	peer_state='' peer_position='' peer_generations='' peer_problem=''
 	query_attribute "$copy_attribute" "$peer" || return
-	if [ -z "$value" ] && crm_attribute --promotion="$instance" -N "$peer" -G -q >/dev/null 2>&1; then
-		query_attribute "$copy_attribute" "$peer" || return
-		value=${value:-legacy}
-	fi
 	read -r peer_state peer_position peer_generations peer_problem <<END
 $value
 END
@@ -147,7 +142,7 @@ assess_secondary() {
 # DRBD overwrites a blank copy completely, whatever its history was.
 blank_copy() {
 	attempt "reset DRBD's metadata on $backing" metadata "$backing" apply-al &&
-		attempt "reset DRBD's metadata on $backing" metadata "$backing" set-gi "$blank_generation:0:0:0:0:0:0:0:0:0:0" && sync "$backing"
+		attempt "reset DRBD's metadata on $backing" metadata "$backing" set-gi "$blank_generation:0:0:0:0:0:0:0:0:0:0" && sync -d "$backing"
 }
 
 step_reset() {
@@ -188,7 +183,7 @@ adopt_clone() {
 	scan_journal "$backing"
 	[ "$position" = "$first_position" ] && check_unused "$backing" || return
 	warn "$backing is a clone of the disk of $peer; it becomes the copy of $self, and will be copied again"
-	blank_copy && attempt "label $backing" metadata "$backing" write-dev-uuid "$own_id" && sync "$backing" && forget cloned
+	blank_copy && attempt "label $backing" metadata "$backing" write-dev-uuid "$own_id" && sync -d "$backing" && forget cloned
 }
 
 # The primary advances its journal, and reports its position, while the peer has a disk with this copy's ID.
@@ -197,5 +192,5 @@ answer_clone() {
 	query_attribute "$copy_attribute" "$peer" && [ "${value%% *}" = cloned ] || return 0
 	position=$completed
 	# shellcheck disable=SC2016 # the inner shell expands it
-	is_alive "$runtime/touch.pid" || start_background "$runtime/touch.pid" /dev/null sh -c 'touch -c "$0" && sync "$0"' "$root"
+	is_alive "$runtime/touch.pid" || start_background "$runtime/touch.pid" /dev/null sh -c 'touch -c "$0" && sync -f "$0"' "$root"
 }

@@ -40,7 +40,7 @@ note_bypass() {
 	if [ -e "$bypass_file" ]; then
 		! has_caught_up || rm -f "$bypass_file"
 	elif is_bypassing_disk; then
-		{ echo "$attached_id" >"$bypass_file" && sync "$bypass_file" "${bypass_file%/*}"; } || log "cannot write $bypass_file"
+		{ echo "$attached_id" >"$bypass_file" && sync -d "$bypass_file" "${bypass_file%/*}"; } || log "cannot write $bypass_file"
 	fi
 	return 0
 }
@@ -196,9 +196,10 @@ withdraw_attributes() {
 # Only a failure to connect while both nodes are trying points to the network. Until then, the peer may just be restarting its volume.
 describe_unreachable_peer() {
 	case $connection:$peer_state:$cause in
-	Connecting:primary:*'not connected'* | Connecting:proven:*'not connected'* | Connecting:legacy:*'not connected'*) ;;
+	Connecting:primary:*'not connected'* | Connecting:proven:*'not connected'*) ;;
 	*) forget connecting-since && return ;;
 	esac
+	codes=$codes,peer-running
 	read_clock
 	read -r connecting_since 2>/dev/null <"$runtime/connecting-since" || { echo "$now_ms" >"$runtime/connecting-since" && return; }
 	[ $((now_ms - connecting_since)) -lt $unreachable_ms ] || cause="$cause, although both nodes keep trying" codes=$codes,unreachable

@@ -63,13 +63,6 @@ describe('when the peer has returned', () => {
     node.run('monitor');
     expect(verified(node.clearHooks().set({ drbd: inSync }).run('monitor').calls)).toEqual(['0-4']);
   });
-
-  test('a peer with release 0.7.0 is not compared', () => {
-    const node = returned([0]).set({ cluster: { peerReport: '', peerScore: '-INFINITY' } });
-    node.run('monitor');
-    node.run('monitor');
-    expect([node.drbd.verifyAlgorithm, node.cluster.holder]).toEqual(['', '']);
-  });
 });
 
 describe('a complete comparison', () => {

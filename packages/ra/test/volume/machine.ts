@@ -65,7 +65,6 @@ const healthyCluster = {
   peer: 'member',
   /** The peer's node attributes. */
   peerReport: `proven 201 ${generation}`,
-  peerScore: '',
   peerVerified: '',
 };
 export type ClusterState = typeof healthyCluster;

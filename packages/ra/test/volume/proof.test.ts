@@ -35,7 +35,7 @@ describe('a copy that returns to a peer that has continued alone', () => {
       'reset, Connecting',
     ],
     ['is old, but may be the only one left', peerAlone(203, ''), 'kept, StandAlone'],
-    ['finds a record of release 0.7.0', peerAlone(''), 'kept, Connecting'],
+    ['finds a record without a witness', peerAlone(''), 'kept, Connecting'],
   ] as const)('and %s', ([, change, outcome]) => {
     expect(fate(started(stopped().set(change)))).toBe(`${outcome}, score -INFINITY`);
   });
@@ -43,13 +43,12 @@ describe('a copy that returns to a peer that has continued alone', () => {
 
 describe('after a cold start', () => {
   test.for([
-    ['equal copies connect', `unproven 201 ${generation}`, '', 'kept, Connecting'],
-    ['the older copy is overwritten', `unproven 205 ${generation}`, '', 'reset, Connecting'],
-    ['the newer copy stays away from the older one', `unproven 197 ${generation}`, '', 'kept, StandAlone'],
-    ["a copy waits for its peer's report", '', '', 'kept, StandAlone'],
-    ['release 0.7.0 has a score, but no report', '', '-INFINITY', 'kept, Connecting'],
-  ] as const)('%s', ([, peerReport, peerScore, outcome]) => {
-    expect(fate(started(stopped().set({ cluster: { peerReport, peerScore } })))).toBe(`${outcome}, score -INFINITY`);
+    ['equal copies connect', `unproven 201 ${generation}`, 'kept, Connecting'],
+    ['the older copy is overwritten', `unproven 205 ${generation}`, 'reset, Connecting'],
+    ['the newer copy stays away from the older one', `unproven 197 ${generation}`, 'kept, StandAlone'],
+    ["a copy waits for its peer's report", '', 'kept, StandAlone'],
+  ] as const)('%s', ([, peerReport, outcome]) => {
+    expect(fate(started(stopped().set({ cluster: { peerReport } })))).toBe(`${outcome}, score -INFINITY`);
   });
 
   const once = (): Machine => stopped().setDisk('sdb', { state: 'UpToDate' });

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { copiesWith, disconnected, inSync, type Machine, ownId, recordFor, useMachines } from './machine.ts';
 
-const { primary, secondary } = useMachines();
+const { primary, secondary, stopped } = useMachines();
 
 const standAlone = { ...disconnected, connection: 'StandAlone' };
 const connectionsOf = (node: Machine): readonly string[] =>
@@ -192,4 +192,13 @@ test('a secondary points to the network only after both nodes have been trying t
   };
   node.set({ cluster: recordFor('n2') });
   expect(['', '', 'primary - -', 'primary - -'].map((report) => isBlamed(report))).toEqual([false, false, false, true]);
+});
+
+test.for([
+  ['sdc', 'Consistent'],
+  ['mapper/data', 'Diskless'],
+] as const)('a copy that was configured on %s, and whose ID is on a plain disk, is %s', ([configured, state]) => {
+  const node = stopped();
+  node.run('start', { copies: copiesWith(ownId, configured) });
+  expect(node.drbd.disk).toBe(state);
 });

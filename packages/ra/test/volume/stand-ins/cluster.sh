@@ -54,7 +54,6 @@ tool_crm_attribute() {
 	'-t crm_config -n no-quorum-policy -G -q -d stop') echo "$noQuorumPolicy" ;;
 	"-N n1 -l forever -n $6 -v $8") need_quorum && printf %s "$8" >"stand-ins/attributes/$6" ;;
 	--promotion=*' -v '*) printf %s "$3" >stand-ins/attributes/promotion ;;
-	--promotion=*' -N n2 -G -q') [ -n "$peerScore" ] || not_found; echo "$peerScore" ;;
 	--promotion=*' -D') rm -f stand-ins/attributes/promotion ;;
 	*) unsupported ;;
 	esac

@@ -144,6 +144,8 @@ tool_umount() {
 	: >proc/self/mountinfo
 }
 
+# Without an option, the sync of uutils ignores its operands, and waits for every file system.
 tool_sync() {
+	case $1 in -d | -f) shift ;; *) unsupported ;; esac
 	for file; do [ -e "$file" ] || die 1 "sync: error opening '$file': No such file or directory"; done
 }

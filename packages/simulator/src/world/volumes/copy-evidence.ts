@@ -30,11 +30,7 @@ export function ownReport({ role, disk, connection, isUnproven }: VolumeFacts, e
 export const attributeOf = (cib: Cib | undefined, node: string, name: string): string | undefined =>
   cib && transientAttributes(nodeState(cib, node)).get(name);
 
-/** A promotion score without a report is taken for release 0.7.0. */
 export function reportFrom(cib: Cib | undefined, node: string): PeerReport | undefined {
   const report = attributeOf(cib, node, copyAttribute);
-  if (report !== undefined) return JSON.parse(report) as PeerReport;
-  return attributeOf(cib, node, scoreAttribute) === undefined
-    ? undefined
-    : { state: 'legacy', position: undefined, generations: [] };
+  return report === undefined ? undefined : (JSON.parse(report) as PeerReport);
 }

@@ -11,8 +11,7 @@ export interface CopyEvidence {
 }
 
 export interface PeerReport extends CopyEvidence {
-  /** `legacy` stands for release 0.7.0, which reports nothing. */
-  readonly state: 'primary' | 'proven' | 'unproven' | 'incomplete' | 'diskless' | 'connected' | 'legacy';
+  readonly state: 'primary' | 'proven' | 'unproven' | 'incomplete' | 'diskless' | 'connected';
 }
 
 export interface ProofFacts extends CopyEvidence, Pick<DeviceState, 'disk'> {
@@ -50,7 +49,7 @@ const isPeerProven = ({ peer }: ProofFacts): boolean => peer?.state === 'primary
 
 export function judgeCopy(own: ProofFacts): Verdict {
   const { holder, disk, position, witness } = own;
-  if (own.peer?.state === 'legacy' || (holder === 'self' && own.isForced)) return 'connect';
+  if (holder === 'self' && own.isForced) return 'connect';
   if (disk === 'Inconsistent') return isPeerProven(own) && isUnrelated(own) ? 'reset' : 'connect';
   if (holder === 'peer') {
     const isOld = isBehind(position, witness) || (witness !== undefined && position === undefined) || isUnrelated(own);
