@@ -126,12 +126,17 @@ export class SystemdCluster implements AsyncDisposable {
   }
 
   async reboot(node: string): Promise<void> {
+    await this.rebootMachine(node);
+    await this.hasJoined(node);
+  }
+
+  /** Does not wait for the daemon. */
+  async rebootMachine(node: string): Promise<void> {
     let wasOff = false;
     void this.lab.machine(node).off.then(() => (wasOff = true));
     await this.trySh(node, 'systemctl reboot');
     const hasRebooted = (): boolean => wasOff && this.lab.machine(node).isOn;
     await until(`${node} has rebooted`, hasRebooted, commandTimeoutMs, 500);
-    await this.hasJoined(node);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -109,6 +109,7 @@ export const commands = (folder: string): readonly LiveCommand[] => [
   fails('node clearstate n3', 1, /is online/),
   of('node readmit n3', { says: /can now rejoin/ }),
   fails('node delete n3', 1, /first run systole cluster stop/),
+  fails('node unguard nothing', 1, /daemon is running|has no start guard/),
   fails('node fence', 2, /missing argument NODE/),
 
   // --- resource

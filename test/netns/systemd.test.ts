@@ -16,7 +16,7 @@ function found(...debianPackage: readonly string[]): Promise<ReadonlyMap<string,
   const sandbox = join(root, 'test', 'netns', 'sandbox');
   const argv = [process.execPath, join(sandbox, 'systemd-cases.ts'), ...debianPackage];
   return new Promise((resolve, reject) => {
-    execFile(join(sandbox, 'enter-systemd'), argv, { timeout: 200_000 }, (error, stdout, stderr) => {
+    execFile(join(sandbox, 'enter-systemd'), argv, { timeout: 300_000 }, (error, stdout, stderr) => {
       if (error !== null) return reject(new Error(`${error.message}\n${stdout}\n${stderr}`));
       const lines = stdout.split('\n').filter((line) => line.startsWith('{"found"'));
       resolve(
@@ -31,7 +31,7 @@ function found(...debianPackage: readonly string[]): Promise<ReadonlyMap<string,
 }
 
 describe('with a real systemd', skipIf(reason), () => {
-  test('units are started, stopped and monitored as resources', { timeout: 200_000 }, async () => {
+  test('units are started, stopped and monitored as resources', { timeout: 300_000 }, async () => {
     const all = await found();
     const launcher = {
       running: '7 0, 0 0, 0 0, 0 0',
@@ -41,15 +41,20 @@ describe('with a real systemd', skipIf(reason), () => {
     };
     expect(Object.fromEntries(all)).toEqual({
       'a template: probe, start, again, monitor': '7 0, 0 0, 0 0, 0 0',
-      'while it runs under us': { restart: 'no', before: true, description: 'Cluster Controlled lab@3', dropIn: true },
+      'while it runs under us': {
+        restart: 'on-success',
+        before: true,
+        description: 'Cluster Controlled lab@3',
+        dropIn: true,
+      },
       'after its death: monitor, start, monitor, stop, again, probe': '7 0, 0 0, 0 0, 0 0, 0 0, 7 0',
       'once it is stopped': { restart: 'always', dropIn: false },
-      'more deaths in a row than systemd would allow: stop, start, restart': ['0 0, 0 0, no'],
-      'dead, handed back, and started later: restart': 'no',
+      'more deaths in a row than systemd would allow: stop, start, restart': ['0 0, 0 0, on-success'],
+      'dead, handed back, and started later: restart': 'on-success',
       'dead: stop': '0 0',
       'a unit that Pacemaker has left running': {
         probe: '0 0',
-        restart: 'no',
+        restart: 'on-success',
         before: ['systole-remote.service', 'systoled.service'],
         isSame: true,
         files: ['50-systole.conf', 'zz-systole.conf'],
@@ -64,7 +69,7 @@ describe('with a real systemd', skipIf(reason), () => {
       'a part that runs without its launcher: probe, stop, probe': '0 0, 0 0, 7 0',
       'a server whose part has stopped: monitor': 190,
       'a stray copy that is still starting: probe': expect.stringMatching(/^0 .*started outside the cluster/) as string,
-      'after systemctl edit: restart': 'no',
+      'after systemctl edit: restart': 'on-success',
       'stops that hang: a server, one without SIGKILL, a launcher': [
         '0 0 forced stop',
         '0 0 forced stop',
@@ -76,6 +81,27 @@ describe('with a real systemd', skipIf(reason), () => {
       'unkilled: stop, workers': ['0 0', 0],
       'workers without their main process: probe, stop, probe, workers': ['1 0, 0 0, 7 0', 0],
       'a job scheduler: stop, probe, jobs': ['0 0, 7 0', 1],
+      "operations that allow more time than the unit: start, stop, saved, the cluster's drop-ins": [
+        '0 0',
+        '0 0',
+        true,
+        false,
+      ],
+      'a unit that systemd kills: stop, again': [
+        '0 0 forced stop: deaf.service did not stop within its TimeoutStopSec, so its processes were killed',
+        '0 0',
+      ],
+      'a timer whose job finishes: stop, done': ['0 0', true],
+      'a timer whose job continues: stop, job': [
+        '0 0 forced stop: the job job@long.service had not finished after 8 s, so it was terminated',
+        '0',
+      ],
+      'a job without its timer: probe, stop, probe': '0 0, 0 0, 7 0',
+      'a path: stop, its service': ['0 0', 'inactive'],
+      'a worker that exits with 0: monitor, stop, state': [0, '0 0', 'dead'],
+      'a worker that exits with 75: monitor, stop, state': [0, '0 0', expect.stringMatching(/^(?:dead|failed)$/)],
+      'a worker that exits with 1: monitor, stop, state': [7, '0 0', 'failed'],
+      'a tight loop of exits: stop, probe': '0 0, 7 0',
       'a unit that logs a lot before it fails: output': expect.stringContaining('FATAL: no key') as string,
       'a unit on its way is waited for': { probe: '0 0', start: '0 0' },
       'one that stays on its way has failed': {
@@ -106,7 +132,9 @@ describe('with a real systemd', skipIf(reason), () => {
         'a start before the setup': expect.stringMatching(
           /cannot read \/etc\/systole\/systole.yaml.*cluster init/s,
         ) as string,
-        'health, with a unit enabled at boot': expect.stringContaining('witness.service is enabled at boot') as string,
+        'health, with an unguarded unit enabled at boot': expect.stringContaining(
+          'witness.service is enabled at boot',
+        ) as string,
         started: { active: 'active', answers: 0 },
         status: expect.stringContaining('alpha') as string,
         'nothing listens': 'inactive',

@@ -25,6 +25,7 @@ group all shop store stack last
 location first all 1: n2
 property fencing-enabled=false
 op_defaults timeout=100s
+rsc_defaults prevent-external-start=false
 `;
 
 const polling = { timeout: 90_000, interval: 1000 };
@@ -128,11 +129,26 @@ describe(
       ['node maintenance n1', 'node ready n1'],
       ['configure property maintenance-mode=true', 'configure property maintenance-mode=false'],
       ['resource unmanage shop', 'resource manage shop'],
-      ['cluster stop', 'cluster start'],
     ])('"%s" lifts it', async (begin, end) => {
       await sh('n1', `systole --wait ${begin}`);
       await expect.poll(canStart, polling).toBe(true);
       await sh('n1', `systole --wait ${end}`);
+      await expect
+        .poll(() => output('n1', 'ls /run/systole-guard; systemctl show -p DropInPaths shop'), polling)
+        .toMatch(/^shop.service$.*guard.conf/ms);
+    });
+
+    test('it holds without the daemon, also after a reboot, until "node unguard"', async () => {
+      expect((await cluster.trySh('n1', 'systole --force node unguard')).stderr).toContain('the daemon is running');
+      await sh('n1', 'systole --wait cluster stop; systole cluster disable');
+      expect(await canStart()).toBe(false);
+      await cluster.rebootMachine('n1');
+      await expect.poll(() => state('n1', 'multi-user.target systoled'), polling).toBe('active\ninactive');
+      expect(await canStart()).toBe(false);
+      await sh('n1', 'systole --force node unguard shop');
+      expect(await canStart()).toBe(true);
+      expect(await output('n1', 'systemctl start store@main; systemctl is-active store@main')).toBe('inactive');
+      await sh('n1', 'systole cluster enable; systole --wait cluster start');
       await expect
         .poll(() => output('n1', 'ls /run/systole-guard; systemctl show -p DropInPaths shop'), polling)
         .toMatch(/^shop.service$.*guard.conf/ms);
@@ -164,6 +180,13 @@ describe(
       await cluster.configure('primitive fresh systemd:shop');
       expect(await status()).toContain('fresh was started outside the cluster');
       expect(await status()).not.toMatch(/corrupt/);
+    });
+
+    test('a unit is guarded by default', async () => {
+      await sh('n2', 'systole --wait resource ban fresh n1');
+      expect(await output('n1', 'ls /run/systole-guard')).toBe('');
+      await sh('n2', 'systole --wait configure rsc_defaults prevent-external-start=');
+      await expect.poll(canStart, polling).toBe(false);
     });
   },
 );

@@ -4,6 +4,11 @@ units=/run/systemd/system
 # systemd applies drop-ins in the order of their names, so the second one overrides `systemctl edit`.
 first=50-systole
 last=zz-systole
+# These raise the unit's timeouts to those of the operations.
+for_start=zz-start-systole
+for_stop=zz-stop-systole
+# The first line of the second drop-in.
+heading='# The cluster handles failures. systemd restarts the unit only after a clean or planned exit.'
 pacemakers=50-pacemaker.conf
 # See the meta attribute prevent-external-start, and systole-guard.service.
 locks=/run/systole-guard
@@ -14,10 +19,47 @@ is_ours() {
 	[ -e "$units/$unit.d/$first.conf" ]
 }
 
+# own_restart UNIT: prints the Restart= of the unit's own files. The last query has it, unless it is outdated or overridden.
+own_restart() (
+	case $1:$is_stale:$drop_ins in
+	*-systole.conf* | *-pacemaker.conf*) ;;
+	"$unit":no:*) echo "$restart" && return ;;
+	esac
+	unit=$1
+	written_setting Restart
+)
+
+# extend_timeouts Start|Stop UNIT…: gives these services the operation's time. Fails if all have enough; otherwise reload systemd.
+extend_timeouts() {
+	! is_default_timeout "$timeout_ms" || return 1
+	phase=$1 is_extended=
+	shift
+	for one; do
+		[ "${one##*.}" = service ] || continue
+		(
+			[ "$one" = "$unit" ] || { unit=$one && ask; }
+			if [ "$phase" = Start ]; then own=$start_timeout name=$for_start; else own=$stop_timeout name=$for_stop; fi
+			[ "$load" = loaded ] && needs_more_time "$own" "$timeout_ms" && mkdir -p "$units/$one.d" &&
+				printf '[Service]\nTimeout%sSec=%sms\n' "$phase" "$timeout_ms" >"$units/$one.d/$name.conf"
+		) && is_extended=yes
+	done
+	[ -n "$is_extended" ]
+}
+
+# systemd keeps the longer timeout of a stopped unit until its next reload, which does no harm.
+remove_stop_timeouts() {
+	for one in $unit $followers; do
+		[ -e "$units/$one.d/$for_stop.conf" ] || continue
+		rm -f "$units/$one.d/$for_stop.conf"
+		rmdir "$units/$one.d" 2>/dev/null
+	done
+	return 0
+}
+
 take_over() {
 	for one in $owned; do
 		directory=$units/$one.d
-		rm -f "$directory/$pacemakers" "$directory/$first.off" "$directory/$last.off"
+		rm -f "$directory/$pacemakers" "$directory/$first.off" "$directory/$last.off" "$directory/$for_start.off"
 		mkdir -p "$directory" && cat >"$directory/$first.conf" <<END || return 1
 [Unit]
 Description=Cluster Controlled ${one%.*}
@@ -26,7 +68,7 @@ StartLimitIntervalSec=0
 END
 		[ "${one##*.}" = service ] || continue
 		printf '\n[Service]\nRestart=no\n' >>"$directory/$first.conf" &&
-			printf '[Service]\nRestart=no\nRestartForceExitStatus=\n' >"$directory/$last.conf" || return 1
+			printf '%s\n[Service]\nRestart=%s\n' "$heading" "$(restart_setting "$(own_restart "$one")")" >"$directory/$last.conf" || return 1
 	done
 	order daemon-reload
 }
@@ -34,8 +76,9 @@ END
 has_all_drop_ins() {
 	for one in $owned; do
 		[ -e "$units/$one.d/$first.conf" ] || return 1
+		[ "${one##*.}" = service ] || continue
+		[ -e "$units/$one.d/$last.conf" ] && read -r line <"$units/$one.d/$last.conf" && [ "$line" = "$heading" ] || return 1
 	done
-	[ "${restart:-no}" = no ] || [ -e "$units/$unit.d/$last.conf" ]
 }
 
 # Whether, according to the last query, systemd has loaded the current unit files, including our drop-ins.
@@ -59,7 +102,7 @@ complete_drop_ins() {
 
 # rename_drop_ins UNIT FROM TO
 rename_drop_ins() {
-	for name in $first $last; do
+	for name in $first $last $for_start; do
 		[ ! -e "$units/$1.d/$name.$2" ] || mv "$units/$1.d/$name.$2" "$units/$1.d/$name.$3" || return 1
 	done
 }
@@ -76,12 +119,16 @@ hand_back_later() {
 			--property="ConditionPathExists=$units/$unit.d/$first.off" systemctl daemon-reload 2>/dev/null
 }
 
+# Removes the drop-ins before a stop. The same reload gives the units the time for it.
 hand_back() {
 	has_changed=
+	# shellcheck disable=SC2086 # a list of units
+	! extend_timeouts Stop $busy || has_changed=yes
 	for one in $unit $followers; do
 		directory=$units/$one.d
 		[ -e "$directory/$first.conf" ] || [ -e "$directory/$first.off" ] || continue
-		rm -f "$directory/$first.conf" "$directory/$first.off" "$directory/$last.conf" "$directory/$last.off"
+		rm -f "$directory/$first.conf" "$directory/$first.off" "$directory/$last.conf" "$directory/$last.off" \
+			"$directory/$for_start.conf" "$directory/$for_start.off"
 		rmdir "$directory" 2>/dev/null
 		has_changed=yes
 	done
@@ -89,14 +136,14 @@ hand_back() {
 }
 
 allow_starts() {
-	for one in $unit $parts; do
+	for one in $unit $parts $triggered; do
 		[ ! -e "$locks/$one" ] || rm -f "$locks/$one"
 	done
 }
 
 refuse_starts() {
 	[ -d $locks ] || return 0
-	for one in $owned; do
+	for one in $owned $triggered; do
 		[ ! -e "/etc/systemd/system/$one.d/$guard" ] || true >"$locks/$one"
 	done
 }

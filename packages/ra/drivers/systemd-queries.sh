@@ -43,6 +43,7 @@ properties=ActiveState,SubState,LoadState,Description,DropInPaths,NeedDaemonRelo
 properties=$properties,Job,Type,RemainAfterExit,MainPID,Restart,KillMode,ControlGroup,ConditionResult,ConditionTimestampMonotonic
 properties=$properties,ConsistsOf,BoundBy,Wants,Requires,BindsTo,TriggeredBy
 properties=$properties,ExecMainCode,ExecMainExitTimestampMonotonic,ActiveExitTimestampMonotonic
+properties=$properties,Triggers,NRestarts,RestartUSec,TimeoutStartUSec,TimeoutStopUSec
 
 # Sets a variable for each of the properties. `active` is empty if systemd did not respond in time.
 ask() {
@@ -50,6 +51,7 @@ ask() {
 		active='' sub_state='' load='' description='' drop_ins='' is_stale='' result='' main_status='' started=''
 		job='' type='' remains='' main_pid='' restart='' kill_mode='' cgroup='' condition='' condition_checked=''
 		consists_of='' bound_by='' pulls_in='' triggers='' main_code='' main_exit_us=0 active_exit_us=0
+		targets='' restarts=0 restart_delay='' start_timeout='' stop_timeout=''
 		answer=$(TZ=UTC systemctl show --property=$properties -- "$unit" 2>&1)
 		# In a list, a name that contains an escape sequence is quoted.
 		case $answer in *\\\\x*) answer=$(printf '%s\n' "$answer" | sed '/^Description=/!{s/"//g; s/\\\\/\\/g;}') ;; esac
@@ -80,6 +82,11 @@ ask() {
 			BoundBy) bound_by=$value ;;
 			Wants | Requires | BindsTo) pulls_in="$pulls_in $value" ;;
 			TriggeredBy) triggers=$value ;;
+			Triggers) targets=$value ;;
+			NRestarts) restarts=$value ;;
+			RestartUSec) restart_delay=$value ;;
+			TimeoutStartUSec) start_timeout=$value ;;
+			TimeoutStopUSec) stop_timeout=$value ;;
 			esac
 		done <<END
 $answer
@@ -101,6 +108,11 @@ is_up() {
 
 is_down() {
 	[ "$active" = inactive ] || [ "$active" = failed ] || [ "$active" = maintenance ]
+}
+
+# Whether the service has exited cleanly or as planned, and waits for its restart. Our drop-in allows no other restarts.
+is_between_runs() {
+	[ "${sub_state%-queued}" = auto-restart ] && { [ "$result" = success ] || contains "$drop_ins" "$units/$unit.d/$last.conf"; }
 }
 
 # Whether systemd is about to restart the service after a crash. Waiting for that would hide a crash loop.
@@ -145,7 +157,12 @@ settle() {
 	ask
 	# A second copy should be stopped before it is ready. In a crash loop, it never would be.
 	[ -z "$SYSTOLE_STRAY" ] || [ "$active" != activating ] || active=active
-	while [ -n "$active" ] && ! is_up && ! has_crashed; do
+	while [ -n "$active" ] && ! is_up; do
+		if is_between_runs; then
+			active=active
+			return 0
+		fi
+		! has_crashed || return 0
 		! is_down || { [ "${job:-0}" != 0 ] && is_ours; } || return 0
 		wait_a_little || return 0
 		ask
@@ -170,10 +187,27 @@ find_parts() {
 	! is_launcher || owned="$unit $parts"
 }
 
-# Sets `followers` to the units that systemd stops together with this one, whether or not it starts them.
+# find_triggered UNIT…: sets `triggered` to what the unit and these others start as timers, sockets or paths.
+# A unit that the cluster has started is a resource of its own.
+find_triggered() {
+	triggered='' candidates=$targets
+	for one; do
+		case $one in *.timer | *.socket | *.path) candidates="$candidates $(unit=$one && ask && printf '%s' "$targets")" ;; esac
+	done
+	for one in $candidates; do
+		contains "$unit $* $triggered" "$one" || [ -e "$units/$one.d/$first.conf" ] || triggered="$triggered $one"
+	done
+}
+
+# Sets `followers` to the units that must stop with this one: the triggered ones, and those that systemd stops with either.
 find_followers() {
 	followers=
 	[ -z "$consists_of$bound_by" ] || followers=$(list_parts "$unit" all)
+	# shellcheck disable=SC2086 # a list of units
+	find_triggered $followers
+	for one in $triggered; do
+		followers="$followers $one $(ancestors="$unit $followers $one" unit=$one && ask && list_parts "$ancestors" all)"
+	done
 }
 
 # Runs a command, and retries if its connection to systemd was lost. Sets `message`.

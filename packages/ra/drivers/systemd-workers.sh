@@ -73,7 +73,9 @@ record_found_start() {
 
 forget_starts() {
 	for one in $unit $followers; do
-		[ ! -e "$state_dir/unit-$one.started" ] || rm -f "$state_dir/unit-$one.started"
+		for record in "$state_dir/unit-$one.started" "$state_dir/unit-$one.restarts"; do
+			[ ! -e "$record" ] || rm -f "$record"
+		done
 	done
 }
 
@@ -92,17 +94,18 @@ signal_workers() {
 # Whether the unit's own TimeoutStopSec has passed since the SIGTERM, and allows SIGKILL.
 is_overdue() {
 	[ "$(property SendSIGKILL "$unit")" = yes ] || return 1
-	limit_us=$(systemd-analyze timespan "$(property TimeoutStopUSec "$unit")" 2>/dev/null | sed -n '2s/.* //p')
+	read_span "$stop_timeout"
 	read_clock
-	is_number "$limit_us" && [ ${#limit_us} -lt 18 ] && [ $((now_ms - terminated_ms)) -ge $((limit_us / 1000)) ]
+	[ "$span_ms" -gt 0 ] && [ $((now_ms - terminated_ms)) -ge "$span_ms" ]
 }
 
 # Does for the units in `remaining` what KillMode=control-group would do: SIGTERM once, and SIGKILL after TimeoutStopSec.
-terminated='' terminated_ms=0
+# Sets `killed` to a unit that needed the latter.
+terminated='' terminated_ms=0 killed=''
 stop_workers() {
 	for one in $remaining; do
 		if contains "$terminated" "$one"; then
-			(unit=$one && ask && is_overdue && ! runs_container && signal_workers KILL)
+			(unit=$one && ask && is_overdue && ! runs_container && signal_workers KILL) && killed=$one
 		elif (unit=$one && ask && is_down && leaves_processes && signal_workers TERM CONT); then
 			read_clock
 			terminated="$terminated $one" terminated_ms=$now_ms

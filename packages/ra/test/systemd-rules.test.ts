@@ -20,6 +20,50 @@ test.for([
 });
 
 test.for([
+  ['always', 'on-success'],
+  ['on-success', 'on-success'],
+  ['on-failure', 'no'],
+  ['on-abnormal', 'no'],
+  ['""', 'no'],
+])('a unit with Restart=%s runs with Restart=%s', ([own, expected]) => {
+  expect(rule(`restart_setting ${own}`).stdout).toBe(`${expected}\n`);
+});
+
+test.for([
+  ['exits immediately', '20 5000 100', true],
+  ['exits immediately, with RestartSec=1', '10 12000 1000', true],
+  ['has exited only a few times', '9 1000 100', false],
+  ['works for a second', '10 11000 100', false],
+  ['polls every two seconds', '10 20100 2000', false],
+] as const)('a service that %s (%s) is in a tight loop: %s', ([, facts, expected]) => {
+  expect(rule(`is_tight_loop ${facts}`).status).toBe(expected ? 0 : 1);
+});
+
+test.for([
+  ['100ms', 100],
+  ['1min 30s', 90_000],
+  ['1.500000s', 1000],
+  ['1d 2h 500us', 93_600_000],
+  ['0', 0],
+  ['1month 2d', 1_000_172_800_000],
+  ['infinity', 1e12],
+] as const)('the duration %s is %d ms', ([span, ms]) => {
+  expect(Number(rule(`read_span '${span}'; echo $span_ms`).stdout)).toBe(ms);
+});
+
+test.for([
+  ['1min 30s', 180_000, true],
+  ['5s', 30_000, true],
+  ['3min', 180_000, false],
+  ['1h', 180_000, false],
+  ['infinity', 180_000, false],
+  ['5s', 100_000, false],
+  ['5s', 20_000, false],
+] as const)("a unit's timeout of %s is raised to an operation's of %d ms: %s", ([own, ms, expected]) => {
+  expect(rule(`needs_more_time '${own}' ${ms}`).status).toBe(expected ? 0 : 1);
+});
+
+test.for([
   ['the defaults', 'yes "" 100000', true],
   ['SendSIGKILL=no', 'no "" 100000', false],
   ['its own TimeoutStopSec', 'yes 90 100000', false],

@@ -116,7 +116,7 @@ export class ResilienceMonitor {
           result.state === 'resilient' && unchecked === undefined
             ? assumptionOf(report, releaseAssumptions(facts.readiness))
             : undefined,
-        suggestion: suggestionFor(cib, { now: this.#parts.sources.wall(), timeZone: this.#parts.sources.timeZone }),
+        suggestion: suggestionFor(cib),
       }),
     };
   }

@@ -65,6 +65,14 @@ ExecStop=/bin/sleep 1
   'queue.service': `[Service]\nKillMode=process\nExecStart=/bin/sh -c 'sleep 1004 & setsid sleep 1004 & wait'\n`,
   'unkilled.service': `[Service]\nKillMode=none\nTimeoutStopSec=1\nExecStart=/bin/sh -c 'trap "" TERM; sleep 1004 & exec sleep 1004'\n`,
   'atd.service': `[Service]\nKillMode=process\nExecStart=/bin/sh -c 'sleep 1005 & wait'\n`,
+  'saver.service': `[Service]\nKillMode=mixed\nTimeoutSec=1\nExecStartPre=/bin/sleep 2\nExecStart=/bin/sh -c 'trap "sleep 2; touch /run/saved; exit" TERM; sleep infinity & wait'\n`,
+  'deaf.service': `[Service]\nTimeoutStopSec=1\nExecStart=/bin/sh -c 'trap "" TERM; sleep infinity'\n`,
+  'job@.timer': '[Timer]\nOnActiveSec=0\nAccuracySec=1ms\n',
+  'job@.service': `[Service]\nType=oneshot\nExecStart=/bin/sh -c 'until [ -e /run/job-%i ]; do sleep 0.1; done; touch /run/job-%i.done'\n`,
+  'inbox.path': '[Path]\nPathExists=/run\n',
+  'inbox.service': '[Service]\nExecStart=/bin/sleep infinity\n',
+  'batch.service': `[Service]\nRestart=always\nRestartForceExitStatus=75\nRestartSec=1h\nExecStart=/bin/sh -c 'until [ -s /run/batch ]; do sleep 0.1; done; exit $$(cat /run/batch)'\n`,
+  'spinner.service': '[Service]\nRestart=always\nExecStart=/bin/true\n',
   'both.service': '[Service]\nExecStart=/bin/sleep infinity\n',
   'lab.socket': '[Socket]\nListenStream=/run/lab.socket\nAccept=yes\n',
 };
@@ -286,6 +294,66 @@ async function unitCases(): Promise<void> {
     await copies('sleep 1005'),
   ]);
 
+  const outcome = async (agent: string, operation: string, timeoutMs: number): Promise<string> => {
+    const { result, reason } = await operate(agent, operation, { timeoutMs });
+    return `${result} ${reason}`.trim();
+  };
+  found("operations that allow more time than the unit: start, stop, saved, the cluster's drop-ins", [
+    await outcome('systemd:saver', 'start', 60_000),
+    await outcome('systemd:saver', 'stop', 60_000),
+    existsSync('/run/saved'),
+    existsSync('/run/systemd/system/saver.service.d'),
+  ]);
+  await results('systemd:deaf', 'start');
+  found('a unit that systemd kills: stop, again', [
+    await outcome('systemd:deaf', 'stop', 20_000),
+    await outcome('systemd:deaf', 'stop', 20_000),
+  ]);
+
+  const reaches = (unit: string, property: string, value: string) =>
+    until(`${unit} is ${value}`, async () => (await show(unit, property)) === value);
+  await results('systemd:job@short.timer', 'start');
+  await reaches('job@short', 'ActiveState', 'activating');
+  const stopping = outcome('systemd:job@short.timer', 'stop', 60_000);
+  await reaches('job@short.timer', 'ActiveState', 'inactive');
+  writeFileSync('/run/job-short', '');
+  found('a timer whose job finishes: stop, done', [await stopping, existsSync('/run/job-short.done')]);
+  await results('systemd:job@long.timer', 'start');
+  await reaches('job@long', 'ActiveState', 'activating');
+  found('a timer whose job continues: stop, job', [
+    await outcome('systemd:job@long.timer', 'stop', 16_000),
+    await show('job@long', 'MainPID'),
+  ]);
+  await run(['systemctl', 'start', '--no-block', 'job@long']);
+  await reaches('job@long', 'ActiveState', 'activating');
+  found(
+    'a job without its timer: probe, stop, probe',
+    await results('systemd:job@long.timer', 'monitor', 'stop', 'monitor'),
+  );
+  await results('systemd:inbox.path', 'start');
+  await reaches('inbox', 'ActiveState', 'active');
+  found('a path: stop, its service', [
+    await outcome('systemd:inbox.path', 'stop', 20_000),
+    await show('inbox', 'ActiveState'),
+  ]);
+
+  const monitor = async (unit: string) =>
+    (await tryRun(['env', 'SYSTOLE_INTERVAL_MS=1000', ownPlaces().systemdDriver, 'monitor', unit])).code;
+  for (const status of ['0', '75', '1']) {
+    writeFileSync('/run/batch', '');
+    await results('systemd:batch', 'start');
+    writeFileSync('/run/batch', status);
+    await reaches('batch', 'MainPID', '0');
+    found(`a worker that exits with ${status}: monitor, stop, state`, [
+      await monitor('batch.service'),
+      await results('systemd:batch', 'stop'),
+      await show('batch', 'SubState'),
+    ]);
+  }
+  await results('systemd:spinner', 'start');
+  await until('the loop is noticed', async () => (await monitor('spinner.service')) === 1, 30_000, 500);
+  found('a tight loop of exits: stop, probe', await results('systemd:spinner', 'stop', 'monitor'));
+
   found('a unit that logs a lot before it fails: output', (await operate('systemd:talkative', 'start')).output);
 
   const slow = operate('systemd:slow@2', 'start');
@@ -430,11 +498,14 @@ async function daemonCases(debianPackage: string): Promise<void> {
     "[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sh -c 'systemctl is-active systoled >/run/at-stop'\n[Install]\nWantedBy=multi-user.target\n",
   );
   await run(['systemctl', 'daemon-reload']);
-  writeFileSync(file, 'primitive witness systemd:witness op monitor interval=1h op stop timeout=15s\n');
+  writeFileSync(
+    file,
+    'primitive witness systemd:witness meta prevent-external-start=false op monitor interval=1h op stop timeout=15s\n',
+  );
   await must('configure', 'load', 'update', file);
   await until('the unit runs', async () => /witness.*Started/.test((await systole('status')).stdout));
   await run(['systemctl', 'enable', 'witness']);
-  found('health, with a unit enabled at boot', (await systole('cluster', 'health')).stdout);
+  found('health, with an unguarded unit enabled at boot', (await systole('cluster', 'health')).stdout);
   await run(['systemctl', 'disable', 'witness']);
   const main = await show('witness', 'MainPID');
   await run(['systemctl', 'kill', '-s', 'KILL', 'witness']);

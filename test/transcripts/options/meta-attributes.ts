@@ -131,7 +131,7 @@ export const resourceMetaEffects: Effects = {
     ownerOfAddress('systole-service=shop systole-role=main', `systole-role=address ${setting}`),
   ),
   'systole-role': effect('main', 'shop', 'ip', (setting) => ownerOfAddress(`systole-service=shop ${setting}`, '')),
-  'prevent-external-start': effect('true', ['boot'], [], async (setting) => {
+  'prevent-external-start': effect('false', [], ['boot'], async (setting) => {
     const services = unitServices(cluster(`primitive shop systemd:shop ${meta(setting)}`).cib, 'n1', present);
     const units = await inspectUnits(['shop.service'], () =>
       Promise.resolve('LoadState=loaded\nUnitFileState=enabled'),

@@ -113,7 +113,7 @@ export const resourceMeta = {
   'prevent-external-start': {
     type: boolean,
     default: 'false',
-    defaultHelp: 'false; recipes set it',
+    defaultHelp: 'true, unless the resource is cloned or allows duplicates',
     help: "systemd skips every start of the resource's unit on the nodes where the cluster has not started it, except during maintenance",
   },
   'allow-duplicates': {

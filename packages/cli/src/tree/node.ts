@@ -69,6 +69,19 @@ export const node: Level = {
       run: async (context, args) => (await nodeCommands()).ready(context, args),
     },
     {
+      word: 'unguard',
+      summary: "let systemctl start the cluster's units on this machine while its daemon is stopped",
+      safety: 'override',
+      details:
+        'The start guard (prevent-external-start) stays closed while the daemon is stopped, because another node may be ' +
+        'running the service. This command releases the given units, or all of them, until the daemon runs again. ' +
+        'While the daemon is running, use "systole node maintenance" instead.',
+      examples: ['systole node unguard shop.service'],
+      arguments: [any('UNIT', 'text')],
+      changesMachine: true,
+      run: async (context, args) => (await import('../commands/node/unguard.ts')).unguard(context, args),
+    },
+    {
       word: 'reboot',
       summary: 'drain, update and reboot this node, one node at a time',
       safety: { simulatedAs: 'reboot' },

@@ -8,6 +8,7 @@ import {
   operationAttributes,
   optionValue,
   policyInput,
+  recoveryOf,
   templatesIn,
   unconditionalValues,
 } from '@systole/cib';
@@ -46,7 +47,10 @@ export interface UnitService {
   readonly isManaged: boolean;
   /** The resource is unmanaged, or it, the cluster or the node is in maintenance. An operator may then start it. */
   readonly isReleased: boolean;
+  /** systemd skips the starts that the cluster has not asked for. By default, unless a second copy is harmless. */
   readonly preventsExternalStart: boolean;
+  /** `prevent-external-start` is set explicitly, so a health check that passes on a standby is taken for a second copy. */
+  readonly trustsStandbyCheck: boolean;
   readonly stopTimeoutMs: number;
   readonly healthCheck?: { readonly target: string; readonly timeoutMs: number };
 }
@@ -90,14 +94,17 @@ export function unitServices(
     .map((instance) => {
       const { configId: id, agent, meta, definition } = instance;
       const target = definition.healthCheck?.[healthCheckMeta.target];
+      const isSingle = topOf(instance, true).kind !== 'clone';
+      const guard = meta.has('prevent-external-start') ? metaAttribute(meta, 'prevent-external-start') : undefined;
       return {
         id,
         agent,
         units: unitsOf(agent),
-        isSingle: topOf(instance, true).kind !== 'clone',
+        isSingle,
         isManaged: metaAttribute(meta, 'is-managed'),
         isReleased: !instance.isManaged || isInMaintenance,
-        preventsExternalStart: metaAttribute(meta, 'prevent-external-start'),
+        preventsExternalStart: guard ?? (isSingle && recoveryOf(cib.configuration, id).allowance === undefined),
+        trustsStandbyCheck: guard === true,
         stopTimeoutMs: stopTimeoutOf(cib.configuration, instance),
         ...defined({
           unit: ownUnit(agent),

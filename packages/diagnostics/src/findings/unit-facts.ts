@@ -26,6 +26,7 @@ interface UnitFacts {
   readonly pulledInBy: readonly string[];
   /** Sockets, timers and paths. */
   readonly triggeredBy: readonly string[];
+  /** What it starts as a socket, timer or path. The instances for a socket's single connections are left out. */
   readonly triggers: readonly string[];
   readonly isBootTarget: boolean;
   readonly restart: string;
@@ -62,7 +63,7 @@ const accessProperties = [
 const properties = [
   'Id,Names,LoadState,ActiveState,SubState,UnitFileState,ExecStart,Type,RemainAfterExit,MainPID,Restart,TimeoutStopUSec',
   'ConsistsOf,Wants,Requires,BindsTo,TriggeredBy,Triggers,KillMode,Persistent,CanReload,User,DynamicUser,WorkingDirectory',
-  'EnvironmentFiles,Group,ExecStartEx',
+  'EnvironmentFiles,Group,ExecStartEx,Accept',
   ...accessProperties,
   ...pullingProperties,
 ].join();
@@ -81,7 +82,7 @@ export async function inspectUnits(names: readonly string[], systemctl: Systemct
     const found = parseUnits(unknown, await systemctl('show', `--property=${properties}`, '--', ...unknown));
     if (found.size === 0) return found;
     for (const [name, facts] of found) units.set(name, facts);
-    const services = new Set(names.flatMap((name) => withParts(name, units)));
+    const services = new Set(names.flatMap((name) => withTriggered(name, units)));
     wanted = [
       ...services,
       ...[...found.values()].flatMap((one) => (one.isBootTarget ? [] : [...one.pulledInBy, ...one.triggeredBy])),
@@ -97,6 +98,11 @@ export function withParts(name: string, units: Units): readonly string[] {
     for (const one of all) for (const part of units.get(one)?.parts ?? []) all.add(part);
   return [...all];
 }
+
+/** The units that must not run where the service is stopped: those that make it up, and what they trigger. */
+export const withTriggered = (name: string, units: Units): readonly string[] => [
+  ...new Set(withParts(name, units).flatMap((one) => [one, ...(units.get(one)?.triggers ?? [])])),
+];
 
 /** `systemctl show` prints one paragraph for each unit, in order. Anything else means that systemd did not respond. */
 function parseUnits(names: readonly string[], output: string): Units {
@@ -138,7 +144,7 @@ function parseUnit(name: string, text: string): UnitFacts {
     parts: list('ConsistsOf', 'BoundBy').filter((part) => pullsIn.includes(part)),
     pulledInBy: list(...pullingProperties),
     triggeredBy: list('TriggeredBy'),
-    triggers: list('Triggers'),
+    triggers: value('Accept') === 'yes' ? [] : list('Triggers'),
     isBootTarget: list('Names').some((one) => one === 'default.target' || one === 'multi-user.target'),
     restart: value('Restart'),
     stopTimeout: value('TimeoutStopUSec'),

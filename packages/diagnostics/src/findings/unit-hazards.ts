@@ -5,10 +5,17 @@
 import type { NodeRow, UnitHazard } from '@systole/api';
 import { sh } from '@systole/kernel';
 import type { UnitService } from './service-units.ts';
-import { type Units, withParts } from './unit-facts.ts';
+import { type Units, withParts, withTriggered } from './unit-facts.ts';
 
 /** Exists while `prevent-external-start` can be enforced on a machine, and has a file for each unit that must not start. */
 export const guardDirectory = '/run/systole-guard';
+
+/** The units that the start guard of `unit` covers. A triggered unit that is a resource itself has its own guard. */
+export function guardedWith(unit: string, services: readonly UnitService[], units: Units): readonly string[] {
+  const own = withParts(unit, units);
+  const isOwn = (name: string): boolean => own.includes(name) || services.every((other) => other.unit !== name);
+  return withTriggered(unit, units).filter((name) => units.has(name) && isOwn(name));
+}
 
 /** `canGuard`: `guardDirectory` exists. */
 export const unitHazards = (services: readonly UnitService[], units: Units, canGuard: boolean): readonly UnitHazard[] =>
@@ -97,7 +104,8 @@ function settingHazards({ unit, healthCheck, stopTimeoutMs, isSingle }: UnitServ
   if (own.length > 0 && own.every(({ isLauncher }) => isLauncher) && healthCheck === undefined)
     found.push({ kind: 'unwatched', unit });
   for (const { name, isActive, restart, stopTimeout } of own) {
-    if (isActive && restart !== '' && restart !== 'no') found.push({ kind: 'restart', unit: name, detail: restart });
+    if (isActive && !['', 'no', 'on-success'].includes(restart))
+      found.push({ kind: 'restart', unit: name, detail: restart });
     const unitMs = timeSpanMs(stopTimeout);
     // `verify` compares the stop timeout with systemd's default anyway.
     const isTelling = unitMs !== systemdDefaultTimeoutMs && (unitMs < neverKillMs || stopTimeoutMs < generousStopMs);

@@ -4,13 +4,13 @@ import { emptyCib } from '@systole/cib';
 import { expect, test } from 'vitest';
 import { unitServices } from '../../src/findings/service-units.ts';
 import { inspectUnits } from '../../src/findings/unit-facts.ts';
-import { describeHazards, sessionHosts, unitHazards } from '../../src/findings/unit-hazards.ts';
+import { describeHazards, guardedWith, sessionHosts, unitHazards } from '../../src/findings/unit-hazards.ts';
 import { configured } from '../support.ts';
 
 /** The properties of each unit, separated by commas. */
 type Machine = Readonly<Record<string, string>>;
 
-async function hazards(script: string, machine: Machine, canGuard = true): Promise<readonly string[]> {
+async function inspect(script: string, machine: Machine) {
   const cib = { ...emptyCib, configuration: configured(script) };
   const services = unitServices(cib, 'n1', { now: 0, timeZone: 'UTC' });
   const all: Machine = { 'multi-user.target': 'Names=multi-user.target', ...machine };
@@ -20,6 +20,11 @@ async function hazards(script: string, machine: Machine, canGuard = true): Promi
     services.flatMap((service) => service.units),
     (...args) => Promise.resolve(args.slice(3).map(show).join('\n\n')),
   );
+  return { services, units };
+}
+
+async function hazards(script: string, machine: Machine, canGuard = false): Promise<readonly string[]> {
+  const { services, units } = await inspect(script, machine);
   return describeHazards([{ name: 'n1', unitHazards: unitHazards(services, units, canGuard) }]).map(
     ({ text, advice }) => `${text} → ${advice}`,
   );
@@ -55,11 +60,45 @@ test.each(['systemd:postgresql', 'systemd:postgresql@15-main', 'ocf:heartbeat:pg
 test('a socket is a hazard unless the resource is guarded, unmanaged or cloned', async () => {
   const machine = { 'shop.service': 'TriggeredBy=shop.socket', 'shop.socket': 'ActiveState=active' };
   const shop = 'primitive shop systemd:shop';
-  const guarded = `${shop} meta prevent-external-start=true`;
   expect(await hazards(shop, machine)).toEqual([expect.stringContaining('systemctl disable --now shop.socket')]);
-  expect(await hazards(guarded, machine, false)).toHaveLength(1);
-  for (const script of [guarded, `${shop} meta is-managed=false`, `${shop}\nclone shops shop`])
+  expect(await hazards(`${shop} meta prevent-external-start=false`, machine, true)).toHaveLength(1);
+  expect(await hazards(shop, machine, true)).toEqual([]);
+  for (const script of [`${shop} meta is-managed=false`, `${shop}\nclone shops shop`])
     expect(await hazards(script, machine)).toEqual([]);
+});
+
+test.for([
+  ['', true, false],
+  ['\ngroup all shop', true, false],
+  [' meta prevent-external-start=false', false, false],
+  ['\nrsc_defaults prevent-external-start=false', false, false],
+  [' meta allow-duplicates=true', false, false],
+  ['\nclone shops shop', false, false],
+  ['\nclone shops shop meta prevent-external-start=true', true, true],
+] as const)('a unit with "%s" is guarded: %s', async ([more, preventsExternalStart, trustsStandbyCheck]) => {
+  const { services } = await inspect(`primitive shop systemd:shop${more}`, {});
+  expect(services).toMatchObject([{ preventsExternalStart, trustsStandbyCheck }]);
+});
+
+test.for([
+  ['job.timer', '', ['job.timer', 'job.service']],
+  ['job.timer', '\nprimitive other systemd:job', ['job.timer']],
+  ['jobs.target', '', ['jobs.target', 'job.timer', 'job.service']],
+  ['echo.socket', '', ['echo.socket']],
+] as const)('the guard of %s covers what it triggers, except resources and connections', async ([unit, more, all]) => {
+  const { services, units } = await inspect(`primitive one systemd:${unit}${more}`, {
+    'jobs.target': 'Wants=job.timer, ConsistsOf=job.timer',
+    'job.timer': 'Triggers=job.service',
+    'job.service': 'TriggeredBy=job.timer',
+    'echo.socket': 'Accept=yes, Triggers=echo@1.service',
+  });
+  expect(guardedWith(unit, services, units)).toEqual(all);
+});
+
+test('a restart after a clean exit hides no crash', async () => {
+  expect(
+    await hazards('primitive app systemd:app', { 'app.service': 'ActiveState=active, Restart=on-success' }),
+  ).toEqual([]);
 });
 
 test('a launcher without parts needs a health check', async () => {

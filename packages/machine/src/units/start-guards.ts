@@ -1,12 +1,13 @@
 /**
  * Enforces `prevent-external-start`. A persistent drop-in makes systemd skip a unit's start while a lock file exists.
- * The lock files belong to `systole-guard.service`, which creates them at boot and removes them when the daemon stops.
- * A drop-in that is left behind therefore has no effect. `ra/drivers/systemd-unit` unlocks a unit to start it.
+ * It also pulls in `systole-guard.service`, which creates the lock files after a boot, whether or not the daemon runs.
+ * Without the package, a drop-in that is left behind therefore has no effect. `ra/drivers/systemd-unit` unlocks a unit to start it.
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { glob, mkdir, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { glob, mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { guardDirectory } from '@systole/diagnostics/findings/unit-hazards';
+import { ignoreCodes } from '@systole/kernel';
 import { reloadUnits } from '../system/systemctl.ts';
 
 export const guardDropInOf = (unit: string): string => `/etc/systemd/system/${unit}.d/50-systole-guard.conf`;
@@ -14,8 +15,9 @@ export const guardDropInOf = (unit: string): string => `/etc/systemd/system/${un
 const dropInText = (
   unit: string,
 ): string => `# The cluster manages this unit (prevent-external-start). To start it here, use "systole resource move".
-# To start it with systemctl, first run "systole node maintenance" or "systole cluster stop".
+# To start it with systemctl, first run "systole node maintenance", or "systole node unguard" if the daemon is stopped.
 [Unit]
+Wants=systole-guard.service
 After=systole-guard.service
 ConditionPathExists=!${join(guardDirectory, unit)}
 `;
@@ -49,6 +51,25 @@ export function updateLocks(guarded: ReadonlyMap<string, Presence>): void {
   for (const unit of lock) writeFileSync(join(guardDirectory, unit), '');
 }
 
+/** The units that have a guard's drop-in on this machine. */
+export const guardedUnits = async (): Promise<readonly string[]> =>
+  (await Array.fromAsync(glob(guardDropInOf('*')))).map((path) => basename(dirname(path), '.d')).toSorted();
+
+async function removeDropIn(unit: string): Promise<void> {
+  const path = guardDropInOf(unit);
+  await rm(path);
+  if ((await readdir(dirname(path))).length === 0) await rmdir(dirname(path));
+}
+
+/** Lets anything start these units, until a daemon guards them again. */
+export async function releaseUnits(units: readonly string[]): Promise<void> {
+  for (const unit of units) {
+    await rm(join(guardDirectory, unit), { force: true });
+    await removeDropIn(unit);
+  }
+  await reloadUnits();
+}
+
 const failed = '?';
 
 export class GuardDropIns {
@@ -60,22 +81,23 @@ export class GuardDropIns {
     // `systemctl revert` deletes all drop-ins of a unit.
     const isApplied = key === this.#applied && units.every((unit) => existsSync(guardDropInOf(unit)));
     if (isApplied || !canGuard()) return;
-    const isRetry = this.#applied === failed;
+    let needsReload = this.#applied === failed;
     this.#applied = failed;
-    const present = (await Array.fromAsync(glob(guardDropInOf('*')))).map((path) => basename(dirname(path), '.d'));
-    const removed = present.filter((unit) => !units.includes(unit));
-    const added = units.filter((unit) => !present.includes(unit));
-    for (const path of removed.map(guardDropInOf)) {
-      await rm(path);
-      if ((await readdir(dirname(path))).length === 0) await rmdir(dirname(path));
+    for (const unit of await guardedUnits()) {
+      if (units.includes(unit)) continue;
+      await removeDropIn(unit);
+      needsReload = true;
     }
-    for (const unit of added) {
-      await mkdir(dirname(guardDropInOf(unit)), { recursive: true });
-      // A full disk or a power cut must not leave an empty drop-in, which would count as installed.
-      await writeFile(`${guardDropInOf(unit)}.new`, dropInText(unit), { flush: true, mode: 0o644 });
-      await rename(`${guardDropInOf(unit)}.new`, guardDropInOf(unit));
+    for (const unit of units) {
+      const path = guardDropInOf(unit);
+      if ((await readFile(path, 'utf8').catch(ignoreCodes('ENOENT'))) === dropInText(unit)) continue;
+      await mkdir(dirname(path), { recursive: true });
+      // A full disk or a power cut must not leave an empty drop-in.
+      await writeFile(`${path}.new`, dropInText(unit), { flush: true, mode: 0o644 });
+      await rename(`${path}.new`, path);
+      needsReload = true;
     }
-    if (isRetry || removed.length + added.length > 0) await reloadUnits();
+    if (needsReload) await reloadUnits();
     this.#applied = key;
   }
 }

@@ -14,9 +14,7 @@ import {
   volumesOf,
   watchdogTimeoutMs,
 } from '@systole/cib';
-import type { Present } from '@systole/diagnostics/decision/plan';
 import { promotionRisks } from '@systole/diagnostics/findings/postgresql';
-import { unitServices } from '@systole/diagnostics/findings/service-units';
 import { describeHazards, isInformational } from '@systole/diagnostics/findings/unit-hazards';
 import { sh } from '@systole/kernel';
 import { standbyProblems } from '../standby/published-problems.ts';
@@ -43,17 +41,8 @@ export const risksOf = (facts: LossFacts): readonly WeakPoint[] => [
 ];
 
 /** Only a suggestion, so that an upgrade changes no cluster's summary or alerts. */
-export function suggestionFor(cib: Cib, present: Present): WeakPoint | undefined {
-  if (!hasSelfHealingDefault(cib.configuration)) return enableSelfHealing;
-  const exposed = unitServices(cib, '', present)
-    .filter((one) => one.unit !== undefined && one.isSingle && one.isManaged && !one.preventsExternalStart)
-    .map(({ id }) => id);
-  if (exposed[0] === undefined) return undefined;
-  return {
-    text: `systemctl, a package update or a deployment tool could start a second copy of ${listed(exposed)}`,
-    fix: sh`systole resource meta ${exposed[0]} set prevent-external-start true`,
-  };
-}
+export const suggestionFor = ({ configuration }: Cib): WeakPoint | undefined =>
+  hasSelfHealingDefault(configuration) ? undefined : enableSelfHealing;
 
 const enableSelfHealing: WeakPoint = {
   text: 'self-healing is not enabled by default, so a service that fails on all nodes may stay down until you clean it up',

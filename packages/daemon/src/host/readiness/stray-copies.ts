@@ -4,7 +4,7 @@
  */
 import { readlinkSync } from 'node:fs';
 import { isComposeAgent, type UnitService } from '@systole/diagnostics/findings/service-units';
-import { type Units, withParts } from '@systole/diagnostics/findings/unit-facts';
+import { type Units, withParts, withTriggered } from '@systole/diagnostics/findings/unit-facts';
 import type { StraySuspected } from '@systole/lrm';
 
 /** How often the health check of a launcher runs on a standby. */
@@ -70,13 +70,13 @@ export class StrayWatch {
   }
 
   async #check(service: UnitService, standby: Standby, now: number): Promise<void> {
-    const { id, unit, preventsExternalStart } = service;
+    const { id, unit, trustsStandbyCheck } = service;
     standby.checkAt = Infinity;
     const responds = await this.#parts.passesCheck(service);
     standby.checkAt = now + checkEveryMs;
     if (this.#standbys.get(id) !== standby) return;
     // Without the setting, a check that reaches another server must not lead to a stop command.
-    const isProbed = responds && !this.#probed.has(id) && (unit === undefined || preventsExternalStart);
+    const isProbed = responds && !this.#probed.has(id) && (unit === undefined || trustsStandbyCheck);
     standby.responds = responds && !isProbed;
     if (!responds) this.#probed.delete(id);
     if (!isProbed) return;
@@ -87,10 +87,7 @@ export class StrayWatch {
 
 /** A timer or socket runs no process, so the service that it triggers stands in for it. */
 const namesOf = ({ unit }: UnitService, units: Units): readonly string[] =>
-  (unit === undefined ? [] : withParts(unit, units)).flatMap((name) => [
-    units.get(name)?.id ?? name,
-    ...(units.get(name)?.triggers ?? []),
-  ]);
+  (unit === undefined ? [] : withTriggered(unit, units)).map((name) => units.get(name)?.id ?? name);
 
 /** Only a service that runs outside its units can be active without systemd's knowledge. */
 function needsCheck({ agent, unit, healthCheck, isSingle }: UnitService, units: Units): boolean {

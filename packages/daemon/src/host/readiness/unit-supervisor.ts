@@ -4,7 +4,7 @@ import { type Cib, type ResourceHistory, resourceIdOf } from '@systole/cib';
 import { mayRun, nodeState, transientAttributes } from '@systole/crm';
 import { type UnitService, unitServices } from '@systole/diagnostics/findings/service-units';
 import { type Units, withParts } from '@systole/diagnostics/findings/unit-facts';
-import { unitHazards } from '@systole/diagnostics/findings/unit-hazards';
+import { guardedWith, unitHazards } from '@systole/diagnostics/findings/unit-hazards';
 import type { Logger } from '@systole/linux/system/log';
 import type { StraySuspected } from '@systole/lrm';
 import { canGuard, GuardDropIns, type Presence, updateLocks } from '@systole/machine/units/start-guards';
@@ -167,7 +167,7 @@ export class UnitSupervisor {
     const presences = services.length === 0 ? undefined : this.#presences();
     for (const { id, unit = '' } of services) {
       if (!this.#asked.includes(unit)) return undefined;
-      for (const name of withParts(unit, this.#units).filter((one) => this.#units.has(one)))
+      for (const name of guardedWith(unit, this.#services, this.#units))
         guarded.set(name, combined([presences?.get(id) ?? 'unknown', guarded.get(name) ?? 'stopped']));
     }
     return guarded;

@@ -282,7 +282,7 @@ export class Takeover {
       const before = 'pacemaker.service pacemaker_remote.service';
       await writeFile(join(directory, theirs), text.replace(/(?<=^Before=).*/mu, before));
       await rm(join(directory, ours));
-      await rm(join(directory, 'zz-systole.conf'), { force: true });
+      for (const name of ['zz-systole.conf', 'zz-start-systole.conf']) await rm(join(directory, name), { force: true });
     }
   }
 

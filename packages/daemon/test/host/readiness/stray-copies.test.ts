@@ -19,7 +19,8 @@ function watched(more: Partial<UnitService> = {}) {
     isSingle: true,
     isManaged: true,
     isReleased: false,
-    preventsExternalStart: false,
+    preventsExternalStart: true,
+    trustsStandbyCheck: false,
     stopTimeoutMs: 100_000,
     ...more,
   };
@@ -52,7 +53,7 @@ test("a launcher's passing check is only reported, unless starts are prevented; 
   await plain.look();
   expect([plain.watch.responds('app'), plain.world.suspected]).toEqual([true, []]);
 
-  const { world, watch, look } = watched({ ...checked('tcp://127.0.0.1:80'), preventsExternalStart: true });
+  const { world, watch, look } = watched({ ...checked('tcp://127.0.0.1:80'), trustsStandbyCheck: true });
   for (const isStopped of [true, false, true, true]) await look(isStopped);
   expect([watch.responds('app'), world.suspected]).toEqual([
     true,
